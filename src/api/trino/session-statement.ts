@@ -71,7 +71,8 @@ export function orderOf(text: string, session: Session): Order {
   // `DESCRIBE input` alone is about a table of that name.
   const isTable = first === 'DESCRIBE' && head[2]?.kind !== 'word' && head[2]?.kind !== 'quoted';
   if (read === undefined || isTable) return { kind: 'run', sql: text };
-  return read({ text, tokens: tokenize(text), session });
+  // The statement after PREPARE name FROM is passed on as text.
+  return read({ text, tokens: tokenize(text, first === 'PREPARE' ? 4 : undefined), session });
 }
 
 function changed(updateType: string, headers: Readonly<Record<string, string>>): Order {
@@ -190,6 +191,7 @@ function withValues(sql: string, values: readonly string[]): string {
 
 /** Replaces each `?` placeholder, given its index and the preceding word. */
 function replaced(sql: string, by: (at: number, before: string) => string): string {
+  if (!sql.includes('?')) return sql;
   let text = '';
   let copied = 0;
   let before = '';

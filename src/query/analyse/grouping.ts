@@ -163,14 +163,17 @@ export function groupingSets(
       `${type} is not comparable, and therefore cannot be used in GROUP BY`,
     );
   };
-  let sets: Sets = [[]];
+  let sets: Expression[][] = [[]];
   for (const element of groupBy.elements) {
     const further = setsOf(element, key);
     if (sets.length * further.length > GROUPING_SETS_MAX) {
       throw tooManySets(element, sets.length * further.length);
     }
     checkKeys(element, sets, further);
-    sets = sets.flatMap((set) => further.map((more) => [...set, ...more]));
+    const keys = further.length === 1 ? further[0] : undefined;
+    // Copying the sets for each plain key would take quadratic time.
+    if (keys?.length === 1) for (const set of sets) set.push(...keys);
+    else sets = sets.flatMap((set) => further.map((more) => [...set, ...more]));
   }
   return groupBy.distinct ? withoutRepeats(sets) : sets;
 }

@@ -16,26 +16,43 @@ type RelationMap = (relation: Relation) => Relation;
 
 /** The operands in order, without those inside sub-queries. */
 export function operandsOf(expression: Expression): readonly Expression[] {
-  return partsOf((visit) => mapOperands(expression, visit));
+  // The most frequent kinds avoid the copy that mapOperands() makes.
+  switch (expression.kind) {
+    case 'literal':
+    case 'column':
+      return NO_OPERANDS;
+    case 'and':
+    case 'or':
+    case 'operation':
+      return expression.operands;
+    case 'call':
+      return expression.arguments;
+    case 'cast':
+      return [expression.value];
+    default:
+      return childrenOf((visit) => mapOperands(expression, visit));
+  }
 }
 
+const NO_OPERANDS: readonly Expression[] = [];
+
 export function inputsOf(relation: Relation): readonly Relation[] {
-  return partsOf((visit) => mapInputs(relation, visit, (each) => each));
+  return childrenOf((visit) => mapInputs(relation, visit, (each) => each));
 }
 
 /** The expressions that a relation itself evaluates, without those of its inputs. */
 export function expressionsOf(relation: Relation): readonly Expression[] {
-  return partsOf((visit) => mapInputs(relation, (each) => each, visit));
+  return childrenOf((visit) => mapInputs(relation, (each) => each, visit));
 }
 
 /** Collects the nodes that `map` passes to its callback. */
-function partsOf<Part>(map: (visit: (part: Part) => Part) => unknown): readonly Part[] {
-  const parts: Part[] = [];
-  map((part) => {
-    parts.push(part);
-    return part;
+function childrenOf<Child>(map: (visit: (child: Child) => Child) => unknown): readonly Child[] {
+  const children: Child[] = [];
+  map((child) => {
+    children.push(child);
+    return child;
   });
-  return parts;
+  return children;
 }
 
 /** The same expression with other operands. */
@@ -91,7 +108,9 @@ export function mapOperands(expression: Expression, map: ExpressionMap): Express
 }
 
 export function subqueryOf(expression: Expression): Subquery | undefined {
-  return 'query' in expression ? expression.query : undefined;
+  const { kind } = expression;
+  const hasQuery = kind === 'scalar-subquery' || kind === 'exists' || kind === 'quantified';
+  return hasQuery ? expression.query : undefined;
 }
 
 /**
@@ -221,6 +240,7 @@ export function walk(relation: Relation, visitor: Visitor): void {
 
 export function walkExpression(expression: Expression, visitor: Visitor): void {
   visitor.expression?.(expression);
+  if (expression.kind === 'literal' || expression.kind === 'column') return;
   for (const operand of operandsOf(expression)) walkExpression(operand, visitor);
   const query = subqueryOf(expression);
   if (query !== undefined) walk(query.relation, visitor);

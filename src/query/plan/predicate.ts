@@ -50,11 +50,27 @@ export function predicatesOf(
       return union(expression.operands.map((operand) => predicatesOf(operand, context)));
     case 'in-list': {
       const { value, options } = expression;
+      if (value.kind !== 'column') return [];
+      if (value.type.kind === 'varchar') return oneOf(value.column, options, context);
       return union(options.map((constant) => predicateOf({ operator: '=', value, constant })));
     }
     default:
       return comparisonsIn(expression, isNoColumn)?.flatMap(predicateOf) ?? [];
   }
+}
+
+function oneOf(
+  column: ColumnId,
+  options: readonly Expression[],
+  context: PlanContext,
+): readonly SimplePredicate[] {
+  const values = new Set<string>();
+  for (const option of options) {
+    const value = fold(option, context);
+    if (typeof value !== 'string') return [];
+    values.add(value);
+  }
+  return [{ kind: 'one-of', column, values: [...values] }];
 }
 
 /**
@@ -76,9 +92,10 @@ export function undecided(
   const decided = new Set<ColumnId>();
   for (const { column, source } of columns) if (!isMeasure(source)) decided.add(column.id);
   return conditions.filter((condition) => {
+    const count = predicatesIn(condition);
+    if (count === undefined) return true;
     const predicates = predicatesOf(condition, context);
-    const isDecided = predicates.every(({ column }) => decided.has(column));
-    return !(isDecided && predicates.length === predicatesIn(condition));
+    return predicates.length !== count || !predicates.every(({ column }) => decided.has(column));
   });
 }
 
@@ -179,8 +196,12 @@ export function union(
 ): readonly SimplePredicate[] {
   const merged = branches.map(mergePredicates);
   return (merged[0] ?? []).flatMap(({ kind, column }): readonly SimplePredicate[] => {
-    const alike = merged.flat().filter((each) => each.column === column && each.kind === kind);
-    if (alike.length < merged.length) return [];
+    const alike: SimplePredicate[] = [];
+    for (const branch of merged) {
+      const found = branch.find((each) => each.column === column && each.kind === kind);
+      if (found === undefined) return [];
+      alike.push(found);
+    }
     if (kind === 'one-of') {
       const values = alike.flatMap((each) => (each.kind === 'one-of' ? each.values : []));
       return [{ kind, column, values: [...new Set(values)] }];
@@ -195,6 +216,9 @@ export function union(
 const NEVER = { from: 2n ** 64n, until: -(2n ** 64n) };
 
 function widened({ from: a, until: c }: TimeRange, { from: b, until: d }: TimeRange): TimeRange {
+  if (a !== undefined && b !== undefined && c !== undefined && d !== undefined) {
+    return { from: a < b ? a : b, until: c > d ? c : d };
+  }
   return {
     ...(a !== undefined && b !== undefined && { from: a < b ? a : b }),
     ...(c !== undefined && d !== undefined && { until: c > d ? c : d }),
@@ -203,6 +227,7 @@ function widened({ from: a, until: c }: TimeRange, { from: b, until: d }: TimeRa
 
 /** Merges a conjunction of predicates into one predicate per column and kind. */
 export function mergePredicates(all: readonly SimplePredicate[]): readonly SimplePredicate[] {
+  if (all.length < 2) return all;
   const merged = new Map<string, SimplePredicate>();
   for (const predicate of all) {
     const key = `${predicate.kind}${predicate.column}`;

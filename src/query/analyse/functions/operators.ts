@@ -262,10 +262,33 @@ for (const [name, signatures, text] of ROWS) {
   BY_NAME.set(name, [...(BY_NAME.get(name) ?? []), ...scalars({ [name]: definition })]);
 }
 
+/** The latest resolution of each operator. Long statements repeat an operator on the same types. */
+const latest = new Map<Operator, { args: readonly Argument[]; resolution: Resolution }>();
+
 export function resolveOperator(name: Operator, args: readonly Argument[]): Resolution {
+  const cached = latest.get(name);
+  if (
+    cached?.args.length === args.length &&
+    cached.args.every((arg, at) => isIdentical(arg, args[at]))
+  ) {
+    return cached.resolution;
+  }
+  const resolution = resolveUncached(name, args);
+  latest.set(name, { args, resolution });
+  return resolution;
+}
+
+/** Each column and each string literal has a type object of its own. */
+function isIdentical(a: Argument, b: Argument | undefined): boolean {
+  if (a === b) return true;
+  if (a.kind === 'varchar') return b?.kind === 'varchar' && a.length === b.length;
+  return a.kind === b?.kind && (a.kind === 'double' || a.kind === 'bigint');
+}
+
+function resolveUncached(name: Operator, args: readonly Argument[]): Resolution {
   const candidates = BY_NAME.get(name) ?? [];
   // Text is coerced to a time if the other operand is one. A minus between two texts is an error.
-  if (name === '-' && args.every((arg) => 'kind' in arg && arg.kind === 'varchar')) {
+  if (name === '-' && args.every((arg) => arg.kind === 'varchar')) {
     return { kind: 'mismatch', candidates };
   }
   return resolveAmong(candidates, args);
