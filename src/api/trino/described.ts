@@ -12,15 +12,15 @@ interface Description {
 }
 
 /** Throws ValidationException if the statement is wrong. */
-export function described(
+export async function described(
   { what, sql, parameters: count }: DescribedText,
   deps: {
     readonly caller: Caller;
     readonly queries: QueryService;
     readonly schema: string | undefined;
   },
-): Description {
-  const { columns, parameters } = deps.queries.prepare(sql, deps.caller, deps);
+): Promise<Description> {
+  const { columns, parameters } = await deps.queries.prepare(sql, deps.caller, deps);
   if (what === 'INPUT') {
     const types = new Map(parameters.map(({ name, type }) => [name, typeName(type)]));
     const rows = Array.from({ length: count }, (_, at) => [

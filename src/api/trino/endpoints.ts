@@ -134,7 +134,7 @@ async function planned(body: Uint8Array, call: Call): Promise<HttpPage> {
     case 'run':
       return await page(call, { session, sql: order.sql, nextToken: undefined });
     case 'describe': {
-      const found = described(order, { ...call, schema: session.schema });
+      const found = await described(order, { ...call, schema: session.schema });
       const columns = Object.entries(found.columns).map(([name, kind]) =>
         columnOf(name, { kind }, true),
       );

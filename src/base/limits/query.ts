@@ -26,6 +26,12 @@ export const PLAN_CACHE_ENTRIES_MAX = 500;
 export const PLAN_CACHE_CHARS_MAX = 8192;
 /** Maximum constants of a statement in the plan cache. */
 export const PLAN_CACHE_CONSTANTS_MAX = 100;
+/** Longest statement that is planned without yielding to the event loop: about 10 ms. */
+export const PLANNED_AT_ONCE_CHARS_MAX = 8192;
+/** Tokens that are read before yielding to the event loop: a few milliseconds. */
+export const TOKENS_PER_TURN = 20_000;
+/** Attempts to plan a long statement while its tables change. The last one does not yield. */
+export const PLANNING_TRIES_MAX = 3;
 /**
  * Time after which a request for a running query returns an empty page and a token. The Java SDK
  * closes a connection after 30 seconds. @public

@@ -5,22 +5,30 @@
  * throws nothing else, whatever the input.
  */
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
+import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Expression, Position, Statement } from './ast.ts';
 import { Cursor } from './cursor.ts';
 import { parseValue, parseExpression as readExpression } from './expressions.ts';
-import { tooDeep } from './lexer.ts';
+import { tokenizeInSteps, tooDeep } from './lexer.ts';
 import { parseQuery } from './queries.ts';
 import { parseWholeExpression, parseWholeStatement } from './statements.ts';
 
 export type * from './ast.ts';
-export { textOf } from './cursor.ts';
 export { disabledFastPaths } from './hints.ts';
 export { ParseError, type Token, tokenize } from './lexer.ts';
+export { textOf } from './source-text.ts';
 
 const GRAMMAR = { expression: readExpression, value: parseValue, query: parseQuery };
 
 export function parseStatement(sql: string): Statement {
-  const statement = parseWholeStatement(new Cursor(sql, GRAMMAR));
+  return runSteps(parseInSteps(sql));
+}
+
+export function* parseInSteps(sql: string): Steps<Statement> {
+  const tokens = yield* tokenizeInSteps(sql);
+  yield;
+  const statement = parseWholeStatement(new Cursor(sql, GRAMMAR, tokens));
+  yield;
   checkTreeDepth(statement);
   return statement;
 }
@@ -42,22 +50,31 @@ function checkTreeDepth(root: Statement | Expression): void {
   checkDepth(root, 1, root.at);
 }
 
+/** The most frequent kinds of nodes that have no children. */
+const LEAVES: ReadonlySet<unknown> = new Set<Expression['kind']>([
+  'identifier',
+  'integer-literal',
+  'double-literal',
+  'string-literal',
+]);
+
 /** `outer` is the position of the nearest enclosing node that has one. */
 function checkDepth(value: object, depth: number, outer: Position): void {
   const isList = Array.isArray(value);
-  const at = !isList && 'at' in value ? (value.at as Position) : outer;
+  const at = isList ? outer : ((value as { readonly at?: Position }).at ?? outer);
   if (depth > SQL_DEPTH_MAX) throw tooDeep(at);
+  if (LEAVES.has((value as { readonly kind?: string }).kind)) return;
   const children: readonly unknown[] = isList ? value : Object.values(value);
   for (let i = children.length - 1; i >= 0; i--) {
     const child = children[i];
-    if (isBranch(child)) checkDepth(child, isList ? depth : depth + 1, at);
+    if (child !== at && isBranch(child)) checkDepth(child, isList ? depth : depth + 1, at);
   }
 }
 
 /** Whether the value is a node or a list of nodes, and not a position or a plain value. */
 function isBranch(value: unknown): value is object {
   if (typeof value !== 'object' || value === null) return false;
-  return 'kind' in value || Array.isArray(value);
+  return (value as { readonly kind?: string }).kind !== undefined || Array.isArray(value);
 }
 
 const PIECES =

@@ -11,20 +11,13 @@ import { assertDefined } from '../../base/assert.ts';
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
 import type { Expression, Position, Query } from './ast.ts';
 import { describeToken, ParseError, RESERVED, type Token, tokenize, tooDeep } from './lexer.ts';
+import { setText } from './source-text.ts';
 
 export interface Grammar {
   readonly expression: (cursor: Cursor) => Expression;
   /** Reads an expression without NOT, AND, OR and predicates, except in parentheses. */
   readonly value: (cursor: Cursor) => Expression;
   readonly query: (cursor: Cursor) => Query;
-}
-
-/** The text of expressions as it was written. */
-const texts = new WeakMap<Expression, string>();
-
-/** Returns an expression as it was written, on one line, for error messages. */
-export function textOf(expression: Expression): string {
-  return (texts.get(expression) ?? '').replace(/\s+/g, ' ');
 }
 
 export class Cursor {
@@ -36,9 +29,9 @@ export class Cursor {
   #index = 0;
   #depth = 0;
 
-  constructor(sql: string, grammar: Grammar) {
+  constructor(sql: string, grammar: Grammar, tokens = tokenize(sql)) {
     this.#sql = sql;
-    this.#tokens = tokenize(sql);
+    this.#tokens = tokens;
     this.#grammar = grammar;
   }
 
@@ -66,7 +59,7 @@ export class Cursor {
   /** Records the source text of an expression that begins with the token and ends here. */
   noted<E extends Expression>(first: Token, expression: E): E {
     const last = this.#tokens[this.#index - 1];
-    texts.set(expression, this.#sql.slice(first.from, last?.until));
+    setText(expression, this.#sql.slice(first.from, last?.until));
     return expression;
   }
 

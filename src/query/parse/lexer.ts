@@ -11,7 +11,8 @@
  */
 
 import { ServiceError } from '../../base/errors.ts';
-import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
+import { SQL_DEPTH_MAX, TOKENS_PER_TURN } from '../../base/limits/query.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Position, ShortIntervalUnit } from './ast.ts';
 
 /** The capture groups hold a token's content, in the order in which contentOf() reads them. */
@@ -38,9 +39,32 @@ const UNTERMINATED = [
 /** With `tokensMax`, only the first tokens are read. The last token is always of kind `end`. */
 export function tokenize(sql: string, tokensMax = Number.POSITIVE_INFINITY): readonly Token[] {
   const tokens: Token[] = [];
-  let [from, line, column] = [0, 1, 1];
+  tokens.push(readTokens(sql, START, tokens, tokensMax));
+  return tokens;
+}
+
+export function* tokenizeInSteps(sql: string): Steps<readonly Token[]> {
+  const tokens: Token[] = [];
+  let end = readTokens(sql, START, tokens, TOKENS_PER_TURN);
+  while (end.from < sql.length) {
+    yield;
+    end = readTokens(sql, end, tokens, tokens.length + TOKENS_PER_TURN);
+  }
+  tokens.push(end);
+  return tokens;
+}
+
+const START: Pick<Token, 'at' | 'from'> = { at: { line: 1, column: 1 }, from: 0 };
+
+/** Appends tokens until there are `tokensMax`. Returns an `end` token for where it stopped. */
+function readTokens(sql: string, start: typeof START, tokens: Token[], tokensMax: number): Token {
+  let { from } = start;
+  let { line, column } = start.at;
   while (from < sql.length && tokens.length < tokensMax) {
-    if (sql[from] === ' ') {
+    const first = sql.charAt(from);
+    if (first === ' ' || first === ',' || first === '(' || first === ')' || first === '=') {
+      // These characters are frequent, and begin no longer token.
+      if (first !== ' ') tokens.push(symbolAt(first, { line, column }, from));
       from++;
       column++;
       continue;
@@ -63,8 +87,12 @@ export function tokenize(sql: string, tokensMax = Number.POSITIVE_INFINITY): rea
       column++;
     }
   }
-  const end = { kind: 'end', text: '', word: '', unit: undefined } as const;
-  return [...tokens, { ...end, at: { line, column }, from, until: from }];
+  const at = { line, column };
+  return { kind: 'end', text: '', word: '', unit: undefined, at, from, until: from };
+}
+
+function symbolAt(text: string, at: Position, from: number): Token {
+  return { kind: 'symbol', text, word: '', unit: undefined, at, from, until: from + 1 };
 }
 
 interface Content extends Pick<Token, 'kind' | 'text'> {

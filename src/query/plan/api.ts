@@ -6,7 +6,7 @@ export type { DirectResult, DirectRows } from './direct.ts';
 export { foldToNanos } from './fold.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
 export type { PlanContext } from './plan-context.ts';
-export { planQuery, type QueryPlan, sqlPlan } from './plan-query.ts';
+export { planQuery, planQueryInSteps, type QueryPlan, sqlPlan } from './plan-query.ts';
 export { conjunctsOf, isComparison } from './predicate.ts';
 export {
   columnName,

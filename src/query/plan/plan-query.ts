@@ -6,6 +6,7 @@
  *   sqlPlan()     the remaining SQL plan, once it is known which of the kernels will run
  */
 
+import { runSteps, type Steps } from '../../base/steps.ts';
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';
 import type { Column, Expression, Relation, RelationOf, ScanId } from '../analyse/typed.ts';
@@ -33,13 +34,19 @@ export interface QueryPlan {
 }
 
 export function planQuery(query: AnalysedQuery, context: PlanContext): QueryPlan {
+  return runSteps(planQueryInSteps(query, context));
+}
+
+export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): Steps<QueryPlan> {
   const outputs = query.columns.map((output) => output.column);
   const trimmed = trim(
     query.relation,
     outputs.map((column) => column.id),
   );
   const demands = pushDown(trimmed, context);
+  yield;
   const { relation, kernels } = chooseKernels(trimmed, context, newColumns(query));
+  yield;
   const direct = directResult(relation, outputs, { context, kernels });
   const isNear = (scan: ScanId) => demands.get(scan)?.nearest !== undefined;
   const rows = directRows(trimmed, outputs, { context, isNear });

@@ -31,7 +31,7 @@ export function createScheduledQuery({
     const target = definition.targetConfiguration?.timestreamConfiguration;
     if (target === undefined) throw validation('A TargetConfiguration is needed.');
     const sql = bindParameter(definition.queryString, RUNTIME, SOME_RUNTIME);
-    const { columns, parameters, isUnload } = queries.prepare(sql, context.caller);
+    const { columns, parameters, isUnload } = await queries.prepare(sql, context.caller);
     if (isUnload) throw validation('A scheduled query cannot contain UNLOAD.');
     const [unknown] = parameters;
     if (unknown) throw validation(`The parameter @${unknown.name} is not @${RUNTIME}.`);

@@ -17,7 +17,7 @@ export function prepareQuery({ queries }: Needs<'queries'>): Handler {
     if (ValidateOnly !== true) {
       throw validation('PrepareQuery only validates: ValidateOnly must be true.');
     }
-    const { columns, parameters } = queries.prepare(QueryString, caller, {
+    const { columns, parameters } = await queries.prepare(QueryString, caller, {
       action: 'timestream:PrepareQuery',
     });
     return stringifyExact({

@@ -1,12 +1,13 @@
 /**
- * Plans a statement: parse → analyse → plan. Planning is synchronous and runs in the main thread,
- * so it sees one state of the catalog. A statement that differs from an earlier one only in its
- * constants reuses the cached plan (plan-cache.ts).
+ * Plans a statement: parse → analyse → plan. Planning runs in the main thread and sees one state of
+ * the catalog, even if it pauses between its steps (service/long-statements.ts). A statement that
+ * differs from an earlier one only in its constants reuses the cached plan (plan-cache.ts).
  */
 
 import type { Action } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
+import { runSteps, type Steps } from '../../../base/steps.ts';
 import { type AccountCatalog, type AlterTable, decideAlterTable } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type {
@@ -18,8 +19,8 @@ import type {
   ResultColumn,
   Unload,
 } from '../../analyse/api.ts';
-import { disabledFastPaths, parseStatement } from '../../parse/api.ts';
-import { type PlanContext, planQuery, type QueryPlan } from '../../plan/api.ts';
+import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
+import { type PlanContext, planQueryInSteps, type QueryPlan } from '../../plan/api.ts';
 import { type WireType, wireType } from '../run/encoding/column-info.ts';
 import type { FixedResult } from '../run/fixed-pages.ts';
 import { UNLOAD_COLUMNS } from '../unload/files-task.ts';
@@ -95,11 +96,16 @@ export interface PlanningTimes {
 const NO_TIMES: PlanningTimes = { parse: 0, analyse: 0, plan: 0 };
 
 /** `now` is the value of now(). Throws ValidationException if the statement is invalid. */
-export function planStatement(
+export function planStatement(sql: string, deps: PlanningDeps, now: bigint): PlannedStatement {
+  return runSteps(planInSteps(sql, deps, now));
+}
+
+/** The result is based on the state of the catalog at the first step. */
+export function* planInSteps(
   sql: string,
   { catalog, caller, schema, clock, forms, memory, plans }: PlanningDeps,
   now: bigint,
-): PlannedStatement {
+): Steps<PlannedStatement> {
   plans?.inc();
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
@@ -110,10 +116,12 @@ export function planStatement(
     ? forms?.find(sql, cacheLookup, context)
     : undefined;
   if (cached?.known) return reused(cached.known, cacheLookup, context);
-  const tree = parseStatement(sql);
+  const tree = yield* parseInSteps(sql);
+  yield;
   const parsedMs = clock.elapsedMs();
   const { statement, lookup } = analysed(tree, deps);
   const analysedMs = clock.elapsedMs();
+  yield;
   if (statement.kind === 'alter-table') {
     const request = alteration(statement, lookup);
     return { kind: 'alter', columns: ALTER_COLUMNS, request, uses: lookup.uses };
@@ -132,7 +140,7 @@ export function planStatement(
     fastPaths.recordUse('constant_row');
     return { kind: 'fixed', result: constants, uses: lookup.uses, fastPaths };
   }
-  const plan = planQuery(query, context);
+  const plan = yield* planQueryInSteps(query, context);
   const isCacheable = statement.kind === 'query' && cached?.form !== undefined;
   if (isCacheable && !lookup.usesSchema) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {
@@ -238,13 +246,23 @@ export interface PrepareOptions {
 /** Returns the PrepareQuery result for a statement. */
 export function validateStatement(
   sql: string,
+  deps: Pick<PlanningDeps, 'catalog' | 'caller'>,
+  options?: PrepareOptions,
+): ValidatedStatement {
+  return runSteps(validateInSteps(sql, deps, options));
+}
+
+/** The result is based on the state of the catalog at the last step. */
+export function* validateInSteps(
+  sql: string,
   { catalog, caller }: Pick<PlanningDeps, 'catalog' | 'caller'>,
   options: PrepareOptions = {},
-): ValidatedStatement {
-  const deps = { state: catalog.state, caller, ...options };
+): Steps<ValidatedStatement> {
   // An invalid hint is an error of the statement.
   disabledFastPaths(sql);
-  const { statement, lookup } = analysed(parseStatement(sql), deps);
+  const tree = yield* parseInSteps(sql);
+  yield;
+  const { statement, lookup } = analysed(tree, { state: catalog.state, caller, ...options });
   if (statement.kind === 'unload') {
     const parameters = parametersOf(statement.query);
     return { columns: described(UNLOAD_COLUMNS), parameters, isUnload: true };

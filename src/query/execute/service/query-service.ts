@@ -17,11 +17,10 @@ import { randomId } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
 import type { ResultColumn } from '../../analyse/api.ts';
-import {
-  type FixedStatement,
-  type PrepareOptions,
-  type ValidatedStatement,
-  validateStatement,
+import type {
+  FixedStatement,
+  PrepareOptions,
+  ValidatedStatement,
 } from '../prepare/plan-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import {
@@ -34,6 +33,7 @@ import type { PageEncoding } from '../run/encoding/encodings.ts';
 import type { ChangeRows, ChangeTable } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
+import { isLong } from './long-statements.ts';
 import { OpenRuns } from './open-runs.ts';
 import { type QueryInsights, scanInsights } from './query-insights.ts';
 import { invalidToken, type QueryPage, QueryRun } from './query-run.ts';
@@ -85,7 +85,7 @@ export interface QueryService {
   query(request: QueryRequest): Promise<QueryResult>;
   /** Returns the CancellationMessage. Throws ValidationException if there is nothing to cancel. */
   cancel(queryId: string, caller: Caller): string;
-  prepare(sql: string, caller: Caller, options?: PrepareOptions): ValidatedStatement;
+  prepare(sql: string, caller: Caller, options?: PrepareOptions): Promise<ValidatedStatement>;
   /** Cancels all open queries, and forgets the client tokens. */
   stop(): void;
 }
@@ -186,9 +186,8 @@ class Queries implements QueryService {
     throw validation(`The query ${queryId} does not exist or has already finished.`);
   }
 
-  prepare(sql: string, caller: Caller, options?: PrepareOptions): ValidatedStatement {
-    const catalog = this.#options.catalog.forAccount(caller.accountId);
-    return validateStatement(sql, { catalog, caller }, options);
+  prepare(sql: string, caller: Caller, options?: PrepareOptions): Promise<ValidatedStatement> {
+    return this.#preparer.validate(sql, caller, options);
   }
 
   stop(): void {
@@ -216,19 +215,18 @@ class Queries implements QueryService {
   }
 
   async #begin(request: QueryRequest): Promise<RunPage> {
-    const { metrics } = this.#options;
+    const { metrics, clock } = this.#options;
+    const longStartMs = isLong(request.sql) ? clock.elapsedMs() : undefined;
     try {
-      const { shared } = this.#options;
-      const prepared =
-        shared &&
-        (await this.#preparer.prepareShared(request, request.signal(), this.#runs.isBusy));
-      // The client may have retried the call while remote rows were being fetched.
+      const preparing = this.#prepareAsync(request);
+      const prepared = preparing && (await preparing);
+      // The client may have retried the call while the statement was being prepared.
       const earlier = prepared && this.#earlier(request);
       if (earlier !== undefined) {
         if (prepared?.kind === 'query') prepared.release();
         return earlier;
       }
-      const run = this.#start(request, prepared);
+      const run = this.#start(request, prepared, longStartMs ?? clock.elapsedMs());
       if (request.clientToken !== undefined)
         this.#clientTokens.remember(request, run.facts.queryId);
       return { run, page: 0 };
@@ -238,14 +236,20 @@ class Queries implements QueryService {
     }
   }
 
-  #start(request: QueryRequest, shared: PreparedStatement | undefined): QueryRun {
+  /** Returns undefined if the statement can be prepared synchronously. */
+  #prepareAsync(request: QueryRequest): Promise<PreparedStatement> | undefined {
+    const { isBusy } = this.#runs;
+    if (isLong(request.sql)) return this.#preparer.prepareLong(request, request.signal(), isBusy);
+    return this.#options.shared && this.#preparer.prepareShared(request, request.signal(), isBusy);
+  }
+
+  #start(request: QueryRequest, ready: PreparedStatement | undefined, startMs: number): QueryRun {
     const { metrics, clock, idPrefix = '' } = this.#options;
     const { sql, caller } = request;
     const { accessKeyId: principal, accountId } = caller;
-    const startMs = clock.elapsedMs();
     try {
-      this.#runs.makeSpace(accountId);
-      const found = shared ?? this.#preparer.prepare(request, this.#runs.isBusy);
+      this.#makeSpace(accountId, ready);
+      const found = ready ?? this.#preparer.prepare(request, this.#runs.isBusy);
       const prepared = found.kind === 'fixed' ? this.#present(found, caller) : found;
       const isFixed = prepared.kind === 'fixed';
       const read = prepared.kind === 'query' ? prepared : undefined;
@@ -272,6 +276,16 @@ class Queries implements QueryService {
       return run;
     } finally {
       metrics.duration.observe({ stage: 'plan' }, (clock.elapsedMs() - startMs) / 1000);
+    }
+  }
+
+  /** Releases the statement's snapshot if the query is throttled. */
+  #makeSpace(accountId: string, prepared: PreparedStatement | undefined): void {
+    try {
+      this.#runs.makeSpace(accountId);
+    } catch (error) {
+      if (prepared?.kind === 'query') prepared.release();
+      throw error;
     }
   }
 

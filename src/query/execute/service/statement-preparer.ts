@@ -27,7 +27,13 @@ import {
   sendFragments,
 } from '../../../scan/api.ts';
 import { PlanCache } from '../prepare/plan-cache.ts';
-import type { PlannedQuery } from '../prepare/plan-statement.ts';
+import {
+  type PlannedQuery,
+  type PrepareOptions,
+  type ValidatedStatement,
+  validateInSteps,
+  validateStatement,
+} from '../prepare/plan-statement.ts';
 import {
   type PreparedStatement,
   prepareShared,
@@ -36,6 +42,7 @@ import {
 } from '../prepare/prepare-statement.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
 import { errorOfFailure } from './client-errors.ts';
+import { isLong, LongStatements, planUntilCurrent } from './long-statements.ts';
 import type { QueryMetrics } from './metrics.ts';
 
 export interface PreparerOptions {
@@ -89,6 +96,7 @@ type FragmentResults = readonly FragmentResult[] | undefined;
 export class StatementPreparer {
   readonly #options: PreparerOptions;
   readonly #deps: Omit<StatementDeps, 'catalog' | 'caller'>;
+  readonly #long = new LongStatements();
 
   constructor(options: PreparerOptions) {
     this.#options = options;
@@ -121,6 +129,34 @@ export class StatementPreparer {
     isBusy: boolean,
   ): Promise<PreparedStatement> {
     return this.#shared(request, signal, this.#depsFor(request, isBusy));
+  }
+
+  /** Prepares a long statement, on a single server or in a cluster, without blocking for long. */
+  async prepareLong(
+    request: StatementRequest,
+    signal: AbortSignal,
+    isBusy: boolean,
+  ): Promise<PreparedStatement> {
+    const { sql, caller } = request;
+    const { shared } = this.#options;
+    const deps = this.#depsFor(request, isBusy);
+    // The plan must see every change to the catalog that the cluster has acknowledged.
+    await shared?.others.pass();
+    const planned = await this.#long.run(planUntilCurrent(sql, deps), caller.accountId, signal);
+    if (planned.kind !== 'query') return planned;
+    if (shared === undefined) return prepareStatement(sql, deps, planned);
+    return await this.#shared(request, signal, deps, planned);
+  }
+
+  /** Returns the columns and parameters of a statement without running it. */
+  async validate(
+    sql: string,
+    caller: Caller,
+    options?: PrepareOptions,
+  ): Promise<ValidatedStatement> {
+    const deps = { catalog: this.#options.catalog.forAccount(caller.accountId), caller };
+    if (!isLong(sql)) return validateStatement(sql, deps, options);
+    return await this.#long.run(validateInSteps(sql, deps, options), caller.accountId);
   }
 
   /** Reopens the scans of a planned statement for single-threaded execution. */

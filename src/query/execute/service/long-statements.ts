@@ -1,0 +1,79 @@
+/**
+ * Plans and validates long statements over several turns of the event loop, so that other requests
+ * wait for one step at most:
+ *
+ *     tokens, in slices ┊ syntax tree ┊ depth check ┊ analysis ┊ plan ┊ catalog check, scans, SQL
+ *
+ * One statement is processed at a time, because its trees can take tens of megabytes.
+ */
+import {
+  PLANNED_AT_ONCE_CHARS_MAX,
+  PLANNING_TRIES_MAX,
+  QUERIES_WAITING_MAX,
+} from '../../../base/limits/query.ts';
+import { Semaphore } from '../../../base/semaphore.ts';
+import type { Steps } from '../../../base/steps.ts';
+import type { AccountState } from '../../../catalog/api.ts';
+import { nowNanos } from '../../../host/clock.ts';
+import { nextTurn } from '../../../host/timers.ts';
+import { RunFailure } from '../../../scan/api.ts';
+import {
+  type PlannedStatement,
+  type PlanningDeps,
+  planInSteps,
+  planStatement,
+} from '../prepare/plan-statement.ts';
+import { errorOfFailure } from './client-errors.ts';
+
+export function isLong(sql: string): boolean {
+  return sql.length > PLANNED_AT_ONCE_CHARS_MAX;
+}
+
+export class LongStatements {
+  readonly #permit = new Semaphore(1, { lineMax: QUERIES_WAITING_MAX });
+
+  /**
+   * Runs each step in a turn of its own. Stops between steps once the signal is aborted. Throws
+   * ThrottlingException if too many statements are queued.
+   */
+  run<T>(steps: Steps<T>, accountId: string, signal?: AbortSignal): Promise<T> {
+    return this.#permit.run(async () => {
+      for (;;) {
+        await nextTurn();
+        if (signal?.aborted) throw errorOfFailure(new RunFailure('cancelled', ''), '');
+        const step = steps.next();
+        if (step.done) return step.value;
+      }
+    }, accountId);
+  }
+}
+
+/** Plans a statement. The result is valid for the state of the catalog at the last step. */
+export function* planUntilCurrent(sql: string, deps: PlanningDeps): Steps<PlannedStatement> {
+  const { catalog, caller, clock } = deps;
+  for (let tries = 1; tries < PLANNING_TRIES_MAX; tries++) {
+    const before = catalog.state;
+    const planned = yield* planInSteps(sql, deps, nowNanos(clock));
+    yield;
+    if (!isCurrent(planned, before, catalog.state)) continue;
+    // Policies can depend on the tags of a resource, which may have changed.
+    const { uses } = planned.kind === 'query' ? planned.lookup : planned;
+    for (const [action, resource] of uses) caller.require(action, resource);
+    return planned;
+  }
+  return planStatement(sql, deps, nowNanos(clock));
+}
+
+function isCurrent(planned: PlannedStatement, before: AccountState, now: AccountState): boolean {
+  if (before.databases !== now.databases) return false;
+  if (before.tables === now.tables) return true;
+  if (planned.kind === 'change') {
+    const { table } = planned.mutation;
+    return now.tables.get(table.id) === table;
+  }
+  if (planned.kind !== 'query') return false;
+  return planned.plan.scans.every(({ table }) => {
+    const entry = planned.lookup.entry(table);
+    return entry !== undefined && now.tables.get(entry.id) === entry;
+  });
+}
