@@ -96,6 +96,7 @@ export {
 export { ObjectCache } from './object-cache/object-cache.ts';
 export {
   extractingShares,
+  hasManySeries,
   isQuickerAsFile,
   isWorthSharing,
   readersOf,

@@ -6,6 +6,7 @@
  *
  * A kernel gets the rows of uncached objects as follows:
  *
+ *     an object has very many series ──────────────────► read by SQL, never cached
  *     few rows are requested ──────────────────────────► extracted (decode-object.ts)
  *     SQL would have to keep too many values ─┬ fits ──► decoded into the object cache
  *                                             └ else ──► extracted, object by object
@@ -58,6 +59,11 @@ export function isQuickerAsFile(
   const isFiltered = (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0;
   if (isFiltered || measureNames !== undefined || object.rows < fileRowsMin) return false;
   return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
+}
+
+/** Whether the object has so many series that only SQL reads it in reasonable time and memory. */
+export function hasManySeries(object: TileObject, thresholds: SizeThresholds): boolean {
+  return (object.seriesMax ?? 0) > thresholds.decodedSeriesMax;
 }
 
 interface ReadingLimits {

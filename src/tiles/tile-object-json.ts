@@ -8,8 +8,9 @@
  *
  *     [2, key, rows, bytes, CRC-32, base]     a deletion list; its base is an object of version 1
  *
- * The pseudo-dimension -1 has the summary's span length as its only value. Older versions treat it
- * as a dimension that no table has, and preserve it.
+ * The values of the pseudo-dimension -1 are the summary's span length and, optionally, the bound on
+ * the number of series. Older versions either treat it as a dimension that no table has, or read
+ * only its first value.
  *
  * A list is written inline or, in a snapshot, as an index into a table of lists, because most
  * objects of a table have the same columns.
@@ -84,7 +85,7 @@ const EACH_ITSELF: ListWriter & ListReader = {
   texts: itself<string>,
 };
 
-/** Pseudo-dimension id that carries the summary's span length. */
+/** Pseudo-dimension id that carries the summary's span length and the number of series. */
 const SPAN_ID = -1;
 
 const NO_VALUES = new Map<number, readonly string[]>();
@@ -105,8 +106,11 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
   const span = object.maxTime - object.minTime;
   const values: TextsJson[] = [];
   for (const [id, list] of object.dimensionValues) values.push(id, lists.texts(list));
-  const { summarySpanNanos } = object;
-  if (summarySpanNanos !== undefined) values.push(SPAN_ID, lists.texts([`${summarySpanNanos}`]));
+  const { summarySpanNanos, seriesMax } = object;
+  if (summarySpanNanos !== undefined) {
+    const facts = seriesMax === undefined ? [summarySpanNanos] : [summarySpanNanos, seriesMax];
+    values.push(SPAN_ID, lists.texts(facts.map(String)));
+  }
   return [
     1,
     key,
@@ -132,7 +136,7 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   assert(version === 1, `object ${key} is written in version ${version}`);
   const minTime = BigInt(first) as Nanos;
   const dimensionValues = values.length === 0 ? NO_VALUES : valuesFromJson(values, lists);
-  const [spanNanos] = dimensionValues.get(SPAN_ID) ?? [];
+  const [spanNanos, seriesMax] = dimensionValues.get(SPAN_ID) ?? [];
   dimensionValues.delete(SPAN_ID);
   return {
     key,
@@ -146,6 +150,7 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
     measureNames: names === null ? undefined : lists.texts(names),
     dimensionValues,
     ...(spanNanos !== undefined && { summarySpanNanos: BigInt(spanNanos) }),
+    ...(seriesMax !== undefined && { seriesMax: Number(seriesMax) }),
   };
 }
 

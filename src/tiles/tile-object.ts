@@ -34,6 +34,11 @@ export interface TileObject {
    */
   readonly summarySpanNanos?: bigint;
   /**
+   * The number of series, rounded up to a power of two. It is recorded only for objects without a
+   * summary, which can have a series for every row, and is absent for those of earlier releases.
+   */
+  readonly seriesMax?: number;
+  /**
    * Present if the object's own file is a deletion list. The list holds row positions in this base
    * object, and the object consists of all other rows. Its time range, names and values may then
    * include some that only deleted rows have.

@@ -198,10 +198,15 @@ class SealRun {
           contents,
           bytesMax: decoded.bytesMax - this.#decodedBytes,
         });
-      const summary = await summariseObject(file, { contents, layout, sink });
+      let seriesMax: number | undefined;
+      const onSeries = (count: number): void => {
+        seriesMax = 2 ** Math.ceil(Math.log2(count));
+      };
+      const summary = await summariseObject(file, { contents, layout, sink, onSeries });
       if (summary !== undefined) this.#decodedBytes += sink?.bytes ?? 0;
       this.#written.push({
         ...contents,
+        ...(summary === undefined && seriesMax !== undefined && { seriesMax }),
         staged: path,
         summary,
         decoded: summary && sink?.decoded(),

@@ -24,6 +24,7 @@ import {
   type Fragment,
   fitsKernel,
   type GroupsFragment,
+  hasManySeries,
   isInMemory,
   isInOrder,
   isQuickerAsFile,
@@ -195,6 +196,7 @@ export class OpenScans {
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
     const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
+    if (objectsOf(rest).some((object) => hasManySeries(object, this.#thresholds))) return undefined;
     const described = this.#described(scanned);
     const local = [...described.tiles(rest.hot), ...described.overlaps(rest.overlaps)];
     const before =
@@ -387,8 +389,9 @@ export class OpenScans {
   }
 
   /** Requests that the objects be loaded into the cache, at most once per scan. */
-  #requestCaching(scanned: ScannedTable, objects: readonly TileObject[]): void {
+  #requestCaching(scanned: ScannedTable, missing: readonly TileObject[]): void {
     const { objectCache, sharing } = this.#deps;
+    const objects = missing.filter((object) => !hasManySeries(object, this.#thresholds));
     if (this.#requestingScans.has(scanned.plan.scan)) return;
     this.#requestingScans.add(scanned.plan.scan);
     // With more cells, other processes would share the reading.
