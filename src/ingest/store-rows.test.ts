@@ -72,6 +72,19 @@ describe('rows of one request', () => {
     }
   });
 
+  test('are all stored if some are rerouted after the others have filled the store', async () => {
+    const world = await newWorld();
+    await cut(world);
+    const { memory } = world;
+    const write = memory.write.bind(memory);
+    vi.spyOn(memory, 'write')
+      .mockImplementationOnce((...request) => write(...request).finally(() => memory.scaleLimit(0)))
+      .mockRejectedValueOnce(new TileChanged());
+    expect(await world.write([record('a', -1), record('a', 1)])).toEqual(ingested(2));
+    expect(await world.write([record('a', 2)])).toMatchObject({ error: 'ThrottlingException' });
+    expect(world.rows()).toHaveLength(3);
+  });
+
   test('go to both sides of a cut in space when their partition keys do', async () => {
     const world = await newIngest({
       partitionKey: { kind: 'dimension', name: 'host', enforcement: 'OPTIONAL' },

@@ -73,6 +73,7 @@ export async function storeRows(
   const { catalog, memory, holds, earlier } = store;
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
+  let isPartlyStored = false;
   const needsCheck = decoded.isReported || decoded.isSentAgain;
   const checker =
     needsCheck && earlier !== undefined ? new ConflictChecker(earlier, decoded) : undefined;
@@ -98,11 +99,12 @@ export async function storeRows(
     }
     const { used } = rows.batches;
     const outcomes = await Promise.allSettled(
-      used.map(({ generation, batch }) => memory.write(generation, batch, types)),
+      used.map(({ generation, batch }) => memory.write(generation, batch, types, isPartlyStored)),
     );
     let isComplete = true;
     for (const [at, outcome] of outcomes.entries()) {
       if (outcome.status === 'fulfilled') {
+        isPartlyStored = true;
         rejected = [...rejected, ...outcome.value.rejected];
         for (const record of outcome.value.repeated) rows.isRepeat[record] = 1;
         if (outcomes.length > 1) markStored(rows, used[at]!.batch);

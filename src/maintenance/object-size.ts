@@ -2,17 +2,19 @@
  * Measures objects in one unit, rows, although they are limited in both rows and bytes. An object
  * with long rows counts as more rows than it has.
  */
-import { OBJECT_BYTES_MAX } from '../base/limits/store.ts';
 import type { TileObject } from '../tiles/api.ts';
+import type { TileSettings } from './tile-settings.ts';
+
+type ObjectTarget = Pick<TileSettings, 'objectRowsMax' | 'objectBytesMax'>;
 
 /** An object may exceed the target size by this factor, to avoid a small remainder. */
 const OBJECT_SIZE_SLACK = 1.25;
 
 /** Returns `objectRowsMax` for an object that has reached the target in either rows or bytes. */
-export function objectWeight(object: TileObject, objectRowsMax: number): number {
+export function objectWeight(object: TileObject, target: ObjectTarget): number {
   const file = object.base ?? object;
   const bytes = (file.bytes * object.rows) / file.rows;
-  return Math.max(object.rows, (bytes / OBJECT_BYTES_MAX) * objectRowsMax);
+  return Math.max(object.rows, (bytes / target.objectBytesMax) * target.objectRowsMax);
 }
 
 /** Returns the number of objects to write for rows of this weight. */

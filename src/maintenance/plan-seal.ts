@@ -7,6 +7,7 @@
  */
 import { sumOf } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
+import { OBJECT_BYTES_MAX } from '../base/limits/store.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
@@ -28,7 +29,7 @@ export interface SealPlan {
   /** Objects that may be replaced. */
   readonly objects: readonly TileObject[];
   /** Returns the job for the sealing thread, or undefined if there are no rows. */
-  job(magnetic: MagneticStore, objectRowsMax: number): SealJob | undefined;
+  job(magnetic: MagneticStore, objectRowsMax: number, objectBytesMax?: number): SealJob | undefined;
 }
 
 export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources): SealPlan {
@@ -40,11 +41,11 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
   );
   return {
     objects,
-    job(magnetic, objectRowsMax) {
+    job(magnetic, objectRowsMax, objectBytesMax = OBJECT_BYTES_MAX) {
       const inputs = objects.map((object) => {
         return {
           key: object.key,
-          weight: objectWeight(object, objectRowsMax),
+          weight: objectWeight(object, { objectRowsMax, objectBytesMax }),
           ...magnetic.readable(object),
         };
       });

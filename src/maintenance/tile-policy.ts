@@ -196,7 +196,7 @@ function partsFor(
 function coldTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const { settings } = facts;
   // Deleted rows stay in the rectangle of their tile, which is therefore not divided.
-  const cuts = tile.deleted ? [] : divisionOf(tile.objects, settings.objectRowsMax);
+  const cuts = tile.deleted ? [] : divisionOf(tile.objects, settings);
   if (cuts.length > 0) return { kind: 'divide', cuts };
   const compact =
     compactionTask(smallObjects(tile.objects, settings)) ??
@@ -220,7 +220,7 @@ function smallObjects(
   objects: readonly TileObject[],
   settings: TileSettings,
 ): readonly TileObject[] {
-  const weightOf = (object: TileObject): number => objectWeight(object, settings.objectRowsMax);
+  const weightOf = (object: TileObject): number => objectWeight(object, settings);
   let found: TileObject[] = [];
   for (const object of objects.toSorted((a, b) => weightOf(a) - weightOf(b))) {
     if (isLargeObject(object, settings) || areEnough(found, settings)) break;
@@ -232,17 +232,15 @@ function smallObjects(
   return areEnough(found, settings) ? found : [];
 }
 
-function areEnough(
-  objects: readonly TileObject[],
-  { objectRowsMax }: Pick<TileSettings, 'objectRowsMax'>,
-): boolean {
+function areEnough(objects: readonly TileObject[], settings: TileSettings): boolean {
   return (
-    objects.length >= SMALL_OBJECTS_MAX || totalWeight(objects, objectRowsMax) >= objectRowsMax / 2
+    objects.length >= SMALL_OBJECTS_MAX ||
+    totalWeight(objects, settings) >= settings.objectRowsMax / 2
   );
 }
 
-function isLargeObject(object: TileObject, { objectRowsMax }: TileSettings): boolean {
-  return objectWeight(object, objectRowsMax) >= objectRowsMax * LARGE_SHARE;
+function isLargeObject(object: TileObject, settings: TileSettings): boolean {
+  return objectWeight(object, settings) >= settings.objectRowsMax * LARGE_SHARE;
 }
 
 /**
@@ -258,7 +256,7 @@ function overlappingObjects(
   const splittable = objects.filter(
     (object) =>
       isLargeObject(object, settings) &&
-      objectWeight(object, settings.objectRowsMax) < 2 * settings.objectRowsMax,
+      objectWeight(object, settings) < 2 * settings.objectRowsMax,
   );
   for (const { minTime } of splittable) {
     const overlapping = splittable.filter(
@@ -269,14 +267,14 @@ function overlappingObjects(
   return [];
 }
 
-/** Returns cut times between non-overlapping objects that keep each tile within `rowsMax`. */
-function divisionOf(objects: readonly TileObject[], rowsMax: number): readonly Nanos[] {
+/** Returns cut times between non-overlapping objects that keep each tile within one object's size. */
+function divisionOf(objects: readonly TileObject[], settings: TileSettings): readonly Nanos[] {
   const cuts: Nanos[] = [];
   let rows = 0;
   let newest: bigint | undefined;
   for (const object of objects) {
-    const weight = objectWeight(object, rowsMax);
-    if (newest !== undefined && newest < object.minTime && rows + weight > rowsMax) {
+    const weight = objectWeight(object, settings);
+    if (newest !== undefined && newest < object.minTime && rows + weight > settings.objectRowsMax) {
       cuts.push(object.minTime);
       rows = 0;
     }
@@ -299,7 +297,7 @@ function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
   const { settings, retention } = facts;
   if (objects.some((object) => isLargeObject(object, settings))) return false;
   return (
-    totalWeight(objects, settings.objectRowsMax) <= settings.objectRowsMax &&
+    totalWeight(objects, settings) <= settings.objectRowsMax &&
     spanOf(objects) <= spanMax(retention)
   );
 }
@@ -318,6 +316,6 @@ function spanOf(objects: readonly TileObject[]): bigint {
   return last - first;
 }
 
-function totalWeight(objects: readonly TileObject[], objectRowsMax: number): number {
-  return sumOf(objects, (object) => objectWeight(object, objectRowsMax));
+function totalWeight(objects: readonly TileObject[], settings: TileSettings): number {
+  return sumOf(objects, (object) => objectWeight(object, settings));
 }

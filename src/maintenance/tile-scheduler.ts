@@ -158,6 +158,8 @@ export class TileScheduler {
   makeSpace(): Promise<void> {
     return this.#queue(async () => {
       this.#watchAll();
+      // The latest pass may have read the rows that a tile was waiting for.
+      this.#retryMs.clear();
       while (!this.#isStopped && (await this.#flushUnderPressure()));
     });
   }

@@ -2,6 +2,8 @@
  * Thresholds for cutting, sealing, dividing and merging tiles. The defaults suit a memory store of
  * a few gigabytes. Tests scale them down so that a few thousand rows trigger everything.
  */
+import { OBJECT_BYTES_MAX } from '../base/limits/store.ts';
+
 export interface TileSettings {
   /** A hot tile that reaches this many rows or bytes is cut above its newest row. */
   readonly hotRowsMax: number;
@@ -15,6 +17,8 @@ export interface TileSettings {
   readonly lateAgeMs: number;
   /** Approximate maximum number of rows in an object, and in a tile without hot rows. */
   readonly objectRowsMax: number;
+  /** Approximate maximum size of an object, which long rows reach before the row limit. */
+  readonly objectBytesMax: number;
   /** A generation that pins more than this many bytes of WAL is sealed. */
   readonly logBytesMax: number;
   /**
@@ -67,6 +71,7 @@ const DEFAULTS: TileSettings = {
   splitPartsMax: 8,
   lateAgeMs: 10 * 60_000,
   objectRowsMax: 1_000_000,
+  objectBytesMax: OBJECT_BYTES_MAX,
   // Every startup replays the WAL, at about 200 MB/s.
   logBytesMax: 2 * 1024 * 1024 * 1024,
   pressureBegin: 0.75,

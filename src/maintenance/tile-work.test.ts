@@ -6,8 +6,14 @@ import { newMagnetic } from '../../test/support/new-magnetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
 import type { RejectedReports } from '../magnetic/api.ts';
-import type { MemoryStore } from '../memory/api.ts';
+import {
+  createMemoryStore,
+  followCatalog,
+  type MemoryStore,
+  openGenerations,
+} from '../memory/api.ts';
 import { InMemoryLogs } from '../substrate/wal/api.ts';
+import type { Sealer } from './sealer.ts';
 import { TileScheduler } from './tile-scheduler.ts';
 import { tileSettings } from './tile-settings.ts';
 import { TileWork, type TileWorkOptions } from './tile-work.ts';
@@ -139,6 +145,40 @@ describe('a seal', () => {
     expect(await settled(log, sealing)).toBe('nothing is sealed here');
     await inFlight;
     expect(sealedRows).toEqual([1, 1]);
+  });
+});
+
+describe('a replay of more rows than fit in memory', () => {
+  it('seals the frozen generation of a tile whose active one is deferred', async () => {
+    const log = await new InMemoryLogs().open('shard-0', { writer: 'test' });
+    const world = await newIngest({ log });
+    const { catalog, clock } = world;
+    const { id } = assertDefined(catalog.state.tiles.within(world.table().id)[0], 'a tile');
+    await world.write([record(1, 1), record(2, 2)]);
+    await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
+    await world.write([record(3, 3)]);
+
+    const memory = createMemoryStore({ memoryLimitBytes: 1 });
+    openGenerations(memory, catalog, 1);
+    followCatalog(memory, catalog, 1);
+    const sealedRows: number[][] = [];
+    const errors: unknown[] = [];
+    const seal: Sealer['seal'] = async ({ generations }) => {
+      sealedRows.push(generations.map(({ statistics }) => statistics.rows));
+      return { written: [], displaced: [], replaced: [], rejected: [] };
+    };
+    const scheduler = new TileScheduler({
+      ...(await partsOf(world)),
+      memory,
+      sealer: { seal, stop: async () => {} },
+      clock,
+      timers: { after: () => () => {}, every: () => () => {}, sleep: async () => {} },
+      logger: { info: () => {}, warn: () => {}, error: (what: unknown) => void errors.push(what) },
+    });
+    await memory.own(SHARD, log, { makeSpace: () => scheduler.makeSpace() });
+    expect(errors).toEqual([]);
+    expect(sealedRows).toEqual([[2]]);
+    expect(memory.usage().rows).toBe(1);
   });
 });
 

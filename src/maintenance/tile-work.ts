@@ -52,6 +52,7 @@ import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal } from './plan-seal.ts';
 import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
+import { cutRecord, cutTimeOf } from './tile-cut.ts';
 import type { TileTask } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
 
@@ -123,28 +124,37 @@ export class TileWork {
    * never overlap the sealed ones; out-of-order rows go into a new generation.
    */
   async flushHotRows(id: TileId): Promise<void> {
+    const { catalog, memory } = this.#options;
+    const found = this.#read(id);
+    const generations = found === undefined ? [] : generationsOf(found.tile);
+    const deferred = generations.findIndex((each) => memory.usageOf(each)?.isDeferred);
+    if (found !== undefined && deferred >= 0) {
+      // WAL replay has not read all of the tile's rows, so the position of a cut is unknown. Only
+      // older generations can be sealed, because the version rule depends on the order.
+      const frozen = generations.slice(0, deferred);
+      return await this.#sealFrozen({ ...found, tile: { ...found.tile, frozen } });
+    }
     await this.#cut(id, 1);
-    await this.seal(id, { roll: this.#isOpenAbove(id) });
-  }
-
-  #isOpenAbove(id: TileId): boolean {
-    const tile = this.#options.catalog.state.tiles.tile(id);
-    const newest = tile && this.#newestOf(tile);
-    return tile !== undefined && newest !== undefined && newest + 1n < tile.rectangle.timeHi;
+    await this.seal(id, { roll: cutTimeOf(catalog.state.tiles.tile(id), memory) !== undefined });
   }
 
   /** Writes a tile's hot rows as objects. With `roll`, writes continue into a new generation. */
   async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
     let drained = await this.#freeze(id, options.roll ?? false);
-    const { memory } = this.#options;
     let found = this.#read(id);
     // Another member may have frozen a further generation, whose writes are still in flight.
     while (found?.tile.frozen.some((generation) => !drained.includes(generation))) {
       drained = await this.#drain(id);
       found = this.#read(id);
     }
-    if (found === undefined || found.tile.frozen.length === 0) return;
-    const { frozen, rectangle } = found.tile;
+    if (found !== undefined) await this.#sealFrozen(found);
+  }
+
+  /** Writes the frozen generations, which have no writes in flight, as objects. */
+  async #sealFrozen(found: TileRead): Promise<void> {
+    const { memory } = this.#options;
+    const { id, frozen, rectangle } = found.tile;
+    if (frozen.length === 0) return;
     const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
     if (hasMisplaced) {
       if (!(await this.#moveMisplacedRows(found))) return;
@@ -225,40 +235,9 @@ export class TileWork {
       if (active === undefined) return;
       memory.rejectQueuedWrites(active);
       const spaceCuts = parts > 1 ? memory.spaceCuts(active, parts) : [];
-      await this.#commit(id, (state) => this.#cutRecord(state, id, spaceCuts));
+      await this.#commit(id, (state) => cutRecord(state, memory, { id, spaceCuts }));
     });
     reached('cut: recorded');
-  }
-
-  #cutRecord(
-    state: CatalogState,
-    id: TileId,
-    spaceCuts: readonly bigint[],
-  ): TileRecord | undefined {
-    const tile = state.tiles.tile(id);
-    const newest = tile && this.#newestOf(tile);
-    if (tile === undefined || newest === undefined || newest + 1n >= tile.rectangle.timeHi) {
-      return undefined;
-    }
-    const { spaceLo } = tile.rectangle;
-    const inside = spaceCuts.filter((cut) => cut > spaceLo);
-    const first = state.next.tile;
-    return {
-      v: 1,
-      kind: 'tile-cut',
-      tile: id,
-      at: String(newest + 1n),
-      spaceCuts: inside.map(String),
-      above: Array.from({ length: inside.length + 1 }, (_, at) => (first + at) as TileId),
-    };
-  }
-
-  #newestOf(tile: Tile): bigint | undefined {
-    const times = [
-      ...generationsOf(tile).map((one) => this.#options.memory.extentOf(one)?.newest),
-      ...storedIn(tile).map(({ maxTime }) => maxTime),
-    ].filter((time) => time !== undefined);
-    return times.length === 0 ? undefined : times.reduce((a, b) => (a > b ? a : b));
   }
 
   async #expire(id: TileId): Promise<void> {
@@ -334,7 +313,7 @@ export class TileWork {
     const { magnetic, settings, metrics } = this.#options;
     const { table, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
-    const job = plan.job(magnetic, settings.objectRowsMax);
+    const job = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
     let isCommitted = false;
     await this.#write(
@@ -370,7 +349,7 @@ export class TileWork {
     const source = { objects: [{ ...object, columns }], frozen: [] };
     const plan = planSeal({ table, tile: source, snapshots: [] });
     const job = assertDefined(
-      plan.job(magnetic, settings.objectRowsMax),
+      plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax),
       'a seal job for the object',
     );
     const points = ['change: written', 'change: put'] as const;

@@ -201,6 +201,8 @@ export interface GenerationUsage {
   readonly firstEntry: LogIndex | undefined;
   /** Bytes of the WAL from that entry on, which the generation keeps from being truncated. */
   readonly logBytes: number;
+  /** Set while WAL replay has deferred the generation, so that its rows are only in the WAL. */
+  readonly isDeferred?: boolean;
 }
 
 export interface TimeExtent {
@@ -249,11 +251,15 @@ export interface MemoryStore {
    * - with TileChanged if the rows must be routed again. None of the batch was written;
    * - with NotOwner if another process owns the shard. If this is detected during the write, rows
    *   may have reached the WAL. The new owner then has them, and accepts a retry as duplicates.
+   *
+   * With `isPartlyStored`, other rows of the request are stored already. The batch is then accepted
+   * even if memory is full, so that a request which is throttled for memory stores nothing.
    */
   write(
     generation: GenerationId,
     batch: WriteBatch,
     columnTypes: ColumnTypes,
+    isPartlyStored?: boolean,
   ): Promise<WriteOutcome>;
   /**
    * Makes the generation reject all further writes; queued writes fail with TileChanged. Resolves

@@ -144,10 +144,11 @@ class HotTiles implements MemoryStore {
     generation: GenerationId,
     batch: WriteBatch,
     columnTypes: ColumnTypes,
+    isPartlyStored = false,
   ): Promise<WriteOutcome> {
     const { shard, writer } = this.#get(generation);
     if (shard.refusal !== undefined) throw shard.refusal;
-    if (this.isFull()) {
+    if (!isPartlyStored && this.isFull()) {
       throw new ServiceError(
         'ThrottlingException',
         'The memory store is full. Please try again later.',
@@ -304,8 +305,9 @@ class HotTiles implements MemoryStore {
   }
 
   usageOf(generation: GenerationId): GenerationUsage | undefined {
-    const writer = this.#generations.get(generation)?.writer;
-    if (writer === undefined) return undefined;
+    const open = this.#generations.get(generation);
+    if (open === undefined) return undefined;
+    const { writer, shard } = open;
     const { series, chunks, memory, number, entries } = writer.tile;
     return {
       state: `${number}.${entries}`,
@@ -314,6 +316,7 @@ class HotTiles implements MemoryStore {
       bytes: memory.bytes,
       firstEntry: writer.firstEntry,
       logBytes: writer.logBytes,
+      isDeferred: shard.isDeferred(generation),
     };
   }
 
