@@ -1,8 +1,9 @@
 /**
  * Seals in this process and thread, with an engine that the caller provides. Some jobs are written
  * in tiny pieces and some compactions are abandoned, as happens with long rows and a full store.
+ * On request, the engine runs out of memory.
  */
-import type { Engine } from '../../src/engine/api.ts';
+import { type Engine, EngineError, SCAN_ROWS_MAX } from '../../src/engine/api.ts';
 import { writeSealJob } from '../../src/maintenance/seal/write-seal-job.ts';
 import {
   SealAbandoned,
@@ -11,27 +12,62 @@ import {
 } from '../../src/maintenance/seal-protocol.ts';
 import type { Sealer } from '../../src/maintenance/sealer.ts';
 import type { Slabs } from '../../src/memory/api.ts';
+import { type MemoryCounters, newMemoryCounters } from './sim-memory.ts';
+
+export type SealFault =
+  /** A slice fails at its `piece`th piece unless it has the smallest size. The job must succeed. */
+  | { readonly kind: 'large slices'; readonly piece: number }
+  /** Every job fails at its `piece`th piece, whatever the size. */
+  | { readonly kind: 'all slices'; readonly piece: number }
+  /** Every compaction is abandoned at its `checkpoint`th checkpoint. */
+  | { readonly kind: 'abandon'; readonly checkpoint: number };
 
 export class InPlaceSealer implements Sealer {
+  fault: SealFault | undefined;
   readonly #engine: Engine;
   readonly #slabs: Slabs;
+  readonly #counters: MemoryCounters;
   #jobs = 0;
   #sealing: Promise<unknown> = Promise.resolve();
 
-  constructor(engine: Engine, slabs: Slabs) {
+  constructor(engine: Engine, slabs: Slabs, counters = newMemoryCounters()) {
     this.#engine = engine;
     this.#slabs = slabs;
+    this.#counters = counters;
   }
 
   async seal(job: SealJob): Promise<SealResult> {
+    const { fault } = this;
     const number = ++this.#jobs;
+    const usual = number % 5 === 0 ? 1 : undefined;
+    const abandonAt = fault?.kind === 'abandon' ? fault.checkpoint : usual;
+    let checkpoints = 0;
     const checkpoint = (): void => {
-      if (job.isDeferrable && number % 5 === 0) throw new SealAbandoned();
+      if (!job.isDeferrable || ++checkpoints !== abandonAt) return;
+      this.#counters.abandonedCompactions++;
+      throw new SealAbandoned();
     };
-    const options = { checkpoint, ...(number % 4 === 0 && { pieceBytes: 2000 }) };
-    const sealing = writeSealJob(this.#engine, this.#slabs, job, options);
+    const isTiny = number % 4 === 0 && fault?.kind !== 'large slices';
+    const options = { checkpoint, ...(isTiny && { pieceBytes: 2000 }) };
+    const sealing = writeSealJob(this.#engineWith(fault), this.#slabs, job, options);
     this.#sealing = sealing.catch(() => {});
     return await sealing;
+  }
+
+  #engineWith(fault: SealFault | undefined): Engine {
+    const engine = this.#engine;
+    if (fault === undefined || fault.kind === 'abandon') return engine;
+    let pieces = 0;
+    const addScan: Engine['addScan'] = (source) => {
+      const isAffected = fault.kind === 'all slices' || (source.rowsEstimated ?? 0) > SCAN_ROWS_MAX;
+      if (!isAffected || ++pieces < fault.piece) return engine.addScan(source);
+      this.#counters[fault.kind === 'all slices' ? 'failedSeals' : 'retriedSlices']++;
+      throw new EngineError('out-of-memory', INJECTED);
+    };
+    return new Proxy(engine, {
+      get: (target, name: keyof Engine) =>
+        name === 'addScan' ? addScan : target[name].bind(target),
+    });
   }
 
   async atRest(): Promise<void> {
@@ -40,3 +76,6 @@ export class InPlaceSealer implements Sealer {
 
   async stop(): Promise<void> {}
 }
+
+/** The message of an injected failure. */
+export const INJECTED = 'the simulation denies the engine its memory';

@@ -2,6 +2,7 @@
 import type { MemoryStore } from '../../src/memory/api.ts';
 import type { Log } from '../../src/substrate/wal/api.ts';
 import { generationsOf, overlap, type Tile, WHOLE_PLANE } from '../../src/tiles/tile.ts';
+import { STORE_BYTES_MAX } from './sim-memory.ts';
 import { objectKeys, type World } from './world.ts';
 
 /** Checks that the tiles of a table cover the plane, and that no two share a point. */
@@ -54,6 +55,15 @@ export function checkFreed(memory: MemoryStore): string[] {
     faults.push(`${generations} generations without rows take ${usedBytes} bytes`);
   }
   return faults;
+}
+
+/** Checks, without pressure, open queries and hot tiles, that the store holds no memory. */
+export function checkReleased({ memory }: World): string[] {
+  const { usedBytes, limboBytes, series, rows, limitBytes } = memory.usage();
+  const held = Object.entries({ usedBytes, limboBytes, series, rows });
+  const violations = held.filter(([, n]) => n !== 0).map(([name, n]) => `${name} is ${n}, not 0`);
+  if (limitBytes !== STORE_BYTES_MAX) violations.push(`the store's limit stays at ${limitBytes}`);
+  return violations;
 }
 
 export function checkTrimmed({ first, durable }: Log): string[] {

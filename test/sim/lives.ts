@@ -12,10 +12,12 @@ import { expect, test } from 'vitest';
 import { testSeed } from '../support/test-seed.ts';
 import { simulate } from './simulation.ts';
 
+const STEPS = 220;
 /** Even, because the two files could otherwise use the same seeds. */
 const seed = 2 * testSeed;
-const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 300);
+const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? STEPS);
 const lives = Number(process.env['TESSERA_SIM_LIVES'] ?? 1);
+const isDefaultRun = testSeed === 1 && steps === STEPS && lives === 1;
 
 /** Runs the simulation with every other seed, starting at `first`. */
 export function testLives(first: 0 | 1): void {
@@ -46,6 +48,9 @@ export function testLives(first: 0 | 1): void {
       if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
       // A run in which nothing happened would prove nothing.
       expect(report.rowsCompared).toBeGreaterThan(steps);
+      // Other seeds and lengths may miss a situation by chance.
+      const missed = Object.entries(report.memory).filter(([, count]) => count === 0);
+      if (isDefaultRun) expect(missed).toEqual([]);
     },
   );
 }

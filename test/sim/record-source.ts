@@ -10,6 +10,12 @@ import { timeText } from './sim-record.ts';
 const MINUTE = 60_000_000_000n;
 const HOUR = 60n * MINUTE;
 
+/** Kinds of records that take much memory for their number. */
+export const SHAPES = ['long strings', 'sparse columns', 'new series'] as const;
+export type Shape = (typeof SHAPES)[number];
+
+const SPARSE_COLUMNS = 48;
+
 export interface RecordWishes {
   readonly nowNanos: bigint;
   readonly memoryHours: number;
@@ -20,6 +26,8 @@ export interface RecordWishes {
   readonly isDistinct: boolean;
   /** Whether there are only a few series, so that requests write to the same ones. */
   readonly isNarrow: boolean;
+  /** The shape of the new records. By default they are small. */
+  readonly shape?: Shape | undefined;
 }
 
 export class RecordSource {
@@ -43,6 +51,17 @@ export class RecordSource {
     return records.slice(0, 100);
   }
 
+  /** Records of two series with consecutive times, which have more columns than a seal's piece. */
+  backfill(fromNanos: bigint, count: number): SimRecord[] {
+    return Array.from({ length: count }, (_, at) => ({
+      dimensions: { host: `bulk${at % 2}`, region: 'eu' },
+      measureName: 'bulk',
+      value: { serial: this.#bigint(), [`sparse${(at >> 6) % SPARSE_COLUMNS}`]: this.#double() },
+      time: fromNanos + BigInt(at),
+      version: 1n,
+    }));
+  }
+
   /** The largest age of the records in a batch. */
   #lateness({ memoryHours, magneticDays }: RecordWishes): bigint {
     const memory = BigInt(memoryHours) * HOUR;
@@ -54,11 +73,12 @@ export class RecordSource {
     return memory + magnetic + 2n * HOUR;
   }
 
-  #new({ nowNanos, isDistinct, isNarrow }: RecordWishes, lateness: bigint): SimRecord {
+  #new({ nowNanos, isDistinct, isNarrow, shape }: RecordWishes, lateness: bigint): SimRecord {
     const back = (lateness * BigInt(this.#random.integer(1_000_000))) / 1_000_000n;
     const ahead = this.#one(30) ? BigInt(this.#random.integer(20)) * MINUTE : 0n;
     const grain = this.#one(4) ? 1n : this.#one(2) ? 1_000_000n : 30_000_000_000n;
     const time = ((nowNanos - back + ahead) / grain) * grain;
+    if (shape !== undefined) return { ...this.#shaped(shape), time, version: 1n };
     if (isNarrow) {
       const dimensions = { host: `h${this.#random.integer(2)}` };
       return { dimensions, measureName: 'count0', value: this.#bigint(), time, version: 1n };
@@ -68,6 +88,35 @@ export class RecordSource {
     if (this.#one(40)) dimensions[`rack${this.#random.integer(2)}`] = 'r';
     const version = this.#one(4) ? BigInt(1 + this.#random.integer(5)) : 1n;
     return { dimensions, ...this.#measured(isDistinct), time, version };
+  }
+
+  #shaped(shape: Shape): Omit<SimRecord, 'time' | 'version'> {
+    const host = `h${this.#random.integer(10)}`;
+    if (shape === 'long strings') {
+      const value = { serial: this.#bigint(), v: this.#longVarchar() };
+      return { dimensions: { host }, measureName: 'stats0', value };
+    }
+    if (shape === 'new series') {
+      const dimensions = { host, pod: this.#noise(100 + this.#random.integer(900)) };
+      return { dimensions, measureName: 'count1', value: this.#bigint() };
+    }
+    const value: Record<string, Cell> = { serial: this.#bigint() };
+    for (let cells = 1 + this.#random.integer(4); cells > 0; cells--) {
+      value[`sparse${this.#random.integer(SPARSE_COLUMNS)}`] = this.#double();
+    }
+    return { dimensions: { host }, measureName: `stats${this.#random.integer(4)}`, value };
+  }
+
+  #longVarchar(): Cell {
+    const text = this.#noise(1000 + this.#random.integer(900));
+    return { type: 'VARCHAR', sent: text, read: text };
+  }
+
+  /** A string that hardly compresses. */
+  #noise(length: number): string {
+    let text = '';
+    while (text.length < length) text += this.#random.integer(2 ** 30).toString(36);
+    return text.slice(0, length);
   }
 
   #measured(isDistinct: boolean): Pick<SimRecord, 'measureName' | 'value'> {

@@ -1,8 +1,12 @@
-/** Runs the simulation's row-changing statements. The query engine finds the affected rows. */
+/** Generates and runs the simulation's mutations. The query engine finds the affected rows. */
 import { readRows } from '../../src/engine/api.ts';
+import type { Random } from '../../src/host/random.ts';
 import type { ResultRow, RowsChange } from '../../src/query/execute/api.ts';
 import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
 import { OWNER } from '../support/new-catalog.ts';
+import { isPositive, randomCondition } from './sim-query.ts';
+import type { SimRecord } from './sim-record.ts';
+import type { TableModel } from './table-model.ts';
 import type { Ground, World } from './world.ts';
 
 /** Resolves with the number of rows. */
@@ -19,4 +23,50 @@ export async function changeBy(
   const caller = { accountId: '', accessKeyId: '' };
   const change = { ...prepared.mutation, caller, execute, queryId: sql };
   return (await changeRows(change, new AbortController().signal)).rows;
+}
+
+/** A statement that changes rows. */
+export interface RowsStatement {
+  readonly sql: string;
+  /**
+   * Applies the same change to the model, and returns the row count. `found` has all rows of the
+   * table at that point, as strings.
+   */
+  readonly apply: (found: ReadonlySet<string>) => number;
+}
+
+/** What an UPDATE adds to numbers. */
+const ADDED = 1_000_000_000_007n;
+
+function withAdded(record: SimRecord): SimRecord {
+  const text = `${BigInt(`${record.value['sent']}`) + ADDED}`;
+  return { ...record, value: { type: 'BIGINT', sent: text, read: text } };
+}
+
+/** A DELETE, UNDELETE or UPDATE, and what it does to the model. */
+export function randomChange(
+  random: Random,
+  table: string,
+  model: TableModel,
+  nowNanos: bigint,
+): RowsStatement {
+  const { sql, holds } = randomCondition(random, nowNanos);
+  const kind = random.integer(4);
+  if (kind === 0) {
+    return {
+      sql: `UNDELETE FROM sim.${table} WHERE ${sql}`,
+      apply: (found) => model.undeleted(holds, nowNanos, found),
+    };
+  }
+  if (kind === 1) {
+    const value = 'measure_value::bigint';
+    return {
+      sql: `UPDATE sim.${table} SET ${value} = ${value} + ${ADDED} WHERE ${value} > 0 AND ${sql}`,
+      apply: () => model.updated((record) => isPositive(record) && holds(record), withAdded),
+    };
+  }
+  return {
+    sql: `DELETE FROM sim.${table} WHERE ${sql}`,
+    apply: () => model.deleted(holds, nowNanos),
+  };
 }

@@ -4,34 +4,29 @@
  *   writes       one request; or many at once, concurrent with background work
  *   maintenance  the scheduler runs until idle; a seal, cut, compaction or merge of a random tile
  *   changes      retention, magnetic writes, the clock, rows by statements, a re-created table
+ *   memory       pressure that lasts some steps; seals that run out of memory (memory-steps.ts)
  *   exits        a restart; a kill during writes, at a random point of background work
  *
  * Queries are opened in one step and read some steps later. The seed determines everything except
  * the order in which the engine's threads finish.
  */
 
-import { writeRecords } from '../../src/api/timestream/operations/write-records.ts';
 import { assert } from '../../src/base/assert.ts';
 import type { Random } from '../../src/host/random.ts';
 import { CRASH_POINTS, tileSettings } from '../../src/maintenance/api.ts';
 import { spaceOf } from '../../src/memory/api.ts';
-import { generationsOf, type Tile } from '../../src/tiles/api.ts';
-import { CONTEXT } from '../support/new-ingest.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { checkFreed, checkTrimmed, treeFaults, untidiness } from './invariants.ts';
+import { MemorySteps } from './memory-steps.ts';
 import { RecordSource, type RecordWishes } from './record-source.ts';
-import { changeBy } from './sim-change.ts';
+import { changeBy, type RowsStatement, randomChange } from './sim-change.ts';
 import { turn } from './sim-logs.ts';
-import {
-  everything,
-  isPositive,
-  type OpenQuery,
-  openQuery,
-  randomCondition,
-  randomQuery,
-} from './sim-query.ts';
-import { keyOf, type SimRecord, seriesOf, wireRecord } from './sim-record.ts';
-import { type Rejection, TableModel, type TableRules } from './table-model.ts';
+import { type MemoryCounters, STORE_BYTES_MAX } from './sim-memory.ts';
+import { everything, type OpenQuery, openQuery, randomQuery } from './sim-query.ts';
+import { keyOf, type SimRecord, seriesOf } from './sim-record.ts';
+import { sealBusiestTile, workOnRandomTiles } from './sim-tile-work.ts';
+import { type Send, senderOf, type WriteResponse } from './sim-write.ts';
+import { TableModel, type TableRules } from './table-model.ts';
 import { type Ground, newGround, openWorld, type World } from './world.ts';
 
 /** The names of the tables. `beta` has a partition key of its own. */
@@ -53,10 +48,8 @@ interface LaterQuery {
 interface SentWrite {
   readonly table: TableName;
   readonly records: readonly SimRecord[];
-  readonly answer: Promise<Answer>;
+  readonly answer: Promise<WriteResponse>;
 }
-
-type Answer = { readonly rejected: readonly Rejection[] } | { readonly error: unknown };
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -70,12 +63,13 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const random = seededRandom(options.seed);
   const hotRows = 40 + random.integer(160);
   const settings = {
-    ...tileSettings({ hotRowsMax: hotRows, shards: 1 }),
+    ...tileSettings({ hotRowsMax: hotRows, shards: 1, storeBytesMax: STORE_BYTES_MAX }),
     objectRowsMax: 40 + random.integer(400),
+    objectBytesMax: 20_000 + random.integer(40_000),
     rowsPerSecondMax: 50 + random.integer(400),
     splitPartsMax: 3,
     // Some runs have constant memory pressure, or a WAL that is too long.
-    ...(random.integer(4) === 0 && { pressureBegin: 0.0015, pressureEnd: 0.001 }),
+    ...(random.integer(4) === 0 && { pressureBegin: 0.4, pressureEnd: 0.25 }),
     ...(random.integer(4) === 0 && { logBytesMax: 40_000 }),
   };
   const ground = await newGround(random, settings);
@@ -87,21 +81,25 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
 
 export interface SimulationReport {
   readonly steps: Record<string, number>;
+  readonly memory: MemoryCounters;
   rowsCompared: number;
   tilesMax: number;
   objectsMax: number;
 }
 
 class Simulation {
-  readonly report: SimulationReport = { steps: {}, rowsCompared: 0, tilesMax: 0, objectsMax: 0 };
+  readonly report: SimulationReport;
   readonly #ground: Ground;
   readonly #random: Random;
   readonly #options: SimulationOptions;
   readonly #source: RecordSource;
   readonly #models = new Map<TableName, TableModel>();
+  readonly #memorySteps: MemorySteps<TableName>;
+  /** Tables that have refused a write since they were last compared with the model. */
+  readonly #throttled = new Set<TableName>();
   #later: LaterQuery[] = [];
   #world!: World;
-  #post!: (json: string) => Promise<unknown>;
+  #send!: Send;
   #step = 0;
 
   constructor(ground: Ground, random: Random, options: SimulationOptions) {
@@ -109,38 +107,62 @@ class Simulation {
     this.#random = random;
     this.#options = options;
     this.#source = new RecordSource(random);
+    const memory = ground.simMemory.counters;
+    this.report = { steps: {}, memory, rowsCompared: 0, tilesMax: 0, objectsMax: 0 };
+    this.#memorySteps = new MemorySteps(ground, {
+      world: () => this.#world,
+      anyTable: () => this.#anyTable(),
+      write: (table, records) => this.#writeRecords(table, records),
+      records: (table, shape) =>
+        this.#records(table, { isDistinct: false, isNarrow: false, shape }),
+      backfill: (count) => this.#source.backfill(this.#now, count),
+      changeRows: (table, statement) => this.#changeRows(table, statement),
+      model: (table) => this.#model(table),
+      settle: () => this.#settle(),
+      restart: () => this.#restart(),
+      finishQueries: () => this.#finishQueries(),
+      fail: (what) => this.#fail(what),
+    });
   }
 
   async run(): Promise<void> {
     await this.#open();
     await this.#world.catalog.own.createDatabase({ name: 'sim', region: 'us-east-1' });
     for (const table of TABLES) await this.#create(table);
+    const backfillStep = 1 + this.#random.integer(this.#options.steps);
     for (this.#step = 1; this.#step <= this.#options.steps; this.#step++) {
-      const [name, act] = this.#choose();
+      const [name, act] =
+        this.#step === backfillStep
+          ? (['backfill', () => this.#memorySteps.backfill()] as const)
+          : this.#choose();
       this.report.steps[name] = (this.report.steps[name] ?? 0) + 1;
       this.#options.onStep?.(`${this.#step} ${name}`);
       await act();
+      await this.#memorySteps.afterStep(name);
       await this.#check();
     }
     await this.#end();
   }
 
   #choose(): readonly [string, () => Promise<void>] {
+    // Pressure lasts only a few steps, so the rare steps that it may disturb become more likely.
+    const boost = this.#ground.simMemory.pressure === 'sustained' ? 10 : 1;
     const weighted: readonly (readonly [number, string, () => Promise<void>])[] = [
       [560, 'write', () => this.#write()],
-      [60, 'burst', () => this.#burst()],
+      [14, 'pressure', () => this.#memorySteps.applyPressure()],
+      [60 * boost, 'burst', () => this.#burst()],
       [40, 'settle', () => this.#settle()],
-      [40, 'tile work', () => this.#tileWork()],
+      [40, 'tile work', () => workOnRandomTiles(this.#world, this.#anyTable(), this.#random)],
       [60, 'query later', () => this.#queryLater()],
       [60, 'minutes', () => this.#advance(1 + this.#random.integer(20))],
       [20, 'hours', () => this.#advance(60 * (1 + this.#random.integer(8)))],
       [18, 'days', () => this.#advance(24 * 60 * (1 + this.#random.integer(3)))],
       [14, 'retention', () => this.#changeRules()],
       [10, 'delete', () => this.#recreate()],
-      [30, 'change rows', () => this.#changeRows()],
-      [8, 'killed change', () => this.#killChanging()],
-      [8, 'restart', () => this.#restart()],
-      [12, 'kill', () => this.#kill()],
+      [30 * boost, 'change rows', () => this.#changeRows()],
+      [8 * boost, 'killed change', () => this.#killChanging()],
+      [8 * boost, 'restart', () => this.#restart()],
+      [12 * boost, 'kill', () => this.#kill()],
     ];
     const total = weighted.reduce((sum, [weight]) => sum + weight, 0);
     let at = this.#random.integer(total);
@@ -165,14 +187,18 @@ class Simulation {
 
   async #open(): Promise<void> {
     this.#world = await openWorld(this.#ground);
-    const write = writeRecords(this.#world);
-    this.#post = (json) => write(Buffer.from(json), CONTEXT);
+    const { faults } = this.#world;
+    if (faults.length > 0) this.#fail(`recovery failed: ${JSON.stringify(faults, errorText)}`);
+    this.#send = senderOf(this.#world);
     for (const model of this.#models.values()) model.forgetGenerations();
   }
 
   // --- writes ---
 
-  #records(table: TableName, options: Pick<RecordWishes, 'isDistinct' | 'isNarrow'>): SimRecord[] {
+  #records(
+    table: TableName,
+    options: Pick<RecordWishes, 'isDistinct' | 'isNarrow' | 'shape'>,
+  ): SimRecord[] {
     const model = this.#model(table);
     const { memoryHours, magneticDays } = model.rules;
     const wishes = { nowNanos: this.#now, memoryHours, magneticDays, stored: model.rows };
@@ -181,36 +207,33 @@ class Simulation {
 
   async #write(): Promise<void> {
     const table = this.#anyTable();
-    const records = this.#records(table, { isDistinct: false, isNarrow: false });
-    if (records.length === 0) return;
-    this.#accept(table, records, await this.#send(table, records), true);
+    const shape = this.#memorySteps.anyShape();
+    await this.#writeRecords(
+      table,
+      this.#records(table, { isDistinct: false, isNarrow: false, shape }),
+    );
   }
 
-  async #send(table: TableName, records: readonly SimRecord[]): Promise<Answer> {
-    const request = { DatabaseName: 'sim', TableName: table, Records: records.map(wireRecord) };
-    try {
-      await this.#post(JSON.stringify(request));
-      return { rejected: [] };
-    } catch (error) {
-      const { name, detail } = error as { name: string; detail?: Record<string, unknown> };
-      if (name !== 'RejectedRecordsException') return { error };
-      const rejected = (detail?.['RejectedRecords'] ?? []) as readonly {
-        readonly RecordIndex: number;
-        readonly Reason: string;
-        readonly ExistingVersion?: number | bigint;
-      }[];
-      return {
-        rejected: rejected.map(({ RecordIndex: index, Reason: reason, ExistingVersion }) => ({
-          index,
-          reason,
-          existingVersion: ExistingVersion === undefined ? undefined : BigInt(ExistingVersion),
-        })),
-      };
-    }
+  /** Resolves with false if the request was throttled. */
+  async #writeRecords(table: TableName, records: readonly SimRecord[]): Promise<boolean> {
+    if (records.length === 0) return true;
+    const response = await this.#send(table, records);
+    this.#accept(table, records, response, true);
+    return !('isThrottled' in response);
   }
 
-  #accept(table: TableName, records: readonly SimRecord[], answer: Answer, isQuiet: boolean): void {
+  #accept(
+    table: TableName,
+    records: readonly SimRecord[],
+    answer: WriteResponse,
+    isQuiet: boolean,
+  ): void {
     if ('error' in answer) throw answer.error;
+    if ('isThrottled' in answer) {
+      this.report.memory.throttledWrites++;
+      this.#throttled.add(table);
+      return;
+    }
     const { catalog } = this.#world;
     const { id } = catalog.own.table({ database: 'sim', table });
     const generationOf = (record: SimRecord): number | undefined => {
@@ -244,7 +267,8 @@ class Simulation {
     const isNarrow = this.#random.integer(2) === 0;
     for (let at = 0; at < requests; at++) {
       const table = this.#anyTable();
-      const records = this.#records(table, { isDistinct, isNarrow }).filter((record) => {
+      const shape = this.#memorySteps.anyShape();
+      const records = this.#records(table, { isDistinct, isNarrow, shape }).filter((record) => {
         const key = `${table} ${keyOf(record)}`;
         return !taken.has(key);
       });
@@ -279,45 +303,7 @@ class Simulation {
       for (let turns = this.#random.integer(20); turns > 0; turns--) await turn();
     }
     if (kind < 3) return await scheduler.settle();
-    await this.#tileWork();
-  }
-
-  async #tileWork(): Promise<void> {
-    const { catalog, work } = this.#world;
-    const { id: table } = catalog.own.table({ database: 'sim', table: this.#anyTable() });
-    for (let repeats = 1 + this.#random.integer(3); repeats > 0; repeats--) {
-      const tiles = catalog.state.tiles.within(table);
-      // Tiles with hot rows are few among many.
-      const hot = tiles.filter((tile) => generationsOf(tile).length > 0);
-      const some = hot.length > 0 && this.#random.integer(4) > 0 ? hot : tiles;
-      const tile = some[this.#random.integer(some.length)];
-      if (tile !== undefined) await this.#workOn(tile, work);
-    }
-  }
-
-  /** The tile with the most hot generations. */
-  async #sealAny(table = this.#anyTable()): Promise<void> {
-    const { catalog, work } = this.#world;
-    const { id } = catalog.own.table({ database: 'sim', table });
-    const [tile] = catalog.state.tiles
-      .within(id)
-      .toSorted((a, b) => generationsOf(b).length - generationsOf(a).length);
-    if (tile !== undefined) await work.seal(tile.id, { roll: true });
-  }
-
-  async #workOn({ id, objects }: Tile, work: World['work']): Promise<void> {
-    const kind = this.#random.integer(10);
-    if (kind < 4) return await work.seal(id, { roll: true });
-    if (kind < 5) return await work.seal(id);
-    if (kind < 8) return await work.run(id, { kind: 'cut', parts: 1 + this.#random.integer(4) });
-    if (kind < 9 && objects.length > 0) {
-      const keys = objects.map(({ key }) => key).slice(this.#random.integer(objects.length));
-      return await work.run(id, { kind: 'compact', keys });
-    }
-    const above = this.#world.catalog.state.tiles.tile(id)
-      ? this.#world.catalog.state.tiles.mergeable(id)
-      : undefined;
-    if (above !== undefined) await work.run(id, { kind: 'merge', above });
+    await workOnRandomTiles(this.#world, this.#anyTable(), this.#random);
   }
 
   // --- changes ---
@@ -364,7 +350,7 @@ class Simulation {
   async #recreate(): Promise<void> {
     const table = this.#anyTable();
     const isBusy = this.#random.integer(2) === 0;
-    const work = isBusy ? this.#sealAny(table) : Promise.resolve();
+    const work = isBusy ? sealBusiestTile(this.#world, table) : Promise.resolve();
     const sent: SentWrite[] = [];
     if (isBusy) await this.#sendMany(3, { isDistinct: false, sent });
     for (let turns = this.#random.integer(200); isBusy && turns > 0; turns--) await turn();
@@ -381,35 +367,11 @@ class Simulation {
     await this.#create(table);
   }
 
-  /** A DELETE, UNDELETE or UPDATE, and what it does to the model. */
-  #anyChange(table: TableName): RowsStatement {
-    const model = this.#model(table);
-    const { sql, holds } = randomCondition(this.#random, this.#now);
-    const kind = this.#random.integer(4);
-    if (kind === 0) {
-      return {
-        sql: `UNDELETE FROM sim.${table} WHERE ${sql}`,
-        apply: (found) => model.undeleted(holds, this.#now, found),
-      };
-    }
-    if (kind === 1) {
-      const value = 'measure_value::bigint';
-      return {
-        sql: `UPDATE sim.${table} SET ${value} = ${value} + ${ADDED} WHERE ${value} > 0 AND ${sql}`,
-        apply: () => model.updated((record) => isPositive(record) && holds(record), withAdded),
-      };
-    }
-    return {
-      sql: `DELETE FROM sim.${table} WHERE ${sql}`,
-      apply: () => model.deleted(holds, this.#now),
-    };
-  }
-
   /** Changes some rows, now and then while background work replaces their objects. */
-  async #changeRows(): Promise<void> {
-    const table = this.#anyTable();
-    if (!this.#isWritten(table)) return;
-    const { sql, apply } = this.#anyChange(table);
+  async #changeRows(table = this.#anyTable(), statement?: RowsStatement): Promise<void> {
+    if (statement === undefined && !this.#isWritten(table)) return;
+    const { sql, apply } =
+      statement ?? randomChange(this.#random, table, this.#model(table), this.#now);
     const work = this.#random.integer(2) === 0 ? this.#world.scheduler.settle() : undefined;
     const rows = await changeBy(this.#ground, this.#world, sql);
     await work;
@@ -430,7 +392,7 @@ class Simulation {
     const world = this.#world;
     const points = CRASH_POINTS.filter((point) => /^(change|seal)/.test(point));
     world.dieAt(points[this.#random.integer(points.length)]);
-    const { sql, apply } = this.#anyChange(table);
+    const { sql, apply } = randomChange(this.#random, table, this.#model(table), this.#now);
     let state: 'open' | 'answered' | 'failed' = 'open';
     changeBy(this.#ground, world, sql).then(
       () => {
@@ -468,14 +430,17 @@ class Simulation {
     const endWaiting = () => {
       turns = 0;
     };
-    const work = isLed && this.#random.integer(2) === 0 ? this.#sealAny() : this.#anyWork();
+    const work =
+      isLed && this.#random.integer(2) === 0
+        ? sealBusiestTile(this.#world, this.#anyTable())
+        : this.#anyWork();
     work.then(endWaiting, endWaiting);
     const sent: SentWrite[] = [];
     const sending = this.#sendMany(3, { isDistinct: true, sent });
     for (; turns > 0 && !world.isDead; turns--) await turn();
     await sending;
     await world.kill();
-    const answers = new Map<unknown, Answer>();
+    const answers = new Map<unknown, WriteResponse>();
     for (const one of sent) void one.answer.then((answer) => answers.set(one, answer));
     await turn();
     await this.#open();
@@ -494,6 +459,7 @@ class Simulation {
   }
 
   async #end(): Promise<void> {
+    await this.#memorySteps.releasePressure();
     await this.#finishQueries();
     // By then all rows are late, and have waited long enough to be sealed.
     this.#ground.clock.advance(25 * 3_600_000);
@@ -524,7 +490,7 @@ class Simulation {
 
   #isWritten(table: TableName): boolean {
     const { schema } = this.#world.catalog.own.table({ database: 'sim', table });
-    return ['host', 'region'].every((name) => schema.dimensionId(name) !== undefined);
+    return ['host', 'region', 'measure_value::bigint'].every((name) => schema.column(name));
   }
 
   async #queryLater(): Promise<void> {
@@ -545,6 +511,12 @@ class Simulation {
   async #check(): Promise<void> {
     for (const model of this.#models.values()) model.passTime(this.#now);
     await this.#finishQueries(this.#step);
+    for (const table of this.#throttled) {
+      const { sql, expected } = everything(table);
+      const found = await this.#open_(sql).rows();
+      this.#compare(`after throttling, ${sql}`, found, expected(this.#model(table).rows));
+    }
+    this.#throttled.clear();
     const table = this.#anyTable();
     if (this.#random.integer(this.#options.leisure) === 0 && this.#isWritten(table)) {
       const query = randomQuery(this.#random, table, this.#now);
@@ -575,31 +547,17 @@ class Simulation {
     const [left, right] = [new Set(found), new Set(expected)];
     const tooMany = found.filter((row, at) => !right.has(row) || found[at - 1] === row);
     const missing = expected.filter((row) => !left.has(row));
-    const some = (rows: readonly string[]) => `${rows.length}\n  ${rows.slice(0, 5).join('\n  ')}`;
+    const some = (rows: readonly string[]) =>
+      `${rows.length}\n  ${rows
+        .slice(0, 5)
+        .map((row) => row.slice(0, 400))
+        .join('\n  ')}`;
     this.#fail(`${sql}\ntoo many: ${some(tooMany)}\nmissing: ${some(missing)}`);
   }
 
   #fail(what: string): never {
     throw new Error(`seed ${this.#options.seed}, step ${this.#step}: ${what}`);
   }
-}
-
-/** A statement that changes rows. */
-interface RowsStatement {
-  readonly sql: string;
-  /**
-   * Applies the same change to the model, and returns the row count. `found` has all rows of the
-   * table at that point, as strings.
-   */
-  readonly apply: (found: ReadonlySet<string>) => number;
-}
-
-/** What an UPDATE adds to numbers. */
-const ADDED = 1_000_000_000_007n;
-
-function withAdded(record: SimRecord): SimRecord {
-  const text = `${BigInt(`${record.value['sent']}`) + ADDED}`;
-  return { ...record, value: { type: 'BIGINT', sent: text, read: text } };
 }
 
 function isSame(found: readonly string[], expected: readonly string[]): boolean {

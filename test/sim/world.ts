@@ -11,6 +11,7 @@ import { catalogModel, createCatalog, storedObjects } from '../../src/catalog/ap
 import { type Engine, openEngine } from '../../src/engine/api.ts';
 import { ManualClock } from '../../src/host/clock.ts';
 import type { Disk } from '../../src/host/disk.ts';
+import type { MemoryBudget } from '../../src/host/memory-budget.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { type Random, systemRandom } from '../../src/host/random.ts';
@@ -39,6 +40,7 @@ import type { ChangeRows } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import { decodeObject } from '../../src/scan/decode-object.ts';
 import { ObjectCache } from '../../src/scan/object-cache/object-cache.ts';
+import { addSlabConsumers } from '../../src/server/memory-budget.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
 import { DirectoryObjects } from '../../src/substrate/objects/api.ts';
 import type { Log } from '../../src/substrate/wal/api.ts';
@@ -47,6 +49,7 @@ import { seededRandom } from '../support/seeded-random.ts';
 import { InPlaceSealer } from './in-place-sealer.ts';
 import { MortalObjects } from './mortal-objects.ts';
 import { SimLogs } from './sim-logs.ts';
+import { SimMemory, STORE_BYTES_MAX } from './sim-memory.ts';
 
 const MB = 1024 * 1024;
 /** The size of the object cache, which fits only some of the objects. */
@@ -73,6 +76,7 @@ const unsyncedDisk: Disk = {
 
 export interface Ground {
   readonly logs: SimLogs;
+  readonly simMemory: SimMemory;
   readonly directory: string;
   readonly clock: ManualClock;
   readonly random: Random;
@@ -97,6 +101,7 @@ export async function newGround(random: Random, settings: TileSettings): Promise
   return {
     // The logs have their own random generator, because they draw from it in no fixed order.
     logs: new SimLogs(seededRandom(random.integer(2 ** 32))),
+    simMemory: new SimMemory(),
     directory,
     clock: new ManualClock(START_MS),
     random,
@@ -114,12 +119,16 @@ export async function newGround(random: Random, settings: TileSettings): Promise
 export interface World {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
+  readonly budget: MemoryBudget;
+  readonly sealer: InPlaceSealer;
   readonly magnetic: MagneticStore;
   readonly objectCache: ObjectCache;
   readonly objects: MortalObjects;
   readonly ingest: Ingest;
   readonly scheduler: TileScheduler;
   readonly work: TileWork;
+  /** Like `work`, but as if the server had been started with other settings. */
+  workWith(settings: Partial<TileSettings>): TileWork;
   readonly changeRows: ChangeRows;
   /** Runs the work that is due when the scheduler's timer fires. */
   beat(): void;
@@ -136,7 +145,7 @@ export interface World {
 }
 
 export async function openWorld(ground: Ground): Promise<World> {
-  const { clock, settings, directory } = ground;
+  const { clock, settings, directory, simMemory } = ground;
   const faults: unknown[] = [];
   const logger = {
     warn: (...what: unknown[]) => void faults.push(what),
@@ -173,7 +182,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     magnetic.retire(change.tiles.retired);
     objectCache.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
   });
-  const memory = createMemoryStore({ memoryLimitBytes: 256 * MB });
+  const memory = createMemoryStore({ memoryLimitBytes: STORE_BYTES_MAX });
   const objectCache = new ObjectCache({
     memory,
     magnetic,
@@ -181,11 +190,13 @@ export async function openWorld(ground: Ground): Promise<World> {
     decode: ({ resident }) => decodeObject(ground.queryEngine, resident),
     onFailed: (error) => faults.push(error),
   });
+  const budget = simMemory.newBudget();
+  addSlabConsumers(budget, memory, objectCache);
+  simMemory.notify(budget);
   openGenerations(memory, catalog, 1);
-  await memory.own(0 as ShardId, log);
   followCatalog(memory, catalog, 1);
-  const ingest = new Ingest({ catalog, memory, clock });
-  const sealer = new InPlaceSealer(ground.sealEngine, memory.slabs);
+  const ingest = new Ingest({ catalog, memory, clock, timers: simMemory });
+  const sealer = new InPlaceSealer(ground.sealEngine, memory.slabs, simMemory.counters);
   let deadline: CrashPoint | undefined;
   let isDead = false;
   const die = (): void => {
@@ -222,10 +233,20 @@ export async function openWorld(ground: Ground): Promise<World> {
     sleep: async () => {},
   };
   const scheduler = new TileScheduler({ ...parts, clock, timers, logger });
+  await memory.own(0 as ShardId, log, {
+    makeSpace() {
+      simMemory.counters.replayPasses++;
+      return scheduler.makeSpace();
+    },
+  });
   scheduler.start();
+  const workWith: World['workWith'] = (changed) =>
+    new TileWork({ clock, ...parts, settings: { ...settings, ...changed }, metrics: undefined });
   return {
     catalog,
     memory,
+    budget,
+    sealer,
     magnetic,
     objectCache,
     objects,
@@ -234,7 +255,8 @@ export async function openWorld(ground: Ground): Promise<World> {
     beat: () => {
       for (const callback of beats) callback();
     },
-    work: new TileWork({ clock, ...parts, metrics: undefined }),
+    work: workWith({}),
+    workWith,
     changeRows: rowChanges({
       ...parts,
       clock,
