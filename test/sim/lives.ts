@@ -12,7 +12,7 @@ import { expect, test } from 'vitest';
 import { testSeed } from '../support/test-seed.ts';
 import { simulate } from './simulation.ts';
 
-const STEPS = 220;
+const STEPS = 200;
 /** Even, because the two files could otherwise use the same seeds. */
 const seed = 2 * testSeed;
 const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? STEPS);

@@ -3,7 +3,7 @@
  *
  *   pressure   the budget sees a large resident size for the next steps. If the pressure is
  *              sustained, large rows fill the store, and maintenance fails for lack of memory
- *   backfill   a seal and a mutation of many rows succeed only in smaller slices
+ *   backfill   a seal of many rows succeeds only in smaller slices, and half of them are deleted
  */
 import { sumOf } from '../../src/base/arithmetic.ts';
 import { SCAN_ROWS_MAX } from '../../src/engine/api.ts';
@@ -29,6 +29,7 @@ export interface MemoryStepsDeps<Table> {
   changeRows(table: Table, statement: RowsStatement): Promise<void>;
   settle(): Promise<void>;
   restart(): Promise<void>;
+  recreate(table: Table): Promise<void>;
   finishQueries(): Promise<void>;
   fail(what: string): never;
 }
@@ -48,10 +49,10 @@ export class MemorySteps<Table extends string> {
     this.#deps = deps;
   }
 
-  /** The shape of the next request. Most have small rows unless there is pressure. */
+  /** The shape of the next request. It has small rows unless there is pressure. */
   anyShape(): Shape | undefined {
     const { random } = this.#ground;
-    return SHAPES[random.integer(this.#stepsLeft > 0 ? SHAPES.length + 2 : 60)];
+    return this.#stepsLeft > 0 ? SHAPES[random.integer(SHAPES.length + 1)] : undefined;
   }
 
   async applyPressure(): Promise<void> {
@@ -72,16 +73,16 @@ export class MemorySteps<Table extends string> {
     simMemory.pressure = pressure;
     simMemory.notify(this.#deps.world().budget);
     if (pressure !== 'sustained') return;
-    if (isOverfull && (isSevere || random.integer(2) === 0)) await this.#deps.restart();
+    if (isOverfull && (isSevere || random.integer(2) === 0)) {
+await this.#deps.restart();
+ await this.#deps.settle();
+}
     await this.#fill();
     await this.#abandonCompaction();
     if (random.integer(2) === 0) await this.#failScheduledSeals();
   }
 
-  async afterStep(name: string): Promise<void> {
-    const { counters, pressure } = this.#ground.simMemory;
-    if (pressure === 'sustained' && name.startsWith('kill')) counters.killsUnderPressure++;
-    if (pressure === 'sustained' && name.includes('change')) counters.mutationsUnderPressure++;
+  async afterStep(): Promise<void> {
     if (this.#stepsLeft === 1) await this.releasePressure();
     else if (this.#stepsLeft > 1) this.#stepsLeft--;
     // A server's scheduler would have run by now.
@@ -141,14 +142,13 @@ export class MemorySteps<Table extends string> {
     sealer.fault = { kind: 'large slices', piece: 1 + random.integer(2) };
     await sealAll();
     sealer.fault = undefined;
-    // The rows are compared when the first series is gone. Later steps are faster without them.
-    for (const host of ['bulk0', 'bulk1']) {
-      const holds = ({ dimensions }: SimRecord) => dimensions['host'] === host;
-      await deps.changeRows(table, {
-        sql: `DELETE FROM sim.${table} WHERE host = '${host}'`,
-        apply: () => deps.model(table).deleted(holds, BigInt(clock.nowMs()) * 1_000_000n),
-      });
-    }
+    const holds = ({ dimensions }: SimRecord) => dimensions['host'] === 'bulk0';
+    await deps.changeRows(table, {
+      sql: `DELETE FROM sim.${table} WHERE host = 'bulk0'`,
+      apply: () => deps.model(table).deleted(holds, BigInt(clock.nowMs()) * 1_000_000n),
+    });
+    // These rows and their columns would slow down all later steps.
+    await deps.recreate(table);
   }
 
   /** Writes large rows until this share of the store is in use, or else until it throttles. */
@@ -157,7 +157,9 @@ export class MemorySteps<Table extends string> {
     for (let requests = 0; requests < FILL_REQUESTS_MAX; requests++) {
       if (deps.world().memory.isFull(share)) return;
       const table = deps.anyTable();
-      if (!(await deps.write(table, deps.records(table, this.anyShape())))) return;
+      // Long strings fill the store with the fewest rows.
+      const shape = requests % 2 === 0 ? 'long strings' : this.anyShape();
+      if (!(await deps.write(table, deps.records(table, shape)))) return;
     }
     deps.fail('the memory store does not throttle writes');
   }

@@ -14,7 +14,8 @@ const HOUR = 60n * MINUTE;
 export const SHAPES = ['long strings', 'sparse columns', 'new series'] as const;
 export type Shape = (typeof SHAPES)[number];
 
-const SPARSE_COLUMNS = 48;
+/** Together with the other columns, these are more than a seal encodes in one piece. */
+const SPARSE_COLUMNS = 32;
 
 export interface RecordWishes {
   readonly nowNanos: bigint;

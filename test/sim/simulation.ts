@@ -39,6 +39,8 @@ const KEY_DIMENSION: Readonly<Record<TableName, string | undefined>> = {
 
 const SEAL_POINTS = CRASH_POINTS.filter((point) => point.startsWith('seal'));
 
+type Step = readonly [name: string, act: () => Promise<void>];
+
 interface LaterQuery {
   readonly query: OpenQuery;
   readonly expected: readonly string[];
@@ -119,6 +121,7 @@ class Simulation {
       changeRows: (table, statement) => this.#changeRows(table, statement),
       model: (table) => this.#model(table),
       settle: () => this.#settle(),
+      recreate: (table) => this.#recreate(table),
       restart: () => this.#restart(),
       finishQueries: () => this.#finishQueries(),
       fail: (what) => this.#fail(what),
@@ -129,27 +132,36 @@ class Simulation {
     await this.#open();
     await this.#world.catalog.own.createDatabase({ name: 'sim', region: 'us-east-1' });
     for (const table of TABLES) await this.#create(table);
-    const backfillStep = 1 + this.#random.integer(this.#options.steps);
+    const planned = this.#plan();
     for (this.#step = 1; this.#step <= this.#options.steps; this.#step++) {
-      const [name, act] =
-        this.#step === backfillStep
-          ? (['backfill', () => this.#memorySteps.backfill()] as const)
-          : this.#choose();
+      const [name, act] = planned.get(this.#step) ?? this.#choose();
       this.report.steps[name] = (this.report.steps[name] ?? 0) + 1;
       this.#options.onStep?.(`${this.#step} ${name}`);
       await act();
-      await this.#memorySteps.afterStep(name);
+      await this.#memorySteps.afterStep();
       await this.#check();
     }
     await this.#end();
   }
 
-  #choose(): readonly [string, () => Promise<void>] {
+  /** Returns the steps that are rare or expensive, but that every run has, by their numbers. */
+  #plan(): ReadonlyMap<number, Step> {
+    const third = Math.ceil(this.#options.steps / 3);
+    const pressure = 2 * third + this.#random.integer(Math.ceil(third / 2));
+    return new Map<number, Step>([
+      [1 + this.#random.integer(third), ['backfill', () => this.#memorySteps.backfill()]],
+      [pressure, ['pressure', () => this.#memorySteps.applyPressure()]],
+      [pressure + 1, ['kill', () => this.#kill()]],
+      [pressure + 2, ['change rows', () => this.#changeRows()]],
+    ]);
+  }
+
+  #choose(): Step {
     // Pressure lasts only a few steps, so the rare steps that it may disturb become more likely.
-    const boost = this.#ground.simMemory.pressure === 'sustained' ? 10 : 1;
+    const boost = this.#isUnderPressure ? 10 : 1;
     const weighted: readonly (readonly [number, string, () => Promise<void>])[] = [
       [560, 'write', () => this.#write()],
-      [14, 'pressure', () => this.#memorySteps.applyPressure()],
+      [3, 'pressure', () => this.#memorySteps.applyPressure()],
       [60 * boost, 'burst', () => this.#burst()],
       [40, 'settle', () => this.#settle()],
       [40, 'tile work', () => workOnRandomTiles(this.#world, this.#anyTable(), this.#random)],
@@ -171,6 +183,10 @@ class Simulation {
       at -= weight;
     }
     throw new Error('weights are positive');
+  }
+
+  get #isUnderPressure(): boolean {
+    return this.#ground.simMemory.pressure === 'sustained';
   }
 
   get #now(): bigint {
@@ -347,8 +363,7 @@ class Simulation {
   }
 
   /** Deletes and re-creates a table, sometimes during writes and background work. */
-  async #recreate(): Promise<void> {
-    const table = this.#anyTable();
+  async #recreate(table = this.#anyTable()): Promise<void> {
     const isBusy = this.#random.integer(2) === 0;
     const work = isBusy ? sealBusiestTile(this.#world, table) : Promise.resolve();
     const sent: SentWrite[] = [];
@@ -373,6 +388,7 @@ class Simulation {
     const { sql, apply } =
       statement ?? randomChange(this.#random, table, this.#model(table), this.#now);
     const work = this.#random.integer(2) === 0 ? this.#world.scheduler.settle() : undefined;
+    if (this.#isUnderPressure) this.report.memory.mutationsUnderPressure++;
     const rows = await changeBy(this.#ground, this.#world, sql);
     await work;
     const { sql: all, expected } = everything(table);
@@ -423,6 +439,7 @@ class Simulation {
   async #kill(): Promise<void> {
     await this.#finishQueries();
     const world = this.#world;
+    if (this.#isUnderPressure) this.report.memory.killsUnderPressure++;
     const isLed = this.#random.integer(3) > 0;
     const points = this.#random.integer(2) === 0 ? CRASH_POINTS : SEAL_POINTS;
     if (isLed) world.dieAt(points[this.#random.integer(points.length)]);
