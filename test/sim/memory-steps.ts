@@ -5,7 +5,6 @@
  *              sustained, large rows fill the store, and maintenance fails for lack of memory
  *   backfill   a seal of many rows succeeds only in smaller slices, and half of them are deleted
  */
-import { sumOf } from '../../src/base/arithmetic.ts';
 import { SCAN_ROWS_MAX } from '../../src/engine/api.ts';
 import { objectWeight } from '../../src/maintenance/object-size.ts';
 import { generationsOf, type Tile } from '../../src/tiles/api.ts';
@@ -55,12 +54,12 @@ export class MemorySteps<Table extends string> {
     return this.#stepsLeft > 0 ? SHAPES[random.integer(SHAPES.length + 1)] : undefined;
   }
 
-  async applyPressure(): Promise<void> {
+  /** Severe pressure is sustained, and includes a restart with more rows than fit. */
+  async applyPressure({ isSevere = false } = {}): Promise<void> {
     const { random, simMemory } = this.#ground;
-    if (this.#stepsLeft > 0) return;
+    if (isSevere) await this.releasePressure();
+    else if (this.#stepsLeft > 0) return;
     this.#stepsLeft = 4 + random.integer(8);
-    // Pressure is of the most severe kind until it has caused a replay in several passes.
-    const isSevere = simMemory.counters.replayPasses === 0;
     const milder = isSevere ? undefined : (['high', 'critical'] as const)[random.integer(5)];
     const pressure = milder ?? 'sustained';
     // A store that was filled before the pressure began is far above its reduced limit.
@@ -74,9 +73,9 @@ export class MemorySteps<Table extends string> {
     simMemory.notify(this.#deps.world().budget);
     if (pressure !== 'sustained') return;
     if (isOverfull && (isSevere || random.integer(2) === 0)) {
-await this.#deps.restart();
- await this.#deps.settle();
-}
+      await this.#deps.restart();
+      await this.#deps.settle();
+    }
     await this.#fill();
     await this.#abandonCompaction();
     if (random.integer(2) === 0) await this.#failScheduledSeals();
@@ -108,12 +107,10 @@ await this.#deps.restart();
       if (generationsOf(tile).length > 0) await world.work.seal(tile.id);
     }
     const objects = this.#tiles().flatMap((tile) => tile.objects);
-    simMemory.counters.objectsSizedByBytes += sumOf(objects, (object) =>
-      Number(
-        objectWeight(object, settings) > settings.objectRowsMax / 2 &&
-          object.rows < settings.objectRowsMax / 2,
-      ),
-    );
+    for (const object of objects) {
+      const least = Math.max(object.rows, settings.objectRowsMax / 2);
+      if (objectWeight(object, settings) > least) simMemory.counters.objectsSizedByBytes++;
+    }
     const violations = checkReleased(world);
     if (simMemory.delaying > 0) violations.push(`${simMemory.delaying} writes are still delayed`);
     if (violations.length > 0) deps.fail(`after memory pressure: ${violations.join('\n')}`);

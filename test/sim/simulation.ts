@@ -150,7 +150,7 @@ class Simulation {
     const pressure = 2 * third + this.#random.integer(Math.ceil(third / 2));
     return new Map<number, Step>([
       [1 + this.#random.integer(third), ['backfill', () => this.#memorySteps.backfill()]],
-      [pressure, ['pressure', () => this.#memorySteps.applyPressure()]],
+      [pressure, ['pressure', () => this.#memorySteps.applyPressure({ isSevere: true })]],
       [pressure + 1, ['kill', () => this.#kill()]],
       [pressure + 2, ['change rows', () => this.#changeRows()]],
     ]);
