@@ -267,7 +267,7 @@ function overlappingObjects(
   return [];
 }
 
-/** Returns cut times between non-overlapping objects that keep each tile within one object's size. */
+/** Returns cut times between non-overlapping objects that keep tiles within the object target. */
 function divisionOf(objects: readonly TileObject[], settings: TileSettings): readonly Nanos[] {
   const cuts: Nanos[] = [];
   let rows = 0;
