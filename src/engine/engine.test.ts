@@ -182,7 +182,7 @@ describe('errors', () => {
     ['SELECT 1.5', 'internal', undefined],
     ["SELECT * FROM read_text('/etc/passwd')", 'internal', 'Permission'],
     ["COPY (SELECT 1) TO '/tmp/stray.csv'", 'internal', 'Permission'],
-    ["SET memory_limit = '100GB'", 'user', 'Invalid Input'],
+    ["SET temp_directory = 'other'", 'user', 'Invalid Input'],
     ['INSTALL httpfs', 'internal', undefined],
   ])('of %s are %s', async (sql, kind, exceptionType) => {
     const error = await failure(readRows(engine, sql));

@@ -12,7 +12,8 @@ import { ENGINE_STATEMENTS_MAX } from '../base/limits/query.ts';
 import { TEXT_TOO_LARGE } from '../base/too-large.ts';
 import { EngineError, interruptedError, ThrownErrors, toEngineError } from './engine-error.ts';
 import { EngineMemory } from './engine-memory.ts';
-import { type EngineOptions, openDatabase, ThreadCount } from './open-database.ts';
+import { EngineResources } from './engine-resources.ts';
+import { type EngineOptions, openDatabase } from './open-database.ts';
 import { type AbortSignalLike, QueryStream, type ResultStream } from './query-stream.ts';
 import { readVector } from './read-vector.ts';
 import type { ScalarFunction } from './scalar-function.ts';
@@ -26,6 +27,8 @@ export interface RunOptions {
   readonly signal?: AbortSignalLike;
   /** Whether more threads make the statement faster. */
   readonly isLarge?: boolean;
+  /** The estimated size of the vectors that each thread allocates (engine-resources.ts). */
+  readonly vectorBytes?: number;
 }
 
 export interface Engine {
@@ -70,7 +73,11 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     database,
     spilling,
     control: await duckdb.connect(database),
-    threads: new ThreadCount(await duckdb.connect(database), { small: threads, large: threadsMax }),
+    resources: new EngineResources(await duckdb.connect(database), {
+      memoryBytes: options.memoryLimitBytes,
+      smallThreads: threads,
+      largeThreads: threadsMax,
+    }),
     memory: new EngineMemory(await duckdb.connect(database)),
     thrown,
     scans: new TileScans(thrown, threadsMax),
@@ -82,7 +89,7 @@ class DuckdbEngine implements Engine {
   /** This connection registers functions, and never runs a statement. */
   readonly #control: duckdb.Connection;
   readonly #spilling: SpillLimit | undefined;
-  readonly #threads: ThreadCount;
+  readonly #resources: EngineResources;
   readonly #memory: EngineMemory;
   readonly #thrown: ThrownErrors;
   readonly #scans: TileScans;
@@ -95,7 +102,7 @@ class DuckdbEngine implements Engine {
     readonly database: duckdb.Database;
     readonly control: duckdb.Connection;
     readonly spilling: SpillLimit | undefined;
-    readonly threads: ThreadCount;
+    readonly resources: EngineResources;
     readonly memory: EngineMemory;
     readonly thrown: ThrownErrors;
     readonly scans: TileScans;
@@ -103,7 +110,7 @@ class DuckdbEngine implements Engine {
     this.#database = deps.database;
     this.#control = deps.control;
     this.#spilling = deps.spilling;
-    this.#threads = deps.threads;
+    this.#resources = deps.resources;
     this.#memory = deps.memory;
     this.#thrown = deps.thrown;
     this.#scans = deps.scans;
@@ -125,10 +132,11 @@ class DuckdbEngine implements Engine {
    * Creates a stream on a connection of its own. It is counted before it has its connection, so
    * that close() waits for it.
    */
-  async #open({ signal, isLarge = false }: RunOptions): Promise<QueryStream> {
+  async #open({ signal, isLarge = false, vectorBytes = 0 }: RunOptions): Promise<QueryStream> {
+    const demand = { isLarge, vectorBytes };
     this.#starting += 1;
     try {
-      await this.#threads.begin(isLarge);
+      await this.#resources.begin(demand);
       if (this.#memory.clearing !== undefined) await this.#memory.clearing;
       const connection = this.#idle.pop() ?? (await duckdb.connect(this.#database));
       const stream: QueryStream = new QueryStream({
@@ -139,13 +147,13 @@ class DuckdbEngine implements Engine {
           this.#running.delete(stream);
           this.#idle.push(connection);
           this.#memory.invalidate();
-          this.#threads.end(isLarge);
+          this.#resources.end(demand);
         },
       });
       this.#running.add(stream);
       return stream;
     } catch (error) {
-      this.#threads.end(isLarge);
+      this.#resources.end(demand);
       throw toEngineError(error, this.#thrown);
     } finally {
       this.#starting -= 1;
@@ -196,7 +204,7 @@ class DuckdbEngine implements Engine {
       await new Promise<void>((resolve) => setImmediate(resolve));
     }
     await this.#spilling?.stop();
-    await this.#threads.stop();
+    await this.#resources.stop();
     await this.#memory.stop();
     for (const connection of this.#idle) duckdb.disconnect_sync(connection);
     duckdb.disconnect_sync(this.#control);

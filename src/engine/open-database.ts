@@ -44,6 +44,7 @@ export interface EngineOptions {
 const CHANGEABLE_SETTINGS = [
   'max_temp_directory_size',
   'threads',
+  'memory_limit',
   'allocator_bulk_deallocation_flush_threshold',
   'enable_external_file_cache',
 ];
@@ -85,67 +86,4 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL allowed_configs = [${CHANGEABLE_SETTINGS.map(quotedText).join(', ')}]`,
     `SET GLOBAL lock_configuration = true`,
   ];
-}
-
-export interface ThreadCounts {
-  readonly small: number;
-  readonly large: number;
-}
-
-/**
- * Gives large statements more threads than small ones. DuckDB has one thread count for the whole
- * instance, and applies a change with the next statement:
- *
- *     only small statements ──► few: each additional thread adds 25 % to their CPU time
- *     at least one large one ─► one per core
- *
- * Starting and stopping threads costs a large statement as much, so the threads stay until a small
- * statement starts.
- */
-export class ThreadCount {
-  readonly #connection: duckdb.Connection;
-  readonly #counts: ThreadCounts;
-  /** Number of large statements that run. */
-  #running = 0;
-  #target: number;
-  #applied: number;
-  #applying: Promise<void> | undefined;
-
-  /** The instance has been opened with the number for small statements. */
-  constructor(connection: duckdb.Connection, counts: ThreadCounts) {
-    this.#connection = connection;
-    this.#counts = counts;
-    this.#target = counts.small;
-    this.#applied = counts.small;
-  }
-
-  /** Call before each statement is planned, and pair each call with end(). */
-  async begin(isLarge: boolean): Promise<void> {
-    if (isLarge) this.#running += 1;
-    this.#target = this.#running > 0 ? this.#counts.large : this.#counts.small;
-    const applied = this.#apply();
-    if (isLarge) await applied;
-  }
-
-  end(isLarge: boolean): void {
-    if (isLarge) this.#running -= 1;
-  }
-
-  async stop(): Promise<void> {
-    await this.#applying;
-    duckdb.disconnect_sync(this.#connection);
-  }
-
-  async #apply(): Promise<void> {
-    if (this.#target !== this.#applied) this.#applying ??= this.#change();
-    await this.#applying;
-  }
-
-  async #change(): Promise<void> {
-    for (let count = this.#target; count !== this.#applied; count = this.#target) {
-      await duckdb.query(this.#connection, `SET GLOBAL threads = ${count}`);
-      this.#applied = count;
-    }
-    this.#applying = undefined;
-  }
 }

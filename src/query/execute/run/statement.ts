@@ -33,6 +33,8 @@ export interface SqlStatement extends Typed {
   readonly scans: readonly Fragment[];
   /** Whether SQL reads enough rows to use all cores. */
   readonly isLarge?: boolean;
+  /** The estimated size of the vectors that each thread of the engine allocates. */
+  readonly vectorBytes?: number;
 }
 
 /** A statement without SQL. Its result is the groups of a kernel, selected, ordered and limited. */

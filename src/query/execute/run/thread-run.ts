@@ -128,7 +128,12 @@ export class ThreadRun {
     }
   }
 
-  async #sql({ sql, scans, isLarge = false }: SqlStatement): Promise<ResultStream> {
+  async #sql({
+    sql,
+    scans,
+    isLarge = false,
+    vectorBytes = 0,
+  }: SqlStatement): Promise<ResultStream> {
     const engine = assertDefined(this.#thread.engine, 'an engine');
     const ids = new Map<number, number>();
     for (const part of scans) {
@@ -139,7 +144,7 @@ export class ThreadRun {
     const bound = renderSql(sql, (scanId) =>
       engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text')),
     );
-    return await engine.run(bound, { signal: this.#reading.signal, isLarge });
+    return await engine.run(bound, { signal: this.#reading.signal, isLarge, vectorBytes });
   }
 
   async #source(part: Fragment): Promise<ScanSource> {
