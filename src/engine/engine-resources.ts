@@ -4,13 +4,13 @@
  *
  *     only small statements ──► few threads: each additional one adds 25 % to their CPU time
  *     at least one large one ─► one thread per core
- *     a wide one ─────────────► as many threads as have memory for its vectors, at least one
+ *     one with large buffers ─► as many threads as have memory for them, at least one
  *
  * Starting and stopping threads is costly, so they stay until a small statement starts.
  *
  * DuckDB allocates vectors of 2,048 rows for each column, operator and thread. It counts them in
  * full and cannot spill them, although most only refer to other vectors and never become resident.
- * If the vectors of one thread exceed their share of the memory limit, the limit is therefore
+ * If such buffers of one thread exceed their share of the memory limit, the limit is therefore
  * raised by the excess until the statement ends.
  */
 import duckdb from '@duckdb/node-bindings';
@@ -24,12 +24,12 @@ export interface EngineResourceLimits {
 
 export interface StatementDemand {
   readonly isLarge: boolean;
-  /** The estimated size of the vectors that each thread allocates, whatever the number of rows. */
-  readonly vectorBytes: number;
+  /** The estimated memory that each thread needs and cannot spill, such as its vectors. */
+  readonly threadBytes: number;
 }
 
-/** The share of the memory limit that vectors may take. The rest is for sorts and hash tables. */
-const VECTOR_SHARE = 0.5;
+/** The share of the memory limit that such buffers may take. The rest is for data that spills. */
+const BUFFER_SHARE = 0.5;
 /** The limit is raised for at most this many statements, so that open results cannot add up. */
 const RAISING_STATEMENTS_MAX = 2;
 
@@ -72,12 +72,12 @@ export class EngineResources {
     duckdb.disconnect_sync(this.#connection);
   }
 
-  #threadsMax({ vectorBytes }: StatementDemand): number {
-    return Math.max(1, Math.floor((this.#limits.memoryBytes * VECTOR_SHARE) / vectorBytes));
+  #threadsMax({ threadBytes }: StatementDemand): number {
+    return Math.max(1, Math.floor((this.#limits.memoryBytes * BUFFER_SHARE) / threadBytes));
   }
 
-  #excessOf({ vectorBytes }: StatementDemand): number {
-    return Math.max(0, Math.ceil(vectorBytes - this.#limits.memoryBytes * VECTOR_SHARE));
+  #excessOf({ threadBytes }: StatementDemand): number {
+    return Math.max(0, Math.ceil(threadBytes - this.#limits.memoryBytes * BUFFER_SHARE));
   }
 
   async #apply(): Promise<void> {

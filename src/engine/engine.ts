@@ -27,8 +27,8 @@ export interface RunOptions {
   readonly signal?: AbortSignalLike;
   /** Whether more threads make the statement faster. */
   readonly isLarge?: boolean;
-  /** The estimated size of the vectors that each thread allocates (engine-resources.ts). */
-  readonly vectorBytes?: number;
+  /** The estimated memory that each thread needs and cannot spill (engine-resources.ts). */
+  readonly threadBytes?: number;
 }
 
 export interface Engine {
@@ -132,8 +132,8 @@ class DuckdbEngine implements Engine {
    * Creates a stream on a connection of its own. It is counted before it has its connection, so
    * that close() waits for it.
    */
-  async #open({ signal, isLarge = false, vectorBytes = 0 }: RunOptions): Promise<QueryStream> {
-    const demand = { isLarge, vectorBytes };
+  async #open({ signal, isLarge = false, threadBytes = 0 }: RunOptions): Promise<QueryStream> {
+    const demand = { isLarge, threadBytes };
     this.#starting += 1;
     try {
       await this.#resources.begin(demand);

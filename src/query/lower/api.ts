@@ -10,7 +10,7 @@ import type { PlanContext, PlannedPasses, QueryPlan } from '../plan/api.ts';
 import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
-export { vectorBytesOf } from './vector-bytes.ts';
+export { threadBytesOf } from './thread-bytes.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */
 export function lowerQuery(

@@ -115,8 +115,8 @@ interface OpenScan {
 export class OpenScans {
   /** Upper bound on the rows that SQL reads, excluding those read by kernels. */
   sqlRows = 0;
-  /** Whether SQL joins overlapping sources to find the newest version of each row. */
-  deduplicatesInSql = false;
+  /** The number of hot rows that SQL deduplicates against other sources. */
+  rewrittenRows = 0;
   /** The estimated number of rows that each scan passes to SQL, by scan id. */
   readonly requestedRows = new Map<number, number>();
   readonly engineBytesMax: number | undefined;
@@ -410,7 +410,8 @@ export class OpenScans {
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
     this.#objects.push(...objectsOf(read));
-    this.deduplicatesInSql ||= read.overlaps.length > 0;
+    const rewritten = kindsOf({ ...read, hot: [] }).hot;
+    this.rewrittenRows += rowsOf(rewritten.map(({ statistics }) => statistics));
     const { sql, scans } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,

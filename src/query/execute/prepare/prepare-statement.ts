@@ -24,7 +24,7 @@ import {
   takeLocalSnapshot,
 } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
-import { lowerQuery, vectorBytesOf } from '../../lower/api.ts';
+import { lowerQuery, threadBytesOf } from '../../lower/api.ts';
 import { type PlannedPasses, type QueryPlan, sqlPlan, windowPasses } from '../../plan/api.ts';
 import { type LocalReaders, nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
@@ -202,8 +202,8 @@ function statementOf(
   );
   const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
   const tasks = [...groups, ...scans.tasks];
-  const vectorBytes = vectorBytesOf(left, scans.deduplicatesInSql);
-  return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge, vectorBytes } };
+  const threadBytes = threadBytesOf(left, scans.rewrittenRows);
+  return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge, threadBytes } };
 }
 
 /** Returns the windows that are too large for the engine to compute at once. */

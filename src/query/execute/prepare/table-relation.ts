@@ -5,10 +5,10 @@
  *     UNION ALL
  *     SELECT time AS c1, d0 AS c2 FROM (SELECT … FROM read_parquet([…]) …)        objects
  *     UNION ALL
- *     SELECT time AS c1, d0 AS c2 FROM (… highest version of each key …)          an overlap
+ *     SELECT time AS c1, d0 AS c2 FROM (… highest version of each key …)          overlaps
  *
- * If all sources of an overlap are in memory, the thread that opens the tiles deduplicates them,
- * and the overlap becomes a scan like the first branch.
+ * If all sources of the overlaps are in memory, the thread that opens the tiles deduplicates them,
+ * and they become a scan like the first branch.
  *
  * Inside the branches, columns have the magnetic store's names. The relation's output columns have
  * the names assigned by lowering.
@@ -67,7 +67,7 @@ class RelationBuilder {
 
   branches(): readonly string[] {
     const { hot, objects, overlaps } = this.#request.sources;
-    const branches = overlaps.map((overlap) => this.#named(this.#merged(overlap)));
+    const branches = overlaps.length === 0 ? [] : [this.#named(this.#merged(overlaps))];
     const { decided, newScanId } = this.#request;
     if (decided !== undefined) {
       const scan = { ...decided, scanId: newScanId() };
@@ -90,7 +90,12 @@ class RelationBuilder {
     return `SELECT ${items.join(', ')} FROM (${relation})`;
   }
 
-  #merged(overlap: Overlap): string {
+  /**
+   * Deduplicates all overlaps together, because each join has buffers that DuckDB cannot spill. A
+   * row is in one tile and in at most one object. So all objects form the first source, and the
+   * n-th generations of all tiles form one further source.
+   */
+  #merged(overlaps: readonly Overlap[]): string {
     const dimensions = this.#request.table.schema.dimensions.map(
       (_, dimensionId): ColumnContent => ({ kind: 'dimension', dimensionId }),
     );
@@ -103,12 +108,17 @@ class RelationBuilder {
       ...measures,
     ];
     // DuckDB builds its hash table on the side that it estimates to be smaller: the late rows.
-    const stored = this.#objects(overlap.objects, held, true);
+    const files = this.#objects(overlaps.flatMap(({ objects }) => objects), held, true);
+    const cached = overlaps.flatMap(({ hot }) => hot.filter(({ object }) => object !== undefined));
+    const stored = [
+      ...(files === undefined ? [] : [files]),
+      ...(cached.length === 0 ? [] : [this.#hot(cached, held)]),
+    ];
     const nameOf = (holds: ColumnContent): string => objectColumn(holds).name;
     return mergedRelation({
       sources: [
-        ...(stored === undefined ? [] : [stored]),
-        ...overlap.hot.map((snapshot) => this.#hot([snapshot], held)),
+        ...(stored.length === 0 ? [] : [stored.join(' UNION ALL ')]),
+...generationsByAge(overlaps).map((snapshots) => this.#hot(snapshots, held)),
       ],
       dimensions: dimensions.map(nameOf),
       measures: measures.map(nameOf),
@@ -153,6 +163,18 @@ class RelationBuilder {
     );
     return relations.length === 0 ? undefined : relations.join(' UNION ALL ');
   }
+}
+
+/** Returns the oldest generation of each overlap, then the second oldest of each, and so on. */
+function generationsByAge(overlaps: readonly Overlap[]): readonly (readonly TileSnapshot[])[] {
+  const byAge: TileSnapshot[][] = [];
+  for (const { hot } of overlaps) {
+    for (const [age, snapshot] of hot.filter(({ object }) => object === undefined).entries()) {
+      byAge[age] ??= [];
+      byAge[age].push(snapshot);
+    }
+  }
+  return byAge;
 }
 
 function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnContent[] {

@@ -33,8 +33,8 @@ export interface SqlStatement extends Typed {
   readonly scans: readonly Fragment[];
   /** Whether SQL reads enough rows to use all cores. */
   readonly isLarge?: boolean;
-  /** The estimated size of the vectors that each thread of the engine allocates. */
-  readonly vectorBytes?: number;
+  /** The estimated memory that each thread of the engine needs and cannot spill. */
+  readonly threadBytes?: number;
 }
 
 /** A statement without SQL. Its result is the groups of a kernel, selected, ordered and limited. */

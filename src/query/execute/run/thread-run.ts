@@ -132,7 +132,7 @@ export class ThreadRun {
     sql,
     scans,
     isLarge = false,
-    vectorBytes = 0,
+    threadBytes = 0,
   }: SqlStatement): Promise<ResultStream> {
     const engine = assertDefined(this.#thread.engine, 'an engine');
     const ids = new Map<number, number>();
@@ -144,7 +144,7 @@ export class ThreadRun {
     const bound = renderSql(sql, (scanId) =>
       engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text')),
     );
-    return await engine.run(bound, { signal: this.#reading.signal, isLarge, vectorBytes });
+    return await engine.run(bound, { signal: this.#reading.signal, isLarge, threadBytes });
   }
 
   async #source(part: Fragment): Promise<ScanSource> {

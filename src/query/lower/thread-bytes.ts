@@ -1,6 +1,6 @@
 /**
- * Estimates the memory that each DuckDB thread allocates for the vectors of a statement, whatever
- * the number of rows. It matters only for tables with hundreds of columns.
+ * Estimates the memory that each DuckDB thread needs for a statement and cannot spill. It matters
+ * for tables with hundreds of columns, and for the deduplication of many rewritten rows.
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { walk } from '../analyse/tree.ts';
@@ -14,16 +14,26 @@ const PIPELINE_VECTORS = 6;
 const TOP_N_VECTORS = 18;
 /** Vectors per column for the join that picks the newest version of each row. */
 const DEDUPLICATION_VECTORS = 12;
+/** The partition buffers of that join once it spills. */
+const JOIN_BUFFER_BYTES = 24 * 1024 * 1024;
+/** The keys, version and hash of a row in that join. */
+const JOIN_ROW_BYTES = 96;
 /** Up to this many rows, the heaps have a fixed size and stay mostly empty. */
 const TOP_N_ROWS_MAX = 5120n;
 /** A row of the widest table, if all columns are strings. Joins get no more than this. */
 const ROW_BYTES_MAX = 1152 * 16;
 
-export function vectorBytesOf({ relation, scans }: QueryPlan, deduplicatesInSql: boolean): number {
+/** `rewrittenRows` is the number of hot rows that SQL deduplicates against other sources. */
+export function threadBytesOf({ relation, scans }: QueryPlan, rewrittenRows: number): number {
   const columns = scans.flatMap((scan) => (scan.kernel === undefined ? scan.columns : []));
-  const rowBytes = sumOf(columns, ({ column }) => (column.type.kind === 'varchar' ? 16 : 8));
-  const vectors = PIPELINE_VECTORS + (hasSmallTopN(relation) ? TOP_N_VECTORS : 0) + (deduplicatesInSql ? DEDUPLICATION_VECTORS : 0);
-  return Math.min(rowBytes, ROW_BYTES_MAX) * VECTOR_ROWS * vectors;
+  const cellBytes = sumOf(columns, ({ column }) => (column.type.kind === 'varchar' ? 16 : 8));
+  const rowBytes = Math.min(cellBytes, ROW_BYTES_MAX);
+  const vectors =
+    PIPELINE_VECTORS +
+    (hasSmallTopN(relation) ? TOP_N_VECTORS : 0) +
+    (rewrittenRows > 0 ? DEDUPLICATION_VECTORS : 0);
+  const joinBytes = Math.min(JOIN_BUFFER_BYTES, rewrittenRows * (JOIN_ROW_BYTES + rowBytes));
+  return rowBytes * VECTOR_ROWS * vectors + joinBytes;
 }
 
 function hasSmallTopN(root: Relation): boolean {
