@@ -255,6 +255,28 @@ test('an engine has more threads while a large statement runs', async () => {
   await own.close();
 });
 
+test('statements with large buffers get fewer threads, and memory until they end', async () => {
+  const own = await openEngine({
+    memoryLimitBytes: 2 ** 27,
+    threads: 4,
+    tempDirectory: SPILL_FOLDER,
+    allowedDirectories: [],
+  });
+  const sql = "SELECT current_setting('threads') || ', ' || current_setting('memory_limit')";
+  const settings = async () => (await readRows(own, sql))[0]?.[0];
+  const open = (megabytes: number) => own.run('SELECT 1', { threadBytes: megabytes * 2 ** 20 });
+  const streams = [await open(30)];
+  expect(await settings()).toBe('2, 128.0 MiB');
+  streams.push(await open(74));
+  expect(await settings()).toBe('1, 138.0 MiB');
+  // Only the two largest statements raise the limit.
+  streams.push(await open(84), await open(94));
+  expect(await settings()).toBe('1, 178.0 MiB');
+  for (const stream of streams) await stream.close();
+  await expect.poll(settings).toBe('4, 128.0 MiB');
+  await own.close();
+});
+
 describe('an engine with allowed directories', () => {
   test('reads and writes files there, spills, and refuses other places', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'tessera-engine-'));

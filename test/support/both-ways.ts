@@ -96,10 +96,10 @@ export class BothWays {
     this.#magnetic = magnetic;
   }
 
-  static async open(): Promise<BothWays> {
+  static async open(memoryLimitBytes = 256 * 1024 * 1024): Promise<BothWays> {
     const magnetic = await newMagnetic();
     const engine = await openEngine({
-      memoryLimitBytes: 256 * 1024 * 1024,
+      memoryLimitBytes,
       threads: 2,
       tempDirectory: SPILL_FOLDER,
       allowedDirectories: magnetic.engineDirs,
@@ -110,6 +110,13 @@ export class BothWays {
 
   async close(): Promise<void> {
     await this.#engine.close();
+  }
+
+  /** Runs `work` while an open statement raises the engine's memory limit to about 512 MB. */
+  async withAmpleMemory(work: () => Promise<void>): Promise<void> {
+    const stream = await this.#engine.run('SELECT 1', { threadBytes: 2 ** 29 });
+    await work();
+    await stream.close();
   }
 
   /** Switches writes to a new generation of the only tile, and returns the previous one. */

@@ -10,7 +10,7 @@ import type { PlanContext, PlannedPasses, QueryPlan } from '../plan/api.ts';
 import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
-export { threadBytesOf } from './thread-bytes.ts';
+export { isLargeJoin, sortsAllRows, threadBytesOf } from './memory-estimates.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */
 export function lowerQuery(

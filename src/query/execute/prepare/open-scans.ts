@@ -51,6 +51,7 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { isLargeJoin } from '../../lower/api.ts';
 import type { DirectRows } from '../../plan/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { reportOf, type ScanReport } from './explain.ts';
@@ -153,9 +154,9 @@ export class OpenScans {
 
   /**
    * Adds a scan whose rows SQL reads. Returns false if other members have sent aggregated groups
-   * instead of some of the rows.
+   * instead of some of the rows. `isSorted` means that SQL sorts all rows that it reads.
    */
-  add(scanned: ScannedTable): boolean {
+  add(scanned: ScannedTable, isSorted = false): boolean {
     const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
@@ -182,7 +183,7 @@ export class OpenScans {
     this.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       this.tasks.push(this.#sqlFragment(scanned, sources));
-    } else this.#addRelation(scanned, sources);
+    } else this.#addRelation(scanned, sources, isSorted);
     return true;
   }
 
@@ -405,13 +406,13 @@ export class OpenScans {
     });
   }
 
-  #addRelation(scanned: ScannedTable, sources: TileSources): void {
+  #addRelation(scanned: ScannedTable, sources: TileSources, isSorted: boolean): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
     this.#objects.push(...objectsOf(read));
-    const rewritten = kindsOf({ ...read, hot: [] }).hot;
-    this.rewrittenRows += rowsOf(rewritten.map(({ statistics }) => statistics));
+    const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
+    this.rewrittenRows += rewritten;
     const { sql, scans } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,
@@ -419,6 +420,7 @@ export class OpenScans {
       ...(decided && { decided }),
       narrowing: this.#narrowing(scanned),
       rows: scanned.request,
+      isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, this.engineBytesMax),
       magnetic,
       newScanId: () => {
         this.#lastScanId += 1;

@@ -24,7 +24,7 @@ import {
   takeLocalSnapshot,
 } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
-import { lowerQuery, threadBytesOf } from '../../lower/api.ts';
+import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
 import { type PlannedPasses, type QueryPlan, sqlPlan, windowPasses } from '../../plan/api.ts';
 import { type LocalReaders, nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
@@ -193,8 +193,9 @@ function statementOf(
   if (direct && scan) return { plan, statement: { kind: 'groups', types, scan, result: direct } };
   const running = new Set(groups.map(({ scanId }) => scanId));
   const left = sqlPlan(plan, planned, { running, exactScans: true });
+  const isSorted = sortsAllRows(left);
   for (const table of tablesOf(planned, left)) {
-    if (table.plan.kernel === undefined && !scans.add(table)) return undefined;
+    if (table.plan.kernel === undefined && !scans.add(table, isSorted)) return undefined;
   }
   const sql = withRelations(
     lowerQuery(left, planned, passesOf(left, scans, planned)),

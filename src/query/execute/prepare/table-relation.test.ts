@@ -140,6 +140,7 @@ async function read(
   world: IngestWorld,
   columns = COLUMNS,
   part: Partial<SnapshotRequest> = {},
+  cut?: Nanos,
 ): Promise<Read> {
   const rows: SnapshotRequest = {
     fromTime: at(-1000) as Nanos,
@@ -151,9 +152,20 @@ async function read(
   const deps = {
     tiles: world.catalog.state.tiles,
     table,
-    hotRows: (generation: GenerationId) => world.memory.snapshot(generation, rows),
+    hotRows: (generation: GenerationId, request: SnapshotRequest) =>
+      world.memory.snapshot(generation, request),
   };
-  const sources = tileSources(deps, rows, (one) => releases.push(() => one.release()));
+  const find = (times: Partial<SnapshotRequest>) =>
+    tileSources(deps, { ...rows, ...times }, (one) => releases.push(() => one.release()));
+  // The rows on each side of the cut stand for one tile.
+  const sides =
+    cut === undefined ? [find({})] : [find({ untilTime: cut }), find({ fromTime: cut })];
+  const sources = {
+    ...assertDefined(sides[0], 'sources'),
+    hot: sides.flatMap(({ hot }) => hot),
+    objects: sides.flatMap(({ objects }) => objects),
+    overlaps: sides.flatMap(({ overlaps }) => overlaps),
+  };
   let scanId = 100;
   const { sql, scans } = tableRelation({
     table,
@@ -232,6 +244,29 @@ describe('the relation of a table', () => {
       ['higher', null, at(0), 9n, 1n, null],
       // An upsert replaces the whole row, so y is NULL.
       ['lower', null, at(0), 3n, 3n, null],
+    ]);
+  });
+
+  test('has one join per generation, however many tiles have rewritten rows', async () => {
+    const world = await newWorld();
+    await store(world, { host: 'a', ms: -5, x: 1 }, { host: 'b', ms: -5, x: 1 });
+    await store(world, { host: 'a', ms: 5, x: 1 }, { host: 'b', ms: 5, version: 7, x: 1 });
+    await write(world, { host: 'a', ms: -5, version: 2, x: 2 });
+    await roll(world);
+    await write(
+      world,
+      { host: 'a', ms: -5, version: 2, x: 3 },
+      { host: 'b', ms: -5, version: 2, x: 3 },
+      { host: 'a', ms: 5, version: 2, x: 3 },
+      { host: 'b', ms: 5, version: 2, x: 3 },
+    );
+    const { text, rows } = await read(world, COLUMNS, {}, at(0) as Nanos);
+    expect(text.match(/FULL JOIN/g)).toHaveLength(2);
+    expect(rows).toEqual([
+      ['a', null, at(-5), 2n, 2n, null],
+      ['a', null, at(5), 2n, 3n, null],
+      ['b', null, at(-5), 2n, 3n, null],
+      ['b', null, at(5), 7n, 1n, null],
     ]);
   });
 

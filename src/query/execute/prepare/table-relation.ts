@@ -46,6 +46,8 @@ export interface RelationRequest {
   readonly rows: SnapshotRequest;
   /** Leaves out hot rows that cannot replace any others. */
   readonly narrowing?: Pick<RowsFragment, 'filters' | 'nearest'>;
+  /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
+  readonly isStaged?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
@@ -108,21 +110,27 @@ class RelationBuilder {
       ...measures,
     ];
     // DuckDB builds its hash table on the side that it estimates to be smaller: the late rows.
-    const files = this.#objects(overlaps.flatMap(({ objects }) => objects), held, true);
+    const files = this.#objects(
+      overlaps.flatMap(({ objects }) => objects),
+      held,
+      true,
+    );
     const cached = overlaps.flatMap(({ hot }) => hot.filter(({ object }) => object !== undefined));
     const stored = [
       ...(files === undefined ? [] : [files]),
       ...(cached.length === 0 ? [] : [this.#hot(cached, held)]),
     ];
     const nameOf = (holds: ColumnContent): string => objectColumn(holds).name;
-    return mergedRelation({
+    const merged = mergedRelation({
       sources: [
         ...(stored.length === 0 ? [] : [stored.join(' UNION ALL ')]),
-...generationsByAge(overlaps).map((snapshots) => this.#hot(snapshots, held)),
+        ...generationsByAge(overlaps).map((snapshots) => this.#hot(snapshots, held)),
       ],
       dimensions: dimensions.map(nameOf),
       measures: measures.map(nameOf),
     });
+    if (!this.#request.isStaged) return merged;
+    return `WITH newest AS MATERIALIZED (${merged}) SELECT * FROM newest`;
   }
 
   #hot(
