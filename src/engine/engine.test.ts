@@ -182,7 +182,7 @@ describe('errors', () => {
     ['SELECT 1.5', 'internal', undefined],
     ["SELECT * FROM read_text('/etc/passwd')", 'internal', 'Permission'],
     ["COPY (SELECT 1) TO '/tmp/stray.csv'", 'internal', 'Permission'],
-    ["SET memory_limit = '100GB'", 'user', 'Invalid Input'],
+    ["SET temp_directory = 'other'", 'user', 'Invalid Input'],
     ['INSTALL httpfs', 'internal', undefined],
   ])('of %s are %s', async (sql, kind, exceptionType) => {
     const error = await failure(readRows(engine, sql));
@@ -252,6 +252,28 @@ test('an engine has more threads while a large statement runs', async () => {
   await expect.poll(threads).toBe('1');
   await expect(own.run('SELECT wrong', { isLarge: true })).rejects.toThrow();
   await expect.poll(threads).toBe('1');
+  await own.close();
+});
+
+test('statements with large buffers get fewer threads, and memory until they end', async () => {
+  const own = await openEngine({
+    memoryLimitBytes: 2 ** 27,
+    threads: 4,
+    tempDirectory: SPILL_FOLDER,
+    allowedDirectories: [],
+  });
+  const sql = "SELECT current_setting('threads') || ', ' || current_setting('memory_limit')";
+  const settings = async () => (await readRows(own, sql))[0]?.[0];
+  const open = (megabytes: number) => own.run('SELECT 1', { threadBytes: megabytes * 2 ** 20 });
+  const streams = [await open(30)];
+  expect(await settings()).toBe('2, 128.0 MiB');
+  streams.push(await open(74));
+  expect(await settings()).toBe('1, 138.0 MiB');
+  // Only the two largest statements raise the limit.
+  streams.push(await open(84), await open(94));
+  expect(await settings()).toBe('1, 178.0 MiB');
+  for (const stream of streams) await stream.close();
+  await expect.poll(settings).toBe('4, 128.0 MiB');
   await own.close();
 });
 

@@ -52,6 +52,7 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { isLargeJoin } from '../../lower/api.ts';
 import type { DirectRows } from '../../plan/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { reportOf, type ScanReport } from './explain.ts';
@@ -116,6 +117,8 @@ interface OpenScan {
 export class OpenScans {
   /** Upper bound on the rows that SQL reads, excluding those read by kernels. */
   sqlRows = 0;
+  /** The number of hot rows that SQL deduplicates against other sources. */
+  rewrittenRows = 0;
   /** The estimated number of rows that each scan passes to SQL, by scan id. */
   readonly requestedRows = new Map<number, number>();
   readonly engineBytesMax: number | undefined;
@@ -152,9 +155,9 @@ export class OpenScans {
 
   /**
    * Adds a scan whose rows SQL reads. Returns false if other members have sent aggregated groups
-   * instead of some of the rows.
+   * instead of some of the rows. `isSorted` means that SQL sorts all rows that it reads.
    */
-  add(scanned: ScannedTable): boolean {
+  add(scanned: ScannedTable, isSorted = false): boolean {
     const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
@@ -181,7 +184,7 @@ export class OpenScans {
     this.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       this.tasks.push(this.#sqlFragment(scanned, sources));
-    } else this.#addRelation(scanned, sources);
+    } else this.#addRelation(scanned, sources, isSorted);
     return true;
   }
 
@@ -406,11 +409,13 @@ export class OpenScans {
     });
   }
 
-  #addRelation(scanned: ScannedTable, sources: TileSources): void {
+  #addRelation(scanned: ScannedTable, sources: TileSources, isSorted: boolean): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
     this.#objects.push(...objectsOf(read));
+    const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
+    this.rewrittenRows += rewritten;
     const { sql, scans } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,
@@ -418,6 +423,7 @@ export class OpenScans {
       ...(decided && { decided }),
       narrowing: this.#narrowing(scanned),
       rows: scanned.request,
+      isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, this.engineBytesMax),
       magnetic,
       newScanId: () => {
         this.#lastScanId += 1;
