@@ -30,7 +30,7 @@ export function errorOfFailure({ kind, message }: RunFailure, queryId: string): 
     case 'internal':
       return new ServiceError(
         'InternalServerException',
-        `The query failed with an internal error the server, whose log has the reason under the id ${queryId}.`,
+        `The query failed with an internal error in the server, whose log has the reason under the id ${queryId}.`,
       );
     default:
       return assertNever(kind, 'kind of failure');
