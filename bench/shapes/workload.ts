@@ -93,7 +93,10 @@ export class Workload {
     let first: { Data: { ScalarValue?: string }[] } | undefined;
     do {
       const input = { QueryString, NextToken };
-      const page = JSON.parse(await this.#retrying(() => this.#server.call('Query', input)));
+      const body = await this.#retrying(() => this.#server.call('Query', input)).catch((cause) => {
+        throw new Error(`${QueryString.slice(0, 80)}: ${cause}`, { cause });
+      });
+      const page = JSON.parse(body);
       first ??= page.Rows[0];
       NextToken = page.NextToken;
     } while (NextToken !== undefined);

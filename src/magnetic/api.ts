@@ -20,6 +20,7 @@ export {
   type ObjectReferences,
   type SetAsideReason,
 } from './garbage-collector.ts';
+export { largeColumnsOf } from './large-columns.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export {
   type MergedSources,
@@ -47,7 +48,13 @@ export {
   objectColumn,
   objectLayout,
 } from './object-layout.ts';
-export { type ObjectSeries, readKeyAt, readSeries, seriesStarts } from './object-series.ts';
+export {
+  keyColumnsOf,
+  type ObjectSeries,
+  readKeyAt,
+  readSeries,
+  seriesStarts,
+} from './object-series.ts';
 export {
   listedRows,
   type ObjectsRead,

@@ -44,8 +44,8 @@ export interface SummarisedObject {
   readonly layout: ObjectLayout;
   /** Gets no rows if the object has too few for a summary. */
   readonly sink?: RowSink | undefined;
-  /** Gets the number of series, unless the object has fewer rows than any summary needs. */
-  readonly onSeries?: (count: number) => void;
+  /** The result of seriesStarts(), if it is at hand. */
+  readonly starts?: Int32Array;
 }
 
 /**
@@ -59,9 +59,8 @@ export async function summariseObject(
   const { contents, sink } = object;
   const { rows, dimensions } = contents;
   if (rows < SUMMARY_ROWS_PER_CELL_MIN) return undefined;
-  const starts = await seriesStarts(file, keyColumnsOf(dimensions));
+  const starts = object.starts ?? (await seriesStarts(file, keyColumnsOf(dimensions)));
   const counts = starts.subarray(1).map((until, series) => until - starts[series]!);
-  object.onSeries?.(counts.length);
   const spanNanos = SUMMARY_SPANS_NANOS.find(
     (span) => cellsMax(contents, counts, span) <= rows / SUMMARY_ROWS_PER_CELL_MIN,
   );

@@ -96,7 +96,7 @@ export {
 export { ObjectCache } from './object-cache/object-cache.ts';
 export {
   extractingShares,
-  hasManySeries,
+  isDecodable,
   isQuickerAsFile,
   isWorthSharing,
   readersOf,

@@ -28,6 +28,9 @@ import type { ObjectCache } from './object-cache/object-cache.ts';
 import type { Overlaps } from './overlap/overlaps.ts';
 import { RunFailure } from './run-failure.ts';
 
+/** Memory for decoding an object with many strings, as a multiple of its compressed size. */
+const TEXT_GROWTH = 5;
+
 export interface EarlierRowsOptions {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
@@ -126,7 +129,8 @@ export class EarlierRows {
     const { magnetic, objectCache, onFailed } = this.#options;
     const { rows, met: candidates, outcomes, table } = check;
     const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
-    if (cachedBytes(decodable.resident) > objectCache.bytesMax) return;
+    const textBytes = object.largeColumns === undefined ? 0 : object.bytes * TEXT_GROWTH;
+    if (cachedBytes(decodable.resident) + textBytes > objectCache.bytesMax) return;
     try {
       await objectCache.read(decodable, (tile) => {
         for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));

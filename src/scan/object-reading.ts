@@ -6,7 +6,7 @@
  *
  * A kernel gets the rows of uncached objects as follows:
  *
- *     an object has very many series ──────────────────► read by SQL, never cached
+ *     very many series or distinct strings ────────────► read by SQL, never cached
  *     few rows are requested ──────────────────────────► extracted (decode-object.ts)
  *     SQL would have to keep too many values ─┬ fits ──► decoded into the object cache
  *                                             └ else ──► extracted, object by object
@@ -24,7 +24,7 @@ import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { SQL_VALUES_MAX } from '../base/limits/query.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
-import type { TileObject } from '../tiles/api.ts';
+import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 import type { Fragment, ObjectSource } from './fragment/fragment.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
@@ -61,9 +61,15 @@ export function isQuickerAsFile(
   return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
 }
 
-/** Whether the object has so many series that only SQL reads it in reasonable time and memory. */
-export function hasManySeries(object: TileObject, thresholds: SizeThresholds): boolean {
-  return (object.seriesMax ?? 0) > thresholds.decodedSeriesMax;
+/** Whether these measure columns of an object may be decoded. If not, only SQL reads them. */
+export function isDecodable(
+  { largeColumns }: Pick<TileObject, 'largeColumns'>,
+  columns: readonly { readonly id: number }[],
+): boolean {
+  if (largeColumns === undefined) return true;
+  return (
+    !largeColumns.includes(SERIES_KEYS) && !columns.some(({ id }) => largeColumns.includes(id))
+  );
 }
 
 interface ReadingLimits {

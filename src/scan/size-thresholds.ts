@@ -11,8 +11,6 @@ export interface SizeThresholds {
   readonly fileRowsMin: number;
   /** Maximum rows that a kernel decodes for one statement instead of leaving the objects to SQL. */
   readonly extractedRowsMax: number;
-  /** Maximum series of an object that is decoded. Each takes about a kilobyte meanwhile. */
-  readonly decodedSeriesMax: number;
   /** Minimum number of cells for which a second query worker joins a scan. */
   readonly parallelCellsMin: number;
 }
@@ -21,6 +19,5 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   summaryRowsMin: 100_000,
   fileRowsMin: 100_000,
   extractedRowsMax: EXTRACTED_ROWS_MAX,
-  decodedSeriesMax: 2 ** 16,
   parallelCellsMin: FRAGMENT_CELLS_MIN,
 };

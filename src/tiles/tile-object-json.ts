@@ -8,8 +8,8 @@
  *
  *     [2, key, rows, bytes, CRC-32, base]     a deletion list; its base is an object of version 1
  *
- * The values of the pseudo-dimension -1 are the summary's span length and, optionally, the bound on
- * the number of series. Older versions either treat it as a dimension that no table has, or read
+ * The values of the pseudo-dimension -1 are the summary's span length and the ids of the large
+ * columns. Older versions either treat it as a dimension that no table has, or read
  * only its first value.
  *
  * A list is written inline or, in a snapshot, as an index into a table of lists, because most
@@ -85,7 +85,7 @@ const EACH_ITSELF: ListWriter & ListReader = {
   texts: itself<string>,
 };
 
-/** Pseudo-dimension id that carries the summary's span length and the number of series. */
+/** Pseudo-dimension id that carries the summary's span length and the large columns. */
 const SPAN_ID = -1;
 
 const NO_VALUES = new Map<number, readonly string[]>();
@@ -106,10 +106,9 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
   const span = object.maxTime - object.minTime;
   const values: TextsJson[] = [];
   for (const [id, list] of object.dimensionValues) values.push(id, lists.texts(list));
-  const { summarySpanNanos, seriesMax } = object;
+  const { summarySpanNanos, largeColumns = [] } = object;
   if (summarySpanNanos !== undefined) {
-    const facts = seriesMax === undefined ? [summarySpanNanos] : [summarySpanNanos, seriesMax];
-    values.push(SPAN_ID, lists.texts(facts.map(String)));
+    values.push(SPAN_ID, lists.texts([summarySpanNanos, ...largeColumns].map(String)));
   }
   return [
     1,
@@ -136,7 +135,7 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   assert(version === 1, `object ${key} is written in version ${version}`);
   const minTime = BigInt(first) as Nanos;
   const dimensionValues = values.length === 0 ? NO_VALUES : valuesFromJson(values, lists);
-  const [spanNanos, seriesMax] = dimensionValues.get(SPAN_ID) ?? [];
+  const [spanNanos, ...largeColumns] = dimensionValues.get(SPAN_ID) ?? [];
   dimensionValues.delete(SPAN_ID);
   return {
     key,
@@ -150,7 +149,7 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
     measureNames: names === null ? undefined : lists.texts(names),
     dimensionValues,
     ...(spanNanos !== undefined && { summarySpanNanos: BigInt(spanNanos) }),
-    ...(seriesMax !== undefined && { seriesMax: Number(seriesMax) }),
+    ...(largeColumns.length > 0 && { largeColumns: largeColumns.map(Number) }),
   };
 }
 

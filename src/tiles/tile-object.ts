@@ -34,10 +34,10 @@ export interface TileObject {
    */
   readonly summarySpanNanos?: bigint;
   /**
-   * The number of series, rounded up to a power of two. It is recorded only for objects without a
-   * summary, which can have a series for every row, and is absent for those of earlier releases.
+   * Ids of the measure columns with too many or too long strings to be worth decoding, and
+   * SERIES_KEYS if that is true of the series. Absent if there are none, or if they are unknown.
    */
-  readonly seriesMax?: number;
+  readonly largeColumns?: readonly number[];
   /**
    * Present if the object's own file is a deletion list. The list holds row positions in this base
    * object, and the object consists of all other rows. Its time range, names and values may then
@@ -45,6 +45,9 @@ export interface TileObject {
    */
   readonly base?: TileObject;
 }
+
+/** Stands for the dimensions and the measure name in a list of column ids. */
+export const SERIES_KEYS = -1;
 
 /** Returns the object that remains after a deletion list is applied. */
 export function thinned(

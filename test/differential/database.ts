@@ -51,7 +51,6 @@ const LOWERED: SizeThresholds = {
   summaryRowsMin: 1,
   fileRowsMin: 1,
   extractedRowsMax: 1000,
-  decodedSeriesMax: 16,
   parallelCellsMin: 200,
 };
 

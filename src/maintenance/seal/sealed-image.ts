@@ -12,7 +12,7 @@ import {
   type RowSink,
 } from '../../magnetic/api.ts';
 import { SealedTile } from '../../memory/api.ts';
-import { cachedBytes, type DecodedObject } from '../../scan/api.ts';
+import { cachedBytes, type DecodedObject, isDecodable } from '../../scan/api.ts';
 
 export interface DecodingSink extends RowSink {
   /** The estimated size of the decoded object. */
@@ -28,14 +28,16 @@ interface DecodedFile {
   readonly bytesMax: number;
 }
 
-/** Returns undefined if the decoded object would be too large. */
+/** Returns undefined if the decoded object would be too large. Large columns are left out. */
 export function decodingSink(
   file: ObjectColumns,
   { table, layout, contents, bytesMax }: DecodedFile,
 ): DecodingSink | undefined {
-  const measures = layout.flatMap(({ holds }) =>
-    holds.kind === 'measure' && contents.columns.includes(holds.columnId) ? holds : [],
-  );
+  if (!isDecodable(contents, [])) return undefined;
+  const measures = layout
+    .flatMap(({ holds }) => (holds.kind === 'measure' ? holds : []))
+    .filter(({ columnId: id }) => contents.columns.includes(id) && isDecodable(contents, [{ id }]));
+  const ids = new Set(measures.map(({ columnId }) => columnId));
   const columns = measures.map(({ columnId: id, type }) => ({ id, type }));
   const stringBytes = sumOf(measures, (held) =>
     held.type === 'varchar' ? file.uncompressedBytes(held) : 0,
@@ -58,8 +60,9 @@ export function decodingSink(
     },
     add(column, values) {
       const rows = { from: 0, until: values.rows };
-      if (column.kind === 'measure') tile.fill(column.columnId, values, rows);
-      else tile.fill(column.kind === 'time' ? 'time' : 'version', values, rows);
+      if (column.kind !== 'measure') {
+        tile.fill(column.kind === 'time' ? 'time' : 'version', values, rows);
+      } else if (ids.has(column.columnId)) tile.fill(column.columnId, values, rows);
     },
     decoded: () => ({ image: tile.image(), columns }),
   };

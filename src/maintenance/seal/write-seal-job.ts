@@ -22,10 +22,13 @@ import { nodeDisk } from '../../host/node-disk.ts';
 import {
   isKeyColumn,
   type KeyColumn,
+  keyColumnsOf,
+  largeColumnsOf,
   ObjectColumns,
   type ObjectLayout,
   objectContents,
   objectOrder,
+  seriesStarts,
   storedGroupsOf,
   summariseObject,
 } from '../../magnetic/api.ts';
@@ -189,7 +192,10 @@ class SealRun {
     const path = assertDefined(staging[part], 'a staging path for each object');
     if (!(await ObjectWriter.write(this.#context, { layout, path }, fill))) return;
     await ObjectColumns.with(nodeDisk, path, async (file) => {
-      const contents = await objectContents(file, layout);
+      const statistics = await objectContents(file, layout);
+      const starts = await seriesStarts(file, keyColumnsOf(statistics.dimensions));
+      const largeColumns = largeColumnsOf(file, layout, starts.length - 1);
+      const contents = { ...statistics, ...(largeColumns.length > 0 && { largeColumns }) };
       const sink =
         decoded &&
         decodingSink(file, {
@@ -198,15 +204,10 @@ class SealRun {
           contents,
           bytesMax: decoded.bytesMax - this.#decodedBytes,
         });
-      let seriesMax: number | undefined;
-      const onSeries = (count: number): void => {
-        seriesMax = 2 ** Math.ceil(Math.log2(count));
-      };
-      const summary = await summariseObject(file, { contents, layout, sink, onSeries });
+      const summary = await summariseObject(file, { contents, layout, sink, starts });
       if (summary !== undefined) this.#decodedBytes += sink?.bytes ?? 0;
       this.#written.push({
         ...contents,
-        ...(summary === undefined && seriesMax !== undefined && { seriesMax }),
         staged: path,
         summary,
         decoded: summary && sink?.decoded(),

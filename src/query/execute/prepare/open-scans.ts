@@ -24,7 +24,7 @@ import {
   type Fragment,
   fitsKernel,
   type GroupsFragment,
-  hasManySeries,
+  isDecodable,
   isInMemory,
   isInOrder,
   isQuickerAsFile,
@@ -199,7 +199,7 @@ export class OpenScans {
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
     const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
-    if (objectsOf(rest).some((object) => hasManySeries(object, this.#thresholds))) return undefined;
+    if (!objectsOf(rest).every((object) => isDecodable(object, scanned.measures))) return undefined;
     const described = this.#described(scanned);
     const local = [...described.tiles(rest.hot), ...described.overlaps(rest.overlaps)];
     const before =
@@ -394,7 +394,7 @@ export class OpenScans {
   /** Requests that the objects be loaded into the cache, at most once per scan. */
   #requestCaching(scanned: ScannedTable, missing: readonly TileObject[]): void {
     const { objectCache, sharing } = this.#deps;
-    const objects = missing.filter((object) => !hasManySeries(object, this.#thresholds));
+    const objects = missing.filter((object) => isDecodable(object, scanned.measures));
     if (this.#requestingScans.has(scanned.plan.scan)) return;
     this.#requestingScans.add(scanned.plan.scan);
     // With more cells, other processes would share the reading.
@@ -405,7 +405,8 @@ export class OpenScans {
         objects[requested.indexOf(object as ObjectSource)],
         'a requested object',
       );
-      return { ...object.resident, columns: columnsIn(stored, measuresOf(scanned.table)) };
+      const all = columnsIn(stored, measuresOf(scanned.table));
+      return { ...object.resident, columns: all.filter((each) => isDecodable(stored, [each])) };
     });
   }
 

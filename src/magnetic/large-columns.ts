@@ -1,0 +1,42 @@
+/**
+ * Finds the columns of an object that are not worth decoding into a tile. Every distinct string and
+ * every series is an object in the heap while it is decoded, and the main thread indexes it again.
+ */
+import { sumOf } from '../base/arithmetic.ts';
+import { DECODED_KEY_BYTES_MAX, DECODED_TEXT_BYTES_MAX } from '../base/limits/store.ts';
+import { SERIES_KEYS } from '../tiles/api.ts';
+import type { ObjectColumns } from './object-columns.ts';
+import type { ColumnContent, ObjectLayout } from './object-layout.ts';
+
+/** Heap memory of a series while it is decoded, apart from its strings. */
+const SERIES_BYTES = 500;
+const DIMENSION_BYTES = 50;
+/** Dictionary codes take at most this much of a column with few distinct strings. */
+const CODE_BYTES = 2;
+
+/** Returns the value of TileObject.largeColumns. */
+export function largeColumnsOf(
+  file: Pick<ObjectColumns, 'rows' | 'uncompressedBytes'>,
+  layout: ObjectLayout,
+  series: number,
+): readonly number[] {
+  const textBytes = (column: ColumnContent): number =>
+    Math.max(0, file.uncompressedBytes(column) - CODE_BYTES * file.rows);
+  const columns = layout.map(({ holds }) => holds);
+  const keys = columns.filter(
+    (column) => column.kind === 'dimension' && file.uncompressedBytes(column) > 0,
+  );
+  const keyBytes = series * (SERIES_BYTES + DIMENSION_BYTES * keys.length) + sumOf(keys, textBytes);
+  const large = keyBytes > DECODED_KEY_BYTES_MAX ? [SERIES_KEYS] : [];
+  const measures = columns.flatMap((column) =>
+    column.kind === 'measure' && column.type === 'varchar'
+      ? { id: column.columnId, bytes: textBytes(column) }
+      : [],
+  );
+  let total = 0;
+  for (const { id, bytes } of measures.sort((a, b) => a.bytes - b.bytes)) {
+    total += bytes;
+    if (total > DECODED_TEXT_BYTES_MAX) large.push(id);
+  }
+  return large.sort((a, b) => a - b);
+}
