@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SERIES_KEYS } from '../tiles/api.ts';
 import { largeColumnsOf } from './large-columns.ts';
-import { type ColumnContent, objectColumn } from './object-layout.ts';
+import type { ColumnContent } from './object-layout.ts';
 
 const MB = 2 ** 20;
 
@@ -14,7 +14,7 @@ function largeIn(series: number, dimensionBytes: number, ...measureBytes: number
       (bytes, at) => [{ kind: 'measure', columnId: 4 + at, type: 'varchar' }, bytes] as const,
     ),
   ]);
-  const layout = [...sizes.keys()].map((holds) => ({ ...objectColumn(holds), holds }));
+  const layout = [...sizes.keys()].map((holds) => ({ holds }));
   const file = {
     rows: 1_000_000,
     uncompressedBytes: (column: ColumnContent) => sizes.get(column)!,
