@@ -102,6 +102,7 @@ export {
   readersOf,
   readingOfObjects,
   requestedRows,
+  rowGroupBytes,
   type Sharing,
   shareObjects,
 } from './object-reading.ts';

@@ -23,6 +23,8 @@
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { SQL_VALUES_MAX } from '../base/limits/query.ts';
+import { SEAL_PIECE_BYTES } from '../base/limits/write.ts';
+import { OBJECT_ROW_GROUP_ROWS } from '../magnetic/api.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 import type { Fragment, ObjectSource } from './fragment/fragment.ts';
@@ -38,6 +40,8 @@ import type { SizeThresholds } from './size-thresholds.ts';
 const FILE_SHARE_MIN = 0.5;
 /** The memory that SQL needs for each value that it keeps, including growth and merging. */
 const SQL_VALUE_BYTES = 32;
+/** DuckDB holds a page compressed and uncompressed, and its strings in a dictionary or a vector. */
+const PAGE_COPIES = 4;
 /** Each fragment queues for a worker like a statement, and that queue is bounded. */
 const EXTRACTING_PARTS_MAX = 16;
 /**
@@ -70,6 +74,18 @@ export function isDecodable(
   return (
     !largeColumns.includes(SERIES_KEYS) && !columns.some(({ id }) => largeColumns.includes(id))
   );
+}
+
+/** Estimates the memory in which one thread of the engine reads these measures of an object. */
+export function rowGroupBytes(
+  object: TileObject,
+  columns: readonly { readonly id: number }[],
+): number {
+  const { rows, bytes } = object.base ?? object;
+  const read = columns.filter(({ id }) => object.columns.includes(id));
+  const share = isDecodable(object, read) ? (1 + read.length) / (1 + object.columns.length) : 1;
+  const groupBytes = bytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / rows);
+  return Math.min(groupBytes * share, SEAL_PIECE_BYTES) * PAGE_COPIES;
 }
 
 interface ReadingLimits {

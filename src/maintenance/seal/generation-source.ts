@@ -46,7 +46,7 @@ export class GenerationSource implements RowSource {
     this.#series = series.subarray(0, runs);
     this.#sparseRuns = sparseRunsOf(reader, this.#series);
     const measures = new Set<number>();
-    for (const { columns } of reader.layouts) for (const { id } of columns) measures.add(id);
+    for (const { columns } of reader.layouts.all()) for (const { id } of columns) measures.add(id);
     this.#measures = measures;
   }
 

@@ -2,9 +2,16 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LAYOUT, type PlainRow, SCHEMA } from '../../../test/support/objects.ts';
 import { canonical, SealBench } from '../../../test/support/seal-bench.ts';
-import { ATTRIBUTES_PER_TABLE_MAX, LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
+import { sumOf } from '../../base/arithmetic.ts';
+import {
+  ATTRIBUTES_PER_TABLE_MAX,
+  LABELS_PER_TABLE_MAX,
+  SEAL_PIECE_BYTES,
+} from '../../base/limits/write.ts';
 import { TableSchema } from '../../catalog/api.ts';
 import { type Engine, EngineError } from '../../engine/api.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import { ObjectColumns } from '../../magnetic/api.ts';
 
 let bench: SealBench;
 beforeAll(async () => {
@@ -120,3 +127,22 @@ test('an abandoned job leaves no temporary file', async () => {
   ).rejects.toThrow('abandoned');
   expect(await bench.stagingFiles()).toEqual([]);
 });
+
+test('a row group holds a bounded amount of strings, however many columns share them', async () => {
+  const schema = TableSchema.empty.extended({
+    measures: [{ name: 'cpu', type: 'multi', dimensions: ['host'] }],
+    attributes: Array.from({ length: 20 }, (_, at) => ({
+      name: `v${at}`,
+      type: 'varchar' as const,
+    })),
+  });
+  const rows = rowsBy(20_000, (at) => ({ d0: 'h', [`c${4 + (at % 20)}`]: `${at}`.padEnd(2000) }));
+  const { objects } = await bench.seal(schema, { generations: [rows] });
+  const path = bench.magnetic.path(objects[0]!.key);
+  const groups = await ObjectColumns.with(nodeDisk, path, async (file) => file.groups);
+  const sizes = groups.map(({ columns }) =>
+    sumOf([...columns.values()], ({ uncompressedBytes }) => uncompressedBytes),
+  );
+  expect(Math.max(...sizes)).toBeLessThan(SEAL_PIECE_BYTES * 1.1);
+  expect(objects[0]?.largeColumns).toHaveLength(19);
+}, 60_000);

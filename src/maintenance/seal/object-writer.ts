@@ -87,9 +87,14 @@ export class ObjectWriter {
     const groups = emptyGroups(slice.until - slice.from);
     let piece: GatheredColumn[] = [];
     let engineBytes = 0;
+    // A reader holds the distinct strings of all columns of a row group at once.
+    let groupStringBytes = 0;
     workspace.clear();
     for (const column of stringsFirst(this.#layout)) {
+      const pooledBytes = workspace.strings.usedBytes;
       const buffer = await read(column.holds, slice);
+      groupStringBytes += (workspace.strings.usedBytes - pooledBytes) / groups.length;
+      if (groupStringBytes > slice.stringBytesMax) throw new SliceTooLarge();
       if (buffer.hasValue.includes(1)) {
         const stringBytes = largestGroupStringBytes(buffer);
         if (stringBytes > slice.stringBytesMax) throw new SliceTooLarge();

@@ -25,7 +25,10 @@ export interface SealContext {
 export interface Slice {
   readonly from: number;
   readonly until: number;
-  /** The limit for the strings of a column. It is infinite if the slice cannot be made smaller. */
+  /**
+   * The limit for the strings of a column, and for the distinct strings of a row group. It is
+   * infinite if the slice cannot be made smaller.
+   */
   readonly stringBytesMax: number;
 }
 

@@ -10,7 +10,9 @@ import { ChunkLayout, type ColumnDefinition } from '../chunks/layout.ts';
 import { packColumn, unpackColumn } from '../chunks/shape.ts';
 
 const PACKED = new WeakMap<ChunkLayout, Int32Array>();
-const UNPACKED = new WeakMap<Int32Array, readonly ChunkLayout[]>();
+const UNPACKED = new WeakMap<Int32Array, SnapshotLayouts>();
+/** More than the slices of one vector, each of which is visited once per column. */
+const CACHED_MAX = 4096;
 
 /** The result is shared: do not change or transfer it. */
 export function packLayouts(layouts: readonly ChunkLayout[]): Int32Array {
@@ -33,25 +35,52 @@ function packLayout(layout: ChunkLayout): Int32Array {
   return packed;
 }
 
-/** Unpacks the layouts. Their ids are their indexes. */
-export function unpackLayouts(packed: Int32Array): readonly ChunkLayout[] {
+/** Returns the layouts of a snapshot. Their ids are their indexes. */
+export function unpackLayouts(packed: Int32Array): SnapshotLayouts {
   let layouts = UNPACKED.get(packed);
   if (layouts === undefined) {
-    layouts = unpacked(packed);
+    layouts = new SnapshotLayouts(packed);
     UNPACKED.set(packed, layouts);
   }
   return layouts;
 }
 
-function unpacked(packed: Int32Array): readonly ChunkLayout[] {
-  const layouts: ChunkLayout[] = [];
-  for (let at = 0; at < packed.length; ) {
-    const count = packed[at]!;
-    const columns: ColumnDefinition[] = [];
-    for (let i = 1; i <= count; i++)
-      columns.push(assertDefined(unpackColumn(packed[at + i]!), 'column'));
-    layouts.push(new ChunkLayout(layouts.length, columns));
-    at += 1 + count;
+/** Unpacks layouts on demand and keeps only some, because every row may have its own. */
+export class SnapshotLayouts {
+  readonly #packed: Int32Array;
+  /** The position of each layout's column count. */
+  readonly #starts: number[] = [];
+  /** Indexed by the low bits of the id. Neighbouring slices have neighbouring ids. */
+  #cached: (ChunkLayout | undefined)[];
+
+  constructor(packed: Int32Array) {
+    this.#packed = packed;
+    for (let at = 0; at < packed.length; at += 1 + packed[at]!) this.#starts.push(at);
+    this.#cached = new Array(Math.min(this.#starts.length, CACHED_MAX)).fill(undefined);
   }
-  return layouts;
+
+  get(id: number): ChunkLayout {
+    const slot = id < this.#cached.length ? id : id % CACHED_MAX;
+    const cached = this.#cached[slot];
+    if (cached?.id === id) return cached;
+    const layout = new ChunkLayout(id, Array.from(this.#columnsOf(id), columnOf));
+    this.#cached[slot] = layout;
+    return layout;
+  }
+
+  /** Unpacks and retains all layouts, for readers that go through all slices repeatedly. */
+  all(): readonly ChunkLayout[] {
+    const layouts = this.#starts.map((_, id) => this.get(id));
+    this.#cached = layouts;
+    return layouts;
+  }
+
+  #columnsOf(id: number): Int32Array {
+    const start = this.#starts[id]!;
+    return this.#packed.subarray(start + 1, start + 1 + this.#packed[start]!);
+  }
+}
+
+function columnOf(packed: number): ColumnDefinition {
+  return assertDefined(unpackColumn(packed), 'a column');
 }

@@ -216,7 +216,7 @@ export class TileCursor {
     if (layout !== this.#slotLayout || columnId !== this.#slotColumn) {
       this.#slotLayout = layout;
       this.#slotColumn = columnId;
-      this.#slot = this.#reader.layouts[layout]!.slotOf(columnId);
+      this.#slot = this.#reader.layouts.get(layout).slotOf(columnId);
     }
     return this.#slot;
   }

@@ -14,7 +14,7 @@ import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type { SnapshotDescriptor } from '../contract.ts';
 import { KeyReader } from '../series/coded-key.ts';
 import { DictionaryReader } from '../series/dictionary.ts';
-import { unpackLayouts } from './packed-layouts.ts';
+import { type SnapshotLayouts, unpackLayouts } from './packed-layouts.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
 
 export class TileReader {
@@ -22,7 +22,7 @@ export class TileReader {
   readonly descriptor: SnapshotDescriptor;
   readonly dictionary: DictionaryReader;
   readonly sliceCount: number;
-  readonly layouts: readonly ChunkLayout[];
+  readonly layouts: SnapshotLayouts;
   readonly #keys: KeyReader;
 
   constructor(slabs: Slabs, descriptor: SnapshotDescriptor) {
@@ -67,7 +67,7 @@ export class TileReader {
   }
 
   layoutOf(slice: number): ChunkLayout {
-    return this.layouts[this.descriptor.slices[slice * SLICE_INTS + SLICE.layout]!]!;
+    return this.layouts.get(this.descriptor.slices[slice * SLICE_INTS + SLICE.layout]!);
   }
 
   /** The address of the slice's chunk, which no other chunk of the tile has. */

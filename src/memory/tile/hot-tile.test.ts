@@ -143,7 +143,7 @@ describe('rows with changing fields', () => {
     const tile = new HotTile(arena, IDS);
     write(tile, 5000, (row) => ({ dimensions: [[0, `${row}`]], columns: someOf(5, 30, row) }));
     const reader = new TileReader(arena.slabs, takeSnapshot(arena, tile, ALL_TIMES).descriptor);
-    expect(reader.layouts.length).toBeLessThanOrEqual(TILE_EXACT_LAYOUTS_MAX + 1);
+    expect(reader.layouts.all().length).toBeLessThanOrEqual(TILE_EXACT_LAYOUTS_MAX + 1);
   });
 
   it('are read back as a map of points would return them, in any order of time', () => {

@@ -28,7 +28,7 @@ const CHUNK_INTS = 4;
 export function imageOf(reader: TileReader, columns: ReadonlySet<number>): TileImage {
   const { generation, table, statistics } = reader.descriptor;
   const texts = new Texts(reader.dictionary);
-  const layouts = reader.layouts.map((layout) => {
+  const layouts = reader.layouts.all().map((layout) => {
     const projected = layout.columns.filter(({ id }) => columns.has(id));
     return new ChunkLayout(layout.id, projected);
   });
@@ -82,7 +82,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
     chunks,
     series: Int32Array.from(series),
     texts: texts.all,
-    layouts: packLayouts(reader.layouts),
+    layouts: reader.descriptor.layouts.slice(),
     slabs: reader.slabs.i32,
   };
 }
@@ -96,7 +96,7 @@ export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotT
   for (const text of image.texts) tile.dictionary.intern(text);
   addSeries(tile, image.series);
   const memory = memoryOf(image.slabs);
-  const layouts = unpackLayouts(image.layouts);
+  const layouts = unpackLayouts(image.layouts).all();
   const own = layouts.map(({ columns }) => tile.layouts.of(columns));
   let bytesInTurn = 0;
   for (let chunk = 0; chunk * CHUNK_INTS < image.chunks.length; chunk++) {

@@ -39,6 +39,7 @@ import {
   readersOf,
   readingOfObjects,
   requestedRows,
+  rowGroupBytes,
   rowsOf,
   type ScanKernel,
   type Sharing,
@@ -119,6 +120,8 @@ export class OpenScans {
   sqlRows = 0;
   /** The number of hot rows that SQL deduplicates against other sources. */
   rewrittenRows = 0;
+  /** The memory in which one thread of the engine reads the largest row group. */
+  rowGroupBytes = 0;
   /** The estimated number of rows that each scan passes to SQL, by scan id. */
   readonly requestedRows = new Map<number, number>();
   readonly engineBytesMax: number | undefined;
@@ -417,6 +420,9 @@ export class OpenScans {
     this.#objects.push(...objectsOf(read));
     const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
     this.rewrittenRows += rewritten;
+    for (const object of objectsOf(read)) {
+      this.rowGroupBytes = Math.max(this.rowGroupBytes, rowGroupBytes(object, scanned.measures));
+    }
     const { sql, scans } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,

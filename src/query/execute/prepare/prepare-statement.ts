@@ -203,7 +203,7 @@ function statementOf(
   );
   const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
   const tasks = [...groups, ...scans.tasks];
-  const threadBytes = threadBytesOf(left, scans.rewrittenRows);
+  const threadBytes = threadBytesOf(left, scans.rewrittenRows) + scans.rowGroupBytes;
   return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge, threadBytes } };
 }
 
