@@ -12,16 +12,11 @@ export type {
 export { lacksZone } from './guess-time.ts';
 export type { Question } from './guess-types.ts';
 export {
-  CLOCK_FORMATS,
-  type ClockFormat,
   type Mapping,
   type MeasureColumn,
   mappedColumns,
   mappingError,
   type NamedOrFixed,
-  type RepeatedHour,
-  TIME_FORMATS,
-  type TimeFormat,
 } from './mapping.ts';
 export { isPacked, unpackFile } from './packed-file.ts';
 export type { BuiltRecord } from './record-builder.ts';
@@ -37,6 +32,13 @@ export {
 } from './row-text.ts';
 export type { InnerFile, RowReader, SourceRow, StoredFile } from './rows.ts';
 export { type FoundEncoding, TextDecoding } from './text-encoding.ts';
+export {
+  CLOCK_FORMATS,
+  type ClockFormat,
+  type RepeatedHour,
+  TIME_FORMATS,
+  type TimeFormat,
+} from './time-mapping.ts';
 export { readNanos, readTime } from './time-text.ts';
 export { type TimeZone, timeZone, UTC } from './time-zone.ts';
 export { zoneNamed } from './zone-name.ts';

@@ -4,17 +4,10 @@
  */
 import { assertNever } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
-import { wholeTime } from './clock-column.ts';
-import { isMissing, isMissingNumber, SHEET_DAYS } from './column-profile.ts';
-import type { TimeFormat } from './mapping.ts';
-import { type DecimalMark, mayLackDigits, readNumber, toInteger } from './number-text.ts';
-import {
-  inZone,
-  type ParsedWallClock,
-  type ReadTime,
-  type RowTime,
-  readWallClockTime,
-} from './time-text.ts';
+import { isMissing, isMissingNumber } from './column-profile.ts';
+import { type DecimalMark, readNumber, toInteger } from './number-text.ts';
+import type { TimeFormat } from './time-mapping.ts';
+import { timeReader } from './time-value.ts';
 import type { TimeZone } from './time-zone.ts';
 
 /**
@@ -36,18 +29,6 @@ const WORDS: ReadonlyMap<string, string> = new Map([
   ...'true t yes y on 1 wahr ja'.split(' ').map((word) => [word, 'true'] as const),
   ...'false f no n off 0 falsch nein'.split(' ').map((word) => [word, 'false'] as const),
 ]);
-
-/** The number of fractional-second digits in each unit. */
-const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
-
-const PLAIN_UNITS = /^[1-9]\d*$/;
-/** The zeros to append to convert a unit to nanoseconds, by the unit's fractional digits. */
-const ZEROS: Readonly<Record<number, string>> = {
-  0: '000000000',
-  3: '000000',
-  6: '000',
-  9: '',
-};
 
 const LOOKALIKES = /[\u0300-\u036f\u00a0\u202f]/;
 const NO_BREAK_SPACES = /[\u00a0\u202f]/g;
@@ -101,36 +82,6 @@ function valueReader(
   }
 }
 
-/** Parses a timestamp in any format. An ambiguous local time resolves to the earlier instant. */
-function timeReader(format: TimeFormat, style: CellStyle): CellReader {
-  const read = shownReader(format, style);
-  return (text) => {
-    const time = read(text);
-    return asValue('seconds' in time ? inZone(time, style.zone) : time);
-  };
-}
-
-/** Parses a wall-clock time without applying a time zone. */
-export function shownReader(
-  format: TimeFormat,
-  { decimal }: Pick<CellStyle, 'decimal'>,
-): (text: string) => RowTime {
-  // Timestamps may use a different decimal mark than measures. For Excel days it is unambiguous.
-  const other = decimal === '.' ? ',' : '.';
-  if (format === 'excel') {
-    return (text) => readSheetTime(readNumber(text, decimal) ?? readNumber(text, other));
-  }
-  if (format === 's' || format === 'ms' || format === 'us' || format === 'ns') {
-    return (text) => readUnits(text, decimal, UNIT_DIGITS[format]);
-  }
-  const order = format === 'iso' ? undefined : format;
-  return (text) => readWallClockTime(text, order);
-}
-
-function asValue(read: ReadTime): CellValue {
-  return 'nanos' in read ? read.nanos : read;
-}
-
 function readText(written: string): CellValue {
   // Exports of fixed-width columns pad strings with spaces or NUL characters.
   const text = PADDED.test(written) ? written.replace(PADDING, '') : written;
@@ -145,28 +96,4 @@ function notANumber(text: string, decimal: DecimalMark): string {
   if (/^[-+]?inf(?:inity)?$|^∞$/i.test(text)) return 'cannot be stored: numbers have to be finite';
   if (readNumber(text, other) === undefined) return 'is not a number';
   return `is not a number with a decimal ${decimal === '.' ? 'point' : 'comma'}`;
-}
-
-function readUnits(text: string, decimal: DecimalMark, digits: number): ReadTime {
-  if (PLAIN_UNITS.test(text)) return { nanos: text + ZEROS[digits] };
-  const number = readNumber(text, decimal);
-  if (number === undefined) return { fault: 'is not a number, as times are in this column' };
-  if (mayLackDigits(text)) {
-    return { fault: 'has lost digits, as a spreadsheet does when it saves long numbers' };
-  }
-  const [, whole = '', fraction = ''] = /^(\d+)(?:\.(\d+))?$/.exec(number) ?? [];
-  if (whole === '') return { fault: 'is before 1970' };
-  const missing = 9 - digits;
-  const nanos = `${whole}${fraction.slice(0, missing).padEnd(missing, '0')}`;
-  return { nanos: nanos.replace(/^0+(?=\d)/, '') };
-}
-
-const MS_PER_DAY = 86_400_000;
-
-function readSheetTime(number: string | undefined): ParsedWallClock {
-  if (number === undefined) return { fault: 'is not a number of days' };
-  const decimals = number.split('.')[1]?.length ?? 0;
-  const ms = wholeTime((Number(number) - SHEET_DAYS.from) * MS_PER_DAY, decimals);
-  const seconds = Math.floor(ms / 1000);
-  return { seconds, fraction: String(ms - seconds * 1000).padStart(3, '0') };
 }

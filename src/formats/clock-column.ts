@@ -12,8 +12,8 @@
  * fit the format. If several formats fit, the user is asked.
  */
 import type { ColumnProfile } from './column-profile.ts';
-import type { ClockFormat } from './mapping.ts';
 import { type DecimalMark, readNumber } from './number-text.ts';
+import type { ClockFormat } from './time-mapping.ts';
 import { type ParsedWallClock, readClock } from './time-text.ts';
 
 const DAY_SECONDS = 86_400;

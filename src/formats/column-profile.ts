@@ -8,7 +8,8 @@ import { ClockNumbers } from './clock-numbers.ts';
 import { DateOrders, DigitDates } from './date-order.ts';
 import { DistinctCount } from './distinct-count.ts';
 import { mayLackDigits, readNumber } from './number-text.ts';
-import type { SampleCell } from './rows.ts';
+import type { DeclaredColumn, SampleCell } from './rows.ts';
+import { CLOCK, MAYBE_TIME } from './time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from './time-text.ts';
 
 /** Strings that mean a missing value in any column. */
@@ -33,15 +34,12 @@ const DIGITS = /^[0-9]+$/;
 const DECIMAL = /^-?(?:0\.[0-9]{1,15}|[1-9][0-9]*\.(?:[0-9]{1,2}|[0-9]{4,15}))$/;
 /** A number whose point would be a thousands separator if the decimal mark were a comma. */
 const EITHER = /^-?[1-9][0-9]{0,2}\.[0-9]{3}$/;
-const CLOCK =
-  /^\d{1,2}(?::\d{2}(?::\d{2}(?:[.,]\d+)?)?|\s?h(?:\s?\d{2}(?:\s?m(?:in)?)?)?|(?=\s?[ap]))(?:\s?[ap]\.?(?:m\.?)?)?(?:\s?(?:Z|UTC|[-+]\d{2}:\d{2}))?$/i;
 /**
  * Codes that look like numbers: those with a leading zero (article numbers, postal codes, phone
  * numbers), and digits around an `E`, since programs write exponents with a point or a sign.
  */
 const CODE = /^[-+]?0[0-9]|^[0-9]+E[0-9]+$/;
 const MAYBE_NUMBER = /^[-+(−–.,']?\s?[0-9０-９.,]/;
-const MAYBE_TIME = /^(?:\d{1,4}[-/. ]|\d{8}|\p{L}{2,}\.?,? (?:\p{L}{3,}\.? +)?\d)/u;
 
 /** Spreadsheets use scientific notation for numbers with 12 or more digits. */
 const LONG_NUMBER = 1e11;
@@ -80,6 +78,7 @@ export function isMissingNumber(text: string): boolean {
 export interface SourceColumn {
   readonly name: string;
   readonly profile: ColumnProfile;
+  readonly declared?: DeclaredColumn | undefined;
 }
 
 export class ColumnProfile {

@@ -3,7 +3,7 @@
  * optionally minutes and seconds. The hour is detected as a time-of-day column (clock-column.ts).
  */
 import type { ColumnProfile, SourceColumn } from './column-profile.ts';
-import { DATE_PARTS, type DatePart } from './mapping.ts';
+import { DATE_PARTS, type DatePart } from './time-mapping.ts';
 
 const PART_NAMES: Readonly<Record<DatePart | 'year', RegExp>> = {
   year: /^#?\s*(?:y{2,4}|year|yr|jahr|ann[ée]e|año|ano|anno|jaar|rok|år)$/i,

@@ -30,11 +30,11 @@ import {
   type MeasureColumn,
   type NamedOrFixed,
   SINGLE_MEASURE,
-  type TimeColumn,
 } from './mapping.ts';
 import type { DecimalMark } from './number-text.ts';
 import { checkSeriesTimes } from './series-times.ts';
 import type { KeptRow } from './table-profile.ts';
+import { type TimeColumn, timeColumns } from './time-mapping.ts';
 import type { DateOrder } from './time-text.ts';
 import { unclearZoneIn, zoneIn } from './zone-name.ts';
 
@@ -148,10 +148,6 @@ export function guessMapping(from: GuessedFrom): Guess {
 /** Returns the date order that the user specified, which applies to all columns. */
 function hintedOrder({ time: { format } }: MappingHints): DateOrder | undefined {
   return format === 'dmy' || format === 'mdy' || format === 'ymd' ? format : undefined;
-}
-
-function timeColumns({ column, clock, parts = {} }: TimeColumn): readonly string[] {
-  return [column, ...(clock === undefined ? [] : [clock]), ...Object.values(parts)];
 }
 
 /** A record needs a measure. In a log of states, the last string column holds the state. */

@@ -11,7 +11,7 @@ import { clockFormats, isClockName, isCounted } from './clock-column.ts';
 import type { ColumnProfile, SourceColumn } from './column-profile.ts';
 import { findDateParts } from './date-parts.ts';
 import { guessTimeFormat, type Question } from './guess-types.ts';
-import type { ClockFormat, RepeatedHour, TimeColumn, TimeFormat } from './mapping.ts';
+import type { ClockFormat, RepeatedHour, TimeColumn, TimeFormat } from './time-mapping.ts';
 import type { DateOrder } from './time-text.ts';
 import { unclearZoneIn, zoneIn } from './zone-name.ts';
 

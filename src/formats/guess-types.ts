@@ -7,9 +7,9 @@
  */
 import type { StoredType } from '../base/types.ts';
 import { type ColumnProfile, SHEET_DAYS } from './column-profile.ts';
-import type { TimeFormat } from './mapping.ts';
 import type { DecimalMark } from './number-text.ts';
 import type { SampleCell } from './rows.ts';
+import type { TimeFormat } from './time-mapping.ts';
 import type { DateOrder } from './time-text.ts';
 
 /** An ambiguity in the file, with an example and the choices that resolve it. */

@@ -12,10 +12,11 @@
  */
 import { LINE_CHARS_MAX, POINT_CHARS_MAX } from '../base/limits/formats.ts';
 import { JoinedPoints, type LinePoint } from './joined-points.ts';
-import { SINGLE_MEASURE, type TimeFormat } from './mapping.ts';
+import { SINGLE_MEASURE } from './mapping.ts';
 import { toInteger } from './number-text.ts';
 import type { BuildResult, BuiltRecord } from './record-builder.ts';
 import { RescanBudget } from './rescan-budget.ts';
+import type { TimeFormat } from './time-mapping.ts';
 import { Utf8Chunks } from './utf8-chunks.ts';
 
 type Value = NonNullable<BuiltRecord['MeasureValues']>[number];

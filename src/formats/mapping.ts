@@ -12,48 +12,13 @@
  */
 import { STORED_TYPES, type StoredType } from '../base/types.ts';
 import type { DecimalMark } from './number-text.ts';
-import { zoneNamed } from './zone-name.ts';
-
-/**
- * Timestamp formats: dates with a four-digit year first or with month names (`iso`), numeric dates
- * in a given order, spreadsheet serial dates (`excel`), or Unix time in a given unit.
- */
-export const TIME_FORMATS = ['iso', 'dmy', 'mdy', 'ymd', 'excel', 's', 'ms', 'us', 'ns'] as const;
-export type TimeFormat = (typeof TIME_FORMATS)[number];
-
-/** The formats of a time-of-day column, which are described in clock-column.ts. */
-export const CLOCK_FORMATS = [
-  ...(['text', 'hhmm', 'hhmmss', 'dotted'] as const),
-  ...(['hours', 'ending', 'minutes', 'seconds', 'days'] as const),
-  ...(['counted', 'half-hours', 'quarter-hours'] as const),
-] as const;
-export type ClockFormat = (typeof CLOCK_FORMATS)[number];
-
-/** The date components other than the year that can have their own columns. */
-export const DATE_PARTS = ['month', 'day', 'dayOfYear', 'minute', 'second'] as const;
-export type DatePart = (typeof DATE_PARTS)[number];
-
-/**
- * How to resolve an ambiguous time when DST ends: from the row order (oldest or newest row first),
- * or always as the first or the second occurrence.
- */
-export const REPEATED_HOURS = ['rising', 'falling', 'first', 'second'] as const;
-export type RepeatedHour = (typeof REPEATED_HOURS)[number];
-
-export interface TimeColumn {
-  /** The timestamp column, or the year column if `parts` is set. */
-  readonly column: string;
-  /** The time-of-day column, if `column` holds only the date. */
-  readonly clock?: string;
-  /** Defaults to `text`. */
-  readonly clockFormat?: ClockFormat;
-  readonly parts?: Partial<Readonly<Record<DatePart, string>>>;
-  readonly format: TimeFormat;
-  /** The time zone of timestamps that have none. Defaults to UTC. */
-  readonly zone?: string;
-  /** Defaults to `rising`. */
-  readonly repeated?: RepeatedHour;
-}
+import {
+  TIME_FORMATS,
+  type TimeColumn,
+  type TimeFormat,
+  timeColumnError,
+  timeColumns,
+} from './time-mapping.ts';
 
 export interface MeasureColumn {
   readonly column: string;
@@ -99,13 +64,7 @@ export function mappedColumns({ time, dimensions, measureName, measures }: Mappi
     if (typeof each === 'string') return [each];
     return 'column' in each ? [each.column] : [];
   });
-  return [
-    time.column,
-    ...(time.clock === undefined ? [] : [time.clock]),
-    ...Object.values(time.parts ?? {}),
-    ...named,
-    ...Object.values(measures).map(({ column }) => column),
-  ];
+  return [...timeColumns(time), ...named, ...Object.values(measures).map(({ column }) => column)];
 }
 
 /** Validates a user-written mapping and returns an error message, or undefined. */
@@ -134,19 +93,6 @@ export function mappingError(value: unknown): string | undefined {
     if (error !== undefined) return error;
   }
   return markError('decimal', decimal);
-}
-
-function timeColumnError({ clockFormat, repeated, zone }: TimeColumn): string | undefined {
-  const choices = [
-    ['clockFormat', clockFormat, CLOCK_FORMATS],
-    ['repeated', repeated, REPEATED_HOURS],
-  ] as const;
-  for (const [name, value, known] of choices) {
-    if (value === undefined || (known as readonly string[]).includes(value)) continue;
-    return `time.${name} is '${value}'; expected one of ${known.join(', ')}.`;
-  }
-  if (zone === undefined || zoneNamed(zone) !== undefined) return undefined;
-  return `time.zone is '${zone}'; expected a name like Europe/Berlin, or an offset like +01:00.`;
 }
 
 function markError(name: string, mark: unknown): string | undefined {

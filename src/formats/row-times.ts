@@ -6,9 +6,9 @@
  * time is the first occurrence until the clock jumps back, and the second after that. Rows must
  * therefore be read in order.
  */
-import { type CellStyle, shownReader } from './cell-value.ts';
+import type { CellStyle } from './cell-value.ts';
 import { isCounted, readClockCell } from './clock-column.ts';
-import type { DatePart, RepeatedHour, TimeColumn } from './mapping.ts';
+import type { DatePart, RepeatedHour, TimeColumn } from './time-mapping.ts';
 import {
   inZone,
   type ParsedWallClock,
@@ -16,6 +16,7 @@ import {
   type RowTime,
   type WallClockTime,
 } from './time-text.ts';
+import { shownReader } from './time-value.ts';
 import { UTC } from './time-zone.ts';
 
 const DAY_SECONDS = 86_400;

@@ -6,6 +6,8 @@
  *   for (let row = rows.next(); row; row = rows.next()) …
  *   rows.end();                           after the last chunk, and then next() again
  */
+import type { StoredType } from '../base/types.ts';
+
 export interface SourceRow {
   /** The 1-based line on which the row starts. */
   readonly line: number;
@@ -21,7 +23,37 @@ export interface SampleCell {
   readonly text: string;
 }
 
-export interface RowReader {
+/** What a file or its path states about a column, as opposed to what its values suggest. */
+export interface DeclaredColumn {
+  readonly source: 'file' | 'path';
+  /** The cells of a typed column are in canonical notation, and strings are taken literally. */
+  readonly type?: StoredType;
+  readonly role?: 'time' | 'dimension' | 'measure' | 'measure_name';
+}
+
+/** Input that is neither stored nor rejected. */
+export interface IgnoredInput {
+  /** The path of the file. Readers leave it out. */
+  readonly location?: string;
+  /** The first such line, and the number of lines. Both are absent for a whole file. */
+  readonly line?: number;
+  readonly lines?: number;
+  /** The number of non-empty cells in these lines. */
+  readonly cells?: number;
+  /** A phrase such as `totals below the table`. */
+  readonly reason: string;
+  /** The flag that changes this, if there is one. */
+  readonly flag?: string;
+}
+
+/** What a reader has learned about its file. It is complete once all rows have been read. */
+export interface FileFacts {
+  /** By column name. */
+  readonly declared?: ReadonlyMap<string, DeclaredColumn> | undefined;
+  readonly ignored?: readonly IgnoredInput[] | undefined;
+}
+
+export interface RowReader extends FileFacts {
   /** The column names. JSON readers append to them when a row has a new key. */
   readonly columns: readonly string[];
   add(chunk: Uint8Array): void;

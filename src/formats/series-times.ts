@@ -12,9 +12,10 @@
  */
 import type { CellStyle } from './cell-value.ts';
 import type { Question } from './guess-types.ts';
-import type { Mapping, RepeatedHour } from './mapping.ts';
+import type { Mapping } from './mapping.ts';
 import { RowTimes } from './row-times.ts';
 import type { KeptRow } from './table-profile.ts';
+import type { RepeatedHour } from './time-mapping.ts';
 import { UTC } from './time-zone.ts';
 import { zoneNamed } from './zone-name.ts';
 

@@ -11,9 +11,9 @@
 import { joined } from '../bytes.ts';
 import { type CsvHints, findCsvLayout } from '../csv-layout.ts';
 import { type FileKind, isParquet, otherFile, textKind } from '../file-kind.ts';
-import type { TimeFormat } from '../mapping.ts';
 import { isPacked } from '../packed-file.ts';
 import { TextDecoding } from '../text-encoding.ts';
+import type { TimeFormat } from '../time-mapping.ts';
 import { FileError, type FileStore } from './file-store.ts';
 import { bytesOf, tablesIn } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';

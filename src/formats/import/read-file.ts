@@ -5,6 +5,7 @@ import { CsvRows } from '../csv-rows.ts';
 import { JsonRows } from '../json-rows.ts';
 import { unpackFile } from '../packed-file.ts';
 import {
+  type FileFacts,
   type InnerFile,
   type RowReader,
   type SourceRow,
@@ -86,6 +87,7 @@ export interface ReadRows {
   readonly columns: readonly string[];
   /** The rows, streamed in batches. */
   readonly rows: AsyncIterable<readonly SourceRow[]>;
+  readonly facts: FileFacts;
 }
 
 interface ReadOptions {
@@ -101,11 +103,15 @@ export async function readRows(
   file: SourceFile,
   options: ReadOptions,
 ): Promise<ReadRows> {
-  const { rows, columns } = await ownRows(store, file, options);
+  const { rows, columns, facts } = await ownRows(store, file, options);
   const fixed = Object.entries(file.fixed ?? {});
-  if (fixed.length === 0) return { rows, columns };
+  if (fixed.length === 0) return { rows, columns, facts };
   const values = fixed.map(([, value]) => value);
-  return { columns: [...columns, ...fixed.map(([name]) => name)], rows: withValues(rows, values) };
+  return {
+    columns: [...columns, ...fixed.map(([name]) => name)],
+    rows: withValues(rows, values),
+    facts,
+  };
 }
 
 async function* withValues(
@@ -124,9 +130,10 @@ async function ownRows(
 ): Promise<ReadRows> {
   if (file.kind === 'parquet') return await parquetRows(store, file, options.onBytes);
   const { layout } = file;
-  const reader = layout === undefined ? new JsonRows(options.columns) : new CsvRows(layout);
+  const reader: RowReader =
+    layout === undefined ? new JsonRows(options.columns) : new CsvRows(layout);
   const rows = chunkRows(reader, textOf(store, file, options), locationOf(file));
-  return { columns: reader.columns, rows };
+  return { columns: reader.columns, rows, facts: reader };
 }
 
 async function parquetRows(
@@ -151,7 +158,7 @@ async function parquetRows(
       refuse(error);
     }
   };
-  return { columns, rows: read() };
+  return { columns, rows: read(), facts: {} };
 }
 
 /** Buffers a packed Parquet file in memory, because reading the footer needs random access. */

@@ -1,7 +1,7 @@
 /** The detected properties of an import file (open-source.ts). */
 import type { CsvLayout } from '../csv-layout.ts';
 import type { FileKind } from '../file-kind.ts';
-import type { TimeFormat } from '../mapping.ts';
+import type { TimeFormat } from '../time-mapping.ts';
 
 /** Saved in the progress file, so that a resumed import parses the file the same way. */
 export interface SourceFile {
@@ -23,6 +23,8 @@ export interface SourceFile {
   readonly isScattered?: boolean;
   /** Constant columns that are added to every row of the file. */
   readonly fixed?: Readonly<Record<string, string | null>> | undefined;
+  /** Those of the constant columns that come from `name=value` directories in the path. */
+  readonly partitionColumns?: readonly string[] | undefined;
 }
 
 /** Returns the path of a file, followed by the entry name if it is inside an archive. */

@@ -1,6 +1,6 @@
 /** Scans all files before anything is written, so that type inference sees every value. */
 import { LinePoints } from '../line-points.ts';
-import type { SourceRow } from '../rows.ts';
+import type { FileFacts, IgnoredInput, SourceRow } from '../rows.ts';
 import { TableProfile } from '../table-profile.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
@@ -15,6 +15,7 @@ export interface Survey {
   readonly rows: number;
   /** The first rows of the first file, for the preview. */
   readonly first: readonly SourceRow[];
+  readonly ignored: readonly IgnoredInput[];
 }
 
 export interface SurveyOptions {
@@ -34,6 +35,7 @@ export async function surveyFiles(
   const profile = new TableProfile(zone === undefined ? [] : [zone]);
   const surveyed: SourceFile[] = [];
   const first: SourceRow[] = [];
+  const ignored: IgnoredInput[] = [];
   let count = 0;
   for (const file of files) {
     const decoding = new TextDecoding(file.encoding);
@@ -48,13 +50,16 @@ export async function surveyFiles(
         for (const row of rows) profile.add(columns, row);
         if (file === files[0]) first.push(...rows.slice(0, FIRST_ROWS - first.length));
       };
-      await profileRows(store, file, { ...options, add });
+      const facts = await profileRows(store, file, { ...options, add });
+      ignored.push(
+        ...(facts.ignored ?? []).map((each) => ({ ...each, location: locationOf(file) })),
+      );
     }
     const isKnown = file.encoding !== undefined || file.kind === 'parquet';
     const found = isKnown ? {} : encodingOf(decoding);
     surveyed.push({ ...file, ...found, ...(isScattered && { isScattered }) });
   }
-  return { files: surveyed, profile, rows: count, first };
+  return { files: surveyed, profile, rows: count, first, ignored };
 }
 
 interface Reading {
@@ -85,9 +90,9 @@ async function profileRows(
   options: Reading & {
     readonly add: (columns: readonly string[], rows: readonly SourceRow[]) => void;
   },
-): Promise<void> {
+): Promise<FileFacts> {
   const { seen, add, ...reading } = options;
-  const { columns, rows } = await readRows(store, file, reading);
+  const { columns, rows, facts } = await readRows(store, file, reading);
   let faults = 0;
   let count = 0;
   let firstFault: string | undefined;
@@ -102,7 +107,7 @@ async function profileRows(
     seen(some.length);
   }
   // If most rows are malformed, the file is probably being parsed in the wrong format.
-  if (faults <= count / 2) return;
+  if (faults <= count / 2) return facts;
   const most = `${faults.toLocaleString('en-US')} of ${count.toLocaleString('en-US')} rows`;
   throw new FileError(`${locationOf(file)}: ${most} cannot be read. The first is ${firstFault}`);
 }

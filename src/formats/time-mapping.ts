@@ -1,0 +1,62 @@
+/** The part of a mapping that says how the timestamp of a row is read. */
+import { zoneNamed } from './zone-name.ts';
+
+/**
+ * Timestamp formats: dates with a four-digit year first or with month names (`iso`), numeric dates
+ * in a given order, spreadsheet serial dates (`excel`), or Unix time in a given unit.
+ */
+export const TIME_FORMATS = ['iso', 'dmy', 'mdy', 'ymd', 'excel', 's', 'ms', 'us', 'ns'] as const;
+export type TimeFormat = (typeof TIME_FORMATS)[number];
+
+/** The formats of a time-of-day column, which are described in clock-column.ts. */
+export const CLOCK_FORMATS = [
+  ...(['text', 'hhmm', 'hhmmss', 'dotted'] as const),
+  ...(['hours', 'ending', 'minutes', 'seconds', 'days'] as const),
+  ...(['counted', 'half-hours', 'quarter-hours'] as const),
+] as const;
+export type ClockFormat = (typeof CLOCK_FORMATS)[number];
+
+/** The date components other than the year that can have their own columns. */
+export const DATE_PARTS = ['month', 'day', 'dayOfYear', 'minute', 'second'] as const;
+export type DatePart = (typeof DATE_PARTS)[number];
+
+/**
+ * How to resolve an ambiguous time when DST ends: from the row order (oldest or newest row first),
+ * or always as the first or the second occurrence.
+ */
+export const REPEATED_HOURS = ['rising', 'falling', 'first', 'second'] as const;
+export type RepeatedHour = (typeof REPEATED_HOURS)[number];
+
+export interface TimeColumn {
+  /** The timestamp column, or the year column if `parts` is set. */
+  readonly column: string;
+  /** The time-of-day column, if `column` holds only the date. */
+  readonly clock?: string;
+  /** Defaults to `text`. */
+  readonly clockFormat?: ClockFormat;
+  readonly parts?: Partial<Readonly<Record<DatePart, string>>>;
+  readonly format: TimeFormat;
+  /** The time zone of timestamps that have none. Defaults to UTC. */
+  readonly zone?: string;
+  /** Defaults to `rising`. */
+  readonly repeated?: RepeatedHour;
+}
+
+/** Returns the names of all source columns that make up the timestamp. */
+export function timeColumns({ column, clock, parts = {} }: TimeColumn): readonly string[] {
+  return [column, ...(clock === undefined ? [] : [clock]), ...Object.values(parts)];
+}
+
+/** Validates the time of a user-written mapping and returns an error message, or undefined. */
+export function timeColumnError({ clockFormat, repeated, zone }: TimeColumn): string | undefined {
+  const choices = [
+    ['clockFormat', clockFormat, CLOCK_FORMATS],
+    ['repeated', repeated, REPEATED_HOURS],
+  ] as const;
+  for (const [name, value, known] of choices) {
+    if (value === undefined || (known as readonly string[]).includes(value)) continue;
+    return `time.${name} is '${value}'; expected one of ${known.join(', ')}.`;
+  }
+  if (zone === undefined || zoneNamed(zone) !== undefined) return undefined;
+  return `time.zone is '${zone}'; expected a name like Europe/Berlin, or an offset like +01:00.`;
+}

@@ -1,0 +1,87 @@
+/** Converts a cell's text to a timestamp, given the format of its column. */
+import { wholeTime } from './clock-column.ts';
+import { SHEET_DAYS } from './column-profile.ts';
+import { type DecimalMark, mayLackDigits, readNumber } from './number-text.ts';
+import type { TimeFormat } from './time-mapping.ts';
+import {
+  inZone,
+  type ParsedWallClock,
+  type ReadTime,
+  type RowTime,
+  readWallClockTime,
+} from './time-text.ts';
+import type { TimeZone } from './time-zone.ts';
+
+interface TimeStyle {
+  readonly decimal: DecimalMark;
+  readonly zone: TimeZone;
+}
+
+/** The number of fractional-second digits in each unit. */
+const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
+
+const PLAIN_UNITS = /^[1-9]\d*$/;
+/** The zeros to append to convert a unit to nanoseconds, by the unit's fractional digits. */
+const ZEROS: Readonly<Record<number, string>> = {
+  0: '000000000',
+  3: '000000',
+  6: '000',
+  9: '',
+};
+
+/** Parses a timestamp in any format. An ambiguous local time resolves to the earlier instant. */
+export function timeReader(
+  format: TimeFormat,
+  style: TimeStyle,
+): (text: string) => string | { readonly fault: string } {
+  const read = shownReader(format, style);
+  return (text) => {
+    const time = read(text);
+    return asValue('seconds' in time ? inZone(time, style.zone) : time);
+  };
+}
+
+/** Parses a wall-clock time without applying a time zone. */
+export function shownReader(
+  format: TimeFormat,
+  { decimal }: Pick<TimeStyle, 'decimal'>,
+): (text: string) => RowTime {
+  // Timestamps may use a different decimal mark than measures. For Excel days it is unambiguous.
+  const other = decimal === '.' ? ',' : '.';
+  if (format === 'excel') {
+    return (text) => readSheetTime(readNumber(text, decimal) ?? readNumber(text, other));
+  }
+  if (format === 's' || format === 'ms' || format === 'us' || format === 'ns') {
+    return (text) => readUnits(text, decimal, UNIT_DIGITS[format]);
+  }
+  const order = format === 'iso' ? undefined : format;
+  return (text) => readWallClockTime(text, order);
+}
+
+function asValue(read: ReadTime): string | { readonly fault: string } {
+  return 'nanos' in read ? read.nanos : read;
+}
+
+function readUnits(text: string, decimal: DecimalMark, digits: number): ReadTime {
+  if (PLAIN_UNITS.test(text)) return { nanos: text + ZEROS[digits] };
+  const number = readNumber(text, decimal);
+  if (number === undefined) return { fault: 'is not a number, as times are in this column' };
+  if (mayLackDigits(text)) {
+    return { fault: 'has lost digits, as a spreadsheet does when it saves long numbers' };
+  }
+  const [, whole = '', fraction = ''] = /^(\d+)(?:\.(\d+))?$/.exec(number) ?? [];
+  if (whole === '') return { fault: 'is before 1970' };
+  const missing = 9 - digits;
+  const nanos = `${whole}${fraction.slice(0, missing).padEnd(missing, '0')}`;
+  return { nanos: nanos.replace(/^0+(?=\d)/, '') };
+}
+
+const MS_PER_DAY = 86_400_000;
+
+function readSheetTime(number: string | undefined): ParsedWallClock {
+  if (number === undefined) return { fault: 'is not a number of days' };
+  const decimals = number.split('.')[1]?.length ?? 0;
+  const ms = wholeTime((Number(number) - SHEET_DAYS.from) * MS_PER_DAY, decimals);
+  const seconds = Math.floor(ms / 1000);
+  return { seconds, fraction: String(ms - seconds * 1000).padStart(3, '0') };
+}
