@@ -48,6 +48,7 @@ function objectOf(from: number, to: number, rows: number): TileObject {
 }
 
 interface Hot {
+  readonly layouts?: number;
   readonly rows?: number;
   readonly bytes?: number;
   /** The times of the oldest and the newest hot row in hours. */
@@ -62,13 +63,21 @@ interface Hot {
 
 function needOf(tile: Tile, hot: Hot = {}): TileTask | undefined {
   const last = Math.min(NOW, Number(tile.rectangle.timeHi / hour(1)) - 0.001);
-  const { rows = 1, bytes = rows * 10, oldest = last, newest = last } = hot;
+  const { layouts = 1, rows = 1, bytes = rows * 10, oldest = last, newest = last } = hot;
   const facts: TileFacts = {
     now: hour(NOW),
     expiryNow: hour(hot.believed ?? NOW),
     retention: RETENTION,
     settings: SETTINGS,
-    usageOf: () => ({ state: '', rows, bytes, series: 1, firstEntry: 0 as LogIndex, logBytes: 0 }),
+    usageOf: () => ({
+      state: '',
+      rows,
+      bytes,
+      layouts,
+      series: 1,
+      firstEntry: 0 as LogIndex,
+      logBytes: 0,
+    }),
     extentOf: () => (rows === 0 ? undefined : { oldest: hour(oldest), newest: hour(newest) }),
     ageOf: () => BigInt((hot.ageMinutes ?? 0) * 60) * 1_000_000_000n,
     rateOf: () => hot.rate ?? 0,
@@ -190,6 +199,7 @@ describe('a tile of the memory store', () => {
     ['is left to grow', { rows: 1999 }, undefined],
     ['is sealed at twice its rows', { rows: 2000 }, { kind: 'seal', why: 'late' }],
     ['or its bytes', { bytes: SETTINGS.hotBytesMax * 2 }, { kind: 'seal', why: 'late' }],
+    ['or with a layout for every row', { layouts: 20_000 }, { kind: 'seal', why: 'late' }],
   ])('without room above its newest row %s', (_, hot, need) => {
     const facts = { newest: NOW, ...hot };
     expect(needOf(full, facts)).toEqual(need);

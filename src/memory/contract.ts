@@ -197,6 +197,8 @@ export interface GenerationUsage {
   readonly series: number;
   /** All memory of the generation: rows, strings, series, indexes, layouts and shapes. */
   readonly bytes: number;
+  /** The number of distinct sets of columns in its chunks. */
+  readonly layouts?: number;
   /** The oldest WAL entry that the generation needs; undefined if it needs none. */
   readonly firstEntry: LogIndex | undefined;
   /** Bytes of the WAL from that entry on, which the generation keeps from being truncated. */

@@ -7,7 +7,7 @@ import { type Slabs, type SnapshotDescriptor, TileCursor, TileReader } from '../
 import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
 
 const BLOCK_ROWS = 8192;
-/** A dimension is sparse if at most this share of the series have it. */
+/** A column is sparse if at most this share of the series, or of the slices, have it. */
 const SPARSE_SHARE = 1 / 16;
 /** Size of the direct-mapped cache of decoded strings; a power of two. */
 const CACHED_STRINGS = 1024;
@@ -20,7 +20,10 @@ export class GenerationSource implements RowSource {
   readonly #series: Int32Array;
   /** For each dimension that few series have, their runs in ascending order. */
   readonly #sparseRuns: readonly (Int32Array | undefined)[];
-  readonly #measures: ReadonlySet<number>;
+  /** The position of each slice's first row, followed by the number of rows. */
+  readonly #sliceStarts: Int32Array;
+  /** The measures that occur. Sparse ones have the slices that contain them, in ascending order. */
+  readonly #measures: ReadonlyMap<number, Int32Array | undefined>;
   readonly #memory = new ArrayBuffer(BLOCK_ROWS * 8);
   readonly #nulls = new NullBits();
   readonly #cachedCodes = new Int32Array(CACHED_STRINGS).fill(-1);
@@ -30,6 +33,7 @@ export class GenerationSource implements RowSource {
     const reader = new TileReader(slabs, descriptor);
     const starts = new Int32Array(reader.sliceCount + 1);
     const series = new Int32Array(reader.sliceCount);
+    this.#sliceStarts = new Int32Array(reader.sliceCount + 1);
     let runs = 0;
     let rows = 0;
     // The slices of a series are adjacent and in time order.
@@ -39,25 +43,32 @@ export class GenerationSource implements RowSource {
         starts[runs++] = rows;
       }
       rows += reader.rowUntil(slice) - reader.rowFrom(slice);
+      this.#sliceStarts[slice + 1] = rows;
     }
     starts[runs] = rows;
     this.#reader = reader;
     this.runStarts = starts.subarray(0, runs + 1);
     this.#series = series.subarray(0, runs);
     this.#sparseRuns = sparseRunsOf(reader, this.#series);
-    const measures = new Set<number>();
-    for (const { columns } of reader.layouts.all()) for (const { id } of columns) measures.add(id);
-    this.#measures = measures;
+    this.#measures = measuresOf(reader);
   }
 
   async read(column: ColumnContent, visit: VisitBlock, isNeeded?: RangeFilter): Promise<void> {
     if (column.kind === 'measure' && !this.#measures.has(column.columnId)) return;
     const cursor = new TileCursor(this.#reader);
-    for (let from = 0; cursor.next(BLOCK_ROWS) > 0; from += cursor.rows) {
-      if (isNeeded?.(from, from + cursor.rows) === false) continue;
-      const values = this.#blockOf(cursor, column);
-      if (this.#nulls.count < cursor.rows) visit(from, values);
-    }
+    const starts = this.#sliceStarts;
+    const readSlices = (first: number, end: number): void => {
+      cursor.seek(first);
+      for (let from = starts[first]!; from < starts[end]!; from += cursor.rows) {
+        cursor.next(Math.min(BLOCK_ROWS, starts[end]! - from));
+        if (isNeeded?.(from, from + cursor.rows) === false) continue;
+        const values = this.#blockOf(cursor, column);
+        if (this.#nulls.count < cursor.rows) visit(from, values);
+      }
+    };
+    const sparse = column.kind === 'measure' ? this.#measures.get(column.columnId) : undefined;
+    if (sparse === undefined) readSlices(0, this.#reader.sliceCount);
+    else for (const slice of sparse) readSlices(slice, slice + 1);
   }
 
   async readKey(
@@ -129,6 +140,30 @@ export class GenerationSource implements RowSource {
     }
     return this.#cachedTexts[slot]!;
   }
+}
+
+/** With these lists, a thousand rare measures do not each cost a lookup in every slice. */
+function measuresOf(reader: TileReader): ReadonlyMap<number, Int32Array | undefined> {
+  const [first, second] = reader.layouts.all();
+  if (second === undefined) return new Map(first?.columns.map(({ id }) => [id, undefined]));
+  const slicesOfLayouts = new Map<ReturnType<TileReader['layoutOf']>, number[]>();
+  for (let slice = 0; slice < reader.sliceCount; slice++) {
+    const layout = reader.layoutOf(slice);
+    const slices = slicesOfLayouts.get(layout);
+    if (slices === undefined) slicesOfLayouts.set(layout, [slice]);
+    else slices.push(slice);
+  }
+  const lists = new Map<number, number[] | undefined>();
+  for (const [{ columns }, slices] of slicesOfLayouts) {
+    for (const { id } of columns) {
+      if (!lists.has(id)) lists.set(id, []);
+      const list = lists.get(id);
+      if (list === undefined) continue;
+      if (list.length + slices.length > reader.sliceCount * SPARSE_SHARE) lists.set(id, undefined);
+      else for (const slice of slices) list.push(slice);
+    }
+  }
+  return new Map([...lists].map(([id, list]) => [id, list && new Int32Array(list).sort()]));
 }
 
 /** With these lists, thousands of rare labels do not each cost a lookup in every series. */

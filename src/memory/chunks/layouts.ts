@@ -19,7 +19,7 @@ const LAYOUT_BYTES = 600;
 const COLUMN_BYTES = 26;
 /** A row is too sparse for a layout with this many times its columns, plus the spare ones. */
 const SPARSE_FACTOR = 4;
-const UNSETTLED_FACTOR = 32;
+const MANY_LAYOUTS = 8192;
 
 export class Layouts {
   readonly #memory: Pick<IndexMemory, 'charge'>;
@@ -32,6 +32,10 @@ export class Layouts {
 
   constructor(memory: Pick<IndexMemory, 'charge'>) {
     this.#memory = memory;
+  }
+
+  get count(): number {
+    return this.#layouts.length;
   }
 
   get(id: number): ChunkLayout {
@@ -72,8 +76,9 @@ export class Layouts {
   /** The layout with which a series continues when `layout` lacks a column of its next row. */
   following(layout: ChunkLayout, columns: readonly ColumnDefinition[]): ChunkLayout {
     // So many layouts mean that unions do not settle, and would only add NULL cells.
-    const isUnsettled = this.#layouts.length >= TILE_EXACT_LAYOUTS_MAX * UNSETTLED_FACTOR;
-    if (isUnsettled || isSparse(columns, layout.columns.length)) return this.covering(columns);
+    if (this.count >= MANY_LAYOUTS || isSparse(columns, layout.columns.length)) {
+      return this.covering(columns);
+    }
     return this.including(layout, columns);
   }
 

@@ -59,6 +59,12 @@ export class TileCursor {
     this.#reader = reader;
   }
 
+  /** Makes the next rows begin with this slice. */
+  seek(slice: number): void {
+    this.#slice = slice;
+    this.#row = -1;
+  }
+
   /**
    * Moves to the next rows, at most `rowsMax`, which make up at most `runsMax` runs. Returns their
    * number, which is 0 at the end.
