@@ -65,14 +65,13 @@ function isDateFormat(format: string): boolean {
   });
 }
 
+/** Fractions of a day are inexact, so the time is rounded to the nearest millisecond. */
 export function serialDateMs(days: number, is1904: boolean): number {
-  return Math.floor((days + (is1904 ? DAYS_UNTIL_1904 : 0) - UNIX_EPOCH_DAYS) * DAY_MS);
+  return Math.round((days + (is1904 ? DAYS_UNTIL_1904 : 0) - UNIX_EPOCH_DAYS) * DAY_MS);
 }
 
 /** Formats a time as a spreadsheet displays it. Returns undefined if it is out of range. */
-export function dateText(storedMs: number): string | undefined {
-  // Fractions of a day are inexact, so a time can be one millisecond short.
-  const ms = storedMs + (Math.abs(storedMs % 10) === 9 ? 1 : 0);
+export function dateText(ms: number): string | undefined {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return undefined;
   const [day = '', clock = ''] = date.toISOString().slice(0, -1).split('T');

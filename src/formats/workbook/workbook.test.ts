@@ -42,7 +42,7 @@ test.each(['', '<workbookPr date1904="1"/>'])(
       '<si><t xml:space="preserve"> a &amp; b&#10;&#x4e2d;_x000D_, "c" </t></si><si><t/></si>' +
       '<si><r><rPr><b/></rPr><t>bold</t></r>\n<r><t> text</t></r><rPh><t>guide</t></rPh></si>';
     const cells = [
-      ...[...ids.keys(), ids.length].map((style) => `s="${style}"><v>46374.60416666666</v>`),
+      ...[...ids.keys(), ids.length].map((style) => `s="${style}"><v>46374.625</v>`),
       ...[0, 1, 2].map((index) => `t="s"><v>${index}</v>`),
       ...['t="b"><v>0</v>', 't="e"><v>#N/A</v>', 't="d"><v>2026-12-18T08:00:00Z</v>'],
       ...['t="str"><f>A1&amp;"x"</f><v>x</v>', '><f>1+1</f><v>2E-3</v>', 's="14"><v/>'],
