@@ -1,7 +1,7 @@
 /** Tracks the open popup; there is at most one. Esc or a click outside closes it. */
 import { signal } from '@preact/signals';
 
-export type PopupName = 'range' | 'history' | 'saved' | 'pin';
+export type PopupName = 'range' | 'history' | 'saved' | 'pin' | 'downloads';
 
 export const popup = signal<PopupName | undefined>(undefined);
 

@@ -1,29 +1,37 @@
-/** Exports the rows of a result as a file, or as text for the clipboard. */
+/**
+ * Exports the rows of a result as a file, or as text for the clipboard. `csv` and `tsv` are for
+ * spreadsheets and escape formulas, whereas `exact-csv` is for programs.
+ */
 import {
   type ColumnHead,
   csvLine,
   jsonObjects,
   markdownHead,
   markdownLine,
+  newWorkbook,
+  spreadsheetLine,
   type TextRow,
 } from '../../src/formats/api.ts';
 import type { ResultRows } from './rows.ts';
 
-export type FileFormat = 'csv' | 'jsonl' | 'markdown';
+const TEXT_FILES = {
+  csv: { type: 'text/csv', extension: 'csv' },
+  'exact-csv': { type: 'text/csv', extension: 'csv' },
+  jsonl: { type: 'application/x-ndjson', extension: 'jsonl' },
+} as const;
 
-const TYPES: Readonly<Record<FileFormat, string>> = {
-  csv: 'text/csv',
-  jsonl: 'application/x-ndjson',
-  markdown: 'text/markdown',
-};
+export type FileFormat = keyof typeof TEXT_FILES | 'xlsx' | 'parquet';
+type TextFormat = keyof typeof TEXT_FILES | 'tsv' | 'markdown';
 
 interface Lines {
   readonly head: string;
   readonly line: (row: TextRow) => string;
 }
 
-const LINES: Readonly<Record<FileFormat, (columns: readonly ColumnHead[]) => Lines>> = {
-  csv: (columns) => ({
+const LINES: Readonly<Record<TextFormat, (columns: readonly ColumnHead[]) => Lines>> = {
+  csv: (columns) => spreadsheetLines(columns, ','),
+  tsv: (columns) => spreadsheetLines(columns, '\t'),
+  'exact-csv': (columns) => ({
     head: csvLine(columns.map(({ name }) => name)),
     line: (row) => csvLine(row),
   }),
@@ -34,29 +42,57 @@ const LINES: Readonly<Record<FileFormat, (columns: readonly ColumnHead[]) => Lin
   markdown: (columns) => ({ head: markdownHead(columns), line: markdownLine }),
 };
 
+function spreadsheetLines(columns: readonly ColumnHead[], separator: ',' | '\t'): Lines {
+  const names = columns.map(({ name }) => name);
+  return {
+    head: spreadsheetLine(names, separator),
+    line: (row) => spreadsheetLine(row, separator, columns),
+  };
+}
+
 /** Rows are formatted in chunks of this size, so that a large file is never a single string. */
-const ROWS_PER_PART = 10_000;
+const ROWS_PER_CHUNK = 10_000;
 
-export function downloadRows(rows: ResultRows, format: FileFormat, name: string): void {
-  const parts: string[] = [];
-  for (let from = 0; from === 0 || from < rows.length; from += ROWS_PER_PART) {
-    parts.push(textOfRows(rows, format, { from, until: from + ROWS_PER_PART }));
+/** Throws if the rows do not fit the format. The binary writers are loaded on first use. */
+export async function downloadRows(
+  rows: ResultRows,
+  format: FileFormat,
+  name: string,
+): Promise<void> {
+  if (format === 'xlsx') return saveFile(await workbookOf(rows), `${name}.xlsx`);
+  if (format === 'parquet') {
+    const { parquetOf } = await import('./parquet.ts');
+    const type = 'application/vnd.apache.parquet';
+    return saveFile(new Blob([parquetOf(rows)], { type }), `${name}.parquet`);
   }
-  saveFile(
-    new Blob(parts, { type: `${TYPES[format]};charset=utf-8` }),
-    `${name}.${endingOf(format)}`,
-  );
+  const chunks: string[] = [];
+  for (let from = 0; from === 0 || from < rows.length; from += ROWS_PER_CHUNK) {
+    chunks.push(textOfRows(rows, format, { from, until: from + ROWS_PER_CHUNK }));
+  }
+  const { type, extension } = TEXT_FILES[format];
+  saveFile(new Blob(chunks, { type: `${type};charset=utf-8` }), `${name}.${extension}`);
 }
 
-/** The Parquet writer is loaded on first use. */
-export async function downloadParquet(rows: ResultRows, name: string): Promise<void> {
-  const { parquetOf } = await import('./parquet.ts');
-  const type = 'application/vnd.apache.parquet';
-  saveFile(new Blob([parquetOf(rows)], { type }), `${name}.parquet`);
+async function workbookOf(rows: ResultRows): Promise<Blob> {
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  const workbook = await newWorkbook((bytes) => void chunks.push(bytes.slice()));
+  await workbook.addSheet(rows.columns, batchesOf(rows));
+  await workbook.close();
+  const type = 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet';
+  return new Blob(chunks, { type });
 }
 
-function endingOf(format: FileFormat): string {
-  return format === 'markdown' ? 'md' : format;
+/** Pauses after each batch, so that the page stays responsive. */
+async function* batchesOf(rows: ResultRows): AsyncGenerator<readonly TextRow[]> {
+  for (let from = 0; from < rows.length; from += ROWS_PER_CHUNK) {
+    const length = Math.min(ROWS_PER_CHUNK, rows.length - from);
+    yield Array.from({ length }, (_, at) => valuesOf(rows, from + at));
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+}
+
+function valuesOf(rows: ResultRows, row: number): TextRow {
+  return rows.columns.map((_, column) => rows.text(row, column));
 }
 
 function saveFile(blob: Blob, name: string): void {
@@ -70,14 +106,14 @@ function saveFile(blob: Blob, name: string): void {
 /** Formats the rows in [from, until). The header is included if `from` is 0. */
 export function textOfRows(
   rows: ResultRows,
-  format: FileFormat,
+  format: TextFormat,
   { from, until }: { readonly from: number; readonly until: number },
 ): string {
   const { columns, length } = rows;
   const { head, line } = LINES[format](columns);
   let lines = from === 0 ? head : '';
   for (let row = from; row < Math.min(until, length); row++) {
-    lines += line(columns.map((_, column) => rows.text(row, column)));
+    lines += line(valuesOf(rows, row));
   }
   return lines;
 }

@@ -4,6 +4,7 @@
  */
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';
+import { pastedValue } from '../../src/formats/api.ts';
 import { copyText } from '../copy.tsx';
 import { doubleText } from '../texts.ts';
 import { fractionDigits, serverTimeText, withoutZeros, zone } from '../times.ts';
@@ -55,7 +56,7 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
     if (isCopy(event)) {
       const { row, column } = active.value;
       event.preventDefault();
-      copyText(rows.text(rowAt(row), column) ?? '');
+      copyText(pastedValue(rows.text(rowAt(row), column) ?? '', rows.columns[column]?.type));
     }
     const isOnRows = event.target === element.current;
     if (event.key === ' ' && isOnRows) toggleByKey(event, marked, rowAt(active.value.row));

@@ -1,7 +1,6 @@
 /** The result of a statement: state, chart, rows, plan and downloads. */
 import { type Signal, useSignal } from '@preact/signals';
 import { useCallback, useEffect, useMemo } from 'preact/hooks';
-import { CopyButton } from '../copy.tsx';
 import { DeleteButton, type DeleteButtonProps } from '../delete/delete-button.tsx';
 import { later, loadPart } from '../later.tsx';
 import type { Action } from '../manage/action-form.tsx';
@@ -16,7 +15,7 @@ import { isQuery } from '../server/query.ts';
 import { countText, msText, rowsText } from '../texts.ts';
 import { barsOf } from './bar-data.ts';
 import { linesOf } from './chart-data.ts';
-import { downloadParquet, downloadRows, type FileFormat, textOfRows } from './download.ts';
+import { Downloads } from './downloads.tsx';
 import { Failure } from './failure.tsx';
 import { Grid } from './grid.tsx';
 
@@ -32,8 +31,6 @@ const VIEWS: readonly { readonly view: View; readonly label: string }[] = [
   { view: 'chart', label: 'Chart' },
   { view: 'plan', label: 'Explain' },
 ];
-/** Maximum number of rows copied to the clipboard. */
-const COPIED_MAX = 10_000;
 
 export function ResultPanel() {
   const { runs, activeRun } = tab.value;
@@ -97,7 +94,7 @@ function Result({ run }: { run: Run }) {
           hasRows && (
             <>
               <Uses run={run} marks={marks} />
-              <Downloads run={run} />
+              <Downloads rows={run.rows} name={titleOf(run.text)} />
             </>
           )
         )}
@@ -233,8 +230,8 @@ function Uses({ run, marks }: UsesProps) {
   if (!isQuery(run.text)) return null;
   const isOpen = popup.value === 'pin';
   const schedule = async () => {
-    const part = await loadPart(() => import('../manage/schedule-actions.tsx'));
-    form.value = part?.scheduleOf(run.text, run.expanded.values, run.rows.columns);
+    const actions = await loadPart(() => import('../manage/schedule-actions.tsx'));
+    form.value = actions?.scheduleOf(run.text, run.expanded.values, run.rows.columns);
   };
   return (
     <div class="uses">
@@ -268,29 +265,5 @@ function Uses({ run, marks }: UsesProps) {
         />
       )}
     </div>
-  );
-}
-
-function Downloads({ run }: { run: Run }) {
-  const { rows } = run;
-  const save = (format: FileFormat) => () => downloadRows(rows, format, titleOf(run.text));
-  const first = rows.length > COPIED_MAX ? `, the first ${countText(COPIED_MAX)} rows` : '';
-  return (
-    <fieldset aria-label="Download the rows">
-      <button type="button" class="quiet" onClick={save('csv')}>
-        CSV
-      </button>
-      <button type="button" class="quiet" onClick={save('jsonl')}>
-        JSON Lines
-      </button>
-      <button type="button" class="quiet" onClick={() => downloadParquet(rows, titleOf(run.text))}>
-        Parquet
-      </button>
-      <CopyButton
-        label="Copy"
-        title={`Copy as a Markdown table${first}`}
-        text={() => textOfRows(rows, 'markdown', { from: 0, until: COPIED_MAX })}
-      />
-    </fieldset>
   );
 }

@@ -4,6 +4,9 @@ import type { ClockFormat, FileKind, TimeFormat } from '../formats/api.ts';
 /** How rows are printed. */
 export const ROW_FORMATS = ['table', 'csv', 'tsv', 'json', 'jsonl', 'markdown'] as const;
 export type RowFormat = (typeof ROW_FORMATS)[number];
+/** The formats of the SQL shell. `tessera query` also writes Parquet. */
+export const SHELL_FORMATS = [...ROW_FORMATS, 'xlsx'] as const;
+export type ShellFormat = (typeof SHELL_FORMATS)[number];
 
 export interface EndpointFlags {
   readonly endpoint?: string;
@@ -12,11 +15,11 @@ export interface EndpointFlags {
 }
 
 export interface ShellFlags extends EndpointFlags {
-  readonly format?: RowFormat;
+  readonly format?: ShellFormat;
 }
 
 export interface QueryFlags extends EndpointFlags {
-  readonly format?: RowFormat | 'parquet';
+  readonly format?: ShellFormat | 'parquet';
 }
 
 export interface CompareFlags extends EndpointFlags {

@@ -20,6 +20,7 @@ import {
   type InspectTileFlags,
   type QueryFlags,
   ROW_FORMATS,
+  SHELL_FORMATS,
   type ShellFlags,
 } from './flags.ts';
 import { choice, examples, valueText } from './help.ts';
@@ -148,14 +149,17 @@ function addQueries(program: Command): void {
       examples(
         'tessera query "SHOW DATABASES"',
         'tessera query "SELECT * FROM sampleDB.DevOps LIMIT 10" > rows.csv',
+        'tessera query "SELECT * FROM sampleDB.DevOps" --format xlsx > rows.xlsx',
         'tessera query - < report.sql',
       ),
     )
     .addOption(
-      choice('--format <format>', 'output format; parquet must be redirected to a file', [
-        ...ROW_FORMATS,
-        'parquet',
-      ]),
+      choice(
+        '--format <format>',
+        'output format; redirect parquet and xlsx to a file; csv and tsv do not escape formulas, ' +
+          'so use xlsx for spreadsheets',
+        [...ROW_FORMATS, 'parquet', 'xlsx'],
+      ),
     )
     .action(async (sql: string, flags: QueryFlags) => {
       const { query } = await import('./query.ts');
@@ -165,7 +169,13 @@ function addQueries(program: Command): void {
   withEndpoint(program.command('sql'))
     .description('start an interactive SQL shell, or run statements from stdin')
     .addHelpText('before', examples('tessera sql', 'tessera sql < report.sql'))
-    .addOption(choice('--format <format>', 'output format', ROW_FORMATS))
+    .addOption(
+      choice(
+        '--format <format>',
+        'output format; xlsx has one sheet for each statement',
+        SHELL_FORMATS,
+      ),
+    )
     .action(async (flags: ShellFlags) => {
       const { sqlShell } = await import('./shell/shell.ts');
       await sqlShell(flags);

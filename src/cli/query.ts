@@ -11,6 +11,7 @@ import { pipeline } from 'node:stream/promises';
 import { findServer, queryClient } from './client.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 import type { QueryFlags } from './flags.ts';
+import { ResultOutput } from './result-output.ts';
 import { explainQueryFailure, StatementRunner } from './run-statement.ts';
 import { exportFile } from './transfer/export-file.ts';
 
@@ -19,7 +20,11 @@ export async function query(given: string, flags: QueryFlags): Promise<void> {
   try {
     const sql = given === '-' ? await text(process.stdin) : given;
     if (flags.format === 'parquet') await writeParquet(sql, flags);
-    else await new StatementRunner(findServer(flags, 'QUERY'), flags.format).show(sql);
+    else {
+      const output = new ResultOutput(flags.format);
+      await new StatementRunner(findServer(flags, 'QUERY'), output).show(sql);
+      await output.close();
+    }
   } catch (error) {
     if (error instanceof CommandError) exitWith(error);
     throw error;

@@ -21,6 +21,11 @@ test('CSV and TSV keep every character', () => {
   expect(written('tsv')).toBe('host\tload\na|b\\t"c"\t1.0E10\n\\N\tNaN\n');
 });
 
+test('CSV and TSV do not escape formulas, because programs read them', () => {
+  expect(written('csv', [['=1+1', '-Infinity']])).toBe('host,load\n=1+1,-Infinity\n');
+  expect(written('tsv', [['=1+1', '-Infinity']])).toBe('host\tload\n=1+1\t-Infinity\n');
+});
+
 test('JSON and JSON Lines output is valid', () => {
   const objects = [
     { host: 'a|b\t"c"', load: 1e10 },
@@ -41,7 +46,7 @@ test('Markdown escapes characters that would break the table, and right-aligns n
   expect(lines.slice(0, 3)).toEqual([
     '| host | load |',
     '| --- | ---: |',
-    '| a\\|b\t"c" | 1.0E10 |',
+    '| a\\|b&#9;"c" | 1.0E10 |',
   ]);
 });
 

@@ -1,5 +1,6 @@
 /**
- * Turns the rows of a result into text, a page at a time.
+ * Turns the rows of a result into text, a page at a time. CSV and TSV are read by programs, so
+ * values that a spreadsheet would evaluate as formulas are not escaped.
  *
  *   table                 for people
  *   csv, tsv, markdown    with the names of the columns first

@@ -14,41 +14,29 @@ import { queryClient, type ServerAddress } from './client.ts';
 import { datumText, typeName } from './datum.ts';
 import { CommandError, EXIT } from './exit.ts';
 import { explainFailure } from './explain-failure.ts';
-import { ROW_FORMATS, type RowFormat } from './flags.ts';
-import { resultText } from './result-format.ts';
+import type { ResultOutput } from './result-output.ts';
 import { ShellSchema } from './shell/schema.ts';
 import { WaitingLine } from './waiting-line.ts';
-import { writeOut } from './write-out.ts';
 
 export class StatementRunner {
   readonly #server: ServerAddress;
   readonly #client: TimestreamQueryClient;
-  #format: RowFormat;
+  readonly #output: ResultOutput;
 
-  constructor(server: ServerAddress, format: RowFormat | undefined) {
-    this.#format = format ?? (process.stdout.isTTY ? 'table' : 'csv');
+  constructor(server: ServerAddress, output: ResultOutput) {
+    this.#output = output;
     this.#server = server;
     this.#client = queryClient(server);
     endWithConnection(this.#client);
   }
 
-  /** Throws CommandError for a format that does not exist. */
-  set format(name: string) {
-    const format = ROW_FORMATS.find((each) => each === name);
-    if (format === undefined) {
-      const expected = ROW_FORMATS.join(', ');
-      throw new CommandError(EXIT.usage, `the format '${name}' is unknown; expected ${expected}`);
-    }
-    this.#format = format;
-  }
-
-  /** Prints the rows of a statement. Throws CommandError, with the place of a mistake. */
+  /** Prints the rows of a statement. Throws CommandError, with the position of an error. */
   async show(sql: string, signal?: AbortSignal): Promise<void> {
     const startedMs = performance.now();
     const waiting = new WaitingLine();
     try {
       const rows = await this.#write(sql, waiting, signal);
-      if (this.#format !== 'table') return;
+      if (this.#output.format !== 'table') return;
       const tookMs = Math.round(performance.now() - startedMs);
       process.stderr.write(`${rows} ${rows === 1 ? 'row' : 'rows'} in ${tookMs} ms\n`);
     } catch (error) {
@@ -74,21 +62,21 @@ export class StatementRunner {
 
   /** Returns the number of rows. */
   async #write(sql: string, waiting: WaitingLine, signal?: AbortSignal): Promise<number> {
-    let text: ReturnType<typeof resultText> | undefined;
+    const pages = this.#pages(sql, signal)[Symbol.asyncIterator]();
+    let page = await pages.next();
+    const { ColumnInfo = [] }: Partial<QueryCommandOutput> = page.value ?? {};
+    const columns = ColumnInfo.map(({ Name = '', Type }) => ({ name: Name, type: typeName(Type) }));
     let count = 0;
-    for await (const page of this.#pages(sql, signal)) {
-      const { ColumnInfo = [] } = page;
-      text ??= resultText(
-        this.#format,
-        ColumnInfo.map(({ Name = '', Type }) => ({ name: Name, type: typeName(Type) })),
-      );
-      const rows = rowsOf(page);
-      count += rows.length;
-      if (count > 0) waiting.end();
-      await writeOut(text.rows(rows));
+    async function* batches() {
+      for (; !page.done; page = await pages.next()) {
+        const rows = rowsOf(page.value);
+        count += rows.length;
+        if (count > 0) waiting.end();
+        yield rows;
+      }
+      waiting.end();
     }
-    waiting.end();
-    await writeOut(text?.end() ?? '');
+    await this.#output.writeResult(columns, batches());
     return count;
   }
 
@@ -115,7 +103,7 @@ function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
   );
 }
 
-/** Also shows where in the statement the mistake is. */
+/** Also shows the position of the error in the statement. */
 export function explainQueryFailure(
   error: unknown,
   sql: string,

@@ -154,7 +154,13 @@ export function addExport(program: Command): void {
     .requiredOption('--to <directory>', 'output directory; an interrupted export in it is resumed')
     .option('--database <name>', 'database of the table')
     .option('--table <name>', 'table to export, instead of a query; also as database.table')
-    .addOption(choice('--format <format>', 'file format', FILE_KINDS).default('csv'))
+    .addOption(
+      choice(
+        '--format <format>',
+        'file format; values are exact, and spreadsheet formulas are not escaped',
+        FILE_KINDS,
+      ).default('csv'),
+    )
     .option('--gzip', 'gzip the files; Parquet is always compressed')
     .option('--from <time>', 'only rows at or after this time, e.g. 2026-12-18T08:00:00Z')
     .option('--until <time>', 'only rows before this time')

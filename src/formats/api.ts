@@ -18,6 +18,7 @@ export {
   mappingError,
   type NamedOrFixed,
 } from './mapping.ts';
+export { newWorkbook, type WorkbookWriter } from './new-workbook.ts';
 export { isPacked, unpackFile } from './packed-file.ts';
 export type { BuiltRecord } from './record-builder.ts';
 export {
@@ -31,6 +32,12 @@ export {
   type TextRow,
 } from './row-text.ts';
 export type { InnerFile, RowReader, SourceRow, StoredFile } from './rows.ts';
+export {
+  escapeFormula,
+  pastedValue,
+  spreadsheetLine,
+  startsLikeFormula,
+} from './spreadsheet-text.ts';
 export { type FoundEncoding, TextDecoding } from './text-encoding.ts';
 export {
   CLOCK_FORMATS,
@@ -41,4 +48,5 @@ export {
 } from './time-mapping.ts';
 export { readNanos, readTime } from './time-text.ts';
 export { type TimeZone, timeZone, UTC } from './time-zone.ts';
+export { ExcelLimitError } from './workbook-writer/excel-limit-error.ts';
 export { zoneNamed } from './zone-name.ts';

@@ -15,6 +15,12 @@ export interface ColumnHead {
 const NUMBERS: ReadonlySet<string> = new Set(['double', 'bigint', 'integer']);
 /** Non-finite numbers can occur in query results, but not in tables or JSON. */
 const NO_JSON = /NaN|Infinity/;
+/**
+ * The characters of tables, emphasis, code, math and links, including bare URLs. An underscore
+ * inside a word, as in `measure_name`, has no meaning.
+ */
+const MARKDOWN_SYNTAX = /[\\|*~`$[\]]|(?<![a-z\d])_|_(?![a-z\d])|:(?=\/\/)|(?<=www)\./gi;
+const HTML_ENTITIES: Readonly<Record<string, string>> = { '<': '&lt;', '>': '&gt;', '&': '&amp;' };
 
 export function isNumberType(type: string): boolean {
   return NUMBERS.has(type);
@@ -66,14 +72,14 @@ export function jsonObjects(
     isPlain: isNumberType(type) || type === 'boolean',
   }));
   return (row) => {
-    const parts: string[] = [];
+    const fields: string[] = [];
     for (const [at, { start, isPlain }] of members.entries()) {
       const text = row[at] ?? null;
       if (text === null && !hasNulls) continue;
       const isJson = isPlain && text !== null && !NO_JSON.test(text);
-      parts.push(start + (isJson ? text : JSON.stringify(text)));
+      fields.push(start + (isJson ? text : JSON.stringify(text)));
     }
-    return `{${parts.join(',')}}`;
+    return `{${fields.join(',')}}`;
   };
 }
 
@@ -83,7 +89,16 @@ export function markdownHead(columns: readonly ColumnHead[]): string {
   return `${markdownLine(columns.map(({ name }) => name))}|${rules.join('')}\n`;
 }
 
+/** Formats a row of a Markdown table, so that its values are rendered literally. */
 export function markdownLine(row: TextRow): string {
-  const cells = row.map((text) => (text ?? '').replaceAll('|', '\\|').replaceAll(/\r?\n/g, '<br>'));
-  return `| ${cells.join(' | ')} |\n`;
+  return `| ${row.map((text) => markdownCell(text ?? '')).join(' | ')} |\n`;
+}
+
+function markdownCell(text: string): string {
+  return text
+    .replace(MARKDOWN_SYNTAX, '\\$&')
+    .replace(/[<>]|&(?=#?\w+;)|(?![\r\n])\p{Cc}/gu, (character) => {
+      return HTML_ENTITIES[character] ?? `&#${character.charCodeAt(0)};`;
+    })
+    .replace(/\r\n?|\n/g, '<br>');
 }

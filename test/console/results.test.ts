@@ -1,4 +1,6 @@
 /** Tests how the console displays results and errors, in a real browser. */
+import { readFile } from 'node:fs/promises';
+import readWorkbook from 'read-excel-file/universal';
 import { expect, test } from 'vitest';
 import { type ConsolePage, writeSql } from '../support/browser.ts';
 import { serveConsole } from './serve-console.ts';
@@ -134,6 +136,38 @@ test('times and numbers are shown without insignificant digits, and copied in fu
   await page.getByRole('gridcell').getByText('0.3', { exact: true }).click();
   await pasteInto(page, async () => await page.keyboard.press('Control+C'));
   await expect.poll(() => textOf(page)).toBe('0.30000000000000004');
+});
+
+test('downloads and copies keep strings from becoming formulas in a spreadsheet', async () => {
+  const page = await open();
+  await run(page, `SELECT '=1+1' AS "@s", -2.5e0 AS n`);
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const download = async (name: string) => {
+    const [file] = await Promise.all([page.waitForEvent('download'), button(name).click()]);
+    return await readFile(await file.path());
+  };
+  expect(String(await download('CSV'))).toBe("'@s,n\n'=1+1,-2.5\n");
+  await button('More formats').click();
+  expect(String(await download('Exact CSV'))).toBe('@s,n\n=1+1,-2.5\n');
+  const [sheet] = await readWorkbook(Uint8Array.from(await download('Excel')).buffer);
+  expect(sheet?.data).toEqual([
+    ['@s', 'n'],
+    ['=1+1', -2.5],
+  ]);
+
+  await page.getByRole('gridcell', { name: '=1+1' }).click();
+  await pasteInto(page, async () => await page.keyboard.press('Control+C'));
+  await expect.poll(() => textOf(page)).toBe("'=1+1");
+  await page.getByRole('searchbox').clear();
+  await button('More formats').click();
+  await pasteInto(page, async () => await button('Copy as TSV').click());
+  await expect.poll(() => textOf(page)).toMatch(/^'@s\tn\s'=1\+1\t-2\.5\s?$/);
+
+  await page.keyboard.press('Escape');
+  await run(page, 'SELECT sequence(1, 10000) AS numbers');
+  await page.getByRole('columnheader', { name: 'numbers' }).waitFor();
+  await button('Excel').click();
+  await page.getByRole('alert').getByText('more than 32,767 characters').waitFor();
 });
 
 test('rows below the chart are reachable in a short window', async () => {

@@ -8,6 +8,7 @@ import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
+import readWorkbook from 'read-excel-file/universal';
 import { expect, test } from 'vitest';
 import { sharedTessera } from '../support/shared-tessera.ts';
 
@@ -52,6 +53,23 @@ test('rows can be output as JSON and Parquet, even with duplicate column names',
   const { bytes } = await run(['query', sql, '--format', 'parquet']);
   const file = bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.length);
   expect(await parquetReadObjects({ file, compressors })).toMatchObject([{ n: 1, t: 'ü', n_2: 2 }]);
+});
+
+test('a workbook has one sheet for each statement, and cannot be mixed with text', async () => {
+  const sheetsOf = async ({ bytes }: { bytes: Buffer }) =>
+    (await readWorkbook(Uint8Array.from(bytes).buffer)).map(({ data }) => data);
+  const sql = "SELECT '=1+1' AS s, -2 AS n";
+  const sheet = [
+    ['s', 'n'],
+    ['=1+1', -2],
+  ];
+  expect(await sheetsOf(await run(['query', sql, '--format', 'xlsx']))).toEqual([sheet]);
+  const script = `\\format xlsx\n${sql};\nSELECT 1 AS none WHERE false`;
+  expect(await sheetsOf(await run(['sql'], script))).toEqual([sheet, [['none']]]);
+  expect(await run(['sql'], `SELECT 1;\n${script}`)).toMatchObject({
+    code: 2,
+    stderr: 'tessera: xlsx cannot be mixed with other output\n',
+  });
 });
 
 test('an unknown format is rejected with a list of the valid ones', async () => {

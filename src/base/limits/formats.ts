@@ -83,6 +83,20 @@ export const WORKBOOK_METADATA_BYTES_MAX = 128 * 1024 * 1024;
 /** Characters of one XML tag or text in a workbook. Excel allows 32,767 in a cell. */
 export const XML_TOKEN_CHARS_MAX = 16 * 1024 * 1024;
 
+// --- results saved as workbooks ---
+
+/** Rows of an Excel sheet, including the header. @public */
+export const EXCEL_ROWS_MAX = 1_048_576;
+/** Columns of an Excel sheet. @public */
+export const EXCEL_COLUMNS_MAX = 16_384;
+/** Characters of an Excel cell, in UTF-16 code units. @public */
+export const EXCEL_CELL_CHARS_MAX = 32_767;
+/**
+ * Uncompressed size of a sheet. At 4 GiB it would need ZIP64, which not all spreadsheets read.
+ * @public
+ */
+export const EXCEL_SHEET_BYTES_MAX = 4000 * 1024 * 1024;
+
 // --- Parquet files ---
 
 /** Size of the footer of a Parquet file, which describes its columns and row groups. @public */

@@ -13,8 +13,8 @@ import { proposalsAt, quotedName } from '../../query/edit/api.ts';
 import { findServer } from '../client.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ShellFlags } from '../flags.ts';
+import { ResultOutput } from '../result-output.ts';
 import { StatementRunner } from '../run-statement.ts';
-import { writeOut } from '../write-out.ts';
 import { keepHistory, readHistory } from './history.ts';
 import { type Input, InputLines } from './input.ts';
 import { ShellSchema } from './schema.ts';
@@ -26,26 +26,31 @@ const WATCH_SECONDS = 2;
 const HELP = `\\l                 databases
 \\d [table]         tables, or the columns of one
 \\watch [seconds]   run the last statement again and again, until Ctrl+C
-\\format NAME       how rows are shown, as with --format
+\\format NAME       set the output format, as with --format
 \\?                 this list
 \\q                 leave, as Ctrl+D does
 A statement ends with a semicolon or an empty line. Tab completes names and functions.
 `;
 
 export async function sqlShell(flags: ShellFlags): Promise<void> {
-  const runner = new StatementRunner(findServer(flags, 'QUERY'), flags.format);
-  process.exitCode = await new Shell(runner).run();
+  const output = new ResultOutput(flags.format, { isInteractive: process.stdin.isTTY === true });
+  const runner = new StatementRunner(findServer(flags, 'QUERY'), output);
+  const exitCode = await new Shell(runner, output).run();
+  if (exitCode === EXIT.ok) await output.close();
+  process.exitCode = exitCode;
 }
 
 class Shell {
   readonly #runner: StatementRunner;
+  readonly #output: ResultOutput;
   readonly #schema: ShellSchema;
   readonly #input = new InputLines();
   readonly #isTerminal = process.stdin.isTTY === true;
   #last: string | undefined;
   #running: AbortController | undefined;
 
-  constructor(runner: StatementRunner) {
+  constructor(runner: StatementRunner, output: ResultOutput) {
+    this.#output = output;
     this.#runner = runner;
     this.#schema = new ShellSchema((sql) => runner.rows(sql));
   }
@@ -142,10 +147,10 @@ class Shell {
         await this.#watch(Number(argument || WATCH_SECONDS));
         break;
       case 'format':
-        this.#runner.format = argument;
+        this.#output.setFormat(argument);
         break;
       case '?':
-        await writeOut(HELP);
+        await this.#output.writeText(HELP);
         break;
       default:
         throw new CommandError(EXIT.usage, `there is no command \\${name}; \\? lists them`);
@@ -161,7 +166,7 @@ class Shell {
     }
     await this.#stoppable(async (signal) => {
       while (!signal.aborted) {
-        await writeOut(`\n${new Date().toISOString()}\n`);
+        await this.#output.writeText(`\n${new Date().toISOString()}\n`);
         await this.#runner.show(sql, signal);
         await wait(seconds * 1000, undefined, { signal }).catch(() => {});
       }

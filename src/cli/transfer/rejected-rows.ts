@@ -1,9 +1,10 @@
 /**
  * The file of rows that were not stored, as CSV: file, line, reason and the row itself. It begins
- * with the first such row.
+ * with the first such row. No cell starts like a spreadsheet formula, yet paths and rows keep their
+ * meaning, so that they can be imported again.
  */
 import { appendFileSync, existsSync, rmSync, truncateSync } from 'node:fs';
-import { csvLine } from '../../formats/api.ts';
+import { csvLine, escapeFormula, startsLikeFormula } from '../../formats/api.ts';
 import type { RejectedRow } from '../../formats/import/api.ts';
 
 const HEADER = csvLine(['file', 'line', 'reason', 'row']);
@@ -22,9 +23,10 @@ export class RejectedRows {
 
   add(rejected: readonly RejectedRow[]): void {
     if (rejected.length === 0) return;
-    const lines = rejected.map(({ source, reason }) =>
-      csvLine([source.path, String(source.line), reason, source.text]),
-    );
+    const lines = rejected.map(({ source, reason }) => {
+      const path = startsLikeFormula(source.path) ? `./${source.path}` : source.path;
+      return csvLine([path, String(source.line), escapeFormula(reason), source.text]);
+    });
     const text = (this.bytes === 0 ? HEADER : '') + lines.join('');
     appendFileSync(this.path, text);
     this.bytes += Buffer.byteLength(text);

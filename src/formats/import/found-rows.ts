@@ -2,7 +2,7 @@
 import { LinePoints } from '../line-points.ts';
 import { type Mapping, mappedColumns } from '../mapping.ts';
 import { type BuildResult, RecordBuilder } from '../record-builder.ts';
-import { csvLine } from '../row-text.ts';
+import { reportedRow } from '../spreadsheet-text.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
@@ -21,7 +21,7 @@ export class RowSource {
   }
 
   get text(): string {
-    return typeof this.#row === 'string' ? this.#row : csvLine(this.#row).trimEnd();
+    return reportedRow(this.#row);
   }
 }
 
