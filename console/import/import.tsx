@@ -36,6 +36,7 @@ import {
 import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
+import { Ignored } from './ignored.tsx';
 import { Preview, type Role, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
@@ -102,6 +103,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
         {rowsText(survey.rows)}
         {encoding && encoding !== 'utf-8' ? `, written in ${encoding}` : ''}
       </p>
+      <Ignored survey={survey} />
       <Questions all={questions} hints={hints} />
       {mapping && (
         <Preview

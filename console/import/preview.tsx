@@ -87,8 +87,8 @@ export function Preview({ survey: { profile, first }, mapping, role: choose }: P
           </tr>
         </thead>
         <tbody>
-          {first.map(({ line, cells }) => (
-            <tr key={line}>
+          {first.map(({ line, cells }, row) => (
+            <tr key={`${line} ${row}`}>
               {columns.map(({ name }, at) => (
                 <td key={name}>{cells[at]}</td>
               ))}

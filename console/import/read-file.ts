@@ -2,13 +2,15 @@
  * Reads dropped files in two passes, as `tessera import` reads files on disk: one to infer their
  * columns, and one to send their rows.
  */
-import { isPacked, unpackFile } from '../../src/formats/api.ts';
+import { type IgnoredInput, isPacked, unpackFile } from '../../src/formats/api.ts';
 import {
   FileError,
   type FileStore,
   openSources,
+  partitionsOf,
   type Survey,
   surveyFiles,
+  whyNoTable,
 } from '../../src/formats/import/api.ts';
 import { zoneName } from '../times.ts';
 
@@ -16,17 +18,24 @@ export interface DroppedFiles extends Survey {
   readonly store: FileStore;
 }
 
+/** For each table that came out of an archive, the archive's entries that are no tables. */
+const ignoredEntries = new WeakMap<File, readonly IgnoredInput[]>();
+
 /** Returns each table of an archive or workbook as a separate file. Other files are unchanged. */
 export async function tablesIn(file: File): Promise<readonly File[]> {
   if (!isPacked(new Uint8Array(await file.slice(0, 16).arrayBuffer()))) return [file];
   try {
     const tables: File[] = [];
-    for (const { name, chunks } of await unpackFile(file)) {
+    const ignored: IgnoredInput[] = [];
+    for (const { name, chunks } of await unpackFile(file, ignored)) {
       const parts: BlobPart[] = [];
       for await (const chunk of chunks()) parts.push(chunk as BlobPart);
-      tables.push(new File(parts, name.replace(/^.*\//, '')));
+      const isPartitioned = Object.keys(partitionsOf(name)).length > 0;
+      const table = new File(parts, isPartitioned ? name : name.replace(/^.*\//, ''));
+      ignoredEntries.set(table, ignored);
+      tables.push(table);
     }
-    return tables;
+    return tables.length > 0 ? tables : [file];
   } catch {
     // The import dialog will report that the file cannot be read.
     return [file];
@@ -37,12 +46,20 @@ export async function tablesIn(file: File): Promise<readonly File[]> {
 export async function readFiles(files: readonly File[]): Promise<DroppedFiles> {
   const filesByPath = withOwnNames(files);
   const store = storeOf(filesByPath);
+  const ignored = [...new Set(files.flatMap((file) => ignoredEntries.get(file) ?? []))];
   const opened = await Promise.all(
-    [...filesByPath.keys()].map((path) => openSources(store, { path }, {})),
+    [...filesByPath].map(async ([path, file]) => {
+      const isEntry = files.length > 1 && ignoredEntries.has(file);
+      const reason =
+        isEntry && path === file.name ? await whyNoTable(store, { path }, {}) : undefined;
+      if (reason === undefined) return await openSources(store, { path }, {}, ignored);
+      ignored.push({ location: path, reason });
+      return [];
+    }),
   );
   // The dialog offers the browser's time zone for timestamps that have none.
   const survey = await surveyFiles(store, opened.flat(), { zone: zoneName('local') });
-  if (survey.rows > 0) return { store, ...survey };
+  if (survey.rows > 0) return { store, ...survey, ignored: [...ignored, ...survey.ignored] };
   throw new Error(`${[...filesByPath.keys()].join(', ')}: there are no rows.`);
 }
 

@@ -97,6 +97,8 @@ export interface ImportFlags extends EndpointFlags {
   readonly encoding?: string;
   readonly separator?: string;
   readonly columns?: string;
+  readonly headerLine?: string;
+  readonly unpivot?: boolean;
   readonly decimal?: '.' | ',';
   readonly time?: string;
   readonly timeFormat?: TimeFormat;

@@ -57,6 +57,8 @@ function addReading(files: Command): void {
     .option('--encoding <name>', `character encoding, e.g. windows-1252 [default: ${DETECTED}]`)
     .option('--separator <text>', `CSV field delimiter: a character, or tab [default: ${DETECTED}]`)
     .option('--columns <names>', 'column names, for CSV without a header row')
+    .option('--header-line <line>', `line of the CSV header, or lines: 3-4 [default: ${DETECTED}]`)
+    .option('--no-unpivot', 'keep a column for each time of day instead of making rows of them')
     .addOption(choice('--decimal <mark>', 'decimal separator', ['.', ',']))
     .option('--time <column>', 'timestamp column')
     .addOption(choice('--time-format <format>', 'date order or epoch unit', TIME_FORMATS))

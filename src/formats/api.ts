@@ -4,6 +4,7 @@ export { encodingByName } from './code-page.ts';
 export type { SourceColumn } from './column-profile.ts';
 export { type CsvFormat, CsvReader } from './csv-reader.ts';
 export { FILE_KINDS, type FileKind, isParquet, otherFile } from './file-kind.ts';
+export { whyIgnored } from './file-names.ts';
 export type {
   Guess,
   MappingHints,
@@ -31,7 +32,7 @@ export {
   markdownLine,
   type TextRow,
 } from './row-text.ts';
-export type { InnerFile, RowReader, SourceRow, StoredFile } from './rows.ts';
+export type { IgnoredInput, InnerFile, RowReader, SourceRow, StoredFile } from './rows.ts';
 export {
   escapeFormula,
   pastedValue,

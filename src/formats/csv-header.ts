@@ -10,12 +10,16 @@
  * Later rows show whether each column holds numbers, timestamps or strings. The first row with
  * those types starts the data, and the header is a row of the same width above it.
  */
-import { ColumnProfile } from './column-profile.ts';
-
-export interface SampleRow {
-  readonly line: number;
-  readonly cells: readonly string[];
-}
+import {
+  type CellKind,
+  isTimeName,
+  isUnits,
+  isValue,
+  isWidths,
+  kindOf,
+  nameCount,
+  type SampleRow,
+} from './csv-cells.ts';
 
 export interface FoundHeader {
   readonly header: SampleRow | undefined;
@@ -25,29 +29,27 @@ export interface FoundHeader {
   readonly timeAt: number | undefined;
 }
 
-type Kind = 'empty' | 'number' | 'time' | 'text';
-
 /** The number of rows and columns sampled to infer the column types. */
 const ROWS_TYPICAL = 40;
 const COLUMNS_TYPICAL = 64;
 
-/** Units, and the aggregation labels that data loggers write, such as `Avg`. */
-const UNIT =
-  /^(?:[[(].*[\])]|[-–%‰°]|°?[CFK]|deg(?:\.? ?[CFK])?|[kmµuMG]?(?:m|s|g|l|V|A|W|Wh|VA|var|Hz|Pa|bar|J|N|L|B|ohms?)(?:[²³23]|\/\w+[²³23]?|\^[23])?|[cm]m|hPa|ppm|ppb|psi|rpm|mph|kn|min|h|hr|d|TS|RN|Avg|Smp|Min|Max|Tot|Std|Volts?|Amps?|Watts?|Celsius|Percent|yy?\w*|mo|dy|mn|deg[TC]?|ft|mi|nmi|hh?:mm.*|yyyy.*|dd[./-].*|units?|einheit(?:en)?|text|string|double|float|int(?:eger)?|bool(?:ean)?)$/i;
-/** A row with such a name is never a row of units, however short its other names are. */
-const TIME_NAME = /^(?:time|timestamp|date|datum|zeit|uhrzeit|day|year)/i;
-
 /** Names of numeric columns that hold timestamps. */
 const NUMBER_NAME = /time|date|datum|zeit|stamp|^ts$|^#?\s*y/i;
 
-export function findHeader(rows: readonly SampleRow[], width: number): FoundHeader {
+/** `stated` is the header, if the user has specified it. */
+export function findHeader(
+  all: readonly SampleRow[],
+  width: number,
+  stated?: SampleRow,
+): FoundHeader {
+  const rows = all.filter((row) => !isWidths(row));
   const kinds = typicalKinds(rows.filter(({ cells }) => cells.length === width));
   const position = rows.findIndex(
     (row) => row.cells.length >= Math.min(2, width) && fits(row, kinds, width),
   );
   const above = position < 0 ? rows : rows.slice(0, position);
-  const header = namesIn(above, kinds, width);
-  const below = rows.slice(header === undefined ? 0 : rows.indexOf(header) + 1);
+  const header = stated ?? namesIn(above, kinds, width);
+  const below = rows.filter(({ line }) => line > (header?.line ?? 0));
   const first = below.find((row) =>
     row.cells.some((cell) => /^(?:number|time)$/.test(kindOf(cell))),
   );
@@ -60,7 +62,7 @@ export function findHeader(rows: readonly SampleRow[], width: number): FoundHead
 }
 
 /** Infers the column types from the last sample rows. */
-function typicalKinds(rows: readonly SampleRow[]): readonly Kind[] {
+function typicalKinds(rows: readonly SampleRow[]): readonly CellKind[] {
   const last = rows.slice(Math.floor(rows.length / 2)).slice(-ROWS_TYPICAL);
   const width = Math.min(last[0]?.cells.length ?? 0, COLUMNS_TYPICAL);
   return Array.from({ length: width }, (_, at) => {
@@ -75,7 +77,7 @@ function typicalKinds(rows: readonly SampleRow[]): readonly Kind[] {
 }
 
 /** Whether most of a row's cells, including all timestamps, match the column types. */
-function fits({ cells }: SampleRow, kinds: readonly Kind[], width: number): boolean {
+function fits({ cells }: SampleRow, kinds: readonly CellKind[], width: number): boolean {
   if (cells.length < width / 3) return false;
   let same = 0;
   let other = 0;
@@ -89,46 +91,64 @@ function fits({ cells }: SampleRow, kinds: readonly Kind[], width: number): bool
   return same > 0 && same >= 2 * other;
 }
 
-function kindOf(cell: string): Kind {
-  if (cell === '') return 'empty';
-  const profile = new ColumnProfile();
-  profile.add(cell, 1);
-  if (profile.filled === 0 || profile.doubtful > 0) return 'empty';
-  if (profile.times + profile.clocks > 0) return 'time';
-  return profile.text === undefined ? 'number' : 'text';
-}
-
 /**
  * Picks the row with the most names. Ties go to the last row, since earlier ones are file metadata.
  */
 function namesIn(
   rows: readonly SampleRow[],
-  kinds: readonly Kind[],
+  kinds: readonly CellKind[],
   width: number,
 ): SampleRow | undefined {
-  const wide = rows.filter(({ cells }) => cells.length === width && namesOf(cells) > width / 2);
+  const wide = rows.filter(({ cells }) => cells.length === width && nameCount(cells) > width / 2);
   const all = wide.length > 0 ? wide : rows;
   let header: SampleRow | undefined;
   for (const row of all) {
-    const isMore = namesOf(row.cells) >= namesOf(header?.cells ?? []);
+    const isMore = nameCount(row.cells) >= nameCount(header?.cells ?? []);
     if (header === undefined || (isMore && !isUnits(row) && !hasNumbers(row, kinds))) header = row;
   }
   return header;
 }
 
-function namesOf(cells: readonly string[]): number {
-  return new Set(cells.filter((cell) => cell !== '')).size;
-}
-
 /** Whether most numeric columns hold a number, as in a data row with only a bad timestamp. */
-function hasNumbers({ cells }: SampleRow, kinds: readonly Kind[]): boolean {
+function hasNumbers({ cells }: SampleRow, kinds: readonly CellKind[]): boolean {
   const positions = [...kinds.keys()].filter((at) => kinds[at] === 'number');
   const found = positions.filter((at) => kindOf(cells[at] ?? '') === 'number');
   return positions.length > 0 && found.length >= positions.length / 2;
 }
 
-function isUnits({ cells }: SampleRow): boolean {
-  const filled = cells.filter((cell) => cell !== '');
-  if (filled.some((cell) => TIME_NAME.test(cell))) return false;
-  return filled.filter((cell) => UNIT.test(cell)).length >= filled.length / 2;
+/**
+ * Drops the rows from the second table onwards, so that the first table decides the layout. A small
+ * table of metadata above the header does not count, because it has no column of timestamps.
+ */
+export function firstTable(rows: readonly SampleRow[]): readonly SampleRow[] {
+  const hasValues = rows.map(({ cells }) => cells.some(isValue));
+  const isNames = (at: number) => !hasValues[at] && nameCount(rows[at]!.cells) > 1;
+  for (let start = hasValues.indexOf(true); start >= 0; ) {
+    const next = rows.findIndex(
+      ({ line, cells }, at) =>
+        at > start && isNames(at) && (cells.some(isTimeName) || line > rows[at - 1]!.line + 1),
+    );
+    if (next < 0) break;
+    const table = rows.slice(0, hasValues.lastIndexOf(true, next) + 1);
+    if (isTimeSeries(table, rows[next]!)) return table;
+    start = hasValues.indexOf(true, next);
+  }
+  return rows;
+}
+
+/** Whether the rows have a header with a time column, and either data or the same names below. */
+function isTimeSeries(rows: readonly SampleRow[], next: SampleRow): boolean {
+  const data = rows.filter(({ cells }) => cells.some(isValue)).slice(-ROWS_TYPICAL);
+  return rows.some(({ line, cells: names }) => {
+    const timeAt = names.findIndex(isTimeName);
+    if (timeAt < 0 || names.some(isValue)) return false;
+    const isData = ({ cells }: SampleRow) =>
+      cells.length === names.length &&
+      /\d\d/.test(cells[timeAt]!) &&
+      cells.some((cell, at) => at !== timeAt && isValue(cell) && kindOf(cell) === 'number');
+    const isRepeated = names.filter((name) => name !== '' && next.cells.includes(name)).length > 1;
+    const below = data.filter((row) => row.line > line);
+    const count = below.filter(isData).length;
+    return count >= Math.max(isRepeated ? 1 : 2, below.length / 2);
+  });
 }

@@ -3,13 +3,17 @@
  * data row (csv-header.ts).
  */
 import { isMissing } from './column-profile.ts';
-import { findHeader, type SampleRow } from './csv-header.ts';
+import { plainNames, type SampleRow } from './csv-cells.ts';
+import { findHeader, firstTable } from './csv-header.ts';
+import { headerNames, joinedNames } from './csv-names.ts';
 import { CsvReader } from './csv-reader.ts';
+import { findTimeSlots, type TimeSlots } from './csv-wide.ts';
+import { type StatedZone, statedZone } from './csv-zone.ts';
+import { annotatedName, isAnnotation, isTypedName } from './influx-annotations.ts';
 import { distinctNames } from './row-text.ts';
 import { withoutRunsOfBlanks } from './runs-of-blanks.ts';
-import { zoneIn } from './zone-name.ts';
 
-export interface CsvLayout {
+export interface CsvLayout extends StatedZone {
   readonly separator: string;
   readonly quote: string;
   /** Escapes a quote. Without it, quotes are escaped by doubling. */
@@ -22,8 +26,18 @@ export interface CsvLayout {
   readonly firstLine?: number;
   /** The index of the first date column, used to recognise total rows below the table. */
   readonly timeAt?: number;
-  /** The time zone stated in the lines above the header. */
-  readonly zone?: string;
+  /** For a header of several rows: their lines, and the names on `headerLine` alone. */
+  readonly joined?:
+    | { readonly lines: readonly number[]; readonly columns: readonly string[] }
+    | undefined;
+  /** The columns that only later headers name. They are known once the file has been read. */
+  readonly laterColumns?: readonly string[] | undefined;
+  /** Present if the file has a column for each time of day. */
+  readonly slots?: TimeSlots | undefined;
+  /** Whether InfluxDB annotations describe the columns. */
+  readonly isAnnotated?: boolean;
+  /** Whether InfluxDB's integers and floats get separate columns. */
+  readonly separatesIntegers?: boolean;
   /** Whether the file is machine-written, so that whitespace and empty strings are preserved. */
   readonly isExact?: boolean;
 }
@@ -33,6 +47,10 @@ export interface CsvHints {
   readonly escape?: string | undefined;
   /** Column names for a file without a header. */
   readonly columns?: readonly string[] | undefined;
+  /** The first and the last line of the header. */
+  readonly headerLines?: readonly [number, number] | undefined;
+  /** False keeps the columns of a table that has one for each time of day. */
+  readonly unpivots?: boolean | undefined;
 }
 
 /** Whitespace is tried last, because values contain it too. */
@@ -41,19 +59,12 @@ const SEPARATORS = [',', ';', '\t', '|', BLANKS] as const;
 const SAMPLE_ROWS_MAX = 500;
 /** Horizontal rules in Markdown tables and command-line output. */
 export const RULE = /^:?[-+=]{3,}:?$/;
-const ZONE_LINE =
-  /time ?zone|zeitzone|fuseau|zona horaria|utc ?offset|(?:times?|zeit(?:en)?) (?:are )?in\b/i;
 /** Excel reads the separator from such a line, and hides the line. */
-const SEPARATOR_LINE = /^\uFEFF?sep=(.)\s*$/i;
+export const SEPARATOR_LINE = /^\uFEFF?sep=(.)\s*$/i;
 
 /** Unwraps `="007"`, which programs write so that Excel keeps the leading zeros. */
 export function plainCell(text: string): string {
   return text.startsWith('="') && text.endsWith('"') ? text.slice(2, -1) : text;
-}
-
-/** Whether the line is one of the annotations that InfluxDB 2 writes above the header. */
-export function isAnnotation(first: string | null | undefined): boolean {
-  return /^#(?:datatype|group|default|constant)$/.test(first ?? '');
 }
 
 /** Returns undefined if there are no rows. `isWhole` means that the sample is the entire file. */
@@ -66,23 +77,27 @@ export function findCsvLayout(
   const separators = hints.separator ?? declared;
   const escaping = { escape: hints.escape ?? '' };
   const quote = usesSingleQuotes(sample) ? "'" : '"';
-  let best: { separator: string; rows: readonly SampleRow[]; width: number } | undefined;
+  const [from = 0] = hints.headerLines ?? [];
+  let best: { separator: string; rows: readonly SampleRow[] } | undefined;
   let most = 0;
   for (const separator of separators === undefined ? SEPARATORS : [separators]) {
     const rows = sampleRows(sample, isWhole, { separator, quote, ...escaping });
-    const { width, count } = commonWidth(rows);
+    const { width, count } = commonWidth(rows.filter(({ line }) => line >= from));
     // A separator that does not occur in the file yields a single column.
     const score = width > 1 ? count + width / 1000 : 0.5;
     if (score <= most || (separator === BLANKS && most > 0.5)) continue;
-    best = { separator, rows, width };
+    best = { separator, rows };
     most = score;
   }
   if (best === undefined || best.rows.length === 0) return undefined;
-  const { separator, width } = best;
+  const { separator } = best;
   const rows = declared === undefined ? best.rows : best.rows.slice(1);
   const format = { separator, quote, ...escaping };
-  if (hints.columns === undefined) return { ...format, ...layoutOf(rows, width) };
-  return { ...format, columns: hints.columns, headerLine: declared === undefined ? 0 : 1 };
+  if (hints.columns === undefined) {
+    return { ...format, ...(annotatedLayout(sample, rows) ?? layoutOf(rows, hints)) };
+  }
+  const headerLine = hints.headerLines?.[1] ?? (declared === undefined ? 0 : 1);
+  return { ...format, columns: hints.columns, headerLine };
 }
 
 function declaredSeparator(sample: Uint8Array): string | undefined {
@@ -136,30 +151,51 @@ function commonWidth(rows: readonly SampleRow[]): {
   return { width, count: counts.get(width) ?? 0 };
 }
 
-function layoutOf(
-  rows: readonly SampleRow[],
-  width: number,
-): Pick<CsvLayout, 'columns' | 'headerLine' | 'firstLine' | 'timeAt' | 'zone'> {
-  const { header, first, timeAt } = findHeader(rows, width);
-  if (header === undefined) return { columns: [], headerLine: 0 };
-  // The header may start with a comment marker.
-  const cells = header.cells.map((cell, at) => (at === 0 ? cell.replace(/^#\s*(?=.)/, '') : cell));
+type TableLayout = Omit<CsvLayout, 'separator' | 'quote'>;
+
+/** In InfluxDB's annotated CSV, the header is the first row that is no annotation or comment. */
+function annotatedLayout(sample: Uint8Array, rows: readonly SampleRow[]): TableLayout | undefined {
+  const header = rows.find(({ cells }) => !cells[0]?.startsWith('#'));
+  if (header === undefined) return undefined;
+  const lines = new TextDecoder().decode(sample).split(/\r\n?|\n/, header.line - 1);
+  const isAnnotated = lines.some((line) => isAnnotation(line.split(/[,;\t]/, 1)[0]));
+  if (!isAnnotated && !header.cells.some(isTypedName)) return undefined;
+  const columns = header.cells.map(annotatedName);
+  return { columns, headerLine: header.line, isAnnotated: true, separatesIntegers: true };
+}
+
+function layoutOf(all: readonly SampleRow[], { headerLines, unpivots }: CsvHints): TableLayout {
+  const [from = 0, until = 0] = headerLines ?? [];
+  const rows = firstTable(all.filter(({ line }) => line >= from));
+  const stated = rows.filter(({ line }) => line <= until);
+  const width = stated.at(-1)?.cells.length ?? commonWidth(rows).width;
+  const { header, first, timeAt } = findHeader(rows, width, stated.at(-1));
+  if (header === undefined || (until > 0 && stated.length === 0))
+    return { columns: [], headerLine: 0 };
+  const top = all.filter(({ line }) => line < (first?.line ?? header.line + 1));
   const body = first === undefined ? [] : rows.filter(({ line }) => line >= first.line);
-  const above = rows.filter(({ line }) => line < header.line).map((row) => row.cells.join(' '));
-  const zone = above
-    .filter((text) => ZONE_LINE.test(text))
-    .flatMap((text) => zoneIn(text) ?? [])[0];
+  const { names, lines } = until > 0 ? joinedNames(stated) : headerNames(top, header);
+  const columns = columnNames(names, body, width);
+  const slots = unpivots === false ? undefined : findTimeSlots(columns, body);
+  const units = top.flatMap(({ line, cells }) => (line > header.line && cells[timeAt ?? 0]) || []);
   return {
-    columns: columnNames(cells, body, width),
+    columns,
     headerLine: header.line,
     ...(first !== undefined && { firstLine: first.line }),
     ...(timeAt !== undefined && { timeAt }),
-    ...(zone !== undefined && { zone }),
+    ...(lines.length > 1 && {
+      joined: { lines, columns: columnNames(plainNames(header.cells), body, width) },
+    }),
+    ...(slots !== undefined && { slots }),
+    ...statedZone(
+      top.filter(({ line }) => line < header.line),
+      units,
+    ),
   };
 }
 
 /** Gives every column a unique name, except unnamed columns that are entirely empty. */
-function columnNames(
+export function columnNames(
   cells: readonly string[],
   rows: readonly SampleRow[],
   commonWidth: number,
@@ -167,7 +203,7 @@ function columnNames(
   // A few rows with more values than names indicate a separator inside a value.
   const width = Math.max(cells.length, commonWidth);
   const names = Array.from({ length: width }, (_, at) => {
-    const name = (cells[at] ?? '').replace(/\s+/g, ' ').normalize('NFC');
+    const name = cells[at] ?? '';
     const isUsed = rows.some(({ cells: values }) => !isMissing(values[at] ?? ''));
     return name === '' && isUsed ? `column_${at + 1}` : name;
   });

@@ -1,46 +1,59 @@
 /**
- * Reads the rows of a CSV file with a known layout. It skips empty rows and repeated headers, which
- * occur in concatenated files.
- *
- * A row with too few or too many values is an error, because an unquoted separator would otherwise
- * shift the remaining values by one column.
- *
- * InfluxDB 2 puts several tables in one file (influx-tables.ts). Columns that first appear in a
- * later table are appended.
+ * Reads the rows of a CSV file with a known layout. What each line means is decided by
+ * csv-sections.ts, or by influx-tables.ts for the files of InfluxDB. Every non-empty line is a
+ * header, is returned as a row, or is counted in `ignored`.
  */
-import { type CsvLayout, isAnnotation, plainCell, RULE } from './csv-layout.ts';
+import { CsvColumns } from './csv-columns.ts';
+import { type CsvLayout, plainCell } from './csv-layout.ts';
 import { CsvReader } from './csv-reader.ts';
-import { InfluxTables } from './influx-tables.ts';
+import { CsvSections } from './csv-sections.ts';
+import { IgnoredLines } from './ignored-lines.ts';
+import { InfluxTables, isQueryHeader } from './influx-tables.ts';
 import type { RowReader, SourceRow } from './rows.ts';
 import { withoutRunsOfBlanks } from './runs-of-blanks.ts';
-
-/** Code fences around a table that was copied from a chat or from Markdown. */
-const FENCE = /^```/;
-/** Labels that replace the date in a totals row. FOOTER matches single-cell trailer lines. */
-const TOTAL =
-  /^(?:(?:grand |sub)?total|sum(?:me)?|(?:gesamt|zwischen)(?:summe)?|insgesamt|average|avg|mean|mittel(?:wert)?|durchschnitt|moyenne|somme|media|min(?:imum)?|max(?:imum)?|count|anzahl|std(?:ev)?)\W*$/i;
-const FOOTER = /^(?:\(?\d+ rows?(?: in set)?\b.*|(?:end|ende|eof|fin)\b[\w ]*[.]?|[*=_-]{3,}.*)$/i;
 
 export class CsvRows implements RowReader {
   readonly columns: readonly string[];
   readonly #layout: CsvLayout;
   readonly #reader: CsvReader;
   readonly #quote: number;
-  readonly #influx: InfluxTables;
+  readonly #ignored = new IgnoredLines();
+  readonly #sections: CsvSections;
+  readonly #influx: InfluxTables | undefined;
   readonly #plain: (chunk: Uint8Array) => Uint8Array;
+  /** The rows that `#sections` has released, and that have not been returned yet. */
+  readonly #ready: SourceRow[] = [];
+  #hasEnded = false;
 
   constructor(layout: CsvLayout) {
     this.#layout = layout;
-    const columns = [...layout.columns];
-    this.columns = columns;
-    this.#influx = new InfluxTables(columns);
-    const { quote, isExact = false } = layout;
+    const { quote, isExact = false, isAnnotated = false } = layout;
+    const columns = new CsvColumns(layout.columns, layout.laterColumns);
+    this.columns = columns.names;
+    const ignored = this.#ignored;
+    const emit = (row: SourceRow) => this.#ready.push(row);
+    this.#sections = new CsvSections(layout, { columns, ignored, emit });
+    if (isAnnotated || isQueryHeader(layout.columns)) {
+      this.#influx = new InfluxTables(columns, ignored, layout.separatesIntegers ?? false);
+    }
     const isBlanks = layout.separator === ' ';
     const separator = isBlanks ? '\t' : layout.separator;
     this.#plain = isBlanks ? withoutRunsOfBlanks() : (chunk) => chunk;
-    const escaping = { escape: layout.escape ?? '' };
-    this.#reader = new CsvReader({ separator, quote, ...escaping, trims: !isExact });
+    const trims = !isExact && !isAnnotated;
+    this.#reader = new CsvReader({ separator, quote, escape: layout.escape ?? '', trims });
     this.#quote = quote.charCodeAt(0);
+  }
+
+  get declared() {
+    return this.#influx?.declared;
+  }
+
+  get ignored() {
+    return this.#ignored.all;
+  }
+
+  get laterColumns() {
+    return this.columns.slice(this.#layout.columns.length);
   }
 
   add(chunk: Uint8Array): void {
@@ -49,25 +62,39 @@ export class CsvRows implements RowReader {
 
   end(): void {
     this.#reader.end();
+    this.#hasEnded = true;
   }
 
   next(): SourceRow | undefined {
-    const reader = this.#reader;
-    while (reader.next()) {
-      const { line, fault } = reader;
-      const { headerLine, firstLine = 0 } = this.#layout;
-      const isAbove = line <= headerLine || line < firstLine;
-      if (fault !== undefined) {
-        if (isAbove) continue;
-        return { line, cells: [], fault };
-      }
-      const cells = this.#cells();
-      if (this.#influx.isAbout(cells) || isAbove) continue;
-      if (cells.every((cell) => cell === null) || this.#isNoRow(cells)) continue;
-      const placed = this.#influx.placed(cells);
-      return { line, cells: placed, fault: this.#widthError(placed) };
+    while (this.#ready.length === 0 && this.#reader.next()) {
+      const row = this.#readLine();
+      if (row !== undefined) return row;
     }
-    return undefined;
+    if (this.#ready.length === 0 && this.#hasEnded) this.#sections.flush();
+    return this.#ready.shift();
+  }
+
+  #readLine(): SourceRow | undefined {
+    const { line, fault } = this.#reader;
+    const { headerLine, firstLine = 0 } = this.#layout;
+    const sections = this.#sections;
+    const isTop = line <= headerLine || line < firstLine;
+    if (fault !== undefined) {
+      // The cells of a malformed line are unknown, so it counts as one.
+      if (isTop) sections.addTop(line, [fault]);
+      else sections.addMalformed({ line, cells: [], fault });
+      return undefined;
+    }
+    const cells = this.#cells();
+    if (cells.every((cell) => cell === null)) return undefined;
+    if (this.#influx !== undefined) {
+      if (this.#influx.takeMetadata(cells, line === headerLine)) return undefined;
+      if (!isTop) return this.#influx.rowOf(line, cells);
+    }
+    const row = isTop ? undefined : sections.plainRow(line, cells);
+    if (isTop) sections.addTop(line, cells);
+    else if (row === undefined) sections.add(line, cells);
+    return row;
   }
 
   #cells(): (string | null)[] {
@@ -85,38 +112,5 @@ export class CsvRows implements RowReader {
   #isEmptyText(field: number): boolean {
     const { bytes, starts } = this.#reader;
     return this.#layout.isExact === true && bytes[starts[field]! - 1] === this.#quote;
-  }
-
-  #isNoRow(cells: readonly (string | null)[]): boolean {
-    const { columns } = this;
-    if (!this.#layout.isExact) {
-      if (cells.every((cell) => cell === null || RULE.test(cell))) return true;
-      const [only = ''] = cells;
-      if (cells.length === 1 && FENCE.test(only ?? '')) return true;
-      if (cells.length === 1 && columns.length > 1 && FOOTER.test(only ?? '')) return true;
-      if (this.#isTotal(cells)) return true;
-    }
-    return (
-      isAnnotation(cells[0]) ||
-      ((cells[0] ?? '') === columns[0] && cells.every((cell, at) => (cell ?? '') === columns[at]))
-    );
-  }
-
-  /** Whether this is a totals row: it has a label such as `Total`, and no date. */
-  #isTotal(cells: readonly (string | null)[]): boolean {
-    const { timeAt } = this.#layout;
-    if (timeAt === undefined) return false;
-    const date = cells[timeAt] ?? '';
-    const first = cells.find((cell) => cell !== null) ?? '';
-    return (date === '' || date === first) && TOTAL.test(first);
-  }
-
-  #widthError(cells: readonly (string | null)[]): string | undefined {
-    const { columns } = this;
-    const needed = columns.findLastIndex((name) => name !== '') + 1;
-    const filled = cells.findLastIndex((cell) => cell !== null) + 1;
-    if (cells.length >= needed && filled <= columns.length) return undefined;
-    const has = cells.length < needed ? cells.length : filled;
-    return `The row has ${has} ${has === 1 ? 'value' : 'values'} for ${needed} columns.`;
   }
 }

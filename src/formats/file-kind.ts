@@ -45,9 +45,14 @@ function startOf(head: Uint8Array): string {
   return String.fromCharCode(...head.subarray(0, 64));
 }
 
+/** Removes what compression and log rotation append, as in `log.csv.2.gz` or `log.csv-20261218`. */
+export function withoutSuffixes(name: string): string {
+  return name.replace(/(?:\.(?:gz|zst))?(?:[._-]\d[\d._T-]*)?(?:\.(?:gz|zst))?$/i, '');
+}
+
 /** Detects the format of a text file from its name and a UTF-8 sample of its start. */
 export function textKind(name: string, sample: Uint8Array): Exclude<FileKind, 'parquet'> {
-  const extension = /\.(\w+)(?:\.gz)?$/i.exec(name)?.[1]?.toLowerCase() ?? '';
+  const extension = /\.(\w+)$/.exec(withoutSuffixes(name))?.[1]?.toLowerCase() ?? '';
   if (LINES_EXTENSIONS.includes(extension)) return 'lines';
   const lines = new TextDecoder().decode(sample.subarray(0, LOOKED_AT_MAX)).split(/[\r\n]+/);
   const first = lines.map((line) => line.trim()).find((line) => line && !COMMENT.test(line)) ?? '';

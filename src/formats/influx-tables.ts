@@ -1,77 +1,178 @@
 /**
- * Merges the tables of an InfluxDB 2 query result, which share one file:
+ * Reads InfluxDB's annotated CSV: query results, which put several tables in one file, and the
+ * input of `influx write`.
  *
- *   #datatype,string,long,dateTime:RFC3339,double,string,string
- *   ,result,table,_time,_value,_field,host            the columns of the first table
- *   ,,0,2026-12-18T08:00:00Z,0.5,usage,a
+ *   #group,false,false,false,false,true               #constant measurement,cpu
+ *   #datatype,string,long,dateTime:RFC3339,long,…     #datatype tag,double,dateTime:RFC3339
+ *   ,result,table,_time,_value,_field                 host,usage,time
+ *   ,,0,2026-12-18T08:00:00Z,5,usage                  a,0.5,2026-12-18T08:00:00Z
  *
- *   #datatype,string,long,dateTime:RFC3339,string,string,string
- *   ,result,table,_time,_value,_field,zone            those of the next one
- *
- * Cells are aligned by name with the first table's columns, and new columns are appended. Values of
- * a different type than the first table's get their own column, such as `_value_string`.
+ * A column whose type differs from that in an earlier table becomes a column of its own, such as
+ * `_value_string`.
  */
-import { CSV_COLUMNS_MAX } from '../base/limits/formats.ts';
-import { TooManyColumns } from './rows.ts';
+import type { Cells, CsvColumns } from './csv-columns.ts';
+import type { IgnoredLines } from './ignored-lines.ts';
+import {
+  annotatedName,
+  type InfluxType,
+  influxType,
+  isTypedName,
+  parseAnnotation,
+} from './influx-annotations.ts';
+import type { DeclaredColumn, SourceRow } from './rows.ts';
 
-type Cells = readonly (string | null)[];
+interface Column {
+  readonly name: string;
+  readonly datatype: string;
+  /** The value of an empty cell. */
+  readonly fallback: string;
+  /** The column's `#group` annotation. */
+  readonly group?: string | undefined;
+}
 
-const VALUE = '_value';
-const NUMBERS = ['double', 'long', 'unsignedLong'];
+/** The columns that describe a query instead of its data. */
+const QUERY_COLUMNS = ['result', 'table', '_start', '_stop'];
+const ROLES = new Map<string, DeclaredColumn['role']>([
+  ['_time', 'time'],
+  ['_measurement', 'measure_name'],
+  ['_field', 'dimension'],
+  ['_value', 'measure'],
+]);
+const IGNORED = /^ignored?$/;
+
+export function isQueryHeader(cells: Cells): boolean {
+  return !cells[0] && cells[1] === 'result' && cells[2] === 'table';
+}
 
 export class InfluxTables {
-  readonly #columns: string[];
-  readonly #indexesByName: Map<string, number>;
-  /** The InfluxDB column types from the last `#datatype` annotation. */
-  #types: Cells = [];
-  #firstKind: string | undefined;
-  /** The target column of each cell of the current table; undefined if they already line up. */
-  #indexes: readonly number[] | undefined;
+  readonly declared = new Map<string, DeclaredColumn>();
+  readonly #columns: CsvColumns;
+  readonly #ignored: IgnoredLines;
+  readonly #separatesIntegers: boolean;
+  /** The annotations for the next header, by keyword. */
+  readonly #annotations = new Map<string, readonly string[]>();
+  #constants: Column[] = [];
+  #expectsHeader = false;
+  readonly #firstTypes = new Map<string, string>();
+  /** The columns of the current table, followed by its constants. */
+  #table: readonly (Column & InfluxType)[] = [];
+  #width = 0;
 
-  /** The columns of later tables are appended to `columns`. */
-  constructor(columns: string[]) {
+  constructor(columns: CsvColumns, ignored: IgnoredLines, separatesIntegers: boolean) {
     this.#columns = columns;
-    this.#indexesByName = new Map(columns.map((name, at) => [name, at]));
+    this.#ignored = ignored;
+    this.#separatesIntegers = separatesIntegers;
   }
 
-  /** Consumes a `#datatype` annotation or a header line, and returns whether the row was one. */
-  isAbout(cells: Cells): boolean {
-    if (cells[0] === '#datatype') {
-      this.#types = cells;
-      return true;
-    }
-    if (cells[0] !== null || cells[1] !== 'result' || cells[2] !== 'table') return false;
-    const names = cells.map((name, at) => this.#nameOf(name ?? '', at));
-    const isSame = names.every((name, at) => name === this.#columns[at]);
-    this.#indexes = isSame ? undefined : names.map((name) => this.#indexOf(name));
+  /** Consumes an annotation or a header, and returns whether the line was one. */
+  takeMetadata(cells: Cells, isFirstHeader: boolean): boolean {
+    if (cells[0]?.startsWith('#')) return this.#takeAnnotation(cells);
+    const isRepeated =
+      this.#width > 0 && cells.every((cell, at) => (cell ?? '') === this.#table[at]?.name);
+    if (!isFirstHeader && !this.#expectsHeader && !isQueryHeader(cells)) return isRepeated;
+    this.#startTable(cells.map((cell) => cell ?? ''));
     return true;
   }
 
-  placed(cells: Cells): Cells {
-    const indexes = this.#indexes;
-    if (indexes === undefined) return cells;
-    const placed = new Array<string | null>(this.#columns.length).fill(null);
-    for (const [at, cell] of cells.entries()) {
-      const index = indexes[at];
-      if (index !== undefined && index >= 0) placed[index] = cell;
+  rowOf(line: number, cells: Cells): SourceRow | undefined {
+    if (cells[0]?.startsWith('#') && cells.length !== this.#width) {
+      this.#ignored.add({ reason: 'comments' }, line, cells);
+      return undefined;
     }
-    return placed;
+    if (cells.length < this.#width || cells.slice(this.#width).some(Boolean)) {
+      return {
+        line,
+        cells,
+        fault: `The row has ${cells.length} values for ${this.#width} columns.`,
+      };
+    }
+    const values = this.#table.map(({ fallback, convert }, at) => {
+      const cell = (at < this.#width && cells[at]) || fallback;
+      return cell === '' ? null : (convert?.(cell) ?? cell);
+    });
+    const dropped = cells.filter((cell, at) => cell && IGNORED.test(this.#table[at]!.datatype));
+    if (dropped.length > 0)
+      this.#ignored.add({ reason: 'cells of the type "ignored"' }, line, dropped);
+    return this.#columns.rowOf(line, values);
   }
 
-  #nameOf(name: string, at: number): string {
-    if (name !== VALUE) return name;
-    const type = this.#types[at] ?? 'double';
-    const kind = NUMBERS.includes(type) ? 'double' : type.replace(/:.*/, '');
-    this.#firstKind ??= kind;
-    return kind === this.#firstKind ? name : `${name}_${kind}`;
+  #takeAnnotation(cells: Cells): boolean {
+    const annotation = parseAnnotation(cells);
+    if (annotation === undefined) return false;
+    if (!this.#expectsHeader) {
+      this.#annotations.clear();
+      this.#constants = [];
+      this.#expectsHeader = true;
+    }
+    const { keyword, values } = annotation;
+    this.#annotations.set(keyword, values);
+    if (keyword !== 'constant') return true;
+    // A measurement or a timestamp needs no name.
+    const [datatype = '', ...rest] = values.filter((value) => value !== '');
+    const name = datatype === 'measurement' ? '_measurement' : rest.length > 1 ? rest[0]! : '_time';
+    this.#constants.push({ name, datatype, fallback: rest.at(-1) ?? '' });
+    return true;
   }
 
-  #indexOf(name: string): number {
-    if (name === '') return -1;
-    const index = this.#indexesByName.get(name);
-    if (index !== undefined) return index;
-    if (this.#columns.length >= CSV_COLUMNS_MAX) throw new TooManyColumns(CSV_COLUMNS_MAX);
-    this.#indexesByName.set(name, this.#columns.length);
-    return this.#columns.push(name) - 1;
+  #startTable(header: readonly string[]): void {
+    const annotation = (keyword: string, at: number) => this.#annotations.get(keyword)?.[at];
+    const columns = header.map((cell, at): Column => {
+      const [, datatype, fallback] = isTypedName(cell) ? cell.split('|') : [];
+      return {
+        name: annotatedName(cell),
+        datatype: datatype ?? annotation('datatype', at) ?? '',
+        fallback: fallback ?? annotation('default', at) ?? '',
+        group: annotation('group', at),
+      };
+    });
+    const offset = this.#annotations.get('timezone')?.find((value) => /^[-+]\d{4}$/.test(value));
+    this.#table = [...columns, ...this.#constants].map((column) => ({
+      ...column,
+      ...influxType(column.datatype, offset ?? ''),
+    }));
+    this.#width = header.length;
+    this.#expectsHeader = false;
+    this.#columns.setHeader(
+      this.#table.map((column) => this.#declare(column, isQueryHeader(header))),
+    );
+  }
+
+  /** Records what the annotations say about a column, and returns its name in the merged table. */
+  #declare(column: Column & InfluxType, isQuery: boolean): string {
+    const { name, datatype, type } = column;
+    if (name === '' || IGNORED.test(datatype)) return '';
+    if (isQuery && QUERY_COLUMNS.includes(name)) return name;
+    const isInteger = type === 'bigint';
+    const kind = isInteger && !this.#separatesIntegers ? 'double' : (type ?? '');
+    if (!this.#firstTypes.has(name)) this.#firstTypes.set(name, kind);
+    const suffix = isInteger
+      ? this.#separatesIntegers
+        ? 'long'
+        : 'double'
+      : datatype.replace(/:.*/, '');
+    const own = this.#firstTypes.get(name) === kind || kind === '' ? name : `${name}_${suffix}`;
+    const role = this.#roleOf(column);
+    if ((datatype !== '' || column.group !== undefined) && !this.declared.has(own)) {
+      this.declared.set(own, { source: 'file', ...(type && { type }), ...(role && { role }) });
+    }
+    return own;
+  }
+
+  #roleOf(column: Column & InfluxType): DeclaredColumn['role'] {
+    const { name, role, type, group } = column;
+    const has = (wanted: string) => this.#table.some((each) => each.name === wanted);
+    const isQuery = has('result') && has('table');
+    if (role === 'time') {
+      const time = has('_time')
+        ? '_time'
+        : this.#table.findLast((each) => each.role === 'time')?.name;
+      return name === time ? 'time' : 'measure';
+    }
+    if (role !== undefined || ROLES.has(name)) return role ?? ROLES.get(name);
+    // Tags leave the group key when a query regroups its rows, but only `_value` holds fields.
+    if (group === 'true' || (has('_value') && type === 'varchar')) return 'dimension';
+    if (isQuery && type === 'varchar' && !this.#table.some((each) => each.group === 'true'))
+      return undefined;
+    return 'measure';
   }
 }

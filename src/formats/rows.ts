@@ -51,6 +51,8 @@ export interface FileFacts {
   /** By column name. */
   readonly declared?: ReadonlyMap<string, DeclaredColumn> | undefined;
   readonly ignored?: readonly IgnoredInput[] | undefined;
+  /** The columns of a CSV file that its first header does not name. */
+  readonly laterColumns?: readonly string[] | undefined;
 }
 
 export interface RowReader extends FileFacts {

@@ -55,6 +55,12 @@ test('a Zstandard file yields one table', async () => {
   expect(await tablesOf('may.csv.zst', bytes)).toEqual({ 'may.csv': TABLE });
 });
 
+test('a Zstandard file whose content does not match its checksum is rejected', async () => {
+  const bytes = Buffer.from(ZSTANDARD, 'base64');
+  bytes[bytes.length - 1]! ^= 1;
+  await expect(tablesOf('may.csv.zst', bytes)).rejects.toThrow(/checksum does not match/);
+});
+
 const sheet = (rows: string) =>
   `<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>${rows}</sheetData></worksheet>`;
 

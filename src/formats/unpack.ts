@@ -1,6 +1,7 @@
 /** Unpacks container files (packed-file.ts). All tables are streamed. */
 import { joined, readRange } from './bytes.ts';
-import type { InnerFile, StoredFile } from './rows.ts';
+import { whyIgnored } from './file-names.ts';
+import type { IgnoredInput, InnerFile, StoredFile } from './rows.ts';
 import { withinUnpackedSize } from './unpacked-size.ts';
 import { isWorkbook, sheetsOf } from './workbook/workbook.ts';
 import { entriesOf } from './zip-archive.ts';
@@ -8,27 +9,35 @@ import { ZstandardDecoder } from './zstandard.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const ZIP_BEGIN = 0x50;
-/** Archive entries that are not tables: operating system metadata, directories and documents. */
-const NO_TABLE =
-  /(?:^|\/)(?:__MACOSX\/|\.)|\/$|\.(?:pdf|html?|docx?|md|png|jpe?g|gif|xml|xsd|prj)$/i;
 
-export async function tablesOf(file: StoredFile): Promise<readonly InnerFile[]> {
+export async function tablesOf(
+  file: StoredFile,
+  ignored: IgnoredInput[],
+): Promise<readonly InnerFile[]> {
   try {
-    const tables = await innerFiles(file);
+    const tables = await innerFiles(file, ignored);
     return tables.map((table) => ({ name: table.name, chunks: () => checkedChunks(file, table) }));
   } catch (error) {
     throw unreadable(file, error);
   }
 }
 
-async function innerFiles(file: StoredFile): Promise<readonly InnerFile[]> {
+async function innerFiles(
+  file: StoredFile,
+  ignored: IgnoredInput[],
+): Promise<readonly InnerFile[]> {
   const [first] = await readRange(file, 0, 1);
   if (first !== ZIP_BEGIN) {
     return [{ name: file.name.replace(/\.zst$/i, ''), chunks: () => withoutZstandard(file) }];
   }
   const entries = await entriesOf(file);
   if (isWorkbook(entries)) return await sheetsOf(entries);
-  return entries.filter(({ name }) => !NO_TABLE.test(name));
+  return entries.filter(({ name, size }) => {
+    if (name.endsWith('/')) return false;
+    const reason = whyIgnored(name, size);
+    if (reason !== undefined) ignored.push({ location: `${file.name}/${name}`, reason });
+    return reason === undefined;
+  });
 }
 
 async function* checkedChunks(file: StoredFile, table: InnerFile): AsyncGenerator<Uint8Array> {

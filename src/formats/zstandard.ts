@@ -6,17 +6,19 @@
  *
  * fzstd allocates whatever window a frame declares, and decodes all the input that it is given at
  * once, although four bytes can expand to 128 KB. This module therefore reads the framing itself,
- * checks it, and passes single blocks to fzstd.
+ * checks it, and passes single blocks to fzstd. It also verifies the checksum, which fzstd skips.
  */
 import { Decompress } from 'fzstd';
 import { ZSTANDARD_WINDOW_BYTES_MAX } from '../base/limits/formats.ts';
 import { joined } from './bytes.ts';
+import { XxHash64 } from './xxhash64.ts';
 
 const MAGIC = 0xfd2fb528;
 /** The magic number of skippable frames, without its lowest four bits. */
 const SKIPPABLE = 0x184d2a5;
 const BLOCK_HEADER_BYTES = 3;
 const BLOCK_BYTES_MAX = 128 * 1024;
+const CHECKSUM_BYTES = 4;
 const RUN_BLOCK = 1;
 
 /**
@@ -28,7 +30,8 @@ const LARGE_WINDOW = { bytes: 8 * 1024 * 1024, freeBlocks: 256, blockBytesMin: 1
 interface Frame {
   readonly decoder: Decompress;
   readonly windowBytes: number;
-  readonly checksumBytes: number;
+  /** The hash of the content so far, if the frame ends with a checksum. */
+  readonly hash: XxHash64 | undefined;
 }
 
 export class ZstandardDecoder {
@@ -69,39 +72,48 @@ export class ZstandardDecoder {
     if (magic !== MAGIC) throw new Error('the Zstandard data is damaged');
     const header = parseFrameHeader(input);
     if (header === undefined) return false;
-    const { length, windowBytes, checksumBytes } = header;
+    const { length, windowBytes, hasChecksum } = header;
     if (windowBytes > ZSTANDARD_WINDOW_BYTES_MAX) {
       throw new Error(
         `its Zstandard window is larger than ${ZSTANDARD_WINDOW_BYTES_MAX / 1024 / 1024} MB; ` +
           'unpack it, or compress it without --long',
       );
     }
+    const hash = hasChecksum ? new XxHash64() : undefined;
     const decoder = new Decompress((block) => {
+      hash?.add(block);
       this.#outputBytes += block.length;
       if (block.length > 0) this.#output.push(block);
     });
-    this.#frame = { decoder, windowBytes, checksumBytes };
+    this.#frame = { decoder, windowBytes, hash };
     decoder.push(this.#take(length));
     return true;
   }
 
   /** Returns false if more input is needed. */
-  #readBlock({ decoder, windowBytes, checksumBytes }: Frame): boolean {
+  #readBlock({ decoder, windowBytes, hash }: Frame): boolean {
     if (this.#input.length < BLOCK_HEADER_BYTES) return false;
     const header = littleEndian(this.#input, 0, BLOCK_HEADER_BYTES);
     const isLast = (header & 1) === 1;
     const size = header >>> 3;
     if (size > BLOCK_BYTES_MAX) throw new Error('the Zstandard data is damaged');
     const contentBytes = ((header >>> 1) & 3) === RUN_BLOCK ? 1 : size;
-    const length = BLOCK_HEADER_BYTES + contentBytes + (isLast ? checksumBytes : 0);
+    const length = BLOCK_HEADER_BYTES + contentBytes + (isLast && hash ? CHECKSUM_BYTES : 0);
     if (this.#input.length < length) return false;
     if (windowBytes > LARGE_WINDOW.bytes) this.#countLargeWindowBlock();
+    const block = this.#take(length);
     try {
-      decoder.push(this.#take(length), isLast);
+      decoder.push(block, isLast);
     } catch (cause) {
       throw new Error('the Zstandard data is damaged', { cause });
     }
-    if (isLast) this.#frame = undefined;
+    if (!isLast) return true;
+    this.#frame = undefined;
+    if (hash === undefined) return true;
+    const checksum = littleEndian(block, length - CHECKSUM_BYTES, CHECKSUM_BYTES);
+    if (checksum !== Number(BigInt.asUintN(32, hash.digest()))) {
+      throw new Error('the Zstandard data is damaged: its checksum does not match');
+    }
     return true;
   }
 
@@ -129,7 +141,7 @@ function parseFrameHeader(input: Uint8Array) {
   const windowBytes = isSingleSegment
     ? littleEndian(input, sizeAt, sizeBytes) + (sizeBytes === 2 ? 256 : 0)
     : 2 ** (10 + (input[5]! >>> 3)) * (1 + (input[5]! & 7) / 8);
-  return { length, windowBytes, checksumBytes: descriptor & 4 };
+  return { length, windowBytes, hasChecksum: (descriptor & 4) !== 0 };
 }
 
 function littleEndian(input: Uint8Array, at: number, bytes: number): number {

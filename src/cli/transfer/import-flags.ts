@@ -32,7 +32,15 @@ export function sourceHints(flags: ImportFlags): SourceHints {
     separator: separator === undefined ? undefined : (SEPARATORS[separator] ?? separator),
     columns: columns === undefined ? undefined : listOf(columns),
     unit: timeFormat,
+    headerLines: flags.headerLine === undefined ? undefined : lineRange(flags.headerLine),
+    unpivots: flags.unpivot,
   };
+}
+
+function lineRange(text: string): readonly [number, number] {
+  const [, first = 0, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(text) ?? [];
+  if (Number(first) >= 1 && Number(last) >= Number(first)) return [Number(first), Number(last)];
+  throw usage(`--header-line is '${text}'; expected a line number like 3, or a range like 3-4`);
 }
 
 export function mappingHints(flags: ImportFlags): MappingHints {

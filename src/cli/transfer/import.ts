@@ -8,6 +8,7 @@
  */
 import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import type { IgnoredInput } from '../../formats/api.ts';
 import { type SourceFile, type SourceHints, withFileNames } from '../../formats/import/api.ts';
 import { randomId } from '../../host/random-id.ts';
 import {
@@ -21,6 +22,7 @@ import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
+import { printIgnored } from './describe-layout.ts';
 import { type ExportManifest, findExported, isDirectory } from './export-manifest.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import {
@@ -30,7 +32,7 @@ import {
   readImportState,
 } from './import-state.ts';
 import { openFile, openPlain } from './local-files.ts';
-import { filesWithRows, withInput } from './named-files.ts';
+import { openDirectory, withInput } from './named-files.ts';
 import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
 import { showRecords } from './show-records.ts';
@@ -80,7 +82,14 @@ export async function storeFiles(
     table: own,
     createdAt: createdAt?.toISOString() ?? '',
     files: opened.map(({ path, bytes, modifiedMs }) => ({ path, bytes, modifiedMs })),
-    flags: { ...flags, connections: undefined, data: undefined, endpoint: undefined },
+    // The default of a flag must not differ from its absence in an older progress file.
+    flags: {
+      ...flags,
+      unpivot: flags.unpivot === false ? false : undefined,
+      connections: undefined,
+      data: undefined,
+      endpoint: undefined,
+    },
     mapping: explicitMapping(flags, manifest),
   });
   const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
@@ -123,10 +132,12 @@ async function openAll(
 ): Promise<readonly SourceFile[]> {
   const hints = sourceHints(flags);
   const opened: SourceFile[] = [];
+  const ignored: IgnoredInput[] = [];
   for (const path of paths) {
     if (manifest !== undefined) opened.push(await exportedFile(path, manifest));
-    else if (isDirectory(path)) opened.push(...(await filesOfDirectory(path, hints)));
-    else opened.push(...(await openFile(path, hints)));
+    else if (isDirectory(path)) opened.push(...(await filesOfDirectory(path, hints, ignored)));
+    else opened.push(...(await openFile(path, hints, ignored)));
+    printIgnored(ignored.splice(0));
   }
   const { fileDimension } = flags;
   return fileDimension === undefined ? opened : withFileNames(opened, fileDimension);
@@ -174,12 +185,13 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
 async function filesOfDirectory(
   directory: string,
   hints: SourceHints,
+  ignored: IgnoredInput[],
 ): Promise<readonly SourceFile[]> {
-  const unloaded = await openUnloaded(directory);
+  const unloaded = await openUnloaded(directory, ignored);
   if (unloaded !== undefined) return unloaded;
-  const opened: SourceFile[] = [];
-  for (const path of filesWithRows(directory)) opened.push(...(await openFile(path, hints)));
+  const opened = await openDirectory(directory, hints, ignored);
   if (opened.length > 0) return opened;
+  printIgnored(ignored);
   throw usage(`${directory} has no files with rows, such as .csv, .json or .parquet`);
 }
 

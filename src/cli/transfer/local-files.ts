@@ -3,6 +3,7 @@ import { open, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import type { IgnoredInput } from '../../formats/api.ts';
 import {
   FileError,
   type FileStore,
@@ -54,22 +55,28 @@ function fail(path: string, { code }: NodeJS.ErrnoException): never {
   throw new FileError(`${path} ${what}.`);
 }
 
-/** The tables of a file. The last part of a path may name one within an archive. */
+/** Opens the tables of a file. The end of the path may select one within an archive. */
 export async function openFile(
   argument: string,
   hints: SourceHints,
+  ignored: IgnoredInput[],
 ): Promise<readonly SourceFile[]> {
   for (let path = dirname(argument); dirname(path) !== path; path = dirname(path)) {
     const found = await stat(path).catch(() => undefined);
     if (found?.isFile()) {
-      return await openSources(localFiles, { path, inner: argument.slice(path.length + 1) }, hints);
+      return await openSources(
+        localFiles,
+        { path, inner: argument.slice(path.length + 1) },
+        hints,
+        ignored,
+      );
     }
     if (found !== undefined) break;
   }
-  return await openSources(localFiles, { path: argument }, hints);
+  return await openSources(localFiles, { path: argument }, hints, ignored);
 }
 
-/** A file that is not packed, but for gzip. */
+/** Opens a file that is no container. It may be compressed with gzip. */
 export async function openPlain(path: string, hints: SourceHints): Promise<SourceFile> {
   return await openTable(localFiles, { path }, hints);
 }

@@ -1,29 +1,45 @@
 /** Resolves import inputs that are not plain file names: directories and standard input. */
-import { createWriteStream, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { createWriteStream, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { type IgnoredInput, whyIgnored } from '../../formats/api.ts';
+import { type SourceFile, type SourceHints, whyNoTable } from '../../formats/import/api.ts';
+import { localFiles, openFile } from './local-files.ts';
 
 const INPUT = '-';
-/** Endings of files that may have rows. The last one stands for files that are packed. */
-const ENDINGS = /\.(?:csv|tsv|tab|txt|dat|json|jsonl|ndjson|lp|line|parquet|xlsx|zip|gz|zst)$/i;
-
 /** Files that an import itself writes. */
 const OWN_FILES = /\.(?:rejected\.csv|import\.json)$/;
+/** Copies, and files that are still being written, whose rows other files have or will have. */
+const COPIES = /(?:\.(?:bak|orig|tmp|temp|part|partial|crdownload|swp)|~)$/i;
 
-/** Recursively lists the data files in a directory, skipping hidden ones. */
-export function filesWithRows(directory: string): readonly string[] {
-  return readdirSync(directory, { withFileTypes: true })
-    .filter(({ name }) => !name.startsWith('.'))
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((entry) => {
-      const path = join(directory, entry.name);
-      if (entry.isDirectory()) return filesWithRows(path);
-      return ENDINGS.test(entry.name) && !OWN_FILES.test(entry.name) ? [path] : [];
-    });
+/** Opens the files below a directory that have rows, and appends all others to `ignored`. */
+export async function openDirectory(
+  directory: string,
+  hints: SourceHints,
+  ignored: IgnoredInput[],
+): Promise<readonly SourceFile[]> {
+  const opened: SourceFile[] = [];
+  const entries = readdirSync(directory, { withFileTypes: true });
+  for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    const path = join(directory, entry.name);
+    const reason = entry.isDirectory() ? whyIgnored(entry.name) : await whyNotRead(path, hints);
+    if (reason !== undefined) ignored.push({ location: path, reason });
+    else if (entry.isDirectory()) opened.push(...(await openDirectory(path, hints, ignored)));
+    else opened.push(...(await openFile(path, hints, ignored)));
+  }
+  return opened;
 }
 
-/** Keeps the standard input in a file for as long as it is imported, as it is read twice. */
+async function whyNotRead(path: string, hints: SourceHints): Promise<string | undefined> {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (!stats?.isFile()) return 'not a regular file';
+  if (OWN_FILES.test(path)) return 'written by an earlier import';
+  if (COPIES.test(path)) return 'a backup or a temporary file';
+  return whyIgnored(basename(path), stats.size) ?? (await whyNoTable(localFiles, { path }, hints));
+}
+
+/** Buffers standard input in a temporary file, because an import reads it twice. */
 export async function withInput<Result>(
   paths: readonly string[],
   use: (paths: readonly string[]) => Promise<Result>,

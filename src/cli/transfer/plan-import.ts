@@ -2,15 +2,18 @@
 import { writeFileSync } from 'node:fs';
 import { type Mapping, type MappingHints, mappedColumns } from '../../formats/api.ts';
 import {
+  columnsOf,
   fileNames,
   findClash,
   locationOf,
   type SourceFile,
+  scanMappedFiles,
   surveyFiles,
   surveyMapping,
 } from '../../formats/import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import type { ImportFlags } from '../flags.ts';
+import { checkStatedZones, printLayout } from './describe-layout.ts';
 import { describeFile, describeMapping, describeQuestion } from './describe-mapping.ts';
 import type { ExportManifest } from './export-manifest.ts';
 import { mappingFrom, mappingHints, usage } from './import-flags.ts';
@@ -36,9 +39,7 @@ function hintsWithFiles(flags: ImportFlags): MappingHints {
 function checkColumns(mapping: Mapping, files: readonly SourceFile[]): void {
   // The columns of other files than CSV are known when they are read.
   if (!files.every(({ layout }) => layout !== undefined)) return;
-  const columns = new Set(
-    files.flatMap(({ layout, fixed = {} }) => [...(layout?.columns ?? []), ...Object.keys(fixed)]),
-  );
+  const columns = new Set(files.flatMap(columnsOf));
   const missing = mappedColumns(mapping).find((name) => !columns.has(name));
   if (missing === undefined || files.length === 0) return;
   throw usage(
@@ -59,8 +60,10 @@ export async function planOf(
   const { flags, target, manifest, shape } = context;
   const explicit = explicitMapping(flags, manifest);
   if (explicit !== undefined) {
-    checkColumns(explicit, opened);
-    return { files: opened, mapping: explicit };
+    const { files, ignored } = await scanMappedFiles(localFiles, opened, explicit);
+    printLayout(files, ignored);
+    checkColumns(explicit, files);
+    return { files, mapping: explicit };
   }
   const progress = new Progress(
     'reading',
@@ -72,6 +75,7 @@ export async function planOf(
   const { files, profile, rows } = survey;
   progress.end();
   for (const file of files) process.stderr.write(`${describeFile(file)}\n`);
+  printLayout(files, survey.ignored);
   if (rows === 0) throw usage(`there are no rows in ${files.map(({ path }) => path).join(', ')}`);
   const guess = surveyMapping(survey, {
     table: shape?.columns ?? [],
@@ -84,6 +88,7 @@ export async function planOf(
     throw usage(guess.questions.map(describeQuestion).join('\n'));
   }
   const { mapping } = guess;
+  if (zone === undefined) checkStatedZones(survey, mapping);
   if (flags.dimensions === undefined && flags.fileDimension === undefined) {
     const clash = await findClash(localFiles, files, mapping);
     if (clash !== undefined) throw usage(clashQuestion(files, clash));

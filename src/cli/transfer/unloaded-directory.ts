@@ -10,7 +10,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import type { SourceFile } from '../../formats/import/api.ts';
+import type { IgnoredInput } from '../../formats/api.ts';
+import { partitionsOf, type SourceFile } from '../../formats/import/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { openPlain } from './local-files.ts';
 
@@ -18,11 +19,11 @@ interface UnloadedMetadata {
   readonly ColumnInfo: readonly { readonly Name: string }[];
 }
 
-/** Hive's name for the NULL partition. */
-const NO_VALUE = '__HIVE_DEFAULT_PARTITION__';
-
 /** Returns undefined if the directory has no UNLOAD results. */
-export async function openUnloaded(directory: string): Promise<readonly SourceFile[] | undefined> {
+export async function openUnloaded(
+  directory: string,
+  ignored: IgnoredInput[] = [],
+): Promise<readonly SourceFile[] | undefined> {
   const names = readdirSync(directory);
   const metadata = names.filter((name) => name.endsWith('_metadata.json'));
   const [columns] = metadata.map((name) => columnsOf(join(directory, name)));
@@ -36,15 +37,24 @@ export async function openUnloaded(directory: string): Promise<readonly SourceFi
   const results = join(directory, 'results');
   for (const entry of readdirSync(results, { recursive: true, withFileTypes: true })) {
     const relativePath = relative(results, join(entry.parentPath, entry.name));
-    // Hidden files are those of a store, or of a system.
-    if (!entry.isFile() || relativePath.split(sep).some((name) => name.startsWith('.'))) continue;
-    const fixed = partitionOf(relativePath);
-    const own = columns.filter((name) => !(name in fixed));
     const path = join(entry.parentPath, entry.name);
+    if (entry.isDirectory()) continue;
+    const isHidden = relativePath.split(sep).some((name) => name.startsWith('.'));
+    if (isHidden || !entry.isFile()) {
+      ignored.push({ location: path, reason: isHidden ? 'hidden' : 'not a regular file' });
+      continue;
+    }
+    const fixed = partitionsOf(relativePath);
+    const own = columns.filter((name) => !(name in fixed));
     const hints = { kind: 'csv', encoding: 'utf-8', columns: own, escape: '\\' } as const;
     const file = await openPlain(path, hints);
     const layout = file.layout && { ...file.layout, isExact: true };
     files.push({ ...file, layout, fixed });
+  }
+  for (const name of names.filter(
+    (each) => !/^results$|_(?:metadata|manifest)\.json$/.test(each),
+  )) {
+    ignored.push({ location: join(directory, name), reason: 'not a result of UNLOAD' });
   }
   return files.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
@@ -56,19 +66,4 @@ function columnsOf(path: string): readonly string[] {
 
 function isSame(some: readonly string[], others: readonly string[]): boolean {
   return JSON.stringify(some) === JSON.stringify(others);
-}
-
-/** The columns that the names of folders give, such as `room=north/floor=2`. */
-function partitionOf(path: string): Readonly<Record<string, string | null>> {
-  const parts = path
-    .split(sep)
-    .slice(0, -1)
-    .filter((part) => part.includes('='));
-  return Object.fromEntries(
-    parts.map((part) => {
-      const at = part.indexOf('=');
-      const [name, value] = [part.slice(0, at), part.slice(at + 1)].map(decodeURIComponent);
-      return [name ?? '', value === NO_VALUE ? null : (value ?? null)];
-    }),
-  );
 }

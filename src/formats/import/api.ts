@@ -3,9 +3,12 @@
  * reports each row's outcome.
  */
 export { type Batch, type ImportPosition, importBatches, type RejectedRow } from './batches.ts';
+export { describeIgnored } from './describe-ignored.ts';
 export { FileError, type FileStore, type OpenFile } from './file-store.ts';
 export { findClash } from './find-clash.ts';
-export { openSources, openTable, type SourceHints } from './open-source.ts';
+export { columnsOf, scanMappedFiles } from './mapped-files.ts';
+export { openSources, openTable, type SourceHints, whyNoTable } from './open-source.ts';
+export { partitionsOf } from './partitions.ts';
 export { type PartOutcome, RowSender, type Sent } from './row-sender.ts';
 export { fileNames, withFileNames } from './several-files.ts';
 export { locationOf, type SourceFile } from './source-file.ts';

@@ -11,11 +11,14 @@
 import { joined } from '../bytes.ts';
 import { type CsvHints, findCsvLayout } from '../csv-layout.ts';
 import { type FileKind, isParquet, otherFile, textKind } from '../file-kind.ts';
+import { hasDataExtension } from '../file-names.ts';
 import { isPacked } from '../packed-file.ts';
+import type { IgnoredInput } from '../rows.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import type { TimeFormat } from '../time-mapping.ts';
 import { FileError, type FileStore } from './file-store.ts';
-import { bytesOf, tablesIn } from './read-file.ts';
+import { withPartitions } from './partitions.ts';
+import { bytesOf, tablesIn, textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface SourceHints extends CsvHints {
@@ -27,27 +30,69 @@ export interface SourceHints extends CsvHints {
 type FileLocation = Pick<SourceFile, 'path' | 'inner'>;
 
 const SAMPLE_BYTES = 256 * 1024;
+/** If the user specifies a header further down, the lines above it are left out of the sample. */
+const PREAMBLE_LINES_MAX = 100;
+const [NEWLINE, RETURN] = [0x0a, 0x0d];
 
-/** Opens the tables of a file. Only containers have several; `inner` selects one of them. */
+/**
+ * Opens the tables of a file. Only containers have several; `inner` selects one of them. Entries of
+ * a container that are not read are appended to `ignored`.
+ */
 export async function openSources(
   store: FileStore,
   { path, inner }: FileLocation,
   hints: SourceHints,
+  ignored: IgnoredInput[] = [],
 ): Promise<readonly SourceFile[]> {
   const head = await firstBytes(store, { path, isCompressed: false }, 1);
-  if (!isPacked(head)) return [await openTable(store, { path }, hints)];
-  const all = [...(await tablesIn(store, path)).values()];
+  if (!isPacked(head)) return [withPartitions(await openTable(store, { path }, hints), ignored)];
+  const container = await tablesIn(store, path);
+  const all = [...container.tables.values()];
   const selected = all.filter(({ name }) => inner === undefined || name === inner);
   const names = all.map(({ name }) => name).join(', ');
-  if (selected.length === 0)
-    throw new FileError(`${path} has no table ${inner ?? ''}, but ${names}.`);
+  if (inner === undefined) ignored.push(...container.ignored);
+  if (all.length === 0) throw new FileError(`${path} has no tables.`);
+  if (selected.length === 0) throw new FileError(`${path} has no table ${inner}, but ${names}.`);
   const files: SourceFile[] = [];
-  for (const { name } of selected) files.push(await openTable(store, { path, inner: name }, hints));
+  for (const { name } of selected) {
+    const location = { path, inner: name };
+    const reason = selected.length > 1 ? await whyNoTable(store, location, hints) : undefined;
+    if (reason === undefined)
+      files.push(withPartitions(await openTable(store, location, hints), ignored));
+    else ignored.push({ location: locationOf(location), reason });
+  }
+  if (files.length === 0) {
+    throw new FileError(`${path} has no known tables. Name one, as in ${path}/${all[0]!.name}`);
+  }
   const columns = new Set(files.map(({ layout }) => layout?.columns.join('\n')));
   if (columns.size === 1) return files;
   throw new FileError(
     `${path} holds different tables: ${names}. Name one, as in ${path}/${all[0]!.name}`,
   );
+}
+
+/** Judges a file without a known extension by its content. Returns undefined if it has rows. */
+export async function whyNoTable(
+  store: FileStore,
+  location: FileLocation,
+  hints: SourceHints,
+): Promise<string | undefined> {
+  if (hasDataExtension(location.inner ?? location.path)) return undefined;
+  const reason = 'not recognised as a table with timestamps';
+  try {
+    const head = await firstBytes(store, { ...location, isCompressed: false }, 1);
+    if (isPacked(head) && location.inner === undefined) return undefined;
+    const { kind, layout } = await openTable(store, location, { ...hints, kind: undefined });
+    if (layout === undefined) return (hints.kind ?? kind) === kind ? undefined : reason;
+    const hasTimes =
+      layout.timeAt !== undefined || layout.isAnnotated || hints.columns !== undefined;
+    return hasTimes && layout.columns.length > 1 && (hints.kind ?? kind) === kind
+      ? undefined
+      : reason;
+  } catch (error) {
+    if (error instanceof FileError) return reason;
+    throw error;
+  }
 }
 
 export async function openTable(
@@ -70,14 +115,44 @@ export async function openTable(
   const sample = isWhole ? joined([decoded, decoding.end()]) : decoded;
   const kind = hints.kind ?? textKind(name.replace(/^.*[/\\]/, ''), sample);
   if (kind !== 'csv') return { ...file, kind, unit: hints.unit, ...encodingOf(decoding) };
-  const layout = findCsvLayout(sample, isWhole, hints);
+  const [headerLine = 0] = hints.headerLines ?? [];
+  const start =
+    headerLine > PREAMBLE_LINES_MAX
+      ? await sampleFrom(
+          textOf(store, { ...file, kind }, { decoding: new TextDecoding(decoding.found?.name) }),
+          headerLine,
+        )
+      : { sample, isWhole };
+  const layout = findCsvLayout(start.sample, start.isWhole, hints);
   if (layout === undefined) throw new FileError(`${name} has no rows.`);
+  if (layout.columns.length === 0 && headerLine > 0) {
+    throw new FileError(`${name} has no header on line ${headerLine}.`);
+  }
   if (layout.columns.length === 0) {
     throw new FileError(
       `${name} has values in its first row, and no names: give these with --columns.`,
     );
   }
   return { ...file, kind, layout, ...encodingOf(decoding) };
+}
+
+/** Samples the text from a line onwards. The earlier lines are emptied, which keeps the numbering. */
+async function sampleFrom(text: AsyncIterable<Uint8Array>, line: number) {
+  const chunks: Uint8Array[] = [];
+  let [breaks, previous, bytes] = [0, 0, 0];
+  for await (const chunk of text) {
+    let at = 0;
+    for (; at < chunk.length && bytes === 0; previous = chunk[at++]!) {
+      if (chunk[at] === NEWLINE && previous === RETURN) continue;
+      if (breaks === line - 1) break;
+      if (chunk[at] === NEWLINE || chunk[at] === RETURN) breaks++;
+    }
+    chunks.push(chunk.slice(at));
+    bytes += chunk.length - at;
+    if (bytes >= SAMPLE_BYTES) break;
+  }
+  const sample = joined([new Uint8Array(breaks).fill(NEWLINE), ...chunks]);
+  return { sample, isWhole: bytes < SAMPLE_BYTES };
 }
 
 export function encodingOf({ found }: TextDecoding) {

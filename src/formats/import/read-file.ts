@@ -1,11 +1,14 @@
 /** Reads an import file as bytes, text or rows, decompressing it if necessary. */
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import { joined } from '../bytes.ts';
+import type { CsvLayout } from '../csv-layout.ts';
 import { CsvRows } from '../csv-rows.ts';
+import { UnpivotedRows } from '../csv-wide.ts';
 import { JsonRows } from '../json-rows.ts';
 import { unpackFile } from '../packed-file.ts';
 import {
   type FileFacts,
+  type IgnoredInput,
   type InnerFile,
   type RowReader,
   type SourceRow,
@@ -15,31 +18,39 @@ import {
 import type { TextDecoding } from '../text-encoding.ts';
 import { withinUnpackedSize } from '../unpacked-size.ts';
 import { FileError, type FileStore, storedBytes } from './file-store.ts';
+import { FixedColumns } from './fixed-columns.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 type OnBytes = (bytes: number) => void;
 
-type Tables = ReadonlyMap<string, InnerFile>;
+interface Container {
+  readonly tables: ReadonlyMap<string, InnerFile>;
+  /** The entries that are no tables. */
+  readonly ignored: readonly IgnoredInput[];
+}
 
 /** The container that each store has opened last, because an import reads each table many times. */
-const lastOpened = new WeakMap<FileStore, { readonly version: string; readonly tables: Tables }>();
+const lastOpened = new WeakMap<FileStore, Container & { readonly version: string }>();
 
 /** Returns the tables of an archive, a workbook or a Zstandard file, by their names. */
-export async function tablesIn(store: FileStore, path: string): Promise<Tables> {
+export async function tablesIn(store: FileStore, path: string): Promise<Container> {
   const file = await store.open(path);
   const version = `${file.size} ${file.modifiedMs} ${path}`;
   const last = lastOpened.get(store);
-  if (last?.version === version) return last.tables;
+  if (last?.version === version) return last;
   const tables = new Map<string, InnerFile>();
+  const ignored: IgnoredInput[] = [];
   try {
-    for (const table of await unpackFile(file)) {
+    for (const table of await unpackFile(file, ignored)) {
       if (!tables.has(table.name)) tables.set(table.name, table);
+      else
+        ignored.push({ location: `${path}/${table.name}`, reason: 'a second entry of this name' });
     }
   } catch (error) {
     throw new FileError((error as Error).message);
   }
-  lastOpened.set(store, { version, tables });
-  return tables;
+  lastOpened.set(store, { version, tables, ignored });
+  return { tables, ignored };
 }
 
 /** The decompressed bytes. `onBytes` receives the number of stored bytes read. */
@@ -63,7 +74,7 @@ async function* innerBytes(
   store: FileStore,
   { path, inner }: { readonly path: string; readonly inner: string },
 ): AsyncGenerator<Uint8Array> {
-  const table = (await tablesIn(store, path)).get(inner);
+  const table = (await tablesIn(store, path)).tables.get(inner);
   if (table === undefined) throw new FileError(`${path} has no table ${inner} any more.`);
   try {
     yield* table.chunks();
@@ -104,23 +115,15 @@ export async function readRows(
   options: ReadOptions,
 ): Promise<ReadRows> {
   const { rows, columns, facts } = await ownRows(store, file, options);
-  const fixed = Object.entries(file.fixed ?? {});
-  if (fixed.length === 0) return { rows, columns, facts };
-  const values = fixed.map(([, value]) => value);
-  return {
-    columns: [...columns, ...fixed.map(([name]) => name)],
-    rows: withValues(rows, values),
-    facts,
-  };
+  if (Object.keys(file.fixed ?? {}).length === 0) return { rows, columns, facts };
+  const fixed = new FixedColumns(columns, file.fixed ?? {});
+  return { columns: fixed.columns, rows: fixed.addTo(rows), facts };
 }
 
-async function* withValues(
-  rows: ReadRows['rows'],
-  values: readonly (string | null)[],
-): AsyncGenerator<readonly SourceRow[]> {
-  for await (const some of rows) {
-    yield some.map((row) => (row.fault ? row : { ...row, cells: [...row.cells, ...values] }));
-  }
+/** The reader for a CSV file. Its `columns` are those that a mapping refers to. */
+export function csvRowsOf(layout: CsvLayout): RowReader {
+  const rows = new CsvRows(layout);
+  return layout.slots === undefined ? rows : new UnpivotedRows(rows, layout.slots);
 }
 
 async function ownRows(
@@ -131,7 +134,7 @@ async function ownRows(
   if (file.kind === 'parquet') return await parquetRows(store, file, options.onBytes);
   const { layout } = file;
   const reader: RowReader =
-    layout === undefined ? new JsonRows(options.columns) : new CsvRows(layout);
+    layout === undefined ? new JsonRows(options.columns) : csvRowsOf(layout);
   const rows = chunkRows(reader, textOf(store, file, options), locationOf(file));
   return { columns: reader.columns, rows, facts: reader };
 }

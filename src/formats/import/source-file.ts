@@ -1,6 +1,7 @@
 /** The detected properties of an import file (open-source.ts). */
 import type { CsvLayout } from '../csv-layout.ts';
 import type { FileKind } from '../file-kind.ts';
+import type { FileFacts } from '../rows.ts';
 import type { TimeFormat } from '../time-mapping.ts';
 
 /** Saved in the progress file, so that a resumed import parses the file the same way. */
@@ -30,4 +31,12 @@ export interface SourceFile {
 /** Returns the path of a file, followed by the entry name if it is inside an archive. */
 export function locationOf({ path, inner }: Pick<SourceFile, 'path' | 'inner'>): string {
   return inner === undefined ? path : `${path}/${inner}`;
+}
+
+/** Records the columns that a first pass has found, so that later passes know them at once. */
+export function withLaterColumns(file: SourceFile, { laterColumns = [] }: FileFacts): SourceFile {
+  const { layout } = file;
+  return layout && laterColumns.length > 0
+    ? { ...file, layout: { ...layout, laterColumns } }
+    : file;
 }

@@ -6,7 +6,7 @@ import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
 import { encodingOf } from './open-source.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
-import { locationOf, type SourceFile } from './source-file.ts';
+import { locationOf, type SourceFile, withLaterColumns } from './source-file.ts';
 
 export interface Survey {
   readonly files: readonly SourceFile[];
@@ -32,7 +32,9 @@ export async function surveyFiles(
   files: readonly SourceFile[],
   { zone, onRead }: SurveyOptions = {},
 ): Promise<Survey> {
-  const profile = new TableProfile(zone === undefined ? [] : [zone]);
+  const profile = new TableProfile(
+    [zone, ...files.map(({ layout }) => layout?.zone)].flatMap((name) => name ?? []),
+  );
   const surveyed: SourceFile[] = [];
   const first: SourceRow[] = [];
   const ignored: IgnoredInput[] = [];
@@ -45,19 +47,21 @@ export async function surveyFiles(
     };
     const options = { decoding, onBytes: (bytes: number) => onRead?.({ bytes }), seen };
     const isScattered = file.kind === 'lines' && (await countPoints(store, file, options));
+    let read = file;
     if (file.kind !== 'lines') {
       const add = (columns: readonly string[], rows: readonly SourceRow[]) => {
         for (const row of rows) profile.add(columns, row);
         if (file === files[0]) first.push(...rows.slice(0, FIRST_ROWS - first.length));
       };
       const facts = await profileRows(store, file, { ...options, add });
+      read = withLaterColumns(file, facts);
       ignored.push(
         ...(facts.ignored ?? []).map((each) => ({ ...each, location: locationOf(file) })),
       );
     }
     const isKnown = file.encoding !== undefined || file.kind === 'parquet';
     const found = isKnown ? {} : encodingOf(decoding);
-    surveyed.push({ ...file, ...found, ...(isScattered && { isScattered }) });
+    surveyed.push({ ...read, ...found, ...(isScattered && { isScattered }) });
   }
   return { files: surveyed, profile, rows: count, first, ignored };
 }
