@@ -9,7 +9,7 @@ import {
   lacksZone,
   type Mapping,
   type MappingHints,
-  type Question,
+  withFormerNames,
 } from '../../src/formats/api.ts';
 import {
   type DoneRows,
@@ -36,13 +36,13 @@ import {
 import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
-import { Preview, type Role, withRole } from './preview.tsx';
+import { Preview, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
+import { NO_HINTS, Questions } from './questions.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
 import { rowSender } from './row-sender.ts';
 import { type FinishedImport, newLoadId, UndoImport } from './undo-import.tsx';
 
-const NO_HINTS: MappingHints = { time: {}, dimensions: {}, measures: {}, skipped: [] };
 /** The number of concurrent requests. */
 const CONNECTIONS = 2;
 /** The default target database if the user has none yet. */
@@ -86,9 +86,10 @@ function Import({ survey }: { survey: DroppedFiles }) {
   const table = useSignal(nameOf(survey));
   const hints = useSignal(NO_HINTS);
   const known = columnsOf(database.value, table.value);
+  const renamed = useFormerNames(database.value, table.value, known);
   const guess = useMemo(
-    () => guessOf(survey, known, { name: table.value || 'metrics', hints: hints.value }),
-    [survey, known, hints.value, table.value],
+    () => guessOf(survey, known, { name: table.value || 'metrics', hints: hints.value, renamed }),
+    [survey, known, renamed, hints.value, table.value],
   );
   const questions = guess && 'questions' in guess ? guess.questions : [];
   const mapping = guess && 'mapping' in guess ? guess.mapping : undefined;
@@ -103,10 +104,14 @@ function Import({ survey }: { survey: DroppedFiles }) {
         {encoding && encoding !== 'utf-8' ? `, written in ${encoding}` : ''}
       </p>
       <Questions all={questions} hints={hints} />
-      {mapping && (
+      {guess && 'mapping' in guess && (
         <Preview
           survey={survey}
-          mapping={mapping}
+          explained={guess}
+          keep={(marker) => {
+            const { notMissing = [] } = hints.value;
+            hints.value = { ...hints.value, notMissing: [...notMissing, marker] };
+          }}
           role={(column, role) => {
             hints.value = withRole(hints.value, column, role);
           }}
@@ -207,10 +212,36 @@ function likelyDatabase(): string {
   return chosen ?? names[0] ?? FIRST_DATABASE;
 }
 
+type FormerNames = Readonly<Record<string, string>> | undefined;
+
+/** Fetches the current name of each renamed column of an existing table, by its former name. */
+function useFormerNames(
+  database: string,
+  table: string,
+  known: readonly TableColumn[] | undefined,
+): FormerNames {
+  const renamed = useSignal<FormerNames>(undefined);
+  useEffect(() => {
+    renamed.value = undefined;
+    if (known === undefined) return;
+    const stop = new AbortController();
+    const input = { DatabaseName: database, TableName: table };
+    call<{ FormerColumnNames?: FormerNames }>('DescribeTable', input, { signal: stop.signal }).then(
+      (response) => {
+        renamed.value = response.FormerColumnNames;
+      },
+      // A user who may not describe the table can still import under the current names.
+      () => {},
+    );
+    return () => stop.abort();
+  }, [database, table, known]);
+  return renamed.value;
+}
+
 function guessOf(
   survey: DroppedFiles,
   known: readonly TableColumn[] = [],
-  from: { readonly name: string; readonly hints: MappingHints },
+  from: { readonly name: string; readonly hints: MappingHints; readonly renamed: FormerNames },
 ): Guess | undefined {
   const own = known.filter(({ kind }) => kind === 'dimension' || kind === 'multi');
   const table = own.map(({ name, kind, type }) => ({
@@ -218,7 +249,11 @@ function guessOf(
     isDimension: kind === 'dimension',
     type: type.kind as never,
   }));
-  return surveyMapping(survey, { table, measureName: from.name, hints: from.hints });
+  return surveyMapping(survey, {
+    table: withFormerNames(table, from.renamed),
+    measureName: from.name,
+    hints: from.hints,
+  });
 }
 
 function TextField({ label, text }: { label: string; text: Signal<string> }) {
@@ -246,100 +281,6 @@ function nameOf({ files }: DroppedFiles): string {
     .slice(0, 100);
   if (!/[a-z0-9]/i.test(plain)) return 'imported';
   return plain.length < NAME_LENGTH_MIN ? `${plain}_rows` : plain;
-}
-
-function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<MappingHints> }) {
-  return (
-    <>
-      {all.map((question) => (
-        <QuestionPrompt
-          key={`${question.about} ${question.column}`}
-          question={question}
-          onChoose={(choice) => {
-            hints.value = withChoice(hints.value, question, choice);
-          }}
-        />
-      ))}
-      {all.length > 0 && hints.value !== NO_HINTS && (
-        <button
-          type="button"
-          onClick={() => {
-            hints.value = NO_HINTS;
-          }}
-        >
-          Choose again
-        </button>
-      )}
-    </>
-  );
-}
-
-/** Asks the user to resolve an ambiguity in the file, such as whether 01/02 is in January. */
-function QuestionPrompt({
-  question,
-  onChoose,
-}: {
-  question: Question;
-  onChoose: (choice: string) => void;
-}) {
-  const { about, column, place, why, choices } = question;
-  const names: Readonly<Record<string, string>> = {
-    dmy: 'The day comes first',
-    mdy: 'The month comes first',
-    '.': 'Decimal point',
-    ',': 'Decimal comma',
-    text: 'Like 14:30',
-    hhmm: 'Hours and minutes: 1430',
-    hhmmss: 'With seconds: 143000',
-    dotted: 'Hours and minutes: 14.30',
-    hours: 'Hours',
-    ending: 'Hour ending',
-    counted: 'Hours counted from midnight',
-    'half-hours': 'Numbered half hours',
-    'quarter-hours': 'Numbered quarter hours',
-    minutes: 'Minutes of the day',
-    seconds: 'Seconds of the day',
-    days: 'Fractions of a day',
-    first: 'First occurrence',
-    second: 'Second occurrence',
-    ymd: 'The year comes first',
-    dimension: 'Use as a dimension',
-    measure: 'Store as a string measure',
-    'left out': 'Skip the column',
-  };
-  return (
-    <div class="advice">
-      <p>
-        {place && about !== 'columns' && `Line ${place.line}, column ${column}: '${place.text}'. `}
-        {why}
-        {about === 'time' &&
-          (choices.length === 0
-            ? ' Write them like 2026-12-18T08:00:00Z.'
-            : ' Which column holds the timestamps?')}
-      </p>
-      {(about === 'zone' ? ['UTC', zoneName('local')] : choices).map((choice) => (
-        <button key={choice} type="button" onClick={() => onChoose(choice)}>
-          {names[choice] ?? choice}
-        </button>
-      ))}
-    </div>
-  );
-}
-
-function withChoice(
-  hints: MappingHints,
-  { about, column }: Question,
-  choice: string,
-): MappingHints {
-  if (about === 'place') return withRole(hints, column, choice as Role);
-  if (about === 'decimal') return { ...hints, decimal: choice as '.' | ',' };
-  const time: Partial<Record<typeof about, MappingHints['time']>> = {
-    dates: { format: choice as 'dmy' },
-    clock: { clockFormat: choice as 'hhmm' },
-    repeated: { repeated: choice as 'first' },
-    zone: { zone: choice },
-  };
-  return { ...hints, time: { ...hints.time, ...(time[about] ?? { column: choice }) } };
 }
 
 interface ZoneProps {

@@ -1,5 +1,11 @@
 /** Previews the first rows of a file and lets the user change the mapping of each column. */
-import type { Mapping, MappingHints } from '../../src/formats/api.ts';
+import {
+  type ColumnDecision,
+  describeIgnoredCells,
+  describeSources,
+  type ExplainedMapping,
+  type MappingHints,
+} from '../../src/formats/api.ts';
 import type { Survey } from '../../src/formats/import/api.ts';
 
 const ROLES = ['time', 'dimension', 'measure', 'left out'] as const;
@@ -23,41 +29,35 @@ export function withRole(hints: MappingHints, column: string, role: Role): Mappi
 
 interface PreviewProps {
   readonly survey: Survey;
-  readonly mapping: Mapping;
+  readonly explained: ExplainedMapping;
+  /** Makes a missing-value marker an ordinary value. */
+  readonly keep: (marker: string) => void;
   readonly role: (column: string, role: Role) => void;
 }
 
-interface ColumnRole {
-  readonly role: Role | 'measure name';
-  /** The column's type, and its name in the table if it is renamed. */
-  readonly as: string;
+/** Returns the column's type, and its name in the table if it is renamed. */
+function storedAs(
+  { column, role, name, type }: ColumnDecision,
+  { mapping }: ExplainedMapping,
+): string {
+  const renamed = name === column ? '' : `as ${name}`;
+  if (role !== 'measure') return role === 'dimension' ? renamed : '';
+  const unit = mapping.measures[name]?.unit;
+  return `${type}${unit === undefined ? '' : ` in ${unit}`} ${renamed}`;
 }
 
-function rolesIn({ time, dimensions, measures, measureName }: Mapping): Map<string, ColumnRole> {
-  const roles = new Map<string, ColumnRole>();
-  for (const column of [time.column, time.clock]) {
-    if (column !== undefined) roles.set(column, { role: 'time', as: '' });
-  }
-  const renamed = (name: string, column: string) => (name === column ? '' : `as ${name}`);
-  for (const [name, from] of Object.entries(dimensions)) {
-    const column = typeof from === 'string' ? from : 'column' in from ? from.column : undefined;
-    if (column !== undefined) {
-      roles.set(column, { role: 'dimension', as: renamed(name, column) });
-    }
-  }
-  for (const [name, { column, type }] of Object.entries(measures)) {
-    roles.set(column, { role: 'measure', as: `${type} ${renamed(name, column)}` });
-  }
-  if (typeof measureName === 'string') roles.set(measureName, { role: 'measure name', as: '' });
-  return roles;
-}
-
-export function Preview({ survey: { profile, first }, mapping, role: choose }: PreviewProps) {
+export function Preview({
+  survey: { profile, first },
+  explained,
+  keep,
+  role: choose,
+}: PreviewProps) {
   const { columns } = profile;
-  const roles = rolesIn(mapping);
+  const decisions = new Map(explained.decisions.map((decision) => [decision.column, decision]));
   const head = (name: string) => {
-    const { role, as } = roles.get(name) ?? { role: 'left out', as: '' };
-    if (role === 'measure name') return <small>{role}</small>;
+    const decision = decisions.get(name)!;
+    if (decision.role === 'measure_name') return <small>measure name</small>;
+    const role = decision.role === 'ignored' ? 'left out' : decision.role;
     return (
       <small>
         <select
@@ -69,7 +69,7 @@ export function Preview({ survey: { profile, first }, mapping, role: choose }: P
             <option key={one}>{one}</option>
           ))}
         </select>{' '}
-        {as}
+        {storedAs(decision, explained)}
       </small>
     );
   };
@@ -82,6 +82,7 @@ export function Preview({ survey: { profile, first }, mapping, role: choose }: P
               <th key={name}>
                 {name}
                 {head(name)}
+                <small class="hint">{describeSources(decisions.get(name)!, 'chosen')}</small>
               </th>
             ))}
           </tr>
@@ -96,6 +97,19 @@ export function Preview({ survey: { profile, first }, mapping, role: choose }: P
           ))}
         </tbody>
       </table>
+      {explained.ignored.map((cells) => {
+        const { column, marker, flag } = cells;
+        return (
+          <p key={`${column} ${marker}`} class="hint">
+            Ignored: {describeIgnoredCells(cells)}.{' '}
+            {marker !== undefined && flag !== undefined && (
+              <button type="button" onClick={() => keep(marker)}>
+                Treat as a value
+              </button>
+            )}
+          </p>
+        );
+      })}
     </div>
   );
 }

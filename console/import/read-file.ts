@@ -2,7 +2,7 @@
  * Reads dropped files in two passes, as `tessera import` reads files on disk: one to infer their
  * columns, and one to send their rows.
  */
-import { isPacked, unpackFile } from '../../src/formats/api.ts';
+import { type InnerFile, isPacked, unpackFile } from '../../src/formats/api.ts';
 import {
   FileError,
   type FileStore,
@@ -21,10 +21,10 @@ export async function tablesIn(file: File): Promise<readonly File[]> {
   if (!isPacked(new Uint8Array(await file.slice(0, 16).arrayBuffer()))) return [file];
   try {
     const tables: File[] = [];
-    for (const { name, chunks } of await unpackFile(file)) {
+    for (const { name, chunks, fieldTypes } of await unpackFile(file)) {
       const parts: BlobPart[] = [];
       for await (const chunk of chunks()) parts.push(chunk as BlobPart);
-      tables.push(new File(parts, name.replace(/^.*\//, '')));
+      tables.push(Object.assign(new File(parts, name.replace(/^.*\//, '')), { fieldTypes }));
     }
     return tables;
   } catch {
@@ -63,7 +63,14 @@ function storeOf(files: ReadonlyMap<string, File>): FileStore {
       const file = files.get(path);
       if (file === undefined) throw new FileError(`${path} no longer exists.`);
       const { size, lastModified: modifiedMs } = file;
-      return { name: path, size, modifiedMs, slice: (from, until) => file.slice(from, until) };
+      const { fieldTypes } = file as Pick<InnerFile, 'fieldTypes'>;
+      return {
+        name: path,
+        size,
+        modifiedMs,
+        fieldTypes,
+        slice: (from, until) => file.slice(from, until),
+      };
     },
     async *gunzip(packed) {
       const chunks = packed[Symbol.asyncIterator]();

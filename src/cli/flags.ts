@@ -104,6 +104,7 @@ export interface ImportFlags extends EndpointFlags {
   readonly timezone?: string;
   readonly repeatedHour?: 'first' | 'second';
   readonly missing?: string;
+  readonly notMissing?: string;
   readonly dimensions?: string;
   readonly measures?: string;
   readonly skip?: string;

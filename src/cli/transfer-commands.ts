@@ -79,6 +79,7 @@ function addReading(files: Command): void {
       ]),
     )
     .option('--missing <texts>', 'strings to treat as NULL, e.g. -999,unavailable')
+    .option('--not-missing <texts>', 'built-in NULL markers to treat as values, e.g. NULL,-999')
     .option('--dimensions <names>', 'dimension columns; name=value adds a constant dimension')
     .option('--file-dimension <name>', 'add a dimension that holds the name of the source file')
     .option('--measures <names>', 'measure columns; name:type sets the type')

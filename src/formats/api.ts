@@ -1,16 +1,18 @@
 /** The public API of the file format readers and writers. Readers accept bytes from any source. */
 
 export { encodingByName } from './code-page.ts';
+export {
+  type ColumnDecision,
+  describeIgnoredCells,
+  describeSources,
+  flagValue,
+} from './column-decision.ts';
 export type { SourceColumn } from './column-profile.ts';
 export { type CsvFormat, CsvReader } from './csv-reader.ts';
 export { FILE_KINDS, type FileKind, isParquet, otherFile } from './file-kind.ts';
-export type {
-  Guess,
-  MappingHints,
-  TableColumn,
-} from './guess-mapping.ts';
+export type { ExplainedMapping, Guess } from './guess-mapping.ts';
 export { lacksZone } from './guess-time.ts';
-export type { Question } from './guess-types.ts';
+export { looksNumeric, type Question } from './guess-types.ts';
 export {
   type Mapping,
   type MeasureColumn,
@@ -18,6 +20,7 @@ export {
   mappingError,
   type NamedOrFixed,
 } from './mapping.ts';
+export { type MappingHints, type TableColumn, withFormerNames } from './mapping-input.ts';
 export { newWorkbook, type WorkbookWriter } from './new-workbook.ts';
 export { isPacked, unpackFile } from './packed-file.ts';
 export type { BuiltRecord } from './record-builder.ts';

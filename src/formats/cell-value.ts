@@ -6,6 +6,7 @@ import { assertNever } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
 import { isMissing, isMissingNumber } from './column-profile.ts';
 import { type DecimalMark, readNumber, toInteger } from './number-text.ts';
+import { splitQuantity } from './quantity-text.ts';
 import type { TimeFormat } from './time-mapping.ts';
 import { timeReader } from './time-value.ts';
 import type { TimeZone } from './time-zone.ts';
@@ -23,6 +24,10 @@ export interface CellStyle {
   readonly isExact: boolean;
   /** Extra strings and numbers to treat as missing, in addition to the built-in ones. */
   readonly missing?: readonly string[] | undefined;
+  /** Built-in markers that are ordinary values. */
+  readonly notMissing?: readonly string[] | undefined;
+  /** The unit that is removed from numbers. */
+  readonly unit?: string | undefined;
 }
 
 const WORDS: ReadonlyMap<string, string> = new Map([
@@ -36,11 +41,23 @@ const PADDED = /^\s|[\s\0]$/;
 const PADDING = /^\s+|[\s\0]+$/g;
 
 export function cellReader(type: StoredType, format: TimeFormat, style: CellStyle): CellReader {
-  const { missing = [], isExact } = style;
-  if (type === 'varchar') return withoutMarks(isExact ? (text) => text : readText, missing);
-  const read = valueReader(type, format, style);
-  const values = withoutMarks((text) => (isMissingNumber(text) ? null : read(text)), missing);
-  const numbers = new Set(missing.flatMap((mark) => readNumber(mark, '.') ?? []).map(Number));
+  const { missing = [], notMissing = [], isExact, unit } = style;
+  const kept = new Set(notMissing.map((marker) => marker.toLowerCase()));
+  const isKept = (text: string) => kept.has(text.trim().toLowerCase());
+  if (type === 'varchar') {
+    if (isExact) return withoutMarks((text) => text, missing);
+    if (kept.size === 0) return withoutMarks(readText, missing);
+    return withoutMarks((text) => readText(text) ?? (isKept(text) ? text.trim() : null), missing);
+  }
+  const plain = valueReader(type, format, style);
+  const read = unit === undefined ? plain : withoutUnit(plain, unit);
+  const values = withoutMarks(
+    (text) => (isMissingNumber(text) && !isKept(text) ? null : read(text)),
+    missing,
+  );
+  const numbers = new Set(
+    missing.flatMap((mark) => readNumber(mark, '.') ?? readNumber(mark, ',') ?? []).map(Number),
+  );
   if (numbers.size === 0 || (type !== 'double' && type !== 'bigint')) return values;
   return (text) => {
     const value = values(text);
@@ -52,6 +69,14 @@ function withoutMarks(read: CellReader, missing: readonly string[]): CellReader 
   if (missing.length === 0) return read;
   const marks = new Set(missing.map((mark) => mark.toLowerCase()));
   return (text) => (marks.has(text.trim().toLowerCase()) ? null : read(text));
+}
+
+function withoutUnit(read: CellReader, unit: string): CellReader {
+  return (text) => {
+    const quantity = splitQuantity(text);
+    if (quantity === undefined) return read(text);
+    return quantity.unit === unit ? read(quantity.amount) : { fault: `is not in ${unit}` };
+  };
 }
 
 function valueReader(

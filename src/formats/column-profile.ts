@@ -7,45 +7,41 @@
 import { ClockNumbers } from './clock-numbers.ts';
 import { DateOrders, DigitDates } from './date-order.ts';
 import { DistinctCount } from './distinct-count.ts';
-import { mayLackDigits, readNumber } from './number-text.ts';
+import { mayLackDigits, readNumber, toInteger } from './number-text.ts';
+import { type Quantity, splitQuantity } from './quantity-text.ts';
 import type { DeclaredColumn, SampleCell } from './rows.ts';
 import { CLOCK, MAYBE_TIME } from './time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from './time-text.ts';
 
-/** Strings that mean a missing value in any column. */
+/** Strings that mean a missing value in any column. The import guide lists all such markers. */
 const MISSING =
   /^(?:|null|\\N|\(null\)|#N\/A|#NV|#(?:DIV\/0|VALUE|REF|NUM|NULL|WERT|BEZUG|ZAHL)!|#NAME\?)$/i;
 /** Strings that mean a missing value in numeric, timestamp and boolean columns. */
-const MISSING_NUMBER = /^(?:n\/?a|nan|none|nil|undefined|missing|-{1,3}|\?|\.|\*+)$/i;
-/**
- * Words that mean a missing value in a mostly numeric column, but are ordinary strings elsewhere.
- */
-const MISSING_WORD =
-  /^(?:unavailable|unknown|no[ _]?data|not available|no reading|n\.a\.|k\.a\.|keine daten|bad(?: input)?|i\/o timeout|mm?)$/i;
+const MISSING_NUMBER = /^(?:n\/?a|n\.a\.|nan|none|nil|undefined|missing|-{1,3}|\?|\.|\*+)$/i;
+/** The same, but a column that has nothing else is a string column rather than an empty one. */
+const MISSING_WORD = /^(?:unavailable|unknown)$/i;
 /** Sentinels such as -999, which many programs write for a missing value. */
 const MISSING_MARK = /^-9{2,}(?:[.,][09]+)?$/;
 const BOOLEAN = /^(?:true|false|wahr|falsch)$/i;
 const NAN = /^nan$/i;
-/** Numbers formatted by a spreadsheet as currency, percentage or temperature. */
-const QUANTITY = /^[-+(−]?(?:[€$£¥]\s?\d[\d.,'’\s]*|\d[\d.,'’\s]*(?:%|‰|°\s?[CFK]?|[€$£¥]))\)?$/;
 const INFINITE = /^[-+]?inf(?:inity)?$/i;
 const DIGITS = /^[0-9]+$/;
 /** A number whose point can only be a decimal point. */
 const DECIMAL = /^-?(?:0\.[0-9]{1,15}|[1-9][0-9]*\.(?:[0-9]{1,2}|[0-9]{4,15}))$/;
 /** A number whose point would be a thousands separator if the decimal mark were a comma. */
 const EITHER = /^-?[1-9][0-9]{0,2}\.[0-9]{3}$/;
-/**
- * Codes that look like numbers: those with a leading zero (article numbers, postal codes, phone
- * numbers), and digits around an `E`, since programs write exponents with a point or a sign.
- */
-const CODE = /^[-+]?0[0-9]|^[0-9]+E[0-9]+$/;
+/** A leading zero, as in article numbers and postal codes, or in the output of data loggers. */
+const PADDED = /^[-+]?0[0-9]/;
+/** A code that looks like a number. Programs write exponents with a point or a sign. */
+const CODE = /^[0-9]+E[0-9]+$/;
+const LONG_INTEGER = /^-?[0-9]{19,}$/;
 const MAYBE_NUMBER = /^[-+(−–.,']?\s?[0-9０-９.,]/;
 
 /** Spreadsheets use scientific notation for numbers with 12 or more digits. */
 const LONG_NUMBER = 1e11;
 
-/** A column with more distinct strings than this is assumed to have no missing-value markers. */
-const TEXTS_MAX = 4;
+/** The number of distinct strings, and of units, whose occurrences are counted. */
+export const TEXTS_MAX = 16;
 const PLAIN_TEXTS_MAX = 1000;
 
 const DAY_SECONDS = 86_400;
@@ -81,6 +77,17 @@ export interface SourceColumn {
   readonly declared?: DeclaredColumn | undefined;
 }
 
+/** The first cell with some value, and the number of such cells. */
+export interface Occurrences extends SampleCell {
+  count: number;
+}
+
+function countIn<Key>(counts: Map<Key, Occurrences>, key: Key, text: string, line: number): void {
+  const known = counts.get(key);
+  if (known === undefined) counts.set(key, { line, text, count: 1 });
+  else known.count++;
+}
+
 export class ColumnProfile {
   first: SampleCell | undefined;
   /** The number of cells that have a value. */
@@ -91,8 +98,10 @@ export class ColumnProfile {
   nans = 0;
   /** How many of the doubtful cells are words that are valid values in a string column. */
   words = 0;
-  /** Sentinels such as -999, each with its first spelling. They are excluded from `smallest`. */
-  readonly missingMarks = new Map<number, string>();
+  /** The built-in missing-value markers that occur, in lower case, including the empty string. */
+  readonly markers = new Map<string, Occurrences>();
+  /** Sentinels such as -999. They are excluded from `smallest`. */
+  readonly sentinels = new Map<number, Occurrences>();
   booleans = 0;
   /** The number of cells that parse with each decimal mark. Most parse with both. */
   readonly numbers = { '.': 0, ',': 0 };
@@ -113,6 +122,10 @@ export class ColumnProfile {
   smallest = Number.POSITIVE_INFINITY;
   largest = Number.NEGATIVE_INFINITY;
   codes = 0;
+  /** The number of numbers with a leading zero. */
+  padded = 0;
+  /** Whether an integer that is written out in full does not fit into 64 bits. */
+  hasOversized = false;
   times = 0;
   clocks = 0;
   /** The number of dates without a time of day. */
@@ -126,14 +139,17 @@ export class ColumnProfile {
   /** Counts distinct values, except fractional numbers, which are never identifiers. */
   readonly #distinct = new DistinctCount();
   longest = 0;
-  /** The number of values with a unit symbol, which makes them strings. */
-  quantities = 0;
+  /** The units of cells such as `12 ms`, and the profile of the numbers in these cells. */
+  readonly units = new Map<string, Occurrences>();
+  amounts: ColumnProfile | undefined;
+  /** Whether one of these cells cannot be a label. */
+  hasCertainUnit = false;
   /** The first cell that is not a number, timestamp or boolean. */
   text: SampleCell | undefined;
-  /** The frequency of each such string, as long as there are few. */
-  readonly texts = new Map<string, number>();
-  /** A cache of values known to be plain strings, and whether each is a number with a unit. */
-  readonly #plainTexts = new Map<string, boolean>();
+  /** The first few such strings that have no unit. */
+  readonly texts = new Map<string, Occurrences>();
+  /** A cache of values known to be strings, each with its number and unit if it has them. */
+  readonly #plainTexts = new Map<string, Quantity | null>();
   #last = Number.NaN;
   /**
    * The last cell as a local time in seconds, if it has a date and no time zone; otherwise
@@ -163,7 +179,10 @@ export class ColumnProfile {
 
   add(text: string, line: number): void {
     this.shown = undefined;
-    if (isMissing(text)) return;
+    if (isMissing(text)) {
+      countIn(this.markers, text.toLowerCase(), text, line);
+      return;
+    }
     this.filled++;
     this.first ??= { line, text };
     if (text.length > this.longest) this.longest = text.length;
@@ -175,7 +194,7 @@ export class ColumnProfile {
         this.#distinct.add(text);
         this.isPlain = false;
       }
-      this.#widen(value, text);
+      this.#widen(value, text, line);
       return;
     }
     this.#distinct.add(text);
@@ -184,22 +203,27 @@ export class ColumnProfile {
       this.#takeTime(time, { line, text });
       return;
     }
-    const isQuantity = this.#plainTexts.get(text);
-    if (isQuantity !== undefined) this.#takeText(text, isQuantity);
+    const cached = this.#plainTexts.get(text);
+    if (cached !== undefined) this.#takeText(text, line, cached);
     else if (EITHER.test(text)) this.#addEither({ line, text });
     else if (DIGITS.test(text) && text.length < 16 && (text.length === 1 || text[0] !== '0')) {
-      this.#addInteger(text);
+      this.#addInteger(text, line);
     } else if (!this.#addNumber(text, line) && !this.#addOther(text, line)) {
       this.text ??= { line, text };
-      const isQuantity = text.length < 30 && QUANTITY.test(text);
-      if (this.#plainTexts.size < PLAIN_TEXTS_MAX) this.#plainTexts.set(text, isQuantity);
-      this.#takeText(text, isQuantity);
+      const quantity = splitQuantity(text) ?? null;
+      if (this.#plainTexts.size < PLAIN_TEXTS_MAX) this.#plainTexts.set(text, quantity);
+      this.#takeText(text, line, quantity);
     }
   }
 
-  #takeText(text: string, isQuantity: boolean): void {
-    if (this.texts.size < TEXTS_MAX) this.texts.set(text, (this.texts.get(text) ?? 0) + 1);
-    if (isQuantity) this.quantities++;
+  #takeText(text: string, line: number, quantity: Quantity | null): void {
+    const counts = quantity === null ? this.texts : this.units;
+    const key = quantity === null ? text : quantity.unit;
+    if (counts.size < TEXTS_MAX || counts.has(key)) countIn(counts, key, text, line);
+    if (quantity === null) return;
+    this.hasCertainUnit ||= quantity.isCertain;
+    this.amounts ??= new ColumnProfile();
+    this.amounts.add(quantity.amount, line);
   }
 
   #addEither(cell: SampleCell): void {
@@ -207,10 +231,10 @@ export class ColumnProfile {
     this.numbers[',']++;
     this.integers[',']++;
     this.marks.any ??= cell;
-    this.#widen(Number(cell.text), cell.text);
+    this.#widen(Number(cell.text), cell.text, cell.line);
   }
 
-  #addInteger(text: string): void {
+  #addInteger(text: string, line: number): void {
     this.numbers['.']++;
     this.numbers[',']++;
     this.integers['.']++;
@@ -219,7 +243,7 @@ export class ColumnProfile {
     if (value > this.largestPlain) this.largestPlain = value;
     if (value === this.#last + 1) this.steps++;
     this.#last = value;
-    this.#widen(value, text);
+    this.#widen(value, text, line);
   }
 
   #addNumber(text: string, line: number): boolean {
@@ -228,6 +252,8 @@ export class ColumnProfile {
     const comma = readNumber(text, ',');
     if (point === undefined && comma === undefined) return false;
     if (CODE.test(text)) this.codes++;
+    if (PADDED.test(text)) this.padded++;
+    if (LONG_INTEGER.test(text) && toInteger(point ?? text) === undefined) this.hasOversized = true;
     for (const [mark, number] of [['.', point] as const, [',', comma] as const]) {
       if (number === undefined) continue;
       this.numbers[mark]++;
@@ -240,13 +266,13 @@ export class ColumnProfile {
     const value = Number(point ?? comma);
     if (text !== point) this.isPlain = false;
     if (value >= LONG_NUMBER && mayLackDigits(text)) this.shortened ??= { line, text };
-    this.#widen(value, text);
+    this.#widen(value, text, line);
     return true;
   }
 
-  #widen(value: number, text: string): void {
+  #widen(value: number, text: string, line: number): void {
     if (value <= -99 && MISSING_MARK.test(text)) {
-      if (!this.missingMarks.has(value)) this.missingMarks.set(value, text);
+      countIn(this.sentinels, value, text, line);
       return;
     }
     if (!Number.isInteger(value)) this.isWhole = false;
@@ -262,6 +288,7 @@ export class ColumnProfile {
   #addOther(text: string, line: number): boolean {
     if (isMissingNumber(text)) {
       this.doubtful++;
+      countIn(this.markers, text.toLowerCase(), text, line);
       if (NAN.test(text)) this.nans++;
       if (MISSING_WORD.test(text)) this.words++;
       return true;

@@ -212,14 +212,6 @@ describe('a question is raised for a table', () => {
     ]);
   });
 
-  test.each(['45%', '1.250,00 €', '$1,250.00', '21.5 °C'])('whose numbers are like %s', (cell) => {
-    const text = `time;site;value\n2026-12-18;a;"${cell}"\n2026-12-19;b;"${cell}"\n`;
-    expect(questions(text)).toMatchObject([
-      { about: 'place', column: 'value', place: { line: 2, text: cell } },
-    ]);
-    expect(questions(text, { measures: { value: 'varchar' } })).toEqual([]);
-  });
-
   test('that has two times, or none', () => {
     const two = 'begin,finish,n\n2026-12-18 08:00,2026-12-18 09:00,1\n';
     expect(questions(two)).toMatchObject([{ about: 'time', choices: ['begin', 'finish'] }]);

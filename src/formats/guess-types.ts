@@ -33,17 +33,16 @@ export interface Question {
   /** The explanation shown to the user. */
   readonly why: string;
   readonly choices: readonly string[];
+  /** The strings that the choice `missing` declares to be missing values. */
+  readonly markers?: readonly string[];
 }
 
-export interface GuessedType {
-  readonly type: StoredType;
-  /** The timestamp format, for a timestamp column. */
-  readonly format: TimeFormat | 'open';
-}
-
-/** Whether `count` cells are a large enough majority to decide the column's type. */
-function isMost(count: number, { filled, doubtful }: ColumnProfile): boolean {
-  return count > 0 && count >= 2 * (filled - doubtful - count);
+/**
+ * Whether `count` cells are a large enough majority to decide the column's type. `missing` is the
+ * number of cells that the user has declared missing.
+ */
+function isMost(count: number, { filled, doubtful }: ColumnProfile, missing = 0): boolean {
+  return count > 0 && count >= 2 * (filled - doubtful - missing - count);
 }
 
 /** Returns the decimal mark that most columns use, or undefined if it is ambiguous. */
@@ -81,36 +80,52 @@ export function mayHaveThousands({ marks, largestPlain }: ColumnProfile): boolea
   return hasComma && largestPlain > 0 && largestPlain < 1000;
 }
 
-/**
- * Detects missing-value markers in a numeric column: a repeated word that is the only non-number,
- * or a sentinel like -999 that is far from all other values.
- */
-export function missingMarksOf(profile: ColumnProfile): readonly string[] {
-  const { missingMarks, smallest, texts } = profile;
-  const words = [...texts].filter(([text, count]) => count > 1 && !/\d/.test(text));
-  const numbers = [...missingMarks].filter(([mark]) => smallest > mark / 10);
-  return [
-    ...(texts.size === 1 ? words.map(([text]) => text) : []),
-    ...(smallest === Number.POSITIVE_INFINITY ? [] : numbers.map(([, text]) => text)),
-  ];
+/** Whether the cells are numbers, many of them with a unit. A stray unit is merely a bad cell. */
+export function hasUnits(profile: ColumnProfile, missing = 0): boolean {
+  const { amounts, numbers, hasCertainUnit } = profile;
+  if (amounts === undefined || !hasCertainUnit) return false;
+  const plain = Math.max(numbers['.'], numbers[',']);
+  return isMost(amounts.filled + plain, profile, missing) && !isMost(plain, profile, missing);
 }
 
-/** Whether the cells are numbers with a unit symbol, such as `45%`. */
-export function hasUnits(profile: ColumnProfile): boolean {
-  return isMost(profile.quantities, profile);
+/** Whether most cells are numbers, with either decimal mark. */
+export function looksNumeric(profile: ColumnProfile): boolean {
+  return isMost(Math.max(profile.numbers['.'], profile.numbers[',']), profile);
 }
 
-export function guessType(
-  profile: ColumnProfile,
-  mark: DecimalMark,
-  order?: DateOrder,
-): GuessedType {
-  const { numbers, integers, codes, booleans, times } = profile;
-  if (isMost(booleans, profile)) return { type: 'boolean', format: 'iso' };
-  if (isMost(times, profile)) return { type: 'timestamp', format: textFormat(profile, order) };
-  if (codes > 0 || !isMost(numbers[mark], profile)) return { type: 'varchar', format: 'iso' };
-  const isWhole = integers[mark] === numbers[mark] && Math.abs(profile.largest) < 2 ** 63;
-  return { type: isWhole ? 'bigint' : 'double', format: 'iso' };
+/** Whether the numbers are codes such as `007`. Codes have neither fractions nor minus signs. */
+export function hasCodes(profile: ColumnProfile, mark: DecimalMark): boolean {
+  const { codes, padded, integers, numbers, smallest } = profile;
+  return codes > 0 || (padded > 0 && integers[mark] === numbers[mark] && smallest >= 0);
+}
+
+/** Returns the narrowest type that holds all numbers of a column without losing digits. */
+export function numberType(profile: ColumnProfile, mark: DecimalMark): StoredType {
+  const { integers, numbers, hasOversized, isPlain, smallest, largest } = profile;
+  if (integers[mark] !== numbers[mark]) return 'double';
+  if (hasOversized) return 'varchar';
+  return isPlain || Math.max(largest, -smallest) < 2 ** 63 ? 'bigint' : 'double';
+}
+
+/** Names of columns in which a lone `t` or `f` is an abbreviation rather than a boolean. */
+const ABBREVIATED = /unit|einheit|sex|gender|type|kind|code|class|grade|quality/i;
+
+/** Whether the cells are PostgreSQL's `t` and `f`, or R's `T` and `F`. */
+export function hasBooleanLetters(name: string, profile: ColumnProfile): boolean {
+  const { texts, filled, doubtful } = profile;
+  const count = (letter: string) => texts.get(letter)?.count ?? 0;
+  const values = filled - doubtful;
+  if (count('T') > 0 && count('F') > 0) return count('T') + count('F') === values;
+  if (values === 0 || count('t') + count('f') !== values) return false;
+  return texts.size === 2 || !ABBREVIATED.test(name);
+}
+
+export function guessType(profile: ColumnProfile, mark: DecimalMark, missing = 0): StoredType {
+  const { numbers, booleans, times } = profile;
+  if (isMost(booleans, profile, missing)) return 'boolean';
+  if (isMost(times, profile, missing)) return 'timestamp';
+  if (hasCodes(profile, mark) || !isMost(numbers[mark], profile, missing)) return 'varchar';
+  return numberType(profile, mark);
 }
 
 /** Epoch units and their counts per second. Values must fall in the years 1990 to 2100. */

@@ -8,6 +8,7 @@
  *   1766044800  Köln         ["a"]
  *
  * Commas, array brackets and comments between objects are ignored. Numbers keep all their digits.
+ * The types of the values are reported as declarations (cell-types.ts).
  */
 import { type JsonBuilder, readJsonAs } from '../base/json-reader.ts';
 import {
@@ -16,9 +17,10 @@ import {
   JSON_OBJECT_CHARS_MAX,
   JSON_ROW_DEPTH_MAX,
 } from '../base/limits/formats.ts';
+import { CellTypes } from './cell-types.ts';
 import { endOfObject } from './json-object-end.ts';
 import { RescanBudget } from './rescan-budget.ts';
-import { type RowReader, type SourceRow, TooManyColumns } from './rows.ts';
+import { type DeclaredColumn, type RowReader, type SourceRow, TooManyColumns } from './rows.ts';
 import { Utf8Chunks } from './utf8-chunks.ts';
 
 const NO_TEXT = 'The row is not UTF-8 text.';
@@ -36,7 +38,7 @@ const BETWEEN = /[[\],\s\uFEFF]*/y;
 /** A comment or a Markdown code fence. */
 const COMMENT = /^(?:\/\/|#|```)/;
 
-type Json = string | null | readonly Json[] | ReadonlyMap<string, Json> | JsonNumber;
+type Json = string | boolean | null | readonly Json[] | ReadonlyMap<string, Json> | JsonNumber;
 class JsonNumber {
   readonly digits: string;
   constructor(digits: string) {
@@ -47,6 +49,9 @@ class JsonNumber {
 export class JsonRows implements RowReader {
   readonly columns: string[];
   readonly #indexes: Map<string, number>;
+  /** The columns known in advance, by their names in lower case. */
+  readonly #expected: ReadonlyMap<string, string>;
+  readonly #types: CellTypes[] = [];
   readonly #chunks = new Utf8Chunks();
   /** The buffered text, the read position in it, and that position's line number. */
   #text = '';
@@ -68,6 +73,17 @@ export class JsonRows implements RowReader {
   constructor(columns: readonly string[] = []) {
     this.columns = [...columns];
     this.#indexes = new Map(columns.map((name, at) => [name, at]));
+    this.#expected = new Map(columns.map((name) => [name.toLowerCase(), name]));
+  }
+
+  get declared(): ReadonlyMap<string, DeclaredColumn> {
+    const declared = new Map<string, DeclaredColumn>();
+    for (const [at, name] of this.columns.entries()) {
+      const type = this.#types[at]?.typeBelow(0);
+      if (type === undefined) continue;
+      declared.set(name, { source: 'file', type, mayHoldTimestamps: type === 'varchar' });
+    }
+    return declared;
   }
 
   add(chunk: Uint8Array): void {
@@ -194,26 +210,44 @@ export class JsonRows implements RowReader {
       if (path.length > JSON_KEY_CHARS_MAX) return false;
       if (isObject(value)) {
         if (!this.#fill(cells, `${path}.`, value)) return false;
-      } else if (value !== null) cells[this.#indexOf(path, cells)] = textOf(value);
+      } else if (value !== null) {
+        const index = this.#indexes.get(path) ?? this.#newIndex(path, prefix, object);
+        while (cells.length <= index) cells.push(null);
+        const text = textOf(value);
+        cells[index] = text;
+        this.#noteType(index, value, text);
+      }
     }
     return true;
   }
 
-  #indexOf(name: string, cells: (string | null)[]): number {
-    let index = this.#indexes.get(name);
-    if (index === undefined) {
-      if (this.columns.length >= JSON_COLUMNS_MAX) throw new TooManyColumns(JSON_COLUMNS_MAX);
-      index = this.columns.push(name) - 1;
-      this.#indexes.set(name, index);
+  /** A JSON file has no header to discount, so all values count as being in line 1. */
+  #noteType(index: number, value: unknown, text: string): void {
+    this.#types[index] ??= new CellTypes();
+    const types = this.#types[index];
+    if (typeof value === 'number' || value instanceof JsonNumber) types.number = 1;
+    else if (typeof value === 'boolean') types.boolean = 1;
+    else types.addString(text, 1);
+  }
+
+  /** Adds a column, unless the key is an expected column in another case. */
+  #newIndex(path: string, prefix: string, object: unknown): number {
+    const expected = this.#expected.get(path.toLowerCase());
+    if (expected !== undefined) {
+      const key = expected.slice(prefix.length);
+      const hasBoth =
+        object instanceof Map ? object.has(key) : Object.hasOwn(object as object, key);
+      if (!hasBoth) return this.#indexes.get(expected)!;
     }
-    while (cells.length <= index) cells.push(null);
-    return index;
+    if (this.columns.length >= JSON_COLUMNS_MAX) throw new TooManyColumns(JSON_COLUMNS_MAX);
+    this.#indexes.set(path, this.columns.length);
+    return this.columns.push(path) - 1;
   }
 }
 
 const FORM: JsonBuilder<Json> = {
   depthMax: JSON_ROW_DEPTH_MAX,
-  scalar: (value) => (typeof value === 'boolean' ? String(value) : value),
+  scalar: (value) => value,
   number: (digits) => new JsonNumber(digits),
   array: (items) => items,
   object: (members) => members,

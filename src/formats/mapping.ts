@@ -29,6 +29,8 @@ export interface MeasureColumn {
   readonly decimal?: DecimalMark;
   /** The time zone of timestamps that have none, if it differs from the time column's. */
   readonly zone?: string;
+  /** The unit or currency sign that is removed from the numbers, such as `ms`. */
+  readonly unit?: string;
   /** Strings that mean a missing value in this column. */
   readonly missing?: readonly string[];
 }
@@ -52,8 +54,10 @@ export interface Mapping {
    * Whether strings are stored verbatim, including surrounding spaces and values such as `NULL`.
    */
   readonly isExact?: boolean;
-  /** Strings that mean a missing value in every column, in addition to the empty string. */
+  /** Strings that mean a missing value in every column, in addition to the built-in ones. */
   readonly missing?: readonly string[];
+  /** Built-in missing-value markers that are ordinary values. */
+  readonly notMissing?: readonly string[];
 }
 
 export const SINGLE_MEASURE = 'measure_value::';

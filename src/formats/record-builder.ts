@@ -70,8 +70,14 @@ export class RecordBuilder {
 
   constructor(mapping: Mapping, columns: readonly string[]) {
     const { time, dimensions, measureName, measures, decimal = '.', isExact = false } = mapping;
-    const { missing = [] } = mapping;
-    const style: CellStyle = { decimal, zone: existingZone(time.zone), isExact, missing };
+    const { missing = [], notMissing } = mapping;
+    const style: CellStyle = {
+      decimal,
+      zone: existingZone(time.zone),
+      isExact,
+      missing,
+      notMissing,
+    };
     this.#style = style;
     this.#isExact = isExact;
     this.#columns = columns;
@@ -100,6 +106,7 @@ export class RecordBuilder {
         const ownStyle = {
           ...style,
           decimal: own.decimal ?? decimal,
+          unit: own.unit,
           ...(own.zone !== undefined && { zone: existingZone(own.zone) }),
           missing: [...missing, ...(own.missing ?? [])],
         };

@@ -29,6 +29,8 @@ export interface DeclaredColumn {
   /** The cells of a typed column are in canonical notation, and strings are taken literally. */
   readonly type?: StoredType;
   readonly role?: 'time' | 'dimension' | 'measure' | 'measure_name';
+  /** Whether the format has no type for timestamps, so that it writes them as strings. */
+  readonly mayHoldTimestamps?: boolean;
 }
 
 /** Input that is neither stored nor rejected. */
@@ -73,6 +75,9 @@ export class TooManyColumns extends Error {
   }
 }
 
+/** Returns the type that the cells below a sheet's header have in each CSV field, if any. */
+export type FieldTypes = (headerLine: number) => Promise<readonly (StoredType | undefined)[]>;
+
 /** A browser `File`, or an equivalent for a file on disk. */
 export interface StoredFile {
   readonly name: string;
@@ -85,4 +90,5 @@ export interface InnerFile {
   readonly name: string;
   /** Yields the decompressed bytes. It can be called more than once. */
   chunks(): AsyncIterable<Uint8Array>;
+  readonly fieldTypes?: FieldTypes | undefined;
 }

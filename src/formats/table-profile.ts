@@ -3,7 +3,7 @@
  * series-times.ts: the first rows, and those near the repeated hour when DST ends.
  */
 import { ColumnProfile, type SourceColumn } from './column-profile.ts';
-import type { SourceRow } from './rows.ts';
+import type { DeclaredColumn, SourceRow } from './rows.ts';
 import type { TimeZone } from './time-zone.ts';
 import { zoneIn, zoneNamed } from './zone-name.ts';
 
@@ -21,6 +21,7 @@ const AROUND_SECONDS = 3 * 3600;
 export class TableProfile {
   readonly kept: KeptRow[] = [];
   readonly #profiles = new Map<string, ColumnProfile>();
+  readonly #declared = new Map<string, DeclaredColumn>();
   readonly #zones: TimeZone[] = [];
   /** Caches whether DST ends on a day, keyed by days since the epoch. */
   readonly #days = new Map<number, boolean>();
@@ -36,7 +37,22 @@ export class TableProfile {
   }
 
   get columns(): readonly SourceColumn[] {
-    return [...this.#profiles].map(([name, profile]) => ({ name, profile }));
+    return [...this.#profiles].map(([name, profile]) => ({
+      name,
+      profile,
+      declared: this.#declared.get(name),
+    }));
+  }
+
+  /** Records what a file declares about one of the columns that have been added. */
+  declare(written: string, column: DeclaredColumn): void {
+    const lower = written.toLowerCase();
+    const name = this.#names.includes(written)
+      ? written
+      : this.#names.find((each) => each.toLowerCase() === lower);
+    if (name === undefined) return;
+    const earlier = this.#declared.get(name);
+    this.#declared.set(name, earlier === undefined ? column : merged(earlier, column));
   }
 
   /** Adds a row, unless it is malformed. `columns` may grow between the rows of a file. */
@@ -94,6 +110,16 @@ export class TableProfile {
       return false;
     });
   }
+}
+
+/** Combines the declarations of two files. The type becomes one that holds the values of both. */
+function merged(earlier: DeclaredColumn, later: DeclaredColumn): DeclaredColumn {
+  const [first, second] = earlier.source === 'path' ? [later, earlier] : [earlier, later];
+  const types = new Set([first.type, second.type].flatMap((type) => type ?? []));
+  if (types.size < 2) return { ...second, ...first };
+  const isNumeric = types.has('bigint') && types.has('double');
+  const mayHoldTimestamps = types.has('timestamp');
+  return { ...second, ...first, type: isNumeric ? 'double' : 'varchar', mayHoldTimestamps };
 }
 
 /** Whether the day is longer than 24 hours. */

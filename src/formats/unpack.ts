@@ -15,7 +15,7 @@ const NO_TABLE =
 export async function tablesOf(file: StoredFile): Promise<readonly InnerFile[]> {
   try {
     const tables = await innerFiles(file);
-    return tables.map((table) => ({ name: table.name, chunks: () => checkedChunks(file, table) }));
+    return tables.map((table) => ({ ...table, chunks: () => checkedChunks(file, table) }));
   } catch (error) {
     throw unreadable(file, error);
   }

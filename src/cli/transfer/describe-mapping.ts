@@ -2,12 +2,18 @@
  * Describes to the user how files will be parsed, and formats the questions about ambiguities.
  *
  *   plant.csv: CSV with semicolons, windows-1252 (guessed; override with --encoding)
- *     time         Datum    the day first, in UTC (override with --timezone)
- *     dimension    site     Standort
- *     measure      celsius  Temp, double
+ *     time       Datum    dates with the day first  (role and type guessed)
+ *     dimension  site     from Site                 (role and name from the table)
+ *     ignored    3 cells with 'NA' in Temp: a missing-value marker (override with --not-missing NA)
  */
 import {
+  type ColumnDecision,
+  describeIgnoredCells,
+  describeSources,
+  type ExplainedMapping,
+  flagValue,
   lacksZone,
+  looksNumeric,
   type Mapping,
   type Question,
   type SourceColumn,
@@ -49,57 +55,89 @@ export function describeFile(file: SourceFile): string {
   return `${path}: ${form}${text}${file.isCompressed ? ', gzip' : ''}`;
 }
 
-export function describeMapping(mapping: Mapping, columns: readonly SourceColumn[]): string {
+/** `nameSource` says where a constant measure name comes from. */
+export function describeMapping(
+  { mapping, decisions, ignored }: ExplainedMapping,
+  columns: readonly SourceColumn[],
+  nameSource: string,
+): string {
   const { time, dimensions, measureName, measures, decimal } = mapping;
-  const profile = columns.find(({ name }) => name === time.column)?.profile;
-  const once = (column: string, type: string) => {
-    const texts = type === 'varchar' && columns.find(({ name }) => name === column)?.profile;
-    return texts && !texts.repeats ? 'rarely repeats (--dimensions makes it a dimension)' : '';
-  };
-  const isOpen = time.zone === undefined && profile !== undefined && lacksZone(time, profile);
-  const zone = isOpen
-    ? ', in UTC (override with --timezone)'
-    : time.zone
-      ? `, in ${time.zone}`
-      : '';
-  const { column, clock, parts = {} } = time;
-  const from = [column, ...Object.values(parts), ...(clock === undefined ? [] : [clock])].join(
-    ' and ',
-  );
+  const byColumn = new Map(decisions.map((decision) => [decision.column, decision]));
+  const sources = (column: string) => `(${describeSources(byColumn.get(column)!)})`;
+  const details = (...texts: readonly string[]) => texts.filter((text) => text !== '').join(', ');
+  const timeNames = decisions.filter(({ role }) => role === 'time').map(({ column }) => column);
   const rows = [
-    ['time', from, FORMAT_NAMES[time.format] + zone],
+    ['time', timeNames.join(' and '), timeText(mapping, columns), sources(time.column)],
     ...Object.entries(dimensions).map(([name, from]) => {
-      if (typeof from === 'string') return ['dimension', name, renamed(name, from)];
-      if ('value' in from) return ['dimension', name, `'${from.value}' in all rows`];
-      const notes = ['whole numbers', renamed(name, from.column)].filter((text) => text !== '');
-      return ['dimension', name, notes.join(', ')];
+      if (typeof from === 'string') return ['dimension', name, renamed(name, from), sources(from)];
+      if ('value' in from) return ['dimension', name, `'${from.value}' in all rows`, ''];
+      const text = details('whole numbers', renamed(name, from.column));
+      return ['dimension', name, text, sources(from.column)];
     }),
-    ...Object.entries(measures).map(([name, { column, type, decimal: mark, missing = [] }]) => [
+    ...Object.entries(measures).map(([name, { column, type, decimal: mark, unit }]) => [
       'measure',
       name,
-      [type, renamed(name, column), markName(mark), noValue(missing), once(column, type)]
-        .filter((text) => text !== '')
-        .join(', '),
+      details(unit ? `${type} in ${unit}` : type, renamed(name, column), markName(mark)),
+      sources(column),
     ]),
     typeof measureName === 'string'
-      ? ['measure name', `from ${measureName}`, '']
-      : ['measure name', measureName.value, ''],
+      ? ['measure name', `from ${measureName}`, '', sources(measureName)]
+      : ['measure name', measureName.value, '', `(${nameSource})`],
+    ...(decimal === ',' ? [['numbers', markName(decimal), '', '']] : []),
   ];
-  const used = new Set(JSON.stringify(mapping).match(/"(?:[^"\\]|\\.)*"/g));
-  const left = columns.map(({ name }) => name).filter((name) => !used.has(JSON.stringify(name)));
-  const marks = decimal === ',' ? [['numbers', markName(decimal), '']] : [];
-  const rest = left.length === 0 ? [] : [['left out', left.join(', '), '']];
-  return aligned([...rows, ...marks, ...rest].map((row) => row.map(printable)))
+  const remarks = [
+    ...ignored.map((cells) => {
+      const override = cells.flag === undefined ? '' : ` (override with ${cells.flag})`;
+      return ['ignored', describeIgnoredCells(cells) + override];
+    }),
+    ...columns.flatMap((column) => {
+      const note = noteOn(column, byColumn.get(column.name)!, mapping);
+      return note === undefined ? [] : [['note', note]];
+    }),
+  ];
+  return [
+    ...aligned(rows.map((row) => row.map(printable))),
+    ...remarks.map(([label = '', text = '']) => label.padEnd(LABEL_WIDTH) + printable(text)),
+  ]
     .map((line) => `  ${line}`)
     .join('\n');
 }
 
-function markName(mark: Mapping['decimal']): string {
-  return mark === undefined ? '' : `with a decimal ${mark === ',' ? 'comma' : 'point'}`;
+const LABEL_WIDTH = 'measure name  '.length;
+
+function timeText({ time }: Mapping, columns: readonly SourceColumn[]): string {
+  const format = FORMAT_NAMES[time.format];
+  if (time.zone !== undefined) return `${format}, in ${time.zone}`;
+  const profile = columns.find(({ name }) => name === time.column)?.profile;
+  const isOpen = profile !== undefined && lacksZone(time, profile);
+  return isOpen ? `${format}, in UTC (override with --timezone)` : format;
 }
 
-function noValue(missing: readonly string[]): string {
-  return missing.length === 0 ? '' : `${missing.join(' and ')} for no value`;
+/** Points out a measure that the user may want to store differently. */
+function noteOn(
+  { name: column, profile }: SourceColumn,
+  { role, name, type, sources }: ColumnDecision,
+  { measures, missing, notMissing }: Mapping,
+): string | undefined {
+  if (role !== 'measure') return undefined;
+  if (type !== 'varchar') {
+    const [sentinel] = profile.sentinels.values();
+    const isSettled = measures[name]?.missing ?? missing ?? notMissing;
+    if (sentinel === undefined || isSettled || sources.type === 'guess') return undefined;
+    const flag = `--missing ${flagValue(sentinel.text)}`;
+    return `${column} has ${sentinel.text}, which is stored as a number (override with ${flag})`;
+  }
+  if (sources.type === 'flag' || sources.type === 'table') return undefined;
+  if (looksNumeric(profile) || profile.hasCertainUnit) {
+    const flag = `--measures ${flagValue(`${column}:double`)}`;
+    return `${column} has numbers that are stored as strings (override with ${flag})`;
+  }
+  const isRare = !profile.repeats && sources.role === 'guess';
+  return isRare ? `${column} rarely repeats (--dimensions makes it a dimension)` : undefined;
+}
+
+function markName(mark: Mapping['decimal']): string {
+  return mark === undefined ? '' : `with a decimal ${mark === ',' ? 'comma' : 'point'}`;
 }
 
 function renamed(name: string, column: string): string {
@@ -116,27 +154,30 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   place: '',
   columns: '',
 };
-/** The flag that assigns each role to a column. */
-const ROLE_FLAGS: Readonly<Record<string, (column: string) => string>> = {
-  dimension: (column) => `--dimensions ${quoted(column)}`,
-  measure: (column) => `--measures ${quoted(`${column}:varchar`)}`,
-  'left out': (column) => `--skip ${quoted(column)}`,
+/** The flag for each choice of what to do with a column. */
+const ROLE_FLAGS: Readonly<Record<string, (question: Question) => string>> = {
+  dimension: ({ column }) => `--dimensions ${flagValue(column)}`,
+  measure: ({ column }) => `--measures ${flagValue(`${column}:varchar`)}`,
+  number: ({ column }) => `--measures ${flagValue(`${column}:double`)}`,
+  missing: ({ markers = [] }) => `--missing ${flagValue(markers.join(','))}`,
+  'left out': ({ column }) => `--skip ${flagValue(column)}`,
 };
 
 /** Formats a question: the location, the cause, and the flag that resolves it. */
-export function describeQuestion({ about, column, place, why, choices }: Question): string {
+export function describeQuestion(question: Question): string {
+  const { about, column, place, why, choices, markers } = question;
   const where =
     place === undefined ? '' : `line ${place.line}, column ${column}: '${place.text}'. `;
   if (about === 'columns') return printable(why);
   const flags = choices.slice(0, CHOICES_MAX).map((choice) => {
-    return about === 'place' ? ROLE_FLAGS[choice]?.(column) : `${FLAGS[about]} ${quoted(choice)}`;
+    return about === 'place' ? ROLE_FLAGS[choice]?.(question) : `${FLAGS[about]} ${quoted(choice)}`;
   });
   if (about === 'zone')
     return printable(`${where}${why} Specify it, as in --timezone Europe/Berlin.`);
   const fix =
     flags.length === 0
       ? 'Write them like 2026-12-18T08:00:00Z, or name another column with --time.'
-      : `${about === 'place' ? 'Or use' : 'Use'} ${flags.join(' or ')}.`;
+      : `${about === 'place' && markers === undefined ? 'Or use' : 'Use'} ${flags.join(' or ')}.`;
   return printable(`${where}${why} ${fix}`);
 }
 

@@ -49,6 +49,7 @@ export function mappingHints(flags: ImportFlags): MappingHints {
     skipped: listOf(flags.skip),
     measureName: flags.measureName,
     missing: listOf(flags.missing),
+    notMissing: listOf(flags.notMissing),
   };
 }
 

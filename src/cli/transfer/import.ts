@@ -8,6 +8,7 @@
  */
 import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { withFormerNames } from '../../formats/api.ts';
 import { type SourceFile, type SourceHints, withFileNames } from '../../formats/import/api.ts';
 import { randomId } from '../../host/random-id.ts';
 import {
@@ -34,7 +35,14 @@ import { filesWithRows, withInput } from './named-files.ts';
 import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
 import { showRecords } from './show-records.ts';
-import { checkNames, findTable, makeTable, type TableShape, tableShape } from './target-table.ts';
+import {
+  checkNames,
+  findTable,
+  formerColumnNames,
+  makeTable,
+  type TableShape,
+  tableShape,
+} from './target-table.ts';
 import { openUnloaded } from './unloaded-directory.ts';
 
 const LOAD_ID_LENGTH = 12;
@@ -167,7 +175,15 @@ function versionOf({ recordVersion, replace }: ImportFlags): number | undefined 
 }
 
 async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShape> {
-  return await tableShape(queryClient(findServer(flags, 'QUERY')), target);
+  const shape = await tableShape(queryClient(findServer(flags, 'QUERY')), target);
+  const server = findServer(flags, 'WRITE');
+  if (server.url === 'aws') return shape;
+  // A dry run also works for a user who may only query.
+  const renamed = await formerColumnNames(writeClient(server), target).catch((error) => {
+    if (!flags.dryRun) throw error;
+    return undefined;
+  });
+  return { ...shape, columns: withFormerNames(shape.columns, renamed) };
 }
 
 /** Opens the UNLOAD results in a directory, or else all its data files. */

@@ -39,7 +39,8 @@ function checkColumns(mapping: Mapping, files: readonly SourceFile[]): void {
   const columns = new Set(
     files.flatMap(({ layout, fixed = {} }) => [...(layout?.columns ?? []), ...Object.keys(fixed)]),
   );
-  const missing = mappedColumns(mapping).find((name) => !columns.has(name));
+  const lower = new Set([...columns].map((name) => name.toLowerCase()));
+  const missing = mappedColumns(mapping).find((name) => !lower.has(name.toLowerCase()));
   if (missing === undefined || files.length === 0) return;
   throw usage(
     `there is no column ${missing}, which the mapping names, but ${[...columns].join(', ')}`,
@@ -60,6 +61,10 @@ export async function planOf(
   const explicit = explicitMapping(flags, manifest);
   if (explicit !== undefined) {
     checkColumns(explicit, opened);
+    if (flags.dryRun)
+      process.stderr.write(
+        `All columns are mapped as in ${flags.mapping ?? 'the manifest of the export'}.\n`,
+      );
     return { files: opened, mapping: explicit };
   }
   const progress = new Progress(
@@ -88,7 +93,12 @@ export async function planOf(
     const clash = await findClash(localFiles, files, mapping);
     if (clash !== undefined) throw usage(clashQuestion(files, clash));
   }
-  process.stderr.write(`${describeMapping(mapping, profile.columns)}\n`);
+  const nameSource = flags.measureName
+    ? 'from a flag'
+    : shape?.measureName
+      ? 'from the table'
+      : 'the name of the table';
+  process.stderr.write(`${describeMapping(guess, profile.columns, nameSource)}\n`);
   if (flags.saveMapping !== undefined) {
     writeFileSync(flags.saveMapping, `${JSON.stringify(mapping, null, 2)}\n`);
   }

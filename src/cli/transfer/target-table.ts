@@ -13,6 +13,7 @@ import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { Mapping, TableColumn } from '../../formats/api.ts';
+import { callOperation } from '../call-operation.ts';
 import { datumText } from '../datum.ts';
 import { ensureDatabase, type TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
@@ -126,6 +127,16 @@ export async function tableShape(
     }));
   const only = measures.length === 1 ? measures[0]?.[0] : undefined;
   return { columns, measureName: only };
+}
+
+/** Returns the current name of each renamed column by its former name. Only Tessera has any. */
+export async function formerColumnNames(
+  client: TimestreamWriteClient,
+  { database, table }: TableName,
+): Promise<Readonly<Record<string, string>> | undefined> {
+  const request = Buffer.from(JSON.stringify({ DatabaseName: database, TableName: table }));
+  const response = await callOperation(client, 'DescribeTable', request);
+  return (response as { FormerColumnNames?: Record<string, string> }).FormerColumnNames;
 }
 
 /** The rows of a small result, as text. */

@@ -1,5 +1,5 @@
 /** Access to an import's files, which are on disk or were dropped onto the console page. */
-import type { StoredFile } from '../rows.ts';
+import type { FieldTypes, StoredFile } from '../rows.ts';
 
 export interface FileStore {
   /** Throws FileError if the file does not exist or is not readable. */
@@ -10,6 +10,8 @@ export interface FileStore {
 
 export interface OpenFile extends StoredFile {
   readonly modifiedMs: number;
+  /** Present if the file is a sheet that has been converted to CSV. */
+  readonly fieldTypes?: FieldTypes | undefined;
 }
 
 /** A file cannot be read or parsed. The message is a sentence that starts with the file's name. */

@@ -14,6 +14,7 @@ import {
 } from '../rows.ts';
 import type { TextDecoding } from '../text-encoding.ts';
 import { withinUnpackedSize } from '../unpacked-size.ts';
+import { withSpellings } from './column-spellings.ts';
 import { FileError, type FileStore, storedBytes } from './file-store.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
@@ -91,7 +92,7 @@ export interface ReadRows {
 }
 
 interface ReadOptions {
-  /** The expected columns of a JSON file. Others are appended as they are found. */
+  /** The expected columns, whose spelling is used if the file has them in another case. */
   readonly columns?: readonly string[];
   readonly decoding: TextDecoding;
   readonly onBytes?: OnBytes | undefined;
@@ -103,7 +104,10 @@ export async function readRows(
   file: SourceFile,
   options: ReadOptions,
 ): Promise<ReadRows> {
-  const { rows, columns, facts } = await ownRows(store, file, options);
+  const { rows, columns, facts } = withSpellings(
+    await ownRows(store, file, options),
+    options.columns,
+  );
   const fixed = Object.entries(file.fixed ?? {});
   if (fixed.length === 0) return { rows, columns, facts };
   const values = fixed.map(([, value]) => value);
@@ -147,7 +151,7 @@ async function parquetRows(
   const refuse = (error: unknown): never => {
     throw new FileError((error as Error).message);
   };
-  const { columns, rows, count } = await openParquet(file).catch(refuse);
+  const { columns, declared, rows, count } = await openParquet(file).catch(refuse);
   const read = async function* (): ReturnType<typeof chunkRows> {
     try {
       for await (const some of rows) {
@@ -158,7 +162,7 @@ async function parquetRows(
       refuse(error);
     }
   };
-  return { columns, rows: read(), facts: {} };
+  return { columns, rows: read(), facts: { declared } };
 }
 
 /** Buffers a packed Parquet file in memory, because reading the footer needs random access. */

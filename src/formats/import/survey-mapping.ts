@@ -1,5 +1,6 @@
 /** Infers the mapping for surveyed files, or returns the questions that the user must answer. */
-import { type Guess, guessMapping, type MappingHints, type TableColumn } from '../guess-mapping.ts';
+import { type Guess, guessMapping } from '../guess-mapping.ts';
+import type { MappingHints, TableColumn } from '../mapping-input.ts';
 import type { Survey } from './survey.ts';
 
 export interface MappingSource {
@@ -17,18 +18,23 @@ export function surveyMapping(
   { table, measureName, hints, isExact = false }: MappingSource,
 ): Guess | undefined {
   if (files.every(({ kind }) => kind === 'lines')) return undefined;
-  const isParquet = files.every(({ kind }) => kind === 'parquet');
+  const { columns } = profile;
+  // Annotated CSV declares the type of every column. A sheet leaves its plain strings undeclared.
+  const isAnnotated =
+    columns.some(({ declared }) => declared?.source === 'file' && declared.role !== undefined) &&
+    columns.every(({ name, declared }) => name === '' || declared !== undefined);
   const layouts = files.flatMap(({ layout }) => layout ?? []);
   return guessMapping({
-    columns: profile.columns,
+    columns,
     rows: profile.kept,
     table,
     measureName,
     zone: layouts.find(({ zone }) => zone !== undefined)?.zone,
     separator: layouts[0]?.separator ?? ',',
     isExact:
-      isExact || files.every(({ kind, layout }) => kind === 'parquet' || layout?.isExact === true),
-    // Parquet numbers are typed, so their decimal mark is never ambiguous.
-    hints: isParquet ? { ...hints, decimal: hints.decimal ?? '.' } : hints,
+      isExact ||
+      isAnnotated ||
+      files.every(({ layout }) => layout === undefined || layout.isExact === true),
+    hints,
   });
 }

@@ -1,11 +1,11 @@
 /** Scans all files before anything is written, so that type inference sees every value. */
 import { LinePoints } from '../line-points.ts';
-import type { FileFacts, IgnoredInput, SourceRow } from '../rows.ts';
+import type { DeclaredColumn, FileFacts, IgnoredInput, SourceRow } from '../rows.ts';
 import { TableProfile } from '../table-profile.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
 import { encodingOf } from './open-source.ts';
-import { allOf, readRows, textOf } from './read-file.ts';
+import { allOf, readRows, tablesIn, textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface Survey {
@@ -50,7 +50,12 @@ export async function surveyFiles(
         for (const row of rows) profile.add(columns, row);
         if (file === files[0]) first.push(...rows.slice(0, FIRST_ROWS - first.length));
       };
-      const facts = await profileRows(store, file, { ...options, add });
+      const columns = profile.columns
+        .map(({ name }) => name)
+        .filter((name) => !Object.hasOwn(file.fixed ?? {}, name));
+      const facts = await profileRows(store, file, { ...options, columns, add });
+      for (const [name, column] of await declarationsOf(store, file, facts))
+        profile.declare(name, column);
       ignored.push(
         ...(facts.ignored ?? []).map((each) => ({ ...each, location: locationOf(file) })),
       );
@@ -60,6 +65,25 @@ export async function surveyFiles(
     surveyed.push({ ...file, ...found, ...(isScattered && { isScattered }) });
   }
   return { files: surveyed, profile, rows: count, first, ignored };
+}
+
+/** Collects what the reader, the cells of a sheet and the path state about a file's columns. */
+async function declarationsOf(
+  store: FileStore,
+  { path, inner, layout, partitionColumns = [] }: SourceFile,
+  { declared = new Map() }: FileFacts,
+): Promise<readonly (readonly [string, DeclaredColumn])[]> {
+  const all: (readonly [string, DeclaredColumn])[] = [...declared];
+  for (const name of partitionColumns) all.push([name, { source: 'path', role: 'dimension' }]);
+  if (layout === undefined) return all;
+  const sheet =
+    inner === undefined ? await store.open(path) : (await tablesIn(store, path)).get(inner);
+  const types = await sheet?.fieldTypes?.(Math.max(layout.headerLine, (layout.firstLine ?? 0) - 1));
+  for (const [at, name] of layout.columns.entries()) {
+    const type = types?.[at];
+    if (type !== undefined) all.push([name, { source: 'file', type }]);
+  }
+  return all;
 }
 
 interface Reading {
@@ -88,6 +112,8 @@ async function profileRows(
   store: FileStore,
   file: SourceFile,
   options: Reading & {
+    /** The columns of the previous files. */
+    readonly columns: readonly string[];
     readonly add: (columns: readonly string[], rows: readonly SourceRow[]) => void;
   },
 ): Promise<FileFacts> {

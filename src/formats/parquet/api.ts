@@ -6,7 +6,9 @@
  */
 import { parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
 import { ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
-import type { SourceRow, StoredFile } from '../rows.ts';
+import type { StoredType } from '../../base/types.ts';
+import type { DeclaredColumn, SourceRow, StoredFile } from '../rows.ts';
+import { decimalScale, decimalText } from './decimals.ts';
 import { readFooter } from './footer.ts';
 import { readRowGroup, reasonOf } from './row-group.ts';
 
@@ -16,6 +18,7 @@ const ROWS_AT_ONCE = 10_000;
 
 export interface ParquetRows {
   readonly columns: readonly string[];
+  readonly declared: ReadonlyMap<string, DeclaredColumn>;
   /** The number of rows. */
   readonly count: number;
   readonly rows: AsyncIterable<readonly SourceRow[]>;
@@ -29,7 +32,18 @@ export async function openParquet(file: StoredFile): Promise<ParquetRows> {
     const columns = schema.children.map(({ element }) => element.name);
     if (columns.some((name) => name === undefined)) throw new Error('a column has no name');
     const groups = columns.length === 0 ? [] : metadata.row_groups;
-    return { columns, count: Number(metadata.num_rows), rows: rowsOf(file, schema, groups) };
+    const declared = new Map<string, DeclaredColumn>(
+      schema.children.map((column) => [
+        column.element.name,
+        { source: 'file', type: typeOf(column) },
+      ]),
+    );
+    return {
+      columns,
+      declared,
+      count: Number(metadata.num_rows),
+      rows: rowsOf(file, schema, groups),
+    };
   } catch (error) {
     throw unreadable(file, error);
   }
@@ -67,6 +81,20 @@ function unreadable({ name }: StoredFile, cause: unknown): Error {
   return new Error(`${name} cannot be read: ${reasonOf(cause)}.`, { cause });
 }
 
+/** Nested values and times of day have no counterpart in a table, and become strings. */
+function typeOf({ element, children }: SchemaTree): StoredType {
+  const { type, converted_type: converted = '', logical_type: logical } = element;
+  if (children.length > 0 || element.repetition_type === 'REPEATED') return 'varchar';
+  if (logical?.type === 'TIME' || converted.startsWith('TIME_')) return 'varchar';
+  const isTimestamp = logical?.type === 'TIMESTAMP' || converted.startsWith('TIMESTAMP_');
+  if (isTimestamp || converted === 'DATE' || type === 'INT96') return 'timestamp';
+  const scale = decimalScale(element);
+  if (scale !== undefined) return scale === 0 ? 'bigint' : 'double';
+  if (type === 'FLOAT' || type === 'DOUBLE' || logical?.type === 'FLOAT16') return 'double';
+  if (type === 'INT32' || type === 'INT64') return 'bigint';
+  return type === 'BOOLEAN' ? 'boolean' : 'varchar';
+}
+
 /** Returns the function that formats a column's values as strings. */
 function textOf({ element, children }: SchemaTree): TextOf {
   const { type, converted_type: converted = '', logical_type: logical } = element;
@@ -82,7 +110,10 @@ function textOf({ element, children }: SchemaTree): TextOf {
   const isInstant = logical?.type === 'TIMESTAMP' && logical.isAdjustedToUTC;
   if (isInstant) return (value) => `${timeText(value as bigint)}Z`;
   if (isTime || type === 'INT96') return (value) => timeText(value as bigint);
-  if (converted === 'DECIMAL') return String;
+  const scale = decimalScale(element);
+  if (scale !== undefined)
+    return (value) => decimalText(value as number | bigint | Uint8Array, scale);
+  if (converted === 'JSON') return nestedText;
   if (type === 'FLOAT') return (value) => doubleText(shortest(value as number));
   return type === 'DOUBLE' ? (value) => doubleText(value as number) : String;
 }
@@ -97,7 +128,7 @@ function timeText(nanos: bigint): string {
     : `${whole}.${String(fraction).padStart(9, '0').replace(/0+$/, '')}`;
 }
 
-/** Formats integer values with `.0`, so that the column is not inferred to be an integer column. */
+/** Formats integer values with `.0`, as DuckDB does. */
 function doubleText(value: number): string {
   return Number.isInteger(value) && Math.abs(value) < 1e21 ? value.toFixed(1) : String(value);
 }

@@ -21,6 +21,7 @@ import { STRUCTURE, ThriftReader } from '../../base/thrift-reader.ts';
 import { readRange } from '../bytes.ts';
 import type { StoredFile } from '../rows.ts';
 import { decompressPage } from './codecs.ts';
+import { decimalScale } from './decimals.ts';
 import {
   bitWidth,
   checkLevels,
@@ -51,6 +52,11 @@ export async function readChunk(
   if (!(from >= 0 && from < file.size && length >= 0)) throw new Error('it is outside the file');
   const bytes = await readRange(file, from, Math.min(from + length, file.size));
   const { decompressed, end } = new CheckedPages(bytes, chunk);
+  const { element } = schemaPath.at(-1)!;
+  // Top-level decimals are read unscaled, and formatted by decimals.ts.
+  const isTopLevel = schemaPath.length === 2 && element.repetition_type !== 'REPEATED';
+  const isDecimal = isTopLevel && decimalScale(element) !== undefined;
+  const { converted_type: _, ...unscaled } = element;
   const { data } = readColumn(
     readerOf(bytes.subarray(0, end)),
     { groupStart: 0, groupRows: rows, selectStart: 0, selectEnd: rows },
@@ -58,7 +64,8 @@ export async function readChunk(
       pathInSchema: metadata.path_in_schema,
       type: metadata.type,
       codec: metadata.codec,
-      element: schemaPath.at(-1)!.element,
+      element: isDecimal ? unscaled : element,
+      utf8: !isDecimal,
       schemaPath,
       parsers,
       compressors: { [metadata.codec]: (page: Uint8Array) => decompressed.get(page.byteOffset) },

@@ -19,6 +19,11 @@ const VALUES = `SELECT
   i / 4 AS double,
   (i * 21.1)::FLOAT AS float,
   (i + 0.5)::DECIMAL(9, 2) AS decimal,
+  (i - 4)::DECIMAL(18, 4) AS negative,
+  (-123456789012345678901234.5 * (i + 1))::DECIMAL(38, 3) AS wide,
+  9007199254740993::DECIMAL(20, 0) AS unscaled,
+  18446744073709551615::UBIGINT AS unsigned,
+  4294967295::UINTEGER AS unsigned32,
   i % 2 = 0 AS truth,
   CASE i % 3 WHEN 0 THEN 'Köln "K"' WHEN 1 THEN '' END AS place
 FROM range(9) AS t(i)`;
@@ -52,17 +57,26 @@ test.each(['UNCOMPRESSED', 'SNAPPY', 'GZIP', 'ZSTD', 'BROTLI', 'LZ4_RAW'])(
   'values are formatted as DuckDB formats them: %s',
   async (compression) => {
     const path = await write(`${compression}.parquet`, VALUES, `COMPRESSION ${compression}`);
-    const { columns, rows: read } = await openParquet(await fileAt(path));
+    const { rows: read } = await openParquet(await fileAt(path));
     const rows = await all(read);
-    // DuckDB fills decimals up with zeros.
-    const found = rows.map(({ cells }) =>
-      cells.map((cell, at) => (columns[at] === 'decimal' ? `${cell}0` : cell)),
-    );
+    const found = rows.map(({ cells }) => cells);
     const sql = `SELECT COLUMNS(*)::VARCHAR FROM read_parquet('${path}')`;
     expect(found).toEqual(await withEngine(directory, (engine) => readRows(engine, sql)));
     expect(rows.map(({ line }) => line)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
   },
 );
+
+test('the schema is reported as declarations', async () => {
+  const path = await write('types', VALUES, 'COMPRESSION SNAPPY');
+  const { declared } = await openParquet(await fileAt(path));
+  const having = (wanted: string) =>
+    [...declared].filter(([, { type }]) => type === wanted).map(([name]) => name);
+  expect(having('timestamp')).toEqual(['micros', 'nanos', 'before', 'day']);
+  expect(having('bigint')).toEqual(['whole', 'small', 'unscaled', 'unsigned', 'unsigned32']);
+  expect(having('double')).toEqual(['double', 'float', 'decimal', 'negative', 'wide']);
+  expect(having('boolean')).toEqual(['truth']);
+  expect(having('varchar')).toEqual(['clock', 'place']);
+});
 
 test('UTC timestamps are marked as UTC, regardless of the zone of other times', async () => {
   const sql = `SELECT TIMESTAMPTZ '2026-12-18 09:00:00+01' AS t`;

@@ -8,6 +8,7 @@
  * previous one.
  */
 import { CSV_COLUMNS_MAX, CSV_ROW_BYTES_MAX, SHEET_ROWS_MAX } from '../../base/limits/formats.ts';
+import { isMissing } from '../column-profile.ts';
 import { dateText, serialDateMs } from './cell-dates.ts';
 import { CellText, unescaped } from './cell-strings.ts';
 import { type Attributes, type XmlHandler, XmlReader } from './xml-reader.ts';
@@ -19,12 +20,21 @@ export interface SheetContext {
   readonly is1904: boolean;
 }
 
+type CellKind = 'number' | 'string' | 'boolean' | 'date' | 'error';
+
+const KINDS: ReadonlyMap<string, CellKind> = new Map([
+  ['b', 'boolean'],
+  ['d', 'date'],
+  ['e', 'error'],
+]);
+
 /** A row with at least one value. Rows and columns are numbered from 1. */
 export interface SheetRow {
   readonly number: number;
   /** The column of each value, in ascending order. */
   readonly columns: readonly number[];
   readonly values: readonly string[];
+  readonly kinds: readonly CellKind[];
 }
 
 /** Yields the rows in batches, one for each chunk of the sheet's XML. */
@@ -56,6 +66,7 @@ class SheetHandler implements XmlHandler {
   #cell: Attributes | undefined;
   #columns: number[] = [];
   #values: string[] = [];
+  #kinds: CellKind[] = [];
   #rowChars = 0;
 
   constructor(context: SheetContext) {
@@ -97,8 +108,10 @@ class SheetHandler implements XmlHandler {
 
   #closeCell(): void {
     const text = this.#text.take();
-    const value = text === '' || this.#cell === undefined ? '' : this.#valueOf(text, this.#cell);
+    const cell = this.#cell;
     this.#cell = undefined;
+    if (text === '' || cell === undefined) return;
+    const value = this.#valueOf(text, cell);
     if (value === '') return;
     if (value === undefined) {
       throw new Error(`the cell in row ${this.#row}, column ${this.#column} is damaged`);
@@ -112,6 +125,13 @@ class SheetHandler implements XmlHandler {
     }
     this.#columns.push(this.#column);
     this.#values.push(value);
+    this.#kinds.push(this.#kindOf(cell));
+  }
+
+  #kindOf(cell: Attributes): CellKind {
+    const type = cell.get('t') || 'n';
+    if (type !== 'n') return KINDS.get(type) ?? 'string';
+    return this.#context.dateStyles[Number(cell.get('s'))] ? 'date' : 'number';
   }
 
   #closeRow(): void {
@@ -123,7 +143,11 @@ class SheetHandler implements XmlHandler {
     this.#row = this.#column = this.#rowChars = 0;
     if (this.#values.length === 0) return;
     if (number > SHEET_ROWS_MAX) throw new Error(`a sheet has more than ${SHEET_ROWS_MAX} rows`);
-    this.rows.push({ number, columns: this.#columns, values: this.#values });
+    // Formulas that are filled in below the table yield rows with nothing but errors.
+    if (this.#kinds.some((kind) => kind !== 'error')) {
+      this.rows.push({ number, columns: this.#columns, values: this.#values, kinds: this.#kinds });
+    }
+    this.#kinds = [];
     this.#columns = [];
     this.#values = [];
   }
@@ -146,7 +170,7 @@ class SheetHandler implements XmlHandler {
       case 'd':
         return dateText(Date.parse(text));
       case 'e':
-        return '';
+        return isMissing(text) ? text : '#N/A';
       default:
         return undefined;
     }

@@ -60,7 +60,10 @@ test.each(['', '<workbookPr date1904="1"/>'])(
         row.map((cell) => (cell instanceof Date ? dateText(cell.getTime())! : String(cell ?? ''))),
       ),
     );
-    expect(await sheetsIn(bytes)).toEqual([expected.join('')]);
+    // read-excel-file drops errors, which an import counts as missing-value markers.
+    const [found] = await sheetsIn(bytes);
+    expect(found).toContain('#N/A');
+    expect(found?.replace('#N/A', '')).toBe(expected.join(''));
   },
 );
 

@@ -14,7 +14,7 @@ import type { InnerFile } from '../rows.ts';
 import type { ArchiveEntry } from '../zip-archive.ts';
 import { readDateStyles } from './cell-dates.ts';
 import { readSharedStrings, unescaped } from './cell-strings.ts';
-import { measureSheet, type SheetLayout, sheetCsv } from './sheet-csv.ts';
+import { fieldTypes, measureSheet, type SheetLayout, sheetCsv } from './sheet-csv.ts';
 import { type SheetContext, sheetRows } from './sheet-rows.ts';
 import { readXml } from './xml-reader.ts';
 
@@ -53,6 +53,10 @@ export async function sheetsOf(entries: readonly ArchiveEntry[]): Promise<readon
       async *chunks() {
         layout ??= await measureSheet(rows());
         yield* sheetCsv(rows(), layout);
+      },
+      async fieldTypes(headerLine) {
+        layout ??= await measureSheet(rows());
+        return fieldTypes(layout, headerLine);
       },
     });
   }

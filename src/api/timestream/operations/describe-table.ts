@@ -12,8 +12,12 @@ export function describeTable({ catalog }: Needs<'catalog'>): Handler {
   return async (body, context) => {
     const { DatabaseName: database, TableName: table } = readRequest(body, REQUEST);
     context.caller.require('timestream:DescribeTable', tableResource({ database, table }));
+    const entry = catalog.forAccount(context.accountId).table({ database, table });
+    const { formerNames } = entry.schema;
     return stringifyExact({
-      Table: renderTable(catalog.forAccount(context.accountId).table({ database, table }), context),
+      Table: renderTable(entry, context),
+      // An extension for imports, which must know the names that writes still accept.
+      ...(formerNames.size > 0 && { FormerColumnNames: Object.fromEntries(formerNames) }),
     });
   };
 }
