@@ -2,9 +2,10 @@
  * Describes to the user how files will be parsed, and formats the questions about ambiguities.
  *
  *   plant.csv: CSV with semicolons, windows-1252 (guessed; override with --encoding)
- *     time       Datum    dates with the day first  (role and type guessed)
- *     dimension  site     from Site                 (role and name from the table)
- *     ignored    3 cells with 'NA' in Temp: a missing-value marker (override with --not-missing NA)
+ *     time       Datum    timestamp  (role and type guessed)
+ *     dimension  site     from Site  (role and name from the table)
+ *     times      dates with the day first, in UTC (override with --timezone)
+ *     ignored    3 cells with 'NA' in T: a missing-value marker (override with --not-missing NA)
  */
 import {
   type ColumnDecision,
@@ -67,7 +68,7 @@ export function describeMapping(
   const details = (...texts: readonly string[]) => texts.filter((text) => text !== '').join(', ');
   const timeNames = decisions.filter(({ role }) => role === 'time').map(({ column }) => column);
   const rows = [
-    ['time', timeNames.join(' and '), timeText(mapping, columns), sources(time.column)],
+    ['time', timeNames.join(' and '), 'timestamp', sources(time.column)],
     ...Object.entries(dimensions).map(([name, from]) => {
       if (typeof from === 'string') return ['dimension', name, renamed(name, from), sources(from)];
       if ('value' in from) return ['dimension', name, `'${from.value}' in all rows`, ''];
@@ -83,9 +84,10 @@ export function describeMapping(
     typeof measureName === 'string'
       ? ['measure name', `from ${measureName}`, '', sources(measureName)]
       : ['measure name', measureName.value, '', `(${nameSource})`],
-    ...(decimal === ',' ? [['numbers', markName(decimal), '', '']] : []),
   ];
   const remarks = [
+    ['times', timeText(mapping, columns)],
+    ...(decimal === ',' ? [['numbers', markName(decimal)]] : []),
     ...ignored.map((cells) => {
       const override = cells.flag === undefined ? '' : ` (override with ${cells.flag})`;
       return ['ignored', describeIgnoredCells(cells) + override];

@@ -121,7 +121,7 @@ describe('values in CSV', () => {
 
   test('every cell is stored, rejected or reported as ignored', async () => {
     const random = seededRandom(testSeed);
-    const pick = <T>(all: readonly T[]) => all[random.below(all.length)]!;
+    const pick = <T>(all: readonly T[]) => all[random.integer(all.length)]!;
     const kinds = [
       ['1.5', '2'],
       ['a', 'b'],
@@ -134,7 +134,7 @@ describe('values in CSV', () => {
     const stray = ['', 'NULL', 'NaN', '-', '-999', '-999 ms', 'unknown', 'ERR', '#REF!', '7 s'];
     for (let round = 0; round < 200; round++) {
       const kind = pick(kinds);
-      const cells = Array.from({ length: 12 }, () => pick(random.below(5) === 0 ? stray : kind));
+      const cells = Array.from({ length: 12 }, () => pick(random.integer(5) === 0 ? stray : kind));
       const { rows, rejected, ignored, questions } = await ofCsv(cells);
       if (questions.length > 0) continue;
       const stored = rows.filter((row) => 'v' in row).length;
