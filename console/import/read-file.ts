@@ -2,7 +2,7 @@
  * Reads dropped files in two passes, as `tessera import` reads files on disk: one to infer their
  * columns, and one to send their rows.
  */
-import { type IgnoredInput, isPacked, unpackFile } from '../../src/formats/api.ts';
+import { type IgnoredInput, type InnerFile, isPacked, unpackFile } from '../../src/formats/api.ts';
 import {
   FileError,
   type FileStore,
@@ -27,13 +27,13 @@ export async function tablesIn(file: File): Promise<readonly File[]> {
   try {
     const tables: File[] = [];
     const ignored: IgnoredInput[] = [];
-    for (const { name, chunks } of await unpackFile(file, ignored)) {
+    for (const { name, chunks, fieldTypes } of await unpackFile(file, ignored)) {
       const parts: BlobPart[] = [];
       for await (const chunk of chunks()) parts.push(chunk as BlobPart);
       const isPartitioned = Object.keys(partitionsOf(name)).length > 0;
       const table = new File(parts, isPartitioned ? name : name.replace(/^.*\//, ''));
       ignoredEntries.set(table, ignored);
-      tables.push(table);
+      tables.push(Object.assign(table, { fieldTypes }));
     }
     return tables.length > 0 ? tables : [file];
   } catch {
@@ -80,7 +80,14 @@ function storeOf(files: ReadonlyMap<string, File>): FileStore {
       const file = files.get(path);
       if (file === undefined) throw new FileError(`${path} no longer exists.`);
       const { size, lastModified: modifiedMs } = file;
-      return { name: path, size, modifiedMs, slice: (from, until) => file.slice(from, until) };
+      const { fieldTypes } = file as Pick<InnerFile, 'fieldTypes'>;
+      return {
+        name: path,
+        size,
+        modifiedMs,
+        fieldTypes,
+        slice: (from, until) => file.slice(from, until),
+      };
     },
     async *gunzip(packed) {
       const chunks = packed[Symbol.asyncIterator]();

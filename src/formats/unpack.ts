@@ -16,7 +16,7 @@ export async function tablesOf(
 ): Promise<readonly InnerFile[]> {
   try {
     const tables = await innerFiles(file, ignored);
-    return tables.map((table) => ({ name: table.name, chunks: () => checkedChunks(file, table) }));
+    return tables.map((table) => ({ ...table, chunks: () => checkedChunks(file, table) }));
   } catch (error) {
     throw unreadable(file, error);
   }

@@ -40,7 +40,8 @@ function checkColumns(mapping: Mapping, files: readonly SourceFile[]): void {
   // The columns of other files than CSV are known when they are read.
   if (!files.every(({ layout }) => layout !== undefined)) return;
   const columns = new Set(files.flatMap(columnsOf));
-  const missing = mappedColumns(mapping).find((name) => !columns.has(name));
+  const lower = new Set([...columns].map((name) => name.toLowerCase()));
+  const missing = mappedColumns(mapping).find((name) => !lower.has(name.toLowerCase()));
   if (missing === undefined || files.length === 0) return;
   throw usage(
     `there is no column ${missing}, which the mapping names, but ${[...columns].join(', ')}`,
@@ -63,6 +64,10 @@ export async function planOf(
     const { files, ignored } = await scanMappedFiles(localFiles, opened, explicit);
     printLayout(files, ignored);
     checkColumns(explicit, files);
+    if (flags.dryRun)
+      process.stderr.write(
+        `All columns are mapped as in ${flags.mapping ?? 'the manifest of the export'}.\n`,
+      );
     return { files, mapping: explicit };
   }
   const progress = new Progress(
@@ -93,7 +98,12 @@ export async function planOf(
     const clash = await findClash(localFiles, files, mapping);
     if (clash !== undefined) throw usage(clashQuestion(files, clash));
   }
-  process.stderr.write(`${describeMapping(mapping, profile.columns)}\n`);
+  const nameSource = flags.measureName
+    ? 'from a flag'
+    : shape?.measureName
+      ? 'from the table'
+      : 'the name of the table';
+  process.stderr.write(`${describeMapping(guess, profile.columns, nameSource)}\n`);
   if (flags.saveMapping !== undefined) {
     writeFileSync(flags.saveMapping, `${JSON.stringify(mapping, null, 2)}\n`);
   }
