@@ -22,7 +22,7 @@ export function printLayout(files: readonly SourceFile[], ignored: readonly Igno
   printIgnored(ignored);
 }
 
-/** Throws a usage error if the timestamps need a zone, and the files state an unclear one or two. */
+/** Throws a usage error if the timestamps need a zone, and the files state no single clear one. */
 export function checkStatedZones({ files, profile }: Survey, { time }: Mapping): void {
   const times = profile.columns.find(({ name }) => name === time.column)?.profile;
   if (times === undefined || !lacksZone(time, times)) return;

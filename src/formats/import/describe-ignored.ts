@@ -3,7 +3,7 @@ import type { IgnoredInput } from '../rows.ts';
 
 const LOCATIONS_LISTED_MAX = 10;
 
-/** Returns one line for each reason, such as `a.csv, 3 lines from line 1: text above the header`. */
+/** Returns one line for each reason, such as `line 1 of a.csv: text above the header`. */
 export function describeIgnored(
   ignored: readonly IgnoredInput[],
   showsFlags: boolean,

@@ -136,7 +136,7 @@ export async function openTable(
   return { ...file, kind, layout, ...encodingOf(decoding) };
 }
 
-/** Samples the text from a line onwards. The earlier lines are emptied, which keeps the numbering. */
+/** Samples the text from a line onwards. Earlier lines are emptied to keep the numbering. */
 async function sampleFrom(text: AsyncIterable<Uint8Array>, line: number) {
   const chunks: Uint8Array[] = [];
   let [breaks, previous, bytes] = [0, 0, 0];
