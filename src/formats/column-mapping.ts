@@ -36,7 +36,7 @@ export function measureEntry(
       column: name,
       type,
       ...(format !== undefined && format !== 'open' && { format }),
-      ...(zone !== undefined && zone !== (context.zone ?? 'UTC') && { zone }),
+      ...(zone !== undefined && zone !== (context.time.zone ?? 'UTC') && { zone }),
     };
   }
   if (!isNumeric(type)) return { column: name, type };

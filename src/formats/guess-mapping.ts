@@ -61,10 +61,10 @@ export function guessMapping(from: MappingInput): Guess {
   ];
   if ('why' in time || decimal === undefined || questions.length > 0) return { questions };
   const times = columns.find(({ name }) => name === time.column)?.profile;
-  const context = { ...from, count: times?.moments ?? 0, decimal, order, zone: time.zone };
+  const context = { ...from, count: times?.moments ?? 0, decimal, order, time };
   const sharesTimes = time.clock === undefined && times?.differs === false;
   const decisions = decideColumns(others, context, sharesTimes);
-  const mapping = mappingOf(time, { columns: others, decisions }, context);
+  const mapping = mappingOf(others, decisions, context);
   const problems = [
     ...others.flatMap((column, at) => columnQuestion(column, decisions[at]!, context) ?? []),
     ...tooManyColumns(Object.keys(mapping.dimensions).length, Object.keys(mapping.measures).length),
@@ -185,14 +185,11 @@ function withUniqueNames(
 }
 
 function mappingOf(
-  time: TimeColumn,
-  {
-    columns,
-    decisions,
-  }: { readonly columns: readonly SourceColumn[]; readonly decisions: readonly ColumnDecision[] },
+  columns: readonly SourceColumn[],
+  decisions: readonly ColumnDecision[],
   context: Context,
 ): Mapping {
-  const { hints, decimal } = context;
+  const { hints, decimal, time } = context;
   const dimensions = new Map<string, DimensionColumn>();
   const measures = new Map<string, MeasureColumn>();
   for (const [at, { role, name, type }] of decisions.entries()) {

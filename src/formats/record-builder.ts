@@ -7,7 +7,8 @@
 import { assert } from '../base/assert.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 import { isMissing } from './column-profile.ts';
-import { type Mapping, type NamedOrFixed, SINGLE_MEASURE } from './mapping.ts';
+import { respelled } from './column-spellings.ts';
+import { type Mapping, mappedColumns, type NamedOrFixed, SINGLE_MEASURE } from './mapping.ts';
 import { RepeatedHours, RowTimes, toUtc } from './row-times.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
 import { zoneNamed } from './zone-name.ts';
@@ -82,8 +83,9 @@ export class RecordBuilder {
     this.#isExact = isExact;
     this.#columns = columns;
     this.#width = columns.length;
+    const spellings = respelled(columns, mappedColumns(mapping));
     const field = (name: string, column: string, read: CellReader, type: ValueType): Field => {
-      const own = { name, column, read, type, at: columns.indexOf(column) };
+      const own = { name, column, read, type, at: spellings.indexOf(column) };
       this.#fields.push(own);
       return own;
     };

@@ -20,6 +20,7 @@ import { SINGLE_MEASURE } from './mapping.ts';
 import { hasRoleFlag, isIn, type MappingInput, tableColumnOf } from './mapping-input.ts';
 import { missingByFlags, wordsOf } from './missing-markers.ts';
 import type { DecimalMark } from './number-text.ts';
+import type { TimeColumn } from './time-mapping.ts';
 import { unclearZoneIn } from './zone-name.ts';
 
 type Claim = Partial<Pick<ColumnDecision, 'role' | 'type' | 'name' | 'ignored'>>;
@@ -27,8 +28,7 @@ type Claims = Partial<Record<Authority, Claim>>;
 
 export interface ColumnContext extends MappingInput, RowCounts {
   readonly decimal: DecimalMark;
-  /** The time zone of the time column. */
-  readonly zone: string | undefined;
+  readonly time: TimeColumn;
 }
 
 const MEASURE_NAME = 'measure_name';
@@ -156,7 +156,7 @@ function guessedType({ name, profile }: SourceColumn, context: ColumnContext): S
   if (!context.isExact && hasUnits(profile, missing)) return 'double';
   const type = guessType(profile, decimalMarkOf(profile, context.decimal), missing);
   // A timestamp in an unknown time zone could be off by hours, so it is stored as a string.
-  const isUnclear = context.zone === undefined && unclearZoneIn(name) !== undefined;
+  const isUnclear = context.time.zone === undefined && unclearZoneIn(name) !== undefined;
   return type === 'timestamp' && isUnclear && lacksZone({ format: 'iso' }, profile)
     ? 'varchar'
     : type;
@@ -195,7 +195,7 @@ function measureFlag(value: string): string {
 
 /** Sanitises a name: replaces characters and escapes prefixes that Timestream rejects. */
 function storableName(name: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: names must not contain these characters
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: names must not have them
   const plain = name.replace(/[":\u0000-\u001f\u2028\u2029]/g, '_');
   return /^(?:ts_|measure_value|measure_name|time$)/.test(plain) ? `_${plain}` : plain;
 }

@@ -1,6 +1,7 @@
 /** Reads an import file as bytes, text or rows, decompressing it if necessary. */
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import { joined } from '../bytes.ts';
+import { withSpellings } from '../column-spellings.ts';
 import { CsvRows } from '../csv-rows.ts';
 import { JsonRows } from '../json-rows.ts';
 import { unpackFile } from '../packed-file.ts';
@@ -14,7 +15,6 @@ import {
 } from '../rows.ts';
 import type { TextDecoding } from '../text-encoding.ts';
 import { withinUnpackedSize } from '../unpacked-size.ts';
-import { withSpellings } from './column-spellings.ts';
 import { FileError, type FileStore, storedBytes } from './file-store.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
