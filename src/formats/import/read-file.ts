@@ -2,6 +2,7 @@
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import { joined } from '../bytes.ts';
 import type { CsvLayout } from '../csv-layout.ts';
+import { withSpellings } from '../column-spellings.ts';
 import { CsvRows } from '../csv-rows.ts';
 import { UnpivotedRows } from '../csv-wide.ts';
 import { JsonRows } from '../json-rows.ts';
@@ -17,7 +18,6 @@ import {
 } from '../rows.ts';
 import type { TextDecoding } from '../text-encoding.ts';
 import { withinUnpackedSize } from '../unpacked-size.ts';
-import { withSpellings } from './column-spellings.ts';
 import { FileError, type FileStore, storedBytes } from './file-store.ts';
 import { FixedColumns } from './fixed-columns.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
