@@ -338,6 +338,7 @@ function withChoice(
     clock: { clockFormat: choice as 'hhmm' },
     repeated: { repeated: choice as 'first' },
     zone: { zone: choice },
+    zoneColumn: { zoneColumn: choice },
   };
   return { ...hints, time: { ...hints.time, ...(time[about] ?? { column: choice }) } };
 }

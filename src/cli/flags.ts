@@ -102,6 +102,7 @@ export interface ImportFlags extends EndpointFlags {
   readonly timeFormat?: TimeFormat;
   readonly timeOfDayFormat?: ClockFormat;
   readonly timezone?: string;
+  readonly timezoneColumn?: string;
   readonly repeatedHour?: 'first' | 'second';
   readonly missing?: string;
   readonly dimensions?: string;

@@ -61,10 +61,9 @@ function addReading(files: Command): void {
     .option('--time <column>', 'timestamp column')
     .addOption(choice('--time-format <format>', 'date order or epoch unit', TIME_FORMATS))
     .addOption(
-      aliasedFlag(
-        '--time-of-day-format <format>',
-        'format of a separate time-of-day column',
-      ).choices(CLOCK_FORMATS),
+      aliasedFlag('--time-of-day-format <format>', 'format of the time of day').choices(
+        CLOCK_FORMATS,
+      ),
     )
     .addOption(
       aliasedFlag('--timezone <name>', 'time zone of local times, e.g. Europe/Berlin').default(
@@ -72,6 +71,7 @@ function addReading(files: Command): void {
         'UTC',
       ),
     )
+    .option('--timezone-column <column>', 'column with the zone or UTC offset of each row, or none')
     .addOption(
       choice('--repeated-hour <which>', 'how to resolve ambiguous times when DST ends', [
         'first',

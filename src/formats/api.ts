@@ -45,6 +45,7 @@ export {
   type RepeatedHour,
   TIME_FORMATS,
   type TimeFormat,
+  timeNotes,
 } from './time-mapping.ts';
 export { readNanos, readTime } from './time-text.ts';
 export { type TimeZone, timeZone, UTC } from './time-zone.ts';

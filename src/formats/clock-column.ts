@@ -7,12 +7,14 @@
  *   dotted    14.30                              days      0.604167, as in spreadsheets
  *   counted   1 to 25: consecutive hours of the day, including across a DST change
  *   half-hours, quarter-hours   1 to 50, 1 to 100: the same, as in electricity markets
+ *   interval  08:00-08:15  08-09: its start      offset    08:00-05:00: with a UTC offset
  *
  * Most numeric columns are not times, so the column name must suggest a time and every value must
  * fit the format. If several formats fit, the user is asked.
  */
 import type { ColumnProfile } from './column-profile.ts';
 import { type DecimalMark, readNumber } from './number-text.ts';
+import { type HyphenMeaning, intervalStart, isBareInterval } from './time-interval.ts';
 import type { ClockFormat } from './time-mapping.ts';
 import { type ParsedWallClock, readClock } from './time-text.ts';
 
@@ -43,6 +45,10 @@ export function isCounted(format: ClockFormat | undefined): boolean {
   return format !== undefined && COUNTED[format] !== undefined;
 }
 
+export function hyphenMeaning(format: ClockFormat | undefined): HyphenMeaning | undefined {
+  return format === 'interval' || format === 'offset' ? format : undefined;
+}
+
 /** Whether a column's name suggests a time of day. */
 export function isClockName(name: string): boolean {
   return NAME.test(name) && !SPAN_NAME.test(name);
@@ -54,6 +60,9 @@ export function clockFormats(name: string, profile: ColumnProfile): readonly Clo
   const all = filled - doubtful;
   if (SPAN_NAME.test(name)) return [];
   if (clocks > 0 && clocks >= 2 * (all - clocks)) return ['text'];
+  // Without colons, ranges such as 10-14 are usually not times.
+  const isNamed = isClockName(name) || PART_NAME.test(name) || /^(?:hours|stunden)$/i.test(name);
+  if (isNamed && isBareInterval(profile.first?.text ?? '')) return ['interval'];
   if (all === 0 || Math.max(profile.numbers['.'], profile.numbers[',']) < all) return [];
   if (smallest < 0) return [];
   if (!isWhole) return withFraction(profile, all);
@@ -104,7 +113,10 @@ export function readClockCell(
   format: ClockFormat,
   decimal: DecimalMark,
 ): ParsedWallClock {
-  if (format === 'text') return readClock(text);
+  if (format === 'text' || format === 'interval' || format === 'offset') {
+    const start = intervalStart(text, hyphenMeaning(format));
+    return typeof start === 'string' ? readClock(start) : start;
+  }
   const number = readNumber(text, decimal) ?? readNumber(text, decimal === '.' ? ',' : '.');
   const value = Number(number);
   if (number === undefined || value < 0) return { fault: 'is no time of a day' };

@@ -9,8 +9,10 @@ import { DateOrders, DigitDates } from './date-order.ts';
 import { DistinctCount } from './distinct-count.ts';
 import { mayLackDigits, readNumber } from './number-text.ts';
 import type { DeclaredColumn, SampleCell } from './rows.ts';
+import { Intervals } from './time-interval.ts';
 import { CLOCK, MAYBE_TIME } from './time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from './time-text.ts';
+import { ZoneCells } from './zone-column.ts';
 
 /** Strings that mean a missing value in any column. */
 const MISSING =
@@ -121,6 +123,8 @@ export class ColumnProfile {
   /** Track the date formats that the integers fit, and the time-of-day formats that numbers fit. */
   readonly digits = new DigitDates();
   readonly clockNumbers = new ClockNumbers();
+  readonly intervals = new Intervals();
+  readonly zones = new ZoneCells();
   /** The first timestamp without a time zone. */
   zoneless: SampleCell | undefined;
   /** Counts distinct values, except fractional numbers, which are never identifiers. */
@@ -276,11 +280,13 @@ export class ColumnProfile {
       this.booleans++;
       return true;
     }
-    if (CLOCK.test(text)) {
+    this.zones.add(text);
+    const start = this.intervals.add(text, line);
+    if (CLOCK.test(start)) {
       this.clocks++;
       return true;
     }
-    return MAYBE_TIME.test(text) && this.#addTime(text, line);
+    return MAYBE_TIME.test(start) && this.#addTime(start, line);
   }
 
   #addTime(text: string, line: number): boolean {

@@ -61,7 +61,8 @@ export type DigitsForm = 'iso' | DateOrder;
 const DIGITS_FORMS: readonly DigitsForm[] = ['iso', 'ymd', 'dmy', 'mdy'];
 
 /** Digits-only dates with an optional time of day, distinguished by their length. */
-const LONG = /^((?:19|20)\d\d)(\d\d)(\d\d)(\d{2}|\d{4}|\d{6}|\d{9})?$/;
+// Earlier years count only for plain dates, because with an hour they look like current Unix times.
+const LONG = /^((?:19|20)\d\d|189\d|1[78]\d\d(?=\d{4}$))(\d\d)(\d\d)(\d{2}|\d{4}|\d{6}|\d{9})?$/;
 const SHORT = /^(\d\d)(\d\d)(\d\d)(\d{4}|\d{6})?$/;
 const YEAR_LAST = /^(\d\d)(\d\d)((?:19|20)\d\d)$/;
 

@@ -31,7 +31,7 @@ export interface FoundParts {
 
 export function findDateParts(columns: readonly SourceColumn[]): FoundParts | undefined {
   const year = columns.find(({ name, profile }) => {
-    const isFull = isWithin(profile, [1970, 2100]);
+    const isFull = isWithin(profile, [1678, 2100]);
     return PART_NAMES.year.test(name) && (isFull || isWithin(profile, [0, 99]));
   });
   if (year === undefined) return undefined;

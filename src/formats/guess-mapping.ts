@@ -12,7 +12,7 @@
 import { DIMENSIONS_PER_RECORD_MAX, MEASURES_PER_RECORD_MAX } from '../base/limits/write.ts';
 import type { StoredType } from '../base/types.ts';
 import type { ColumnProfile, SourceColumn } from './column-profile.ts';
-import { guessTime, lacksZone, type TimeHints } from './guess-time.ts';
+import { guessTime, isTimeDetail, lacksZone, type TimeHints } from './guess-time.ts';
 import {
   decimalMarkOf,
   guessDecimalMark,
@@ -100,7 +100,7 @@ export function guessMapping(from: GuessedFrom): Guess {
   const order = hintedOrder(hints) ?? shownOrder(columns.map(({ profile }) => profile));
   const settled = [...Object.keys(hints.dimensions), ...Object.keys(hints.measures)];
   const open = columns.filter(({ name }) => !isIn(settled, name));
-  const time = guessTime(open, { hints: hints.time, order, zone: from.zone });
+  const time = guessTime(open, { hints: hints.time, order, zone: from.zone, all: from.columns });
   const used = 'why' in time ? [] : timeColumns(time);
   const others = columns.filter(({ name }) => !used.includes(name));
   const profiles = others.map(({ profile }) => profile);
@@ -257,11 +257,12 @@ function roleOf(
   if (isRowNumber(name, profile)) return undefined;
   // Store it as a string: a timestamp in an unknown time zone could be off by hours.
   const isUnclear = by.time.zone === undefined && unclearZoneIn(name) !== undefined;
-  if (type === 'timestamp' && isUnclear && lacksZone({ format: 'iso' }, profile)) {
+  const isPerRow = by.time.zoneColumn !== undefined && zoneIn(name) === undefined;
+  if (type === 'timestamp' && (isUnclear || isPerRow) && lacksZone({ format: 'iso' }, profile)) {
     return { name: stored, type: 'varchar' };
   }
   // A new dimension would split the table's existing series.
-  if (table.length > 0) return { name: stored, type };
+  if (table.length > 0 || isTimeDetail(name, profile, by.time)) return { name: stored, type };
   return { name: stored, type: isDimension(name, type, profile, by) ? 'dimension' : type };
 }
 

@@ -4,15 +4,19 @@
  *   one column                  2026-12-18 08:00, 1797580800, 2026121808, 46374.333
  *   a date beside a clock       2026-12-18 and 08:00, 0800, 8 (clock-column.ts)
  *   parts in several columns    year, month, day, hour, minute
+ *   a start and an end          the start is the timestamp (time-interval.ts, time-pairs.ts)
  *
- * The time zone comes from the user, or else from a column name such as `time (UTC+2)`.
+ * The time zone comes from the user, or else from a column name such as `time (UTC+2)`, from a
+ * column of its own (zone-column.ts), or from the lines above the header.
  */
-import { clockFormats, isClockName, isCounted } from './clock-column.ts';
-import type { ColumnProfile, SourceColumn } from './column-profile.ts';
+import { clockFormats, hyphenMeaning, isClockName, isCounted } from './clock-column.ts';
+import { type ColumnProfile, SHEET_DAYS, type SourceColumn } from './column-profile.ts';
 import { findDateParts } from './date-parts.ts';
 import { guessTimeFormat, type Question } from './guess-types.ts';
 import type { ClockFormat, RepeatedHour, TimeColumn, TimeFormat } from './time-mapping.ts';
+import { partnerOf, sideOf, startAmong } from './time-pairs.ts';
 import type { DateOrder } from './time-text.ts';
+import { guessZoneColumn, hasRegions, isZoneColumn, type ZoneColumn } from './zone-column.ts';
 import { unclearZoneIn, zoneIn } from './zone-name.ts';
 
 export interface TimeHints {
@@ -21,6 +25,8 @@ export interface TimeHints {
   /** The format of the time-of-day column, if there is one. */
   readonly clockFormat?: ClockFormat | undefined;
   readonly zone?: string | undefined;
+  /** The column with each row's zone, optionally followed by `:unit`; or `none`. */
+  readonly zoneColumn?: string | undefined;
   readonly repeated?: RepeatedHour | undefined;
 }
 
@@ -30,6 +36,8 @@ export interface TimeContext {
   readonly order: DateOrder | undefined;
   /** The time zone stated in the lines above the header. */
   readonly zone: string | undefined;
+  /** All columns of the file, including those that the user has skipped or given a role. */
+  readonly all: readonly SourceColumn[];
 }
 
 /** Names of time columns, most reliable first. */
@@ -42,6 +50,9 @@ const NAMES = [
 const BEHIND_NAME = /\s*(?:[([,].*|[ _](?:utc|gmt|local)\b.*)$/i;
 /** Numeric formats that need a time-like column name, since such numbers are rarely timestamps. */
 const NEEDS_NAME: readonly (TimeFormat | 'open')[] = ['s', 'excel', 'dmy', 'mdy', 'ymd', 'open'];
+
+/** Smaller numbers in a time column are probably elapsed times rather than dates. */
+const EARLY_NUMBER_MIN = 10_000;
 
 interface Candidate {
   readonly column: SourceColumn;
@@ -64,9 +75,13 @@ export function guessTime(
   if (settled === 'open') return dateQuestion(column);
   const isDays = parts !== undefined || hasOnlyDays(column.profile, settled);
   const others = columns.filter((each) => each !== column && !parts?.columns.includes(each));
-  const clock = isDays ? clockOf(others, hints) : undefined;
+  const clock = isDays ? clockOf(column, others, hints) : hyphenOf(column, hints);
   if (clock !== undefined && 'why' in clock) return clock;
-  const zone = zoneOf([column.name, clock?.clock], context, column.profile);
+  const ofRows = zoneColumnOf(column, { format: settled, ...clock }, context);
+  if (ofRows !== undefined && 'why' in ofRows) return ofRows;
+  const names =
+    ofRows === undefined && clock?.clockFormat !== 'offset' ? [column.name, clock?.clock] : [];
+  const zone = zoneOf(names, context, column.profile);
   if (typeof zone === 'object') return zone;
   if (isCounted(clock?.clockFormat) && zone === undefined) return countedQuestion(column, clock!);
   return {
@@ -75,48 +90,76 @@ export function guessTime(
     ...(parts && { parts: parts.names }),
     format: settled,
     ...(zone !== undefined && { zone }),
+    ...ofRows,
     ...(hints.repeated !== undefined && { repeated: hints.repeated }),
   };
 }
 
 /** Whether a column's timestamps lack a time zone, so that one must be supplied. */
 export function lacksZone(
-  { format }: Pick<TimeColumn, 'format'>,
+  { format, clockFormat, zoneColumn }: Pick<TimeColumn, 'format' | 'clockFormat' | 'zoneColumn'>,
   { times, zoneless }: ColumnProfile,
 ): boolean {
+  if (clockFormat === 'offset' || zoneColumn !== undefined) return false;
   return !['s', 'ms', 'us', 'ns'].includes(format) && (times === 0 || zoneless !== undefined);
+}
+
+/**
+ * Whether a column only adds detail to the timestamp, as the other end of its interval or its UTC
+ * offset does. As a dimension, it would split each series.
+ */
+export function isTimeDetail(name: string, profile: ColumnProfile, time: TimeColumn): boolean {
+  if (name === time.zoneColumn) return !hasRegions(profile);
+  return profile.clocks > 0 && sideOf(name) !== undefined;
 }
 
 function named(columns: readonly SourceColumn[], context: TimeContext): Candidate | Question {
   const { hints } = context;
   const column = columns.find(({ name }) => name.toLowerCase() === hints.column?.toLowerCase());
   if (column === undefined) return timeQuestion(`There is no column ${hints.column}.`, columns);
-  const format = hints.format ?? guessTimeFormat(column.profile, context.order);
+  const isClock = column.profile.clocks > 0;
+  const format =
+    (isClock ? undefined : hints.format) ?? guessTimeFormat(column.profile, context.order);
   if (format !== undefined) return { column, format, score: 0 };
   // If the user named a time-of-day column, find the date column that it belongs to.
-  const dates = clockFormats(column.name, column.profile).length > 0 && best(columns, context);
-  return dates && !('why' in dates) ? dates : unreadable(column);
+  if (clockFormats(column.name, column.profile).length === 0) return unreadable(column);
+  const days = columns.filter(({ profile }) => guessTimeFormat(profile, context.order));
+  const partner = partnerOf(column, days);
+  const date = best(partner === undefined ? columns : [partner], context);
+  if (!('why' in date)) return date;
+  return days.length > 1 ? date : unreadable(column);
 }
 
-function best(columns: readonly SourceColumn[], { order }: TimeContext): Candidate | Question {
+function best(
+  columns: readonly SourceColumn[],
+  { order, hints }: TimeContext,
+): Candidate | Question {
   const candidates = columns.flatMap((column): readonly Candidate[] => {
     const format = guessTimeFormat(column.profile, order);
     const rank = rankOf(column.name);
     const isText = column.profile.times > 0;
     const needsName = !isText && NEEDS_NAME.includes(format ?? 'open');
     if (format === undefined || (rank === NAMES.length && needsName)) return [];
+    if (!isText && isZoneColumn(column)) return [];
     // Prefer timestamps in a known time zone to those in an unspecified local one.
     const isUnclear = unclearZoneIn(column.name) !== undefined;
     const score = 2 * (NAMES.length - rank) + (isText ? 1 : 0) - (isUnclear ? 0.5 : 0);
     return [{ column, format, score }];
   });
   const most = Math.max(...candidates.map(({ score }) => score));
-  const [first, second] = candidates.filter(({ score }) => score === most);
+  const top = candidates.filter(({ score }) => score === most);
+  const [first, second] = top;
   if (first === undefined) {
     const likely = columns.find(({ name }) => rankOf(name) < 2);
-    if (likely !== undefined && likely.profile.filled > 0) return unreadable(likely);
-    return timeQuestion('No column has times.', columns);
+    if (!likely?.profile.filled) return timeQuestion('No column has times.', columns);
+    const { format } = hints;
+    const isStated = format !== undefined && likely.profile.numbers['.'] > 0;
+    return isStated ? { column: likely, format, score: 0 } : unreadable(likely);
   }
+  // The start of an interval is preferred even if its end has the more typical name.
+  const starts = candidates.filter(({ column }) => sideOf(column.name) === 'start');
+  const start = startAmong([...new Set([...top, ...starts])].map(({ column }) => column));
+  if (start !== undefined) return starts.find(({ column }) => column === start)!;
   if (second === undefined) return first;
   const both = `${first.column.name} and ${second.column.name}`;
   return timeQuestion(
@@ -137,7 +180,18 @@ function timeQuestion(why: string, columns: readonly SourceColumn[]): Question {
 }
 
 function unreadable({ name, profile }: SourceColumn): Question {
-  const place = profile.text;
+  const { smallest, largest, text: place } = profile;
+  // The unit of a number is only evident from its size for recent times.
+  if (
+    place === undefined &&
+    Math.max(-smallest, largest) >= EARLY_NUMBER_MIN &&
+    smallest <= largest
+  ) {
+    const why = 'The unit of these numbers is ambiguous.';
+    const isDays = smallest > 0 && largest < SHEET_DAYS.until;
+    const choices = isDays ? ['excel', 's', 'ms'] : ['s', 'ms', 'us', 'ns'];
+    return { about: 'dates', column: name, place: profile.first, why, choices };
+  }
   const why = 'The times of this column cannot be read.';
   return { about: 'time', column: name, place, why, choices: [] };
 }
@@ -169,17 +223,21 @@ function countedQuestion({ name, profile }: SourceColumn, { clock }: Clock): Que
   return { about: 'zone', column: name, place: profile.zoneless, why, choices: [] };
 }
 
-type Clock = Pick<TimeColumn, 'clock' | 'clockFormat'>;
+type Clock = Pick<TimeColumn, 'clock' | 'clockFormat' | 'startClock'>;
 
 /** Finds the time-of-day column that accompanies a date column. */
-function clockOf(columns: readonly SourceColumn[], hints: TimeHints): Clock | Question | undefined {
+function clockOf(
+  date: SourceColumn,
+  columns: readonly SourceColumn[],
+  hints: TimeHints,
+): Clock | Question | undefined {
   const isNamed = ({ name }: SourceColumn) => name.toLowerCase() === hints.column?.toLowerCase();
   const found = columns.flatMap((column) => {
     const { name, profile } = column;
-    if (profile.filled === 0) return [];
+    if (profile.filled === 0 || (isZoneColumn(column) && !isNamed(column))) return [];
     const formats = clockFormats(name, profile);
     const isText = formats[0] === 'text';
-    const isPart = formats.length === 1 && isCounted(formats[0]);
+    const isPart = formats.length === 1 && (isCounted(formats[0]) || formats[0] === 'interval');
     if (!isText && !isPart && !isClockName(name) && !isNamed(column)) return [];
     return [
       {
@@ -189,18 +247,49 @@ function clockOf(columns: readonly SourceColumn[], hints: TimeHints): Clock | Qu
       },
     ];
   });
-  const [first, second] = found.toSorted((a, b) => b.rank - a.rank);
-  if (first === undefined) return undefined;
-  const { column, formats } = first;
-  if (first.rank === second?.rank) {
-    const names = [first, second].map((each) => each.column.name);
-    const why = `Columns ${names.join(' and ')} both seem to have the time of the day.`;
-    return { about: 'time', column: column.name, place: undefined, why, choices: names };
+  const most = Math.max(...found.map(({ rank }) => rank));
+  const top = found.filter(({ rank }) => rank === most).map(({ column }) => column);
+  if (top.length === 0) return undefined;
+  const readable = found.filter(({ formats }) => formats.length > 0).map(({ column }) => column);
+  const isPair = top.every(({ name }) => sideOf(name) !== undefined) || top.length > 1;
+  const paired = isPair ? (partnerOf(date, readable) ?? startAmong(readable)) : undefined;
+  const column = top.find(isNamed) ?? paired ?? (top.length === 1 ? top[0] : undefined);
+  if (column === undefined) {
+    const names = top.map(({ name }) => name);
+    const why = `Columns ${names.slice(0, 2).join(' and ')} both seem to have the time of the day.`;
+    return { about: 'time', column: names[0]!, place: undefined, why, choices: names };
   }
+  const formats = clockFormats(column.name, column.profile);
   const format = hints.clockFormat ?? (formats.length === 1 ? formats[0] : undefined);
-  if (format !== undefined)
-    return { clock: column.name, ...(format !== 'text' && { clockFormat: format }) };
-  return clockQuestion(column, formats);
+  if (format === undefined) return clockQuestion(column, formats);
+  const isSharedDate = sideOf(column.name) === 'end' && sideOf(date.name) !== 'end';
+  const start = isSharedDate ? startAmong(readable) : undefined;
+  const clock = { clock: column.name, ...(start && { startClock: start.name }) };
+  if (format !== 'text') return { ...clock, clockFormat: format };
+  const hyphen = hyphenOf(column, hints);
+  return hyphen !== undefined && 'why' in hyphen ? hyphen : { ...clock, ...hyphen };
+}
+
+/** Decides whether a column has intervals or UTC offsets, if it has either. */
+function hyphenOf({ name, profile }: SourceColumn, hints: TimeHints): Clock | Question | undefined {
+  const { meaning, ambiguous: place } = profile.intervals;
+  const clockFormat = hyphenMeaning(hints.clockFormat) ?? meaning;
+  if (clockFormat !== 'open') return clockFormat && { clockFormat };
+  const why = 'This can be an interval or a time with a UTC offset.';
+  return { about: 'clock', column: name, place, why, choices: ['interval', 'offset'] };
+}
+
+/** Finds the column with each row's zone, unless the zone of the timestamps is already known. */
+function zoneColumnOf(
+  column: SourceColumn,
+  time: Clock & Pick<TimeColumn, 'format'>,
+  { hints, all }: TimeContext,
+): ZoneColumn | Question | undefined {
+  if (!lacksZone(time, column.profile) || isCounted(time.clockFormat)) return undefined;
+  const isNamed = [column.name, time.clock ?? ''].some((name) => zoneIn(name) !== undefined);
+  if (hints.zoneColumn === undefined && (hints.zone !== undefined || isNamed)) return undefined;
+  const others = all.filter(({ name }) => name !== time.clock);
+  return guessZoneColumn(others, column, hints.zoneColumn);
 }
 
 function clockQuestion({ name, profile }: SourceColumn, choices: readonly ClockFormat[]): Question {

@@ -27,6 +27,7 @@ export interface Question {
     | 'columns'
     | 'clock'
     | 'repeated'
+    | 'zoneColumn'
     | 'zone';
   readonly column: string;
   readonly place: SampleCell | undefined;

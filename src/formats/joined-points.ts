@@ -58,9 +58,9 @@ export class JoinedPoints {
     }
     // Do not exhaust the iterator, because it would never resume.
     if (this.#points.size === 0) return undefined;
-    const [key, { line, text, record, values }] = this.#oldest.next().value!;
+    const [key, { line, text, record }] = this.#oldest.next().value!;
     this.#points.delete(key);
-    return { line, text, record: values.length === 0 ? null : record };
+    return { line, text, record };
   }
 }
 

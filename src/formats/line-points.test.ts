@@ -47,13 +47,15 @@ test.each([3, 1000])('points are read from chunks of %i bytes', (size) => {
   ]);
 });
 
-test('empty strings are omitted, because WriteRecords would reject them', () => {
+const NOTE = { Name: 'note', Value: '', Type: 'VARCHAR' };
+
+test('empty strings are values', () => {
   const lines =
     'cpu,host=a\\ b note="",load=1 1797580800000000000\ncpu,host=a\\ b note="" 1797580800000000000\n';
-  const MeasureValues = [{ Name: 'load', Value: '1', Type: 'DOUBLE' }];
+  const MeasureValues = [NOTE, { Name: 'load', Value: '1', Type: 'DOUBLE' }];
   expect(pointsOf(lines, 1000)).toEqual([
     [1, record({ MeasureValues, MeasureValueType: 'MULTI' })],
-    [2, null],
+    [2, record({ MeasureValues: [NOTE], MeasureValueType: 'MULTI' })],
   ]);
 });
 
@@ -84,12 +86,15 @@ cpu,host=a\\ b user=2i 1797580800000000000
   expect(isScattered(text)).toBe(true);
   for (const size of [5, 1000]) {
     expect(pointsOf(text, size, true)).toEqual([
-      [lines + 1, record({ MeasureValues: [idle('98.5'), user], MeasureValueType: 'MULTI' })],
+      [lines + 1, record({ MeasureValues: [idle('98.5'), NOTE, user], MeasureValueType: 'MULTI' })],
       [
         lines + 2,
         record({ MeasureValues: [idle('97')], MeasureValueType: 'MULTI' }, '1797580810000000000'),
       ],
-      [lines + 4, null],
+      [
+        lines + 4,
+        record({ MeasureValues: [NOTE], MeasureValueType: 'MULTI' }, '1797580820000000000'),
+      ],
     ]);
   }
 });

@@ -169,8 +169,7 @@ export class LinePoints {
       if (name === '') return `There is no field at ${quoted(text.slice(from))}.`;
       const value = this.#value(unescaped(name), written);
       if (typeof value === 'string') return value;
-      // WriteRecords rejects empty strings, so they are treated as absent fields.
-      if (value.Value !== '') values.set(value.Name, value);
+      values.set(value.Name, value);
       if (text[FIELD.lastIndex] !== ',') break;
       FIELD.lastIndex++;
     }
@@ -179,15 +178,13 @@ export class LinePoints {
     if (time === null) return `There is no timestamp at ${quoted(rest)}.`;
     if (time[1] === undefined) return 'The line has no timestamp.';
     const nanos = toNanos(time[1], this.#unit);
-    if (nanos === undefined) return 'The time is before 1970.';
     this.#noteFields(series, values);
-    if (values.size === 0 && this.#joined === undefined) return null;
     const { Dimensions, MeasureName } = series;
     return { Dimensions, MeasureName, ...measured([...values.values()]), Time: nanos };
   }
 
   #noteFields(series: KnownSeries, values: ReadonlyMap<string, Value>): void {
-    if (this.#isScattered || values.size === 0) return;
+    if (this.#isScattered) return;
     series.fields ??= [...values.keys()];
     this.#isScattered = !series.fields.some((name) => values.has(name));
   }
@@ -270,10 +267,11 @@ function unescapedTag(text: string): string {
 const DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
 
 /** By default, infers the coarsest unit that gives a time up to the year 2128, like InfluxDB 3. */
-function toNanos(timestamp: string, unit: TimeFormat | undefined): string | undefined {
-  if (timestamp.startsWith('-')) return undefined;
-  const size = Number(timestamp);
+function toNanos(timestamp: string, unit: TimeFormat | undefined): string {
+  const size = Math.abs(Number(timestamp));
   const guessed = size < 5e9 ? 's' : size < 5e12 ? 'ms' : size < 5e15 ? 'us' : 'ns';
   const digits = DIGITS[unit as keyof typeof DIGITS] ?? DIGITS[guessed];
-  return `${timestamp}${'0'.repeat(9 - digits)}`.replace(/^0+(?=\d)/, '');
+  return `${timestamp}${'0'.repeat(9 - digits)}`
+    .replace(/^-?0+$/, '0')
+    .replace(/^(-?)0+(?=\d)/, '$1');
 }

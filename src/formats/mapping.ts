@@ -64,6 +64,7 @@ export function mappedColumns({ time, dimensions, measureName, measures }: Mappi
     if (typeof each === 'string') return [each];
     return 'column' in each ? [each.column] : [];
   });
+  named.push(...[time.zoneColumn, time.startClock].filter((name) => name !== undefined));
   return [...timeColumns(time), ...named, ...Object.values(measures).map(({ column }) => column)];
 }
 

@@ -1,13 +1,13 @@
 /**
  * Parses row timestamps according to a mapping: from one column, from date and time-of-day columns,
- * or from separate date components.
+ * or from separate date components. Another column may hold the time zone.
  *
  * When DST ends, an hour repeats. The row order resolves the ambiguity: in an ascending series, a
  * time is the first occurrence until the clock jumps back, and the second after that. Rows must
  * therefore be read in order.
  */
 import type { CellStyle } from './cell-value.ts';
-import { isCounted, readClockCell } from './clock-column.ts';
+import { hyphenMeaning, isCounted, readClockCell } from './clock-column.ts';
 import type { DatePart, RepeatedHour, TimeColumn } from './time-mapping.ts';
 import {
   inZone,
@@ -16,10 +16,12 @@ import {
   type RowTime,
   type WallClockTime,
 } from './time-text.ts';
-import { shownReader } from './time-value.ts';
-import { UTC } from './time-zone.ts';
+import { wallClockReader } from './time-value.ts';
+import { type TimeZone, UTC } from './time-zone.ts';
+import { zoneReader } from './zone-column.ts';
 
 const DAY_SECONDS = 86_400;
+const HOUR_SECONDS = 3600;
 
 type Cells = readonly (string | null)[];
 
@@ -28,17 +30,25 @@ export class RowTimes {
   readonly #style: CellStyle;
   readonly #at: number;
   readonly #clock: number;
+  readonly #startClock: number;
   readonly #parts: readonly (readonly [DatePart, number])[];
   readonly #read: (text: string) => RowTime;
+  readonly #columns: readonly string[];
+  /** The index of the zone column, or -1 until a row contains it. */
+  #zoneAt = -1;
+  readonly #readZone: (text: string) => TimeZone | undefined;
 
   constructor(time: TimeColumn, columns: readonly string[], style: CellStyle) {
     this.#time = time;
     this.#style = style;
     this.#at = columns.indexOf(time.column);
     this.#clock = time.clock === undefined ? -1 : columns.indexOf(time.clock);
+    this.#startClock = time.startClock === undefined ? -1 : columns.indexOf(time.startClock);
     const parts = Object.entries(time.parts ?? {}) as [DatePart, string][];
     this.#parts = parts.map(([part, column]) => [part, columns.indexOf(column)]);
-    this.#read = shownReader(time.format, style);
+    this.#read = wallClockReader(time.format, style, hyphenMeaning(time.clockFormat));
+    this.#columns = columns;
+    this.#readZone = zoneReader(time);
   }
 
   /** Returns the row's timestamp as written, for error messages. */
@@ -48,6 +58,21 @@ export class RowTimes {
   }
 
   shown(cells: Cells): RowTime {
+    const time = this.#wallClockOf(cells);
+    const { zoneColumn } = this.#time;
+    if (zoneColumn === undefined || !('seconds' in time) || time.offset !== undefined) return time;
+    if (this.#zoneAt < 0) this.#zoneAt = this.#columns.indexOf(zoneColumn);
+    const text = cells[this.#zoneAt] ?? '';
+    if (text === '') {
+      const fault = `has no time zone in column ${zoneColumn}`;
+      return this.#time.zone === undefined ? { fault } : time;
+    }
+    const zone = this.#readZone(text);
+    if (zone !== undefined) return { seconds: time.seconds, fraction: time.fraction, zone };
+    return { fault: `has an unknown or ambiguous time zone in column ${zoneColumn}` };
+  }
+
+  #wallClockOf(cells: Cells): RowTime {
     const date = cells[this.#at] ?? '';
     const day = this.#time.parts === undefined ? this.#read(date) : this.#dayOf(cells, date);
     if (this.#clock < 0 || !('seconds' in day)) return day;
@@ -57,7 +82,15 @@ export class RowTimes {
     const clock = readClockCell(text, this.#time.clockFormat ?? 'text', this.#style.decimal);
     if ('fault' in clock) return clock;
     if (isCounted(this.#time.clockFormat)) return hourOfDay(day, clock, this.#style);
-    return { ...clock, seconds: day.seconds + clock.seconds };
+    const days = this.#startClock >= 0 && this.#passesMidnight(cells, clock) ? 1 : 0;
+    return { ...clock, seconds: day.seconds + days * DAY_SECONDS + clock.seconds };
+  }
+
+  /** When DST ends, an interval can end up to an hour before its start on the same day. */
+  #passesMidnight(cells: Cells, end: WallClockTime): boolean {
+    const { clockFormat = 'text' } = this.#time;
+    const start = readClockCell(cells[this.#startClock] ?? '', clockFormat, this.#style.decimal);
+    return 'seconds' in start && start.seconds - end.seconds > HOUR_SECONDS;
   }
 
   #dayOf(cells: Cells, yearText: string): ParsedWallClock {
@@ -130,10 +163,11 @@ export class RepeatedHours {
 /** Converts a time to UTC. `isSecond` is called only for ambiguous local times. */
 export function toUtc(
   time: RowTime,
-  { zone }: CellStyle,
+  style: CellStyle,
   isSecond: (wallClock: WallClockTime) => boolean | undefined,
 ): ReadTime {
   if ('nanos' in time || 'fault' in time) return time;
+  const zone = time.zone ?? style.zone;
   const isRepeated = time.offset === undefined && zone.isRepeated?.(time.seconds) === true;
   const second = isRepeated && isSecond(time);
   if (second === undefined) return { fault: `comes twice in ${zone.name}, in too many series` };

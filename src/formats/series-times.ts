@@ -16,14 +16,15 @@ import type { Mapping } from './mapping.ts';
 import { RowTimes } from './row-times.ts';
 import type { KeptRow } from './table-profile.ts';
 import type { RepeatedHour } from './time-mapping.ts';
-import { UTC } from './time-zone.ts';
+import { type TimeZone, UTC } from './time-zone.ts';
 import { zoneNamed } from './zone-name.ts';
 
 interface TimedRow {
   readonly line: number;
   readonly text: string;
   /** The local time, in seconds. */
-  readonly shown: number;
+  readonly local: number;
+  readonly zone: TimeZone;
   /** All values of the row. */
   readonly cells: string;
 }
@@ -39,7 +40,6 @@ export function checkSeriesTimes(
   rows: readonly KeptRow[],
 ): Question | RepeatedHour | undefined {
   const { time } = mapping;
-  const zone = (time.zone === undefined ? UTC : zoneNamed(time.zone)) ?? UTC;
   const files = [...new Set(rows.map(({ columns }) => columns))].map((columns) => {
     const own = rows.filter((row) => row.columns === columns);
     return seriesOf(mapping, columns, own);
@@ -48,12 +48,12 @@ export function checkSeriesTimes(
   const missing = time.clock === undefined ? missingClock(mapping, all) : undefined;
   if (missing !== undefined) return missing;
   if (time.repeated !== undefined) return undefined;
-  const isRepeated = (shown: number) => zone.isRepeated?.(shown) === true;
   const order = orderOf(all);
   for (const series of all) {
-    const open = openHour(series, order, isRepeated);
+    const open = openHour(series, order);
     if (open === undefined) continue;
-    const winter = offsetText(open.shown - (zone.toUtc(open.shown, true) ?? open.shown));
+    const { zone } = open;
+    const winter = offsetText(open.local - (zone.toUtc(open.local, true) ?? open.local));
     const why =
       `This time came twice in ${zone.name}, as clocks were put back, and the order of the rows does ` +
       `not tell which one it is. If the clock of the file was not put back, its zone is ${winter}.`;
@@ -61,17 +61,22 @@ export function checkSeriesTimes(
     const choices = ['first', 'second'];
     return { about: 'repeated', column: time.column, place: { line, text }, why, choices };
   }
-  return order === 'falling' && all.flat().some(({ shown }) => isRepeated(shown))
-    ? order
-    : undefined;
+  // The sample has the rows around a repeated hour only for zones that were known in advance.
+  const mayRepeat = time.zoneColumn !== undefined || all.flat().some(isRepeated);
+  return order === 'falling' && mayRepeat ? order : undefined;
 }
 
-/** Groups the rows by series, skipping those whose timestamp is invalid or has its own zone. */
+function isRepeated({ zone, local }: TimedRow): boolean {
+  return zone.isRepeated?.(local) === true;
+}
+
+/** Groups the rows by series, skipping those whose timestamp is invalid or has a UTC offset. */
 function seriesOf(
   { time, dimensions, measureName, decimal = '.' }: Mapping,
   columns: readonly string[],
   rows: readonly KeptRow[],
 ): readonly Series[] {
+  const fileZone = (time.zone === undefined ? UTC : zoneNamed(time.zone)) ?? UTC;
   const style: CellStyle = { decimal, zone: UTC, isExact: false };
   const times = new RowTimes(time, columns, style);
   const names = [...Object.values(dimensions), measureName].flatMap((from) => {
@@ -80,26 +85,27 @@ function seriesOf(
   });
   const series = new Map<string, TimedRow[]>();
   for (const { line, cells } of rows) {
-    const shown = times.shown(cells);
-    if (!('seconds' in shown) || shown.offset !== undefined) continue;
+    const parsed = times.shown(cells);
+    if (!('seconds' in parsed) || parsed.offset !== undefined) continue;
     const key = JSON.stringify(names.map((at) => cells[at] ?? null));
     const own = series.get(key) ?? [];
     series.set(key, own);
     const text = times.textOf(cells);
-    own.push({ line, text, shown: shown.seconds, cells: JSON.stringify(cells) });
+    const { seconds, zone = fileZone } = parsed;
+    own.push({ line, text, zone, local: seconds, cells: JSON.stringify(cells) });
   }
   return [...series.values()];
 }
 
 function missingClock({ time }: Mapping, all: readonly Series[]): Question | undefined {
-  if (!all.every((series) => series.every(({ shown }) => shown % DAY_SECONDS === 0))) {
+  if (!all.every((series) => series.every(({ local }) => local % DAY_SECONDS === 0))) {
     return undefined;
   }
   for (const series of all) {
     const days = new Map<number, string>();
-    for (const { line, text, shown, cells } of series) {
-      const known = days.get(shown);
-      days.set(shown, cells);
+    for (const { line, text, local, cells } of series) {
+      const known = days.get(local);
+      days.set(local, cells);
       if (known === undefined || known === cells) continue;
       const why =
         `Line ${line} has another row of the same series for ${text}, and no column is known to have ` +
@@ -115,31 +121,27 @@ function orderOf(all: readonly Series[]): 'rising' | 'falling' {
   let sum = 0;
   for (const series of all) {
     for (let at = 1; at < series.length; at++) {
-      sum += Math.sign(series[at]!.shown - series[at - 1]!.shown);
+      sum += Math.sign(series[at]!.local - series[at - 1]!.local);
     }
   }
   return sum < 0 ? 'falling' : 'rising';
 }
 
 /** Returns the first row of a series whose ambiguous time cannot be resolved. */
-function openHour(
-  series: Series,
-  order: 'rising' | 'falling',
-  isRepeated: (shown: number) => boolean,
-): TimedRow | undefined {
+function openHour(series: Series, order: 'rising' | 'falling'): TimedRow | undefined {
   const hours = new Map<number, TimedRow[]>();
   for (const row of series) {
-    if (!isRepeated(row.shown)) continue;
-    const day = Math.floor(row.shown / DAY_SECONDS);
+    if (!isRepeated(row)) continue;
+    const day = Math.floor(row.local / DAY_SECONDS);
     const hour = hours.get(day);
     if (hour === undefined) hours.set(day, [row]);
     else hour.push(row);
   }
   if (hours.size === 0) return undefined;
   const forward = order === 'rising' ? 1 : -1;
-  const isMixed = isUnordered(series, forward, isRepeated);
+  const isMixed = isUnordered(series, forward);
   for (const rows of hours.values()) {
-    const steps = rows.slice(1).map(({ shown }, at) => forward * (shown - rows[at]!.shown));
+    const steps = rows.slice(1).map(({ local }, at) => forward * (local - rows[at]!.local));
     const turns = steps.filter((step) => step <= 0);
     const isSure = turns.length === 1 && (turns[0] !== 0 || isHourly(series, rows[0]!));
     if (!isSure || isMixed) return rows[0];
@@ -148,18 +150,14 @@ function openHour(
 }
 
 /** Whether the series has a row for the hour before or after this one. */
-function isHourly(series: Series, { shown }: TimedRow): boolean {
-  return series.some((row) => Math.abs(row.shown - shown) === HOUR_SECONDS);
+function isHourly(series: Series, { local }: TimedRow): boolean {
+  return series.some((row) => Math.abs(row.local - local) === HOUR_SECONDS);
 }
 
 /** Whether the series is also out of order outside the repeated hour. */
-function isUnordered(
-  series: Series,
-  forward: number,
-  isRepeated: (shown: number) => boolean,
-): boolean {
-  const sure = series.filter(({ shown }) => !isRepeated(shown));
-  return sure.some(({ shown }, at) => at > 0 && forward * (shown - sure[at - 1]!.shown) < 0);
+function isUnordered(series: Series, forward: number): boolean {
+  const sure = series.filter((row) => !isRepeated(row));
+  return sure.some(({ local }, at) => at > 0 && forward * (local - sure[at - 1]!.local) < 0);
 }
 
 function offsetText(seconds: number): string {

@@ -74,7 +74,7 @@ test.each([
   ['2026-12-18 25:00', 'is no time of a day'],
   ['2026-12-18 24:30', 'is no time of a day'],
   ['2026-12-18 08:00 CET', /^has the zone 'CET'/],
-  ['1969-12-31', 'is before 1970'],
+  ['1669-12-31', 'is outside the range'],
   ['press-1', 'is not a time'],
   ['Fri Dec 18 08:00:00 MEZ 2026', /^has the zone 'MEZ'/],
   ['2026-12-18 08:00.5', /^has the zone '\.5'/],

@@ -1,5 +1,5 @@
 /**
- * Parses timestamps in common formats into decimal epoch nanoseconds, as WriteRecords expects.
+ * Parses timestamps in common formats into decimal epoch nanoseconds, negative before 1970.
  *
  *   2026-12-18T08:00:00.5Z   2026-12-18 08:00   20261218T080000   2026/12/18 08:00:00 +0100
  *   18.12.2026 08:00         12/18/2026 8:00 AM       Fri, 18 Dec 2026 08:00:00 GMT
@@ -9,6 +9,7 @@
  * the day comes first. Times without a zone are interpreted in the given zone.
  */
 import { assert } from '../base/assert.ts';
+import { type HyphenMeaning, intervalStart } from './time-interval.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
 
 /** The component order of dates that do not start with a four-digit year. */
@@ -36,8 +37,6 @@ const HOUR = /^(?:[T_\s]\s*)?(\d{1,2})\s*(?:([AaPp])\.?[Mm]\.?)?(?:\s*(Z|UTC|[+-
 /** `14h30`, `14h`, `14h30m05s` and `14 h 30`. */
 const HOUR_WITH_UNIT =
   /(\d{1,2}) ?[hH](?: ?(\d{2})(?: ?m(?:in)?)?(?: ?(\d{2}) ?s?)?)?(?![A-Za-z\d])/;
-/** A time range, whose start is used as the timestamp. */
-const UNTIL = /^(.*\d:\d{2}\S*) +(?:-|\u2013|to|bis) +\d[\d./-]*(?: +|T)?[\d:.]+$/;
 /** Six digits of a time of day, followed directly by fractional seconds. */
 const LONG_CLOCK = /^(\d{6})(\d{3}|\d{6}|\d{9})$/;
 const YEAR_FIRST = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})(?!\d)/;
@@ -76,6 +75,8 @@ export interface WallClockTime {
   readonly offset?: number | undefined;
   /** Whether it is a date without a time of day. */
   readonly isDay?: boolean;
+  /** The time zone, if the row states one in another column. */
+  readonly zone?: TimeZone;
 }
 export type ParsedWallClock = WallClockTime | { readonly fault: string };
 /** A wall-clock time, or epoch nanoseconds if the text does not depend on a time zone. */
@@ -127,6 +128,7 @@ const LETTER_T = 0x54;
 const LETTER_Z = 0x5a;
 const ZERO = 0x30;
 const FRACTION = /^\d{1,9}$/;
+const DATE_CHARS = 10;
 const PLAIN_DATE = /^\d{4}-\d{2}-\d{2}$/;
 
 /** Parses two digits. Returns NaN if either character is not a digit. */
@@ -137,10 +139,15 @@ function pairAt(text: string, at: number): number {
 }
 
 /** Parses a date and an optional time of day, without applying a time zone. */
-export function readWallClockTime(written: string, order: DateOrder | undefined): ParsedWallClock {
+export function readWallClockTime(
+  written: string,
+  order: DateOrder | undefined,
+  hyphen?: HyphenMeaning,
+): ParsedWallClock {
   const plain = readPlainTime(written);
   if (plain !== undefined) return plain;
-  const text = written.length > 20 ? written.replace(UNTIL, '$1') : written;
+  const text = written.length > DATE_CHARS ? intervalStart(written, hyphen) : written;
+  if (typeof text !== 'string') return text;
   const date = readDate(text, order);
   if (typeof date === 'string') {
     const [, day, time, suffix = '', last] = YEAR_LAST.exec(text) ?? [];
@@ -148,7 +155,8 @@ export function readWallClockTime(written: string, order: DateOrder | undefined)
   }
   const { year, month, day, length } = date;
   if (!isDay(date)) return { fault: 'is no day of the calendar' };
-  const midnight = Date.UTC(year, month - 1, day) / 1000;
+  // Date.UTC() would take the year 0001 for 1901.
+  const midnight = new Date(0).setUTCFullYear(year, month - 1, day) / 1000;
   const rest = text.slice(length);
   if (rest.trim() === '') return { seconds: midnight, fraction: '', isDay: true };
   const clock = readClock(rest);
@@ -220,7 +228,7 @@ function digitsDate(text: string, order: DateOrder): FoundDate | undefined {
   if (!isLong && ![6, 10, 12].includes(text.length)) return undefined;
   const date = text.slice(0, isLong ? 8 : 6);
   const found = orderedDate([date, date.slice(0, 2), '', date.slice(2, 4), date.slice(4)], order);
-  const isPossible = typeof found !== 'string' && isDay(found) && found.year >= 1970;
+  const isPossible = typeof found !== 'string' && isDay(found) && found.year >= 1900;
   return isPossible && found.year < 2100 && !(isLong && order === 'ymd') ? found : undefined;
 }
 
@@ -281,6 +289,7 @@ function offsetOf(text: string): number | undefined {
 export function inZone(wallClock: ParsedWallClock, zone: TimeZone, isSecond = false): ReadTime {
   if ('fault' in wallClock) return wallClock;
   const { seconds: local, fraction, offset } = wallClock;
+  if (!(Math.abs(local) < 2 * SECONDS_MAX)) return OUT_OF_RANGE;
   const seconds = offset === undefined ? zone.toUtc(local, isSecond) : local - offset;
   if (seconds === undefined) {
     return { fault: `does not exist in ${zone.name}, where clocks were put forward` };
@@ -288,8 +297,16 @@ export function inZone(wallClock: ParsedWallClock, zone: TimeZone, isSecond = fa
   return nanosOf(seconds, fraction);
 }
 
+/** Within this distance from 1970, every fraction of a second fits 64-bit nanoseconds. */
+const SECONDS_MAX = 9_223_372_036;
+const OUT_OF_RANGE = { fault: 'is outside the range of timestamps, 1677-09-21 to 2262-04-11' };
+
 function nanosOf(seconds: number, fraction: string): ReadTime {
-  if (seconds < 0) return { fault: 'is before 1970' };
-  if (seconds === 0) return { nanos: fraction.padEnd(9, '0').replace(/^0+(?=\d)/, '') };
-  return { nanos: `${seconds}${fraction.padEnd(9, '0')}` };
+  const digits = fraction.padEnd(9, '0');
+  if (seconds > 0 && seconds < SECONDS_MAX) return { nanos: `${seconds}${digits}` };
+  return checkedNanos(BigInt(seconds) * 1_000_000_000n + BigInt(digits));
+}
+
+export function checkedNanos(nanos: bigint): ReadTime {
+  return BigInt.asIntN(64, nanos) === nanos ? { nanos: String(nanos) } : OUT_OF_RANGE;
 }

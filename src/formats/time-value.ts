@@ -2,8 +2,10 @@
 import { wholeTime } from './clock-column.ts';
 import { SHEET_DAYS } from './column-profile.ts';
 import { type DecimalMark, mayLackDigits, readNumber } from './number-text.ts';
+import type { HyphenMeaning } from './time-interval.ts';
 import type { TimeFormat } from './time-mapping.ts';
 import {
+  checkedNanos,
   inZone,
   type ParsedWallClock,
   type ReadTime,
@@ -34,7 +36,7 @@ export function timeReader(
   format: TimeFormat,
   style: TimeStyle,
 ): (text: string) => string | { readonly fault: string } {
-  const read = shownReader(format, style);
+  const read = wallClockReader(format, style);
   return (text) => {
     const time = read(text);
     return asValue('seconds' in time ? inZone(time, style.zone) : time);
@@ -42,9 +44,10 @@ export function timeReader(
 }
 
 /** Parses a wall-clock time without applying a time zone. */
-export function shownReader(
+export function wallClockReader(
   format: TimeFormat,
   { decimal }: Pick<TimeStyle, 'decimal'>,
+  hyphen?: HyphenMeaning,
 ): (text: string) => RowTime {
   // Timestamps may use a different decimal mark than measures. For Excel days it is unambiguous.
   const other = decimal === '.' ? ',' : '.';
@@ -55,7 +58,7 @@ export function shownReader(
     return (text) => readUnits(text, decimal, UNIT_DIGITS[format]);
   }
   const order = format === 'iso' ? undefined : format;
-  return (text) => readWallClockTime(text, order);
+  return (text) => readWallClockTime(text, order, hyphen);
 }
 
 function asValue(read: ReadTime): string | { readonly fault: string } {
@@ -69,11 +72,10 @@ function readUnits(text: string, decimal: DecimalMark, digits: number): ReadTime
   if (mayLackDigits(text)) {
     return { fault: 'has lost digits, as a spreadsheet does when it saves long numbers' };
   }
-  const [, whole = '', fraction = ''] = /^(\d+)(?:\.(\d+))?$/.exec(number) ?? [];
-  if (whole === '') return { fault: 'is before 1970' };
+  const [, whole, fraction = ''] = /^(-?\d{1,30})(?:\.(\d+))?$/.exec(number) ?? [];
+  if (whole === undefined) return { fault: 'is not a time' };
   const missing = 9 - digits;
-  const nanos = `${whole}${fraction.slice(0, missing).padEnd(missing, '0')}`;
-  return { nanos: nanos.replace(/^0+(?=\d)/, '') };
+  return checkedNanos(BigInt(`${whole}${fraction.slice(0, missing).padEnd(missing, '0')}`));
 }
 
 const MS_PER_DAY = 86_400_000;
@@ -81,7 +83,11 @@ const MS_PER_DAY = 86_400_000;
 function readSheetTime(number: string | undefined): ParsedWallClock {
   if (number === undefined) return { fault: 'is not a number of days' };
   const decimals = number.split('.')[1]?.length ?? 0;
-  const ms = wholeTime((Number(number) - SHEET_DAYS.from) * MS_PER_DAY, decimals);
+  const serial = Number(number);
+  if (serial >= 0 && serial < 1) return { fault: 'has no date' };
+  // Excel counts 29 February 1900, which did not exist.
+  const days = serial >= 1 && serial < 60 ? serial + 1 : serial;
+  const ms = wholeTime((days - SHEET_DAYS.from) * MS_PER_DAY, decimals);
   const seconds = Math.floor(ms / 1000);
   return { seconds, fraction: String(ms - seconds * 1000).padStart(3, '0') };
 }

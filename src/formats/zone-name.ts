@@ -34,6 +34,7 @@ const OFFSETS: Readonly<Record<string, number>> = {
   AEDT: 660,
   NZST: 720,
   NZDT: 780,
+  ADT: -180,
   EST: -300,
   EDT: -240,
   CDT: -300,
@@ -86,6 +87,20 @@ export function zoneIn(text: string): string | undefined {
   return letters.flatMap((each) => lettersZone(each)?.name ?? [])[0];
 }
 
+/** Parses a cell that holds only a zone. Unlike in zoneNamed(), `CET` is a fixed offset. */
+export function zoneOfCell(text: string): TimeZone | undefined {
+  if (/^(?:UTC|GMT|Z)$/i.test(text)) return UTC;
+  if (/^[A-Za-z]+$/.test(text)) return lettersZone(text);
+  const clock = /^([+\u2212-]?)(\d{1,2}:\d{2})(?::00)?$/.exec(text);
+  if (clock !== null) return zoneNamed(`${clock[1] || '+'}${clock[2]}`);
+  const region = REGIONS.find(([pattern]) => pattern.test(text))?.[1];
+  if (region !== undefined) return timeZone(region);
+  const isName = /^[A-Za-z]+\/[\w/+-]+$/.test(text);
+  if (isName) return timeZone(text);
+  const offset = text.replaceAll(' ', '');
+  return /^(?:UTC|GMT)?[+\u2212-]\d/i.test(offset) ? zoneNamed(offset) : undefined;
+}
+
 /** Returns the ambiguous time zone reference in a text, such as `local`, if there is one. */
 export function unclearZoneIn(text: string): string | undefined {
   return zoneIn(text) === undefined ? UNCLEAR.exec(text)?.[0] : undefined;
@@ -93,16 +108,16 @@ export function unclearZoneIn(text: string): string | undefined {
 
 function lettersZone(letters: string): TimeZone | undefined {
   const minutes = OFFSETS[letters.toUpperCase()];
-  return minutes === undefined ? undefined : fixed(minutes);
+  return minutes === undefined ? undefined : fixedZone(minutes);
 }
 
 function offsetZone([, sign, hours, minutes = '0']: RegExpExecArray): TimeZone | undefined {
   const ahead = Number(hours) * 60 + Number(minutes);
   if (ahead > 15 * 60) return undefined;
-  return fixed(sign === '+' ? ahead : -ahead);
+  return fixedZone(sign === '+' ? ahead : -ahead);
 }
 
-function fixed(minutes: number): TimeZone {
+export function fixedZone(minutes: number): TimeZone {
   if (minutes === 0) return UTC;
   const size = Math.abs(minutes);
   const digits = (value: number) => String(value).padStart(2, '0');

@@ -12,6 +12,7 @@ import {
   type Question,
   type SourceColumn,
   type TimeFormat,
+  timeNotes,
 } from '../../formats/api.ts';
 import type { SourceFile } from '../../formats/import/api.ts';
 import { aligned, printable } from '../inspect/text.ts';
@@ -67,7 +68,7 @@ export function describeMapping(mapping: Mapping, columns: readonly SourceColumn
     ' and ',
   );
   const rows = [
-    ['time', from, FORMAT_NAMES[time.format] + zone],
+    ['time', from, FORMAT_NAMES[time.format] + zone + timeNotes(time)],
     ...Object.entries(dimensions).map(([name, from]) => {
       if (typeof from === 'string') return ['dimension', name, renamed(name, from)];
       if ('value' in from) return ['dimension', name, `'${from.value}' in all rows`];
@@ -113,6 +114,7 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   clock: '--time-of-day-format',
   repeated: '--repeated-hour',
   zone: '--timezone',
+  zoneColumn: '--timezone-column',
   place: '',
   columns: '',
 };

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { paginateQuery, type TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
-import { quotedText } from '../../base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import { readRows } from '../../engine/api.ts';
 import {
   type ColumnHead,
@@ -17,7 +17,13 @@ import {
 } from '../../formats/api.ts';
 import { datumText, typeName } from '../datum.ts';
 import { withEngine } from './local-engine.ts';
-import { csvWriter, jsonWriter, pointWriter, type RowWriter } from './row-writers.ts';
+import {
+  csvWriter,
+  jsonWriter,
+  pointWriter,
+  type RowWriter,
+  stagingWriter,
+} from './row-writers.ts';
 
 export interface ExportedRows {
   readonly client: TimestreamQueryClient;
@@ -79,7 +85,7 @@ async function* linesOf(
 function writerOf({ kind, mapping }: ExportedRows, columns: readonly ColumnHead[]): RowWriter {
   if (kind === 'json') return jsonWriter(columns);
   if (kind === 'lines' && mapping !== undefined) return pointWriter(columns, mapping);
-  return csvWriter(columns);
+  return kind === 'parquet' ? stagingWriter(columns) : csvWriter(columns);
 }
 
 const PARQUET_TYPES: Readonly<Record<string, string>> = {
@@ -87,21 +93,31 @@ const PARQUET_TYPES: Readonly<Record<string, string>> = {
   bigint: 'BIGINT',
   integer: 'INTEGER',
   boolean: 'BOOLEAN',
-  timestamp: 'TIMESTAMP_NS',
+  timestamp: 'BIGINT',
   date: 'DATE',
 };
 
-/** Has DuckDB turn the CSV file into Parquet, and removes it. */
+/** DuckDB reserves the largest timestamp for infinity, and writes that as the same 64 bits. */
+function timestampOf(nanos: string): string {
+  return `CASE WHEN ${nanos} = 9223372036854775807 THEN 'infinity'::TIMESTAMP_NS
+    ELSE make_timestamp_ns(${nanos}) END`;
+}
+
+/** Converts the staged CSV file to Parquet with DuckDB, and removes it. */
 async function toParquet(csv: string, path: string, columns: readonly ColumnHead[]): Promise<void> {
   const names = distinctNames(columns.map(({ name }) => name));
   const types = columns.map(
     ({ type }, at) => `${quotedText(names[at] ?? '')}: '${PARQUET_TYPES[type] ?? 'VARCHAR'}'`,
   );
+  const values = names.map(quotedName).map((name, at) => {
+    return columns[at]?.type === 'timestamp' ? `${timestampOf(name)} AS ${name}` : name;
+  });
   const stagingFile = `${csv}.parquet`;
   await withEngine(dirname(path), async (engine) => {
     await readRows(
       engine,
-      `COPY (SELECT * FROM read_csv(${quotedText(csv)}, header = true, auto_detect = false,
+      `COPY (SELECT ${values.join(', ')}
+       FROM read_csv(${quotedText(csv)}, header = true, auto_detect = false,
          delim = ',', quote = '"', escape = '"', nullstr = '', allow_quoted_nulls = false,
          columns = {${types.join(', ')}}))
        TO ${quotedText(stagingFile)} (FORMAT parquet, COMPRESSION zstd)`,

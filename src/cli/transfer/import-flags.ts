@@ -37,12 +37,12 @@ export function sourceHints(flags: ImportFlags): SourceHints {
 
 export function mappingHints(flags: ImportFlags): MappingHints {
   const { time, timeFormat, repeatedHour: repeated, decimal } = flags;
-  const { timeOfDayFormat: clockFormat, timezone: zone } = flags;
+  const { timeOfDayFormat: clockFormat, timezone: zone, timezoneColumn: zoneColumn } = flags;
   if (zone !== undefined && zoneNamed(zone) === undefined) {
     throw usage(`--timezone is '${zone}'; expected a name like Europe/Berlin, or +01:00`);
   }
   return {
-    time: { column: time, format: timeFormat, clockFormat, zone, repeated },
+    time: { column: time, format: timeFormat, clockFormat, zone, zoneColumn, repeated },
     decimal,
     dimensions: Object.fromEntries(listOf(flags.dimensions).map(dimensionOf)),
     measures: Object.fromEntries(listOf(flags.measures).map(measureOf)),

@@ -1,8 +1,8 @@
 /**
- * Writes rows of a query's result as lines of a file. Nothing is lost: an empty text differs from no
- * value, and times keep their nanoseconds.
+ * Writes rows of a query's result as lines of a file. Nothing is lost: an empty string differs from
+ * NULL, and times keep their nanoseconds.
  *
- *   csv     no value: nothing; an empty text: ""
+ *   csv     NULL: nothing; an empty string: ""
  *   json    one object a line, without the columns that have no value
  *   lines   line protocol; fields `measure_value::double` are records with a single measure
  */
@@ -28,12 +28,20 @@ export function csvWriter(columns: readonly ColumnHead[]): RowWriter {
   };
 }
 
+/** Writes the CSV that becomes Parquet. DuckDB cannot parse all timestamps, so they are numbers. */
+export function stagingWriter(columns: readonly ColumnHead[]): RowWriter {
+  const { header, line } = csvWriter(columns);
+  const staged = (text: string | null, at: number) =>
+    text !== null && columns[at]?.type === 'timestamp' ? readNanos(text) : text;
+  return { header, line: (row) => line(row.map(staged)) };
+}
+
 export function jsonWriter(columns: readonly ColumnHead[]): RowWriter {
   const object = jsonObjects(columns, { hasNulls: false });
   return { header: '', line: (row) => `${object(row)}\n` };
 }
 
-/** Throws CommandError for a text that line protocol cannot hold. */
+/** Throws CommandError for a name that line protocol cannot hold. */
 export function pointWriter(columns: readonly ColumnHead[], mapping: Mapping): RowWriter {
   const at = (column: string) => columns.findIndex(({ name }) => name === column);
   const time = at(mapping.time.column);

@@ -6,10 +6,13 @@ import type { StoredFile } from '../rows.ts';
 import { readChunk } from './column-chunk.ts';
 
 const DAY_NANOS = 86_400_000_000_000n;
+/** A byte-order mark at the start of a value belongs to the value. */
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Timestamps become nanoseconds, because JavaScript dates have only millisecond precision. */
 const parsers: ParquetParsers = {
   ...DEFAULT_PARSERS,
+  stringFromBytes: (bytes: Uint8Array) => bytes && utf8.decode(bytes),
   timestampFromMilliseconds: (ms: bigint) => BigInt(ms) * 1_000_000n,
   timestampFromMicroseconds: (micros: bigint) => BigInt(micros) * 1000n,
   timestampFromNanoseconds: (nanos: bigint) => BigInt(nanos),

@@ -77,6 +77,6 @@ export function dateText(ms: number): string | undefined {
   const [day = '', clock = ''] = date.toISOString().slice(0, -1).split('T');
   const time = clock.replace(/\.000$/, '');
   // A time of day without a date is stored on the day before the spreadsheet epoch.
-  if (ms < Date.UTC(1900, 0, 1)) return time;
+  if (ms >= Date.UTC(1899, 11, 30) && ms < Date.UTC(1900, 0, 1)) return time;
   return time === '00:00:00' ? day : `${day} ${time}`;
 }

@@ -370,10 +370,11 @@ export class CsvRecords {
     }
     // Programs write a column of integers as decimals when one of them is missing.
     const until = type === BIGINT ? endOfWhole(bytes, start, end) : end;
-    if (!readValue(bytes, start, until, { cells, cell, type })) {
-      return type === TIMESTAMP && readTimeText(bytes, start, end, cells, cell);
-    }
-    return type !== TIMESTAMP || multiplyInt64(cells.i32, cell, this.#options.plan.nanosPerUnit);
+    if (type !== TIMESTAMP) return readValue(bytes, start, until, { cells, cell, type });
+    // Unlike WriteRecords, a load accepts timestamps before 1970.
+    return parseInt64(bytes, start, end, cells.i32, cell)
+      ? multiplyInt64(cells.i32, cell, this.#options.plan.nanosPerUnit)
+      : readTimeText(bytes, start, end, cells, cell);
   }
 
   #reason(about: string, make: () => string): string {
