@@ -221,8 +221,8 @@ describe('a question is raised for a table', () => {
   });
 
   test('that has two times, or none', () => {
-    const two = 'begin,finish,n\n2026-12-18 08:00,2026-12-18 09:00,1\n';
-    expect(questions(two)).toMatchObject([{ about: 'time', choices: ['begin', 'finish'] }]);
+    const two = 'sent,seen,n\n2026-12-18 08:00,2026-12-18 09:00,1\n';
+    expect(questions(two)).toMatchObject([{ about: 'time', choices: ['sent', 'seen'] }]);
     expect(questions('a,b\n1,2\n')).toMatchObject([{ about: 'time' }]);
   });
 });
