@@ -105,6 +105,7 @@ export interface ImportFlags extends EndpointFlags {
   readonly timezoneColumn?: string;
   readonly repeatedHour?: 'first' | 'second';
   readonly missing?: string;
+  readonly notMissing?: string;
   readonly dimensions?: string;
   readonly measures?: string;
   readonly skip?: string;
