@@ -1,7 +1,8 @@
 /**
  * Recognises intervals, whose start is the timestamp of the row:
  *
- *   08:00-08:15    8:00 to 8:15 PM    20.11.2026 23:45 - 21.11.2026 00:00    2026-11-20T08:00Z/PT15M
+ *   08:00-08:15    8:00 to 8:15 PM    20.11.2026 23:45 - 21.11.2026 00:00
+ *   2026-11-20T08:00Z/PT15M
  *
  * `04:00-05:00` can also be a time with a UTC offset. One cell cannot settle this, so `Intervals`
  * collects the evidence of a whole column.
