@@ -104,6 +104,7 @@ export interface ImportFlags extends EndpointFlags {
   readonly timeFormat?: TimeFormat;
   readonly timeOfDayFormat?: ClockFormat;
   readonly timezone?: string;
+  readonly timezoneColumn?: string;
   readonly repeatedHour?: 'first' | 'second';
   readonly missing?: string;
   readonly notMissing?: string;

@@ -93,7 +93,7 @@ function findTime(
   const open = columns.filter(({ name }) => !hasRoleFlag(name, from.hints));
   const column =
     from.hints.time.column ?? open.find(({ declared }) => declared?.role === 'time')?.name;
-  const context = { hints: { ...from.hints.time, column }, order, zone: from.zone };
+  const context = { hints: { ...from.hints.time, column }, order, zone: from.zone, all: from.columns };
   const free = open.filter(
     (each) => isIn([each.name], column ?? '') || stated('role', each, from) === undefined,
   );

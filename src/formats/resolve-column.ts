@@ -8,7 +8,7 @@ import { STORED_TYPES, type StoredType } from '../base/types.ts';
 import { AUTHORITIES, type Authority, type ColumnDecision, flagValue } from './column-decision.ts';
 import type { SourceColumn } from './column-profile.ts';
 import { isLikelyDimension, isRowNumber, type RowCounts } from './guess-role.ts';
-import { lacksZone } from './guess-time.ts';
+import { isTimeDetail, lacksZone } from './guess-time.ts';
 import {
   decimalMarkOf,
   guessType,
@@ -21,7 +21,7 @@ import { hasRoleFlag, isIn, type MappingInput, tableColumnOf } from './mapping-i
 import { missingByFlags, wordsOf } from './missing-markers.ts';
 import type { DecimalMark } from './number-text.ts';
 import type { TimeColumn } from './time-mapping.ts';
-import { unclearZoneIn } from './zone-name.ts';
+import { unclearZoneIn, zoneIn } from './zone-name.ts';
 
 type Claim = Partial<Pick<ColumnDecision, 'role' | 'type' | 'name' | 'ignored'>>;
 type Claims = Partial<Record<Authority, Claim>>;
@@ -156,7 +156,9 @@ function guessedType({ name, profile }: SourceColumn, context: ColumnContext): S
   if (!context.isExact && hasUnits(profile, missing)) return 'double';
   const type = guessType(profile, decimalMarkOf(profile, context.decimal), missing);
   // A timestamp in an unknown time zone could be off by hours, so it is stored as a string.
-  const isUnclear = context.time.zone === undefined && unclearZoneIn(name) !== undefined;
+  const { zone, zoneColumn } = context.time;
+  const isPerRow = zoneColumn !== undefined && zoneIn(name) === undefined;
+  const isUnclear = isPerRow || (zone === undefined && unclearZoneIn(name) !== undefined);
   return type === 'timestamp' && isUnclear && lacksZone({ format: 'iso' }, profile)
     ? 'varchar'
     : type;
@@ -173,7 +175,8 @@ function guessedRole(
   }
   if (isRowNumber(name, profile)) return ignoredClaim('row numbers', measureFlag(name));
   // A new dimension would split the table's existing series.
-  const isDimension = context.table.length === 0 && isLikelyDimension(column, type, context);
+  const wouldSplit = context.table.length > 0 || isTimeDetail(name, profile, context.time);
+  const isDimension = !wouldSplit && isLikelyDimension(column, type, context);
   return { role: isDimension ? 'dimension' : 'measure' };
 }
 

@@ -19,6 +19,7 @@ import {
   type Question,
   type SourceColumn,
   type TimeFormat,
+  timeNotes,
 } from '../../formats/api.ts';
 import type { SourceFile } from '../../formats/import/api.ts';
 import { aligned, printable } from '../inspect/text.ts';
@@ -108,7 +109,7 @@ export function describeMapping(
 const LABEL_WIDTH = 'measure name  '.length;
 
 function timeText({ time }: Mapping, columns: readonly SourceColumn[]): string {
-  const format = FORMAT_NAMES[time.format];
+  const format = FORMAT_NAMES[time.format] + timeNotes(time);
   if (time.zone !== undefined) return `${format}, in ${time.zone}`;
   const profile = columns.find(({ name }) => name === time.column)?.profile;
   const isOpen = profile !== undefined && lacksZone(time, profile);
@@ -153,6 +154,7 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   clock: '--time-of-day-format',
   repeated: '--repeated-hour',
   zone: '--timezone',
+    zoneColumn: '--timezone-column',
   place: '',
   columns: '',
 };
