@@ -250,7 +250,7 @@ describe('WriteRecords, validity of records', () => {
     [
       'a timestamp before 1970',
       multi([['a', '-1', 'TIMESTAMP']]),
-      'Invalid value -1 for timestamp measure value type. It must not be before 1970.',
+      'Invalid value -1 for timestamp measure value type.',
     ],
     [
       'a timestamp after 2262',

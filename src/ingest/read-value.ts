@@ -60,6 +60,5 @@ export function invalidValue(text: string, type: number): string {
   if (type === DOUBLE)
     return `${message} It must be a finite number in IEEE 754 floating-point format.`;
   if (type === VARCHAR) return `${message} It must be at most 2048 bytes of UTF-8.`;
-  if (type === TIMESTAMP && /^-\d+$/.test(text)) return `${message} It must not be before 1970.`;
   return message;
 }
