@@ -93,7 +93,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
   const questions = guess && 'questions' in guess ? guess.questions : [];
   const mapping = guess && 'mapping' in guess ? guess.mapping : undefined;
   const load = useMemo(newLoadId, [survey]);
-  const target = { database: database.value, table: table.value, isLines: !guess, load };
+  const target = { database: database.value, table: table.value, load };
   const { kind, encoding } = survey.files[0] ?? {};
   const apart = useApart(survey, mapping);
   return (

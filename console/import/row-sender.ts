@@ -1,5 +1,5 @@
 /** Sends the records of an import to the console's server. */
-import { type PartOutcome, RowSender } from '../../src/formats/import/api.ts';
+import { type BatchOutcome, RowSender } from '../../src/formats/import/api.ts';
 import { callWith } from '../server/request.ts';
 
 const WAIT_MS = 500;
@@ -8,7 +8,6 @@ export function rowSender(
   target: {
     readonly database: string;
     readonly table: string;
-    readonly isLines: boolean;
     readonly load: string;
   },
   signal: AbortSignal,
@@ -16,8 +15,8 @@ export function rowSender(
   return new RowSender({
     ...target,
     async post(body) {
-      const response = await callWith<{ readonly Outcomes: readonly PartOutcome[] }>(
-        'LoadRows',
+      const response = await callWith<{ readonly Outcomes: readonly BatchOutcome[] }>(
+        'LoadColumns',
         body,
         { signal },
       );

@@ -6,7 +6,7 @@
  * from the response's Date header.
  */
 import { signal } from '@preact/signals';
-import { type AccessKey, signatureHeaders } from './sign.ts';
+import { type AccessKey, type RequestBody, signatureHeaders } from './sign.ts';
 
 /** An error response from the API. `name` is the API's error code. */
 export class ServiceFailure extends Error {
@@ -67,7 +67,7 @@ export function call<T>(operation: string, input: object, options: CallOptions =
 /** Like call(), but takes a serialised body. */
 export async function callWith<T>(
   operation: string,
-  body: string,
+  body: RequestBody,
   { signal: stop, key = accessKey.value }: CallOptions,
 ): Promise<T> {
   const response = await send(operation, body, { key, stop });
@@ -97,7 +97,7 @@ interface Sending {
   readonly stop: AbortSignal | undefined;
 }
 
-async function send(operation: string, body: string, sending: Sending): Promise<Response> {
+async function send(operation: string, body: RequestBody, sending: Sending): Promise<Response> {
   const first = await post(operation, body, sending);
   const serverMs = Date.parse(first.headers.get('Date') ?? '');
   const offsetMs = Number.isNaN(serverMs) ? 0 : serverMs - Date.now();
@@ -107,7 +107,7 @@ async function send(operation: string, body: string, sending: Sending): Promise<
   return await post(operation, body, sending);
 }
 
-async function post(operation: string, body: string, { key, stop }: Sending): Promise<Response> {
+async function post(operation: string, body: RequestBody, { key, stop }: Sending): Promise<Response> {
   const target = TARGET_PREFIX + operation;
   const atMs = Date.now() + clockOffsetMs;
   const signed = key && signatureHeaders(key, { target, body, host: api().host, atMs });

@@ -12,9 +12,11 @@ export interface AccessKey {
   readonly region: string;
 }
 
+export type RequestBody = string | Uint8Array<ArrayBuffer>;
+
 export interface RequestToSign {
   readonly target: string;
-  readonly body: string;
+  readonly body: RequestBody;
   /** The value of the Host header that the browser sends. */
   readonly host: string;
   readonly atMs: number;
@@ -48,6 +50,6 @@ export function signatureHeaders(
   };
 }
 
-function digest(text: string): string {
-  return bytesToHex(sha256(utf8ToBytes(text)));
+function digest(content: RequestBody): string {
+  return bytesToHex(sha256(typeof content === 'string' ? utf8ToBytes(content) : content));
 }

@@ -2,6 +2,8 @@
 
 export { encodingByName } from './code-page.ts';
 export type { SourceColumn } from './column-profile.ts';
+export { type ColumnBatch, UNNAMED } from './columns/column-format.ts';
+export { type BatchColumn, ColumnReader, recordsOf } from './columns/column-reader.ts';
 export { type CsvFormat, CsvReader } from './csv-reader.ts';
 export { FILE_KINDS, type FileKind, isParquet, otherFile } from './file-kind.ts';
 export type {

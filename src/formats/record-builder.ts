@@ -1,5 +1,6 @@
 /**
- * Builds WriteRecords records from a file's rows according to a mapping. Times are in nanoseconds.
+ * Converts a file's rows according to a mapping: into typed columns for sending, or into
+ * WriteRecords records for comparing rows. Times are in nanoseconds.
  *
  * An invalid cell rejects its row, with a message that names the column and the text. Only empty
  * cells are omitted.
@@ -7,12 +8,13 @@
 import { assert } from '../base/assert.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 import { isMissing } from './column-profile.ts';
+import { UNNAMED, type ValueType } from './columns/column-format.ts';
+import { ColumnWriter } from './columns/column-writer.ts';
+import type { ValueColumn } from './columns/value-column.ts';
 import { type Mapping, type NamedOrFixed, SINGLE_MEASURE } from './mapping.ts';
 import { RepeatedHours, RowTimes, toUtc } from './row-times.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
 import { zoneNamed } from './zone-name.ts';
-
-type ValueType = 'DOUBLE' | 'BIGINT' | 'VARCHAR' | 'BOOLEAN' | 'TIMESTAMP';
 
 /** A record in the shape that the SDK expects. */
 export interface BuiltRecord {
@@ -46,11 +48,20 @@ interface Field {
   readonly type: ValueType;
 }
 
+interface MeasureField extends Field {
+  readonly values: ValueColumn;
+}
+
+/** What identifies a row in its table. */
+type RowKey = Pick<BuiltRecord, 'Dimensions' | 'MeasureName' | 'Time'>;
+
 /**
  * `columns` lists the rows' columns in order. A builder must read one file from its start, because
  * the row order resolves ambiguous times when DST ends.
  */
 export class RecordBuilder {
+  /** Receives the rows of `append()`. */
+  readonly writer = new ColumnWriter();
   readonly #style: CellStyle;
   readonly #time: { readonly column: string; readonly times: RowTimes };
   readonly #hours: RepeatedHours;
@@ -58,10 +69,8 @@ export class RecordBuilder {
   readonly #fixed: readonly { readonly Name: string; readonly Value: string }[];
   readonly #measureName: Field | string;
   readonly #series = new Map<string, BuiltRecord['Dimensions']>();
-  readonly #measures: readonly Field[];
-  readonly #singles: readonly Field[];
-  /** Whether a dimension can be an empty string, which is a different series than omitting it. */
-  readonly #isExact: boolean;
+  readonly #measures: readonly MeasureField[];
+  readonly #singles: readonly MeasureField[];
   readonly #columns: readonly string[];
   readonly #fields: Field[] = [];
   /** The number of columns when the field indexes were last resolved. */
@@ -73,7 +82,6 @@ export class RecordBuilder {
     const { missing = [] } = mapping;
     const style: CellStyle = { decimal, zone: existingZone(time.zone), isExact, missing };
     this.#style = style;
-    this.#isExact = isExact;
     this.#columns = columns;
     this.#width = columns.length;
     const field = (name: string, column: string, read: CellReader, type: ValueType): Field => {
@@ -104,7 +112,10 @@ export class RecordBuilder {
           missing: [...missing, ...(own.missing ?? [])],
         };
         const read = cellReader(type, format, ownStyle);
-        return field(name, column, read, type.toUpperCase() as ValueType);
+        const valueType = type.toUpperCase() as ValueType;
+        const target = name.startsWith(SINGLE_MEASURE) ? UNNAMED : name;
+        const values = this.writer.column(target, valueType);
+        return Object.assign(field(name, column, read, valueType), { values });
       },
     );
     this.#singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
@@ -112,6 +123,47 @@ export class RecordBuilder {
   }
 
   build(cells: Cells): BuildResult {
+    const key = this.#keyOf(cells);
+    if (typeof key === 'string') return key;
+    const measured = this.#single(cells) ?? this.#multi(cells);
+    if (this.#error !== '') return this.#error;
+    if (measured === undefined) return null;
+    const { Dimensions, MeasureName, Time } = key;
+    return { Dimensions, MeasureName, ...measured, Time };
+  }
+
+  /** Adds a row to the writer. Otherwise returns an error message, or null as `build()` does. */
+  append(cells: Cells, id: number): string | null | undefined {
+    const key = this.#keyOf(cells);
+    if (typeof key === 'string') return key;
+    const { writer } = this;
+    writer.beginRow();
+    const timeError = writer.time.set(key.Time);
+    if (timeError !== undefined) return this.#timeError(cells, timeError);
+    if (!this.#singles.some((field) => this.#include(field, cells))) {
+      for (const field of this.#measures) this.#include(field, cells);
+    }
+    if (this.#error !== '') return this.#error;
+    if (writer.isRowEmpty) return null;
+    return writer.endRow(writer.series(key.MeasureName, key.Dimensions), id);
+  }
+
+  /** Passes over a row that is already imported. Its time may decide what later times mean. */
+  skip(cells: Cells): void {
+    if (this.#style.zone.isRepeated !== undefined) this.#keyOf(cells);
+  }
+
+  /** Adds the field's value to the writer's row, and returns whether there is one. */
+  #include(field: MeasureField, cells: Cells): boolean {
+    const value = this.#value(field, cells);
+    if (value === undefined) return false;
+    const error = field.values.set(value);
+    if (error !== undefined) this.#error ||= cellError(field.column, cells[field.at] ?? '', error);
+    this.writer.include(field.values);
+    return true;
+  }
+
+  #keyOf(cells: Cells): RowKey | string {
     this.#error = '';
     if (this.#columns.length !== this.#width) this.#findFields();
     const time = this.#time.times.shown(cells);
@@ -121,15 +173,12 @@ export class RecordBuilder {
       typeof this.#measureName === 'string'
         ? this.#measureName
         : this.#value(this.#measureName, cells);
-    if (MeasureName === undefined) return 'The row has no measure name.';
+    if (!MeasureName) return 'The row has no measure name.';
     const utc = toUtc(time, this.#style, (shown) =>
       this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), shown),
     );
     if ('fault' in utc) return this.#timeError(cells, utc.fault);
-    const measured = this.#single(cells) ?? this.#multi(cells);
-    if (this.#error !== '') return this.#error;
-    if (measured === undefined) return null;
-    return { Dimensions, MeasureName, ...measured, Time: utc.nanos };
+    return { Dimensions, MeasureName, Time: utc.nanos };
   }
 
   /** All rows of a series share one array. */
@@ -139,7 +188,7 @@ export class RecordBuilder {
     if (known !== undefined) return known;
     const dimensions = [...this.#fixed];
     for (const field of this.#dimensions) {
-      const Value = cells[field.at] === '' && this.#isExact ? '' : this.#value(field, cells);
+      const Value = this.#value(field, cells);
       if (Value !== undefined) dimensions.push({ Name: field.name, Value });
     }
     if (this.#series.size >= SERIES_KEPT_MAX) this.#series.clear();
@@ -194,13 +243,13 @@ export class RecordBuilder {
 
   /**
    * Returns undefined for a missing value, and also sets `#error` for an invalid one. An empty
-   * string counts as missing, because WriteRecords rejects it.
+   * string is a value if the column's reader keeps it, as in exact files and typed formats.
    */
   #value({ at, column, read }: Field, cells: Cells): string | undefined {
     const text = cells[at];
     if (text === null || text === undefined) return undefined;
     const value = read(text);
-    if (typeof value === 'string') return value === '' ? undefined : value;
+    if (typeof value === 'string') return value;
     if (value !== null) this.#error ||= cellError(column, text, value.fault);
     return undefined;
   }

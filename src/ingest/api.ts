@@ -15,10 +15,10 @@ export {
   TIME_INVALID,
   TIME_READ,
 } from './decoded-write.ts';
-export { chargeSeries, DimensionSet } from './dimensions.ts';
+export { chargeSeries, DimensionSet, dimensionsError } from './dimensions.ts';
 export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
-export { MeasureShape, NO_MEASURES } from './measures.ts';
+export { MeasureShape, measuresError, NO_MEASURES } from './measures.ts';
 export { invalidValue, readValue } from './read-value.ts';
 export type {
   IngestOutcome,
@@ -26,7 +26,7 @@ export type {
   RecordOutcome,
   RejectedRecord,
 } from './record-outcomes.ts';
-export { isValidVarcharSize, VALUE_LENGTH } from './record-rules.ts';
+export { isValidVarcharSize, VALUE_LENGTH, valueCountError } from './record-rules.ts';
 export { type RowGroup, storedRowsError } from './stored-rows.ts';
 export {
   ABSENT,

@@ -183,7 +183,7 @@ function checked(names: readonly string[]): CheckedNames {
   return found;
 }
 
-function dimensionsError(names: readonly string[]): string | undefined {
+export function dimensionsError(names: readonly string[]): string | undefined {
   if (names.length === 0) return 'At least one dimension is required for a record.';
   const seen = new Set<string>();
   for (const name of names) {

@@ -114,7 +114,7 @@ export function measureGroup(
   return shape.memo;
 }
 
-function measuresError(names: readonly string[]): string | undefined {
+export function measuresError(names: readonly string[]): string | undefined {
   const seen = new Set<string>();
   for (const name of names) {
     const error = attributeNameError(name);

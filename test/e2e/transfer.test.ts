@@ -167,13 +167,13 @@ describe('tessera import', () => {
     expect(nobody).toMatchObject({ code: 3, stderr: expect.stringContaining('no server runs on') });
   });
 
-  test('writes to servers without LoadRows, such as Timestream itself', async () => {
+  test('writes to servers without LoadColumns, such as Timestream itself', async () => {
     const refusal = '{"__type":"com.amazon.coral.service#UnknownOperationException"}';
     const asked = new Set<string>();
     const other = createServer((incoming, answer) => {
       const operation = String(incoming.headers['x-amz-target']).replace(/^.*\./, '');
       asked.add(operation);
-      if (operation === 'LoadRows') {
+      if (operation === 'LoadColumns') {
         answer.writeHead(404, { 'content-type': 'application/x-amz-json-1.0' }).end(refusal);
         return;
       }
@@ -194,7 +194,7 @@ describe('tessera import', () => {
     expect(stderr).toContain('Of 251, 250 rows in plant.other');
     expect(stderr).toContain('line 252: The record timestamp');
     expect(code).toBe(1);
-    expect([...asked]).toEqual(expect.arrayContaining(['LoadRows', 'WriteRecords']));
+    expect([...asked]).toEqual(expect.arrayContaining(['LoadColumns', 'WriteRecords']));
     expect(await tableOf('other')).toHaveLength(251);
   });
 

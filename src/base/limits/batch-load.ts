@@ -51,5 +51,13 @@ export const BATCH_LOAD_BATCHES_MAX = 32;
  * record with the longest names takes half of this. @public
  */
 export const LOAD_ROWS_MODEL_BYTES_MAX = 512 * 1024;
-/** Rejected rows of one LoadRows request, all of which are listed in the response. @public */
+/** Rejected rows of one LoadRows or LoadColumns request, which the response lists. @public */
 export const LOAD_ROWS_REJECTED_MAX = 200_000;
+/** Rows of one batch in a LoadColumns request. Dictionary indexes have 16 bits. @public */
+export const COLUMN_BATCH_ROWS_MAX = 8192;
+/** Value columns of one batch in a LoadColumns request: twice as many as a table has. @public */
+export const COLUMN_BATCH_COLUMNS_MAX = 2048;
+/** Encoded size of a series in a LoadColumns request. No valid series is that large. @public */
+export const COLUMN_BATCH_SERIES_BYTES_MAX = 16 * 1024;
+/** Name of a value column in a LoadColumns request. No valid name is that long. @public */
+export const COLUMN_BATCH_NAME_BYTES_MAX = 1024;

@@ -1,27 +1,26 @@
 /**
- * Sends the records of an import. Tessera receives them through LoadRows, which reports an outcome
- * per row. Amazon Timestream and older servers receive WriteRecords requests.
+ * Sends the records of an import. Tessera receives them through LoadColumns, which reports an
+ * outcome per row. Amazon Timestream and older servers receive WriteRecords requests.
  */
 import { type TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
-import { type PartOutcome, RowSender } from '../../formats/import/api.ts';
+import { type BatchOutcome, RowSender } from '../../formats/import/api.ts';
 import { replaceBody } from '../replace-body.ts';
 import { RequestSender, type VersionedTable } from './request-sender.ts';
 import { transferBackoff, waitToRetry } from './retry-policy.ts';
 
-const TARGET = 'Timestream_20181101.LoadRows';
+const TARGET = 'Timestream_20181101.LoadColumns';
 
 export function openSender(
   client: TimestreamWriteClient,
   to: VersionedTable & {
-    /** Whether the records are those of line protocol. */
-    readonly isLines: boolean;
     /** The id of the import. */
     readonly load: string | undefined;
   },
+  onFallback: () => void,
 ): Pick<RowSender, 'send'> {
   const backoff = transferBackoff();
   const requests = new RequestSender(client, to, backoff);
-  let isKnown = true;
+  let hasLoadColumns = true;
   const rows = new RowSender({
     ...to,
     async post(body) {
@@ -32,27 +31,28 @@ export function openSender(
     pause: (error) => waitToRetry(backoff, error),
   });
   return {
-    async send(records) {
-      if (isKnown) {
+    async send(batches) {
+      if (hasLoadColumns) {
         try {
-          return await rows.send(records);
+          return await rows.send(batches);
         } catch (error) {
           if ((error as Error).name !== 'UnknownOperationException') throw error;
-          isKnown = false;
+          hasLoadColumns = false;
+          onFallback();
         }
       }
-      return await requests.send(records);
+      return await requests.send(batches);
     },
   };
 }
 
 async function postRows(
   client: TimestreamWriteClient,
-  body: string,
-): Promise<readonly PartOutcome[]> {
+  body: Uint8Array,
+): Promise<readonly BatchOutcome[]> {
   const command = new WriteRecordsCommand({ DatabaseName: '', TableName: '', Records: [] });
-  replaceBody(command, Buffer.from(body));
-  let output: { readonly Outcomes?: readonly PartOutcome[] } = {};
+  replaceBody(command, Buffer.from(body.buffer, body.byteOffset, body.length));
+  let output: { readonly Outcomes?: readonly BatchOutcome[] } = {};
   command.middlewareStack.add(
     (next) => (args) => {
       (args.request as HttpRequest).headers['x-amz-target'] = TARGET;
@@ -60,7 +60,7 @@ async function postRows(
     },
     { step: 'build', name: 'ownOperation' },
   );
-  // The SDK drops what the answer to WriteRecords does not have.
+  // The SDK drops members that a WriteRecords response does not have.
   command.middlewareStack.add(
     (next) => async (args) => {
       const result = await next(args);
@@ -72,7 +72,7 @@ async function postRows(
       output = JSON.parse(content.toString());
       return { ...result, response: Object.assign(response, { body: content }) };
     },
-    { step: 'deserialize', priority: 'low', name: 'ownAnswer' },
+    { step: 'deserialize', priority: 'low', name: 'ownResponse' },
   );
   await client.send(command);
   return output.Outcomes ?? [];

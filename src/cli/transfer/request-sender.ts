@@ -1,5 +1,5 @@
 /**
- * Sends records with WriteRecords, to servers that do not support LoadRows.
+ * Sends records with WriteRecords, to servers that do not support LoadColumns.
  *
  * WriteRecords rejects a whole request if one record is malformed, so the request is bisected until
  * that record is isolated.
@@ -11,7 +11,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
-import type { BuiltRecord } from '../../formats/api.ts';
+import { type BuiltRecord, type ColumnBatch, recordsOf } from '../../formats/api.ts';
 import type { Sent } from '../../formats/import/api.ts';
 import type { Backoff } from '../../host/backoff.ts';
 import type { TableName } from '../demo/write.ts';
@@ -27,6 +27,7 @@ export class RequestSender {
   readonly #client: TimestreamWriteClient;
   readonly #to: VersionedTable;
   readonly #backoff: Backoff;
+  #hasWarned = false;
 
   constructor(client: TimestreamWriteClient, to: VersionedTable, backoff: Backoff) {
     this.#client = client;
@@ -35,16 +36,36 @@ export class RequestSender {
   }
 
   /** Resolves when every record is stored or rejected. */
-  async send(records: readonly BuiltRecord[]): Promise<Sent> {
+  async send(batches: readonly ColumnBatch[]): Promise<Sent> {
     const refused: Sent['refused'][number][] = [];
-    for (let from = 0; from < records.length; from += RECORDS_PER_WRITE_MAX) {
-      const some = records.slice(from, from + RECORDS_PER_WRITE_MAX);
-      refused.push(...(await this.#request(some, from)));
+    for (const { bytes, ids } of batches) {
+      const records = (await recordsOf(bytes)).map((record) => this.#withoutEmptyStrings(record));
+      for (let from = 0; from < records.length; from += RECORDS_PER_WRITE_MAX) {
+        const some = records.slice(from, from + RECORDS_PER_WRITE_MAX);
+        for (const { index, reason } of await this.#request(some, from)) {
+          refused.push({ id: ids[index]!, reason });
+        }
+      }
     }
     return { repeated: 0, refused };
   }
 
-  async #request(records: readonly BuiltRecord[], first: number): Promise<Sent['refused']> {
+  /** WriteRecords has no empty values. A record with no others is sent as it is, and rejected. */
+  #withoutEmptyStrings(record: BuiltRecord): BuiltRecord {
+    const { MeasureValues: all = [] } = record;
+    const MeasureValues = all.filter(({ Value }) => Value !== '');
+    if (MeasureValues.length === all.length || MeasureValues.length === 0) return record;
+    if (!this.#hasWarned) {
+      process.stderr.write('This server does not accept empty strings, so they become NULL.\n');
+    }
+    this.#hasWarned = true;
+    return { ...record, MeasureValues };
+  }
+
+  async #request(
+    records: readonly BuiltRecord[],
+    first: number,
+  ): Promise<readonly { readonly index: number; readonly reason: string }[]> {
     const { database, table, version: Version } = this.#to;
     const input = {
       DatabaseName: database,

@@ -64,12 +64,9 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
       connections,
       signal,
       onDone: (rows) => done.add(rows),
-      sender: openSender(client, {
-        ...target,
-        version: options.version,
-        load: begun.load,
-        isLines: mapping === undefined,
-      }),
+      sender: openSender(client, { ...target, version: options.version, load: begun.load }, () =>
+        done.forgetLoad(),
+      ),
     });
   } catch (error) {
     printUndoHint(done.state, options);
@@ -133,6 +130,14 @@ class ProgressTracker {
     };
     this.#progress.add({ rows: stored + repeated + rejected.length + empty });
     if (performance.now() - this.#savedMs > SAVE_EVERY_MS) this.save();
+  }
+
+  /** WriteRecords does not carry the id of the import, so its rows cannot be undone. */
+  forgetLoad(): void {
+    const { load, ...state } = this.state;
+    if (load === undefined) return;
+    process.stderr.write('This server lacks LoadColumns, so --undo will not find these rows.\n');
+    if (state.stored === 0) this.state = state;
   }
 
   save(): void {

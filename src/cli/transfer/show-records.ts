@@ -2,6 +2,7 @@
  * `tessera import --dry-run`: builds all records without sending them, prints the first few as JSON
  * on stdout, and reports the rows that would be rejected.
  */
+import { recordsOf } from '../../formats/api.ts';
 import { importBatches, type RejectedRow } from '../../formats/import/api.ts';
 import { EXIT } from '../exit.ts';
 import { printable } from '../inspect/text.ts';
@@ -19,10 +20,13 @@ export async function showRecords({ files, mapping }: ImportPlan): Promise<numbe
   let rejected = 0;
   let empty = 0;
   for await (const batch of importBatches(localFiles, { files, mapping })) {
-    const first = batch.records.slice(0, PRINTED_MAX - printed);
-    await writeOut(first.map((record) => `${JSON.stringify(record)}\n`).join(''));
-    printed += first.length;
-    records += batch.records.length;
+    for (const { bytes } of batch.columns) {
+      if (printed === PRINTED_MAX) break;
+      const first = (await recordsOf(bytes)).slice(0, PRINTED_MAX - printed);
+      await writeOut(first.map((record) => `${JSON.stringify(record)}\n`).join(''));
+      printed += first.length;
+    }
+    records += batch.records;
     rejected += batch.faults.length;
     empty += batch.empty;
     errors.push(...batch.faults.slice(0, PRINTED_MAX - errors.length));

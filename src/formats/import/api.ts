@@ -6,7 +6,7 @@ export { type Batch, type ImportPosition, importBatches, type RejectedRow } from
 export { FileError, type FileStore, type OpenFile } from './file-store.ts';
 export { findClash } from './find-clash.ts';
 export { openSources, openTable, type SourceHints } from './open-source.ts';
-export { type PartOutcome, RowSender, type Sent } from './row-sender.ts';
+export { type BatchOutcome, RowSender, type Sent } from './row-sender.ts';
 export { fileNames, withFileNames } from './several-files.ts';
 export { locationOf, type SourceFile } from './source-file.ts';
 export { type Survey, surveyFiles } from './survey.ts';

@@ -2,11 +2,12 @@
  * Reads an import's files from a given position, as batches that are sent and acknowledged as a
  * unit.
  */
+import type { ColumnBatch } from '../columns/column-format.ts';
+import { ColumnWriter } from '../columns/column-writer.ts';
 import type { Mapping } from '../mapping.ts';
-import type { BuiltRecord } from '../record-builder.ts';
 import type { FileStore } from './file-store.ts';
-import { foundRows, type RowSource } from './found-rows.ts';
-import type { SourceFile } from './source-file.ts';
+import { mappedRows, pointsOf, RowSource } from './found-rows.ts';
+import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface RejectedRow {
   readonly source: RowSource;
@@ -20,15 +21,17 @@ export interface ImportPosition {
 }
 
 export interface Batch {
-  readonly records: BuiltRecord[];
-  /** The source row of each record. */
-  readonly sources: RowSource[];
+  readonly columns: readonly ColumnBatch[];
+  /** The number of rows in `columns`. */
+  readonly records: number;
+  /** Returns the source of a row by its id in `columns`. */
+  readonly sourceOf: (id: number) => RowSource;
   /** Rows that could not be converted to records. */
-  readonly faults: RejectedRow[];
+  readonly faults: readonly RejectedRow[];
   /** The number of rows without any measure value, which have nothing to store. */
-  empty: number;
+  readonly empty: number;
   /** The position that the import has reached once this batch is done. */
-  place: ImportPosition;
+  readonly place: ImportPosition;
 }
 
 export interface BatchSource {
@@ -39,7 +42,7 @@ export interface BatchSource {
   readonly onBytes?: (bytes: number) => void;
 }
 
-/** About a megabyte of text, which is enough to amortise the per-request overhead. */
+/** Enough rows to amortise the per-request overhead. */
 const ROWS_MAX = 2500;
 const BEGIN: ImportPosition = { file: 0, rows: 0 };
 
@@ -47,31 +50,106 @@ export async function* importBatches(
   store: FileStore,
   { files, mapping, from = BEGIN, onBytes }: BatchSource,
 ): AsyncGenerator<Batch> {
-  for (let file = from.file; file < files.length; file++) {
-    const done = file === from.file ? from.rows : 0;
-    let rows = 0;
-    let batch = emptyBatch({ file, rows: done });
-    for await (const some of foundRows(store, files[file]!, { mapping, onBytes, done })) {
-      for (const found of some) {
-        rows++;
-        if (found === undefined) continue;
-        const { source, record } = found;
-        if (record === null) batch.empty++;
-        else if (typeof record === 'string') batch.faults.push({ source, reason: record });
-        else {
-          batch.records.push(record);
-          batch.sources.push(source);
-        }
-        batch.place = { file, rows };
-        if (batch.records.length + batch.faults.length < ROWS_MAX) continue;
-        yield batch;
-        batch = emptyBatch(batch.place);
-      }
-    }
-    yield { ...batch, place: { file: file + 1, rows: 0 } };
+  for (let index = from.file; index < files.length; index++) {
+    const file = files[index]!;
+    const done = index === from.file ? from.rows : 0;
+    const reading = { store, file, index, mapping, done, onBytes };
+    yield* file.kind === 'lines' ? pointBatches(reading) : rowBatches(reading);
   }
 }
 
-function emptyBatch(place: ImportPosition): Batch {
-  return { records: [], sources: [], faults: [], empty: 0, place };
+interface FileReading {
+  readonly store: FileStore;
+  readonly file: SourceFile;
+  readonly index: number;
+  readonly mapping: Mapping | undefined;
+  /** The number of leading rows to skip. */
+  readonly done: number;
+  readonly onBytes: BatchSource['onBytes'] | undefined;
+}
+
+async function* rowBatches(reading: FileReading): AsyncGenerator<Batch> {
+  const { store, file, index, mapping, done, onBytes } = reading;
+  const { builder, rows } = await mappedRows(store, file, { mapping, onBytes });
+  const path = locationOf(file);
+  const open = new OpenBatch();
+  let seen = 0;
+  for await (const some of rows) {
+    for (const { line, cells, fault } of some) {
+      if (seen++ < done) {
+        if (fault === undefined) builder.skip(cells);
+        continue;
+      }
+      open.add(new RowSource(path, line, cells), fault ?? builder.append(cells, open.nextId));
+      if (open.isFull) yield open.close(builder.writer.take(), { file: index, rows: seen });
+    }
+  }
+  yield open.close(builder.writer.take(), { file: index + 1, rows: 0 });
+}
+
+/** Each measurement has its own column batches, because their fields differ. */
+async function* pointBatches(reading: FileReading): AsyncGenerator<Batch> {
+  const { store, file, index, done, onBytes } = reading;
+  const path = locationOf(file);
+  const open = new OpenBatch();
+  const writers = new Map<string, ColumnWriter>();
+  const close = (position: ImportPosition): Batch => {
+    const columns = [...writers.values()].flatMap((writer) => writer.take());
+    writers.clear();
+    return open.close(columns, position);
+  };
+  const writerOf = (measureName: string): ColumnWriter => {
+    const writer = writers.get(measureName) ?? new ColumnWriter();
+    writers.set(measureName, writer);
+    return writer;
+  };
+  let seen = 0;
+  for await (const points of pointsOf(store, file, onBytes)) {
+    for (const { line, text, record } of points) {
+      if (seen++ < done) continue;
+      const isRecord = record !== null && typeof record !== 'string';
+      const result = isRecord ? writerOf(record.MeasureName).addRecord(record, open.nextId) : record;
+      open.add(new RowSource(path, line, text), result);
+      if (open.isFull) yield close({ file: index, rows: seen });
+    }
+  }
+  yield close({ file: index + 1, rows: 0 });
+}
+
+/** Tracks the rows of the batch that is being filled. */
+class OpenBatch {
+  #sources: RowSource[] = [];
+  #rejected: RejectedRow[] = [];
+  #empty = 0;
+
+  get nextId(): number {
+    return this.#sources.length;
+  }
+
+  get isFull(): boolean {
+    return this.#sources.length + this.#rejected.length >= ROWS_MAX;
+  }
+
+  /** `result` is undefined for an encoded row, null for an empty one, or an error message. */
+  add(source: RowSource, result: string | null | undefined): void {
+    if (result === undefined) this.#sources.push(source);
+    else if (result === null) this.#empty++;
+    else this.#rejected.push({ source, reason: result });
+  }
+
+  close(columns: readonly ColumnBatch[], position: ImportPosition): Batch {
+    const sources = this.#sources;
+    const batch = {
+      columns,
+      records: sources.length,
+      sourceOf: (id: number) => sources[id]!,
+      faults: this.#rejected,
+      empty: this.#empty,
+      place: position,
+    };
+    this.#sources = [];
+    this.#rejected = [];
+    this.#empty = 0;
+    return batch;
+  }
 }

@@ -8,7 +8,7 @@
  */
 import type { Mapping } from '../mapping.ts';
 import type { FileStore } from './file-store.ts';
-import { foundRows } from './found-rows.ts';
+import { mappedRows } from './found-rows.ts';
 import { FileClashes } from './several-files.ts';
 import type { SourceFile } from './source-file.ts';
 
@@ -28,9 +28,10 @@ export async function findClash(
   for (const [at, file] of files.entries()) {
     if (file.kind === 'lines') continue;
     let rows = 0;
-    for await (const some of foundRows(store, file, { mapping })) {
-      for (const found of some) {
-        const record = found?.record ?? null;
+    const { builder, rows: batches } = await mappedRows(store, file, { mapping });
+    for await (const some of batches) {
+      for (const { cells, fault } of some) {
+        const record = fault ?? builder.build(cells);
         if (record === null || typeof record === 'string') continue;
         const other = clashes.add(at, record);
         if (other !== undefined) return [files[other]!, file];

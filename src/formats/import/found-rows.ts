@@ -1,11 +1,11 @@
-/** Pairs each row of a file with the record that the mapping builds from it. */
+/** Reads the rows or points of a file, in order to convert them to records. */
 import { LinePoints } from '../line-points.ts';
 import { type Mapping, mappedColumns } from '../mapping.ts';
-import { type BuildResult, RecordBuilder } from '../record-builder.ts';
 import { reportedRow } from '../spreadsheet-text.ts';
+import { RecordBuilder } from '../record-builder.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
-import { allOf, readRows, textOf } from './read-file.ts';
+import { allOf, type ReadRows, readRows, textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 /** A row's location and original content, for reporting rejected rows. */
@@ -25,37 +25,19 @@ export class RowSource {
   }
 }
 
-export interface FoundRow {
-  readonly source: RowSource;
-  readonly record: BuildResult;
-}
-
 export interface RowOptions {
-  /** Absent if the file is line protocol. */
   readonly mapping: Mapping | undefined;
   readonly onBytes?: ((bytes: number) => void) | undefined;
-  /** The number of leading rows to skip. */
-  readonly done?: number;
 }
 
-/** Yields all rows of a file in batches, with undefined for each skipped row. */
-export async function* foundRows(
+/** Opens a file in any format except line protocol, with the builder that converts its rows. */
+export async function mappedRows(
   store: FileStore,
   file: SourceFile,
-  options: RowOptions,
-): AsyncGenerator<readonly (FoundRow | undefined)[]> {
+  { mapping, onBytes }: RowOptions,
+): Promise<Pick<ReadRows, 'rows'> & { readonly builder: RecordBuilder }> {
   const path = locationOf(file);
-  const { mapping, onBytes, done = 0 } = options;
   const decoding = new TextDecoding(file.encoding);
-  let seen = 0;
-  if (file.kind === 'lines') {
-    for await (const points of pointsOf(store, file, { decoding, onBytes })) {
-      yield points.map(({ line, text, record }) =>
-        seen++ < done ? undefined : { source: new RowSource(path, line, text), record },
-      );
-    }
-    return;
-  }
   if (mapping === undefined) throw new FileError(`${path} has no mapping`);
   const wanted = mappedColumns(mapping);
   const read = await readRows(store, file, { columns: wanted, decoding, onBytes });
@@ -65,20 +47,12 @@ export async function* foundRows(
   if (missing !== undefined) {
     throw new FileError(`${path} has no column ${missing}, which has the times.`);
   }
-  const builder = new RecordBuilder(mapping, columns);
-  for await (const some of rows) {
-    yield some.map(({ line, cells, fault }) => {
-      if (seen++ < done) return undefined;
-      return { source: new RowSource(path, line, cells), record: fault ?? builder.build(cells) };
-    });
-  }
+  return { rows, builder: new RecordBuilder(mapping, columns) };
 }
 
-async function* pointsOf(
-  store: FileStore,
-  file: SourceFile,
-  reading: { readonly decoding: TextDecoding; readonly onBytes: RowOptions['onBytes'] },
-) {
+/** Yields the points of a line protocol file. */
+export async function* pointsOf(store: FileStore, file: SourceFile, onBytes: RowOptions['onBytes']) {
+  const reading = { decoding: new TextDecoding(file.encoding), onBytes };
   const points = new LinePoints(file.unit, file.times, file.isScattered);
   for await (const chunk of textOf(store, file, reading)) {
     points.add(chunk);

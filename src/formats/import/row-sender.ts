@@ -1,9 +1,9 @@
 /**
- * Sends records to a server as rows. Transient failures are retried, and each permanently rejected
- * record is reported with its reason.
+ * Sends column batches with LoadColumns. Transient failures are retried, and each permanently
+ * rejected record is reported with its reason.
  */
-import type { BuiltRecord } from '../record-builder.ts';
-import { type RowPart, RowParts } from './row-parts.ts';
+import { joined } from '../bytes.ts';
+import type { ColumnBatch } from '../columns/column-format.ts';
 
 /** The outcome of a send. Records that are neither duplicates nor rejected are new rows. */
 export interface Sent {
@@ -13,15 +13,15 @@ export interface Sent {
 }
 
 export interface Rejection {
-  /** The index of the record among those sent. */
-  readonly index: number;
+  /** The id of the row in its column batch. */
+  readonly id: number;
   readonly reason: string;
 }
 
-/** The LoadRows result for one batch: its row outcomes, or an error. */
-export interface PartOutcome {
+/** The LoadColumns result for one batch: its row outcomes, or an error. */
+export interface BatchOutcome {
   readonly Repeated?: number;
-  readonly Rejected?: readonly { readonly Line: number; readonly Reason: string }[];
+  readonly Rejected?: readonly { readonly Row: number; readonly Reason: string }[];
   readonly __type?: string;
   readonly message?: string;
 }
@@ -33,64 +33,59 @@ export interface SenderOptions {
   readonly version?: number | undefined;
   /** The import's load id, by which its rows can later be deleted. */
   readonly load?: string | undefined;
-  /** Whether the records come from line protocol. */
-  readonly isLines: boolean;
-  /** Sends a LoadRows request and returns an outcome for each batch. */
-  readonly post: (body: string) => Promise<readonly PartOutcome[]>;
+  /** Sends a LoadColumns request and returns an outcome for each batch. */
+  readonly post: (body: Uint8Array<ArrayBuffer>) => Promise<readonly BatchOutcome[]>;
   /** Waits before a retry, or throws if the error is permanent. */
   readonly pause: (error: Error) => Promise<void>;
 }
 
-/** A request is limited to 5 MB, and a character takes up to three bytes. */
-const POSTED_CHARS_MAX = 1_500_000;
+/** Batches share a request up to this size, which is well below the limit of 5 MB. */
+const REQUEST_BYTES = 1_500_000;
 
 const encoder = new TextEncoder();
 
 export class RowSender {
   readonly #options: SenderOptions;
-  readonly #parts: RowParts;
   readonly #target: string;
 
   constructor(options: SenderOptions) {
     const { database, table, version: RecordVersion, load: LoadId } = options;
     const target = { TargetDatabaseName: database, TargetTableName: table, RecordVersion, LoadId };
     this.#options = options;
-    this.#parts = new RowParts(options.isLines);
     this.#target = JSON.stringify(target).slice(0, -1);
   }
 
   /** Resolves when every record is stored or rejected. */
-  async send(records: readonly BuiltRecord[]): Promise<Sent> {
+  async send(batches: readonly ColumnBatch[]): Promise<Sent> {
     const sent: Sent[] = [];
-    for (const parts of posted(this.#parts.of(records))) sent.push(await this.#sendParts(parts));
-    const refused = sent.flatMap((each) => each.refused).sort((a, b) => a.index - b.index);
+    for (const some of requestsOf(batches)) sent.push(await this.#sendRequest(some));
+    const refused = sent.flatMap((each) => each.refused).sort((a, b) => a.id - b.id);
     return { repeated: sent.reduce((sum, each) => sum + each.repeated, 0), refused };
   }
 
-  async #sendParts(parts: readonly RowPart[]): Promise<Sent> {
+  async #sendRequest(batches: readonly ColumnBatch[]): Promise<Sent> {
     const refused: Rejection[] = [];
     let repeated = 0;
     let isRetry = false;
-    for (let open = parts; open.length > 0; ) {
+    for (let open = batches; open.length > 0; ) {
       const outcomes = await this.#post(open);
-      const again: RowPart[] = [];
+      const again: ColumnBatch[] = [];
       let failure = outcomes instanceof Error ? outcomes : undefined;
-      for (const [at, part] of open.entries()) {
+      for (const [at, batch] of open.entries()) {
         const outcome = outcomes instanceof Error ? NO_OUTCOME : (outcomes[at] ?? NO_OUTCOME);
         const error = errorOf(outcome);
         if (error === undefined) {
           // On a retry, duplicates may be this import's own rows, stored by an attempt whose
           // response was lost.
           if (!isRetry) repeated += outcome.Repeated ?? 0;
-          for (const { Line, Reason } of outcome.Rejected ?? []) {
-            refused.push({ index: part.lines[Line - 1] ?? 0, reason: Reason });
+          for (const { Row, Reason } of outcome.Rejected ?? []) {
+            refused.push({ id: batch.ids[Row] ?? 0, reason: Reason });
           }
         } else if (error.name === 'ValidationException') {
-          const all = part.lines.filter((index) => index !== undefined);
-          refused.push(...all.map((index) => ({ index, reason: error.message })));
+          for (const id of batch.ids) refused.push({ id, reason: error.message });
         } else {
           failure ??= error;
-          again.push(part);
+          again.push(batch);
         }
       }
       if (failure !== undefined) await this.#options.pause(failure);
@@ -100,13 +95,13 @@ export class RowSender {
     return { repeated, refused };
   }
 
-  async #post(parts: readonly RowPart[]): Promise<readonly PartOutcome[] | Error> {
-    const texts = parts.map(({ model, rows }) => {
-      const bytes = encoder.encode(rows).length;
-      return `${this.#target},${model},"Bytes":${bytes}}\n${rows}`;
-    });
+  async #post(batches: readonly ColumnBatch[]): Promise<readonly BatchOutcome[] | Error> {
+    const chunks = batches.flatMap(({ bytes }) => [
+      encoder.encode(`${this.#target},"Bytes":${bytes.length}}\n`),
+      bytes,
+    ]);
     try {
-      return await this.#options.post(texts.join(''));
+      return await this.#options.post(joined(chunks));
     } catch (error) {
       return error as Error;
     }
@@ -114,28 +109,28 @@ export class RowSender {
 }
 
 /** Groups batches into requests that stay within the size limit. */
-function* posted(parts: readonly RowPart[]): Generator<readonly RowPart[]> {
-  let some: RowPart[] = [];
-  let chars = 0;
-  for (const part of parts) {
-    const { length } = part.rows;
-    if (some.length > 0 && chars + length > POSTED_CHARS_MAX) {
+function* requestsOf(batches: readonly ColumnBatch[]): Generator<readonly ColumnBatch[]> {
+  let some: ColumnBatch[] = [];
+  let size = 0;
+  for (const batch of batches) {
+    const { length } = batch.bytes;
+    if (some.length > 0 && size + length > REQUEST_BYTES) {
       yield some;
       some = [];
-      chars = 0;
+      size = 0;
     }
-    some.push(part);
-    chars += length;
+    some.push(batch);
+    size += length;
   }
   if (some.length > 0) yield some;
 }
 
-const NO_OUTCOME: PartOutcome = {
+const NO_OUTCOME: BatchOutcome = {
   __type: 'InternalServerException',
-  message: 'The answer has no outcome for some rows.',
+  message: 'The response has no outcome for some rows.',
 };
 
-function errorOf({ __type: type, message }: PartOutcome): Error | undefined {
+function errorOf({ __type: type, message }: BatchOutcome): Error | undefined {
   if (type === undefined) return undefined;
   const error = new Error(message);
   error.name = type.split('#').at(-1) ?? '';

@@ -40,7 +40,7 @@ export async function writeBatches(
   const settle = () => {
     while (pending[0]?.rejected !== undefined) {
       const { batch, rejected = [], repeated } = pending.shift()!;
-      const rows = batch.records.length + batch.faults.length;
+      const rows = batch.records + batch.faults.length;
       const stored = rows - rejected.length - repeated;
       onDone({ place: batch.place, stored, repeated, rejected, empty: batch.empty });
     }
@@ -52,10 +52,10 @@ export async function writeBatches(
       if (done) return;
       const entry: Pending = { batch, rejected: undefined, repeated: 0 };
       pending.push(entry);
-      const sent = await sender.send(batch.records);
+      const sent = await sender.send(batch.columns);
       entry.repeated = sent.repeated;
-      const refused = sent.refused.map(({ index, reason }) => ({
-        source: batch.sources[index]!,
+      const refused = sent.refused.map(({ id, reason }) => ({
+        source: batch.sourceOf(id),
         reason,
       }));
       entry.rejected = [...batch.faults, ...refused].sort((a, b) => a.source.line - b.source.line);

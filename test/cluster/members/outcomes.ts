@@ -1,8 +1,9 @@
 /** Any member reports the outcome of each record, regardless of which member owns its shard. */
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
-import { type PartOutcome, RowSender } from '../../../src/formats/import/api.ts';
+import { type BatchOutcome, RowSender } from '../../../src/formats/import/api.ts';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
+import { columnBatches } from '../../support/column-batches.ts';
 import { signedHeaders } from '../../support/sign.ts';
 import { cluster } from '../shared-cluster.ts';
 
@@ -12,25 +13,24 @@ const LATE_MS = NOW_MS - 30 * 24 * 3600 * 1000;
 const PAUSE_MS = 100;
 
 const recordsOf = (ms: number, MeasureValue: string) =>
-  Array.from({ length: HOSTS }, (_, at) => ({
+  columnBatches(Array.from({ length: HOSTS }, (_, at) => ({
     Dimensions: [{ Name: 'host', Value: `h${at}` }],
     MeasureName: 'load',
     MeasureValue,
     MeasureValueType: 'DOUBLE' as const,
     Time: `${ms}000000`,
-  }));
+  })));
 
 function senderTo(zone: (typeof CLUSTER_ZONES)[number]): RowSender {
   const member = cluster.member(zone);
   return new RowSender({
     database: 'outcomes',
     table: 'rows',
-    isLines: false,
-    async post(text) {
-      const body = Buffer.from(text);
-      const headers = signedHeaders(member, 'Timestream_20181101.LoadRows', body);
+    async post(bytes) {
+      const body = Buffer.from(bytes);
+      const headers = signedHeaders(member, 'Timestream_20181101.LoadColumns', body);
       const response = await fetch(member.url, { method: 'POST', headers, body });
-      return ((await response.json()) as { readonly Outcomes: PartOutcome[] }).Outcomes;
+      return ((await response.json()) as { readonly Outcomes: BatchOutcome[] }).Outcomes;
     },
     // Shards may still be changing their owners.
     pause: () => new Promise((resolve) => setTimeout(resolve, PAUSE_MS)),

@@ -34,6 +34,7 @@ import { listSavedViews } from './list-saved-views.ts';
 import { listScheduledQueries } from './list-scheduled-queries.ts';
 import { listTables } from './list-tables.ts';
 import { listTagsForResource } from './list-tags-for-resource.ts';
+import { loadColumns } from './load-columns.ts';
 import { loadRows } from './load-rows.ts';
 import { prepareQuery } from './prepare-query.ts';
 import { query } from './query.ts';
@@ -113,6 +114,7 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
     inWriteThreads: true,
     responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
+  LoadColumns: { make: loadColumns, isIdempotent: true, responseMsMax: WRITE_RESPONSE_MS_MAX },
   LoadRows: {
     make: loadRows,
     isIdempotent: true,

@@ -1,10 +1,11 @@
-/** Records that are sent as rows become the same rows as by WriteRecords. */
+/** Records that are sent as columns become the same rows as by WriteRecords. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
-import type { BuiltRecord } from '../../../formats/api.ts';
-import { type PartOutcome, RowSender } from '../../../formats/import/api.ts';
-import { loadRows } from './load-rows.ts';
+import { columnBatches } from '../../../../test/support/column-batches.ts';
+import { type BuiltRecord, recordsOf } from '../../../formats/api.ts';
+import { type BatchOutcome, RowSender } from '../../../formats/import/api.ts';
+import { loadColumns } from './load-columns.ts';
 
 const text = fc.oneof(
   fc.constantFrom('a', 'press 1', 'NULL', '007', 'a,b', 'say "hi"', 'two\nlines', ' ', '"', 'é😀'),
@@ -51,14 +52,14 @@ const record = fc
   }));
 
 /** The rows as texts in some order, as JSON has no integers of 64 bits. */
-function told(rows: readonly object[]): readonly string[] {
+function rowTexts(rows: readonly object[]): readonly string[] {
   return rows.map((row) => Object.entries(row).map(String).sort().join('|')).sort();
 }
 
 test('whatever columns they have, and however their texts look', async () => {
   const all = fc.array(record, { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(all, fc.boolean(), async (some, isLines) => {
+    fc.asyncProperty(all, async (some) => {
       const [one, other] = [await newIngest(), await newIngest()];
       const nowMs = Math.floor(one.clock.nowMs());
       const records: readonly BuiltRecord[] = some.map((each, at) => ({
@@ -68,19 +69,23 @@ test('whatever columns they have, and however their texts look', async () => {
       expect(await one.write(records, { TimeUnit: 'NANOSECONDS' })).toMatchObject({
         RecordsIngested: { Total: records.length },
       });
-      const handler = loadRows(other);
+      const handler = loadColumns(other);
       const sender = new RowSender({
         database: 'iot',
         table: 'sensors',
-        isLines,
         async post(body) {
-          const answer = String(await handler(Buffer.from(body), CONTEXT));
-          return (JSON.parse(answer) as { readonly Outcomes: readonly PartOutcome[] }).Outcomes;
+          const response = String(await handler(Buffer.from(body), CONTEXT));
+          return (JSON.parse(response) as { readonly Outcomes: readonly BatchOutcome[] }).Outcomes;
         },
         pause: (error) => Promise.reject(error),
       });
-      expect(await sender.send(records)).toEqual({ repeated: 0, refused: [] });
-      expect(told(other.rows())).toEqual(told(one.rows()));
+      const batches = columnBatches(records);
+      expect(await sender.send(batches)).toEqual({ repeated: 0, refused: [] });
+      expect(rowTexts(other.rows())).toEqual(rowTexts(one.rows()));
+      // The fallback for servers without LoadColumns converts the batches back to records.
+      const fallback = await newIngest();
+      await fallback.write(await recordsOf(batches[0]!.bytes), { TimeUnit: 'NANOSECONDS' });
+      expect(rowTexts(fallback.rows())).toEqual(rowTexts(one.rows()));
     }),
     { numRuns: 100 },
   );

@@ -1,0 +1,121 @@
+/**
+ * The request and response that LoadRows and LoadColumns share. A request has any number of batches:
+ *
+ *   {"TargetDatabaseName":…,"TargetTableName":…,"Bytes":28}⏎      the header, as one line of JSON
+ *   …                                                             `Bytes` bytes of rows
+ *
+ * The response has one outcome per batch. Timestream does not have these operations. They exist
+ * because per-request overhead dominates when a whole file is written with WriteRecords.
+ */
+import { tableResource } from '../../../base/caller.ts';
+import { ServiceError, validation } from '../../../base/errors.ts';
+import {
+  LOAD_ROWS_MODEL_BYTES_MAX,
+  LOAD_ROWS_REJECTED_MAX,
+} from '../../../base/limits/batch-load.ts';
+import { BODY_BYTES_PER_TURN } from '../../../base/limits/requests.ts';
+import { nextTurn } from '../../../host/timers.ts';
+import { errorResponse } from '../../../http/respond.ts';
+import type { LoadedRows, LoadTarget } from '../../../jobs/api.ts';
+import type { Handler, Needs } from '../operation.ts';
+import { NAME } from '../shapes/names.ts';
+import { integer, long, type readRequest, required, text } from '../shapes/shape.ts';
+
+export const BATCH_HEADER = {
+  TargetDatabaseName: NAME,
+  TargetTableName: NAME,
+  RecordVersion: long,
+  /** The id of the import that the rows belong to, by which they can be deleted. */
+  LoadId: text({ min: 1, max: 64, pattern: '\\w+' }),
+  Bytes: required(integer({ min: 0, max: Number.MAX_SAFE_INTEGER })),
+};
+
+type BatchHeader = ReturnType<typeof readRequest<typeof BATCH_HEADER>>;
+
+export interface GivenBatch {
+  readonly bytes: Uint8Array;
+  readonly version: bigint;
+  readonly load: string;
+  readonly rejectedMax: number;
+  /** Throws if the table does not exist. */
+  readonly target: () => LoadTarget;
+}
+
+export interface BatchEncoding<Header> {
+  /** The member of the response that identifies a rejected row. */
+  readonly position: 'Line' | 'Row';
+  readonly readHeader: (line: Uint8Array) => Header;
+  readonly load: (header: Header, batch: GivenBatch) => Promise<LoadedRows>;
+}
+
+const LINE_FEED = 0x0a;
+/** Errors that are not specific to one batch. The server logs them. */
+const WHOLE: ReadonlySet<string> = new Set([
+  'AccessDeniedException',
+  'InternalServerException',
+  'RequestEntityTooLargeException',
+]);
+/** Rejected rows that are serialized before yielding to the event loop. */
+const REJECTED_PER_TURN = 5000;
+
+export function loadBatches<Header extends BatchHeader>(
+  { catalog }: Needs<'catalog'>,
+  encoding: BatchEncoding<Header>,
+): Handler {
+  return async (body, { caller, accountId }) => {
+    const outcomes: string[] = [];
+    let rejectedMax = LOAD_ROWS_REJECTED_MAX;
+    for (let at = 0; at < body.length; ) {
+      if (at > 0) await nextTurn();
+      const end = endOfHeader(body, at);
+      const header = encoding.readHeader(body.subarray(at, end));
+      if (end - at > BODY_BYTES_PER_TURN) await nextTurn();
+      at = end + 1 + header.Bytes;
+      if (at > body.length) throw validation('A part has fewer bytes than its first line says.');
+      const { TargetDatabaseName: database, TargetTableName: table } = header;
+      caller.require('timestream:WriteRecords', tableResource({ database, table }));
+      try {
+        const loaded = await encoding.load(header, {
+          bytes: body.subarray(end + 1, at),
+          version: header.RecordVersion ?? 1n,
+          load: header.LoadId ?? '',
+          rejectedMax,
+          target: () => {
+            const entry = catalog.forAccount(accountId).table({ database, table });
+            return { accountId, database, table: entry };
+          },
+        });
+        rejectedMax -= loaded.rejected.length;
+        outcomes.push(await outcomeOf(loaded, encoding.position));
+      } catch (error) {
+        if (!(error instanceof ServiceError) || WHOLE.has(error.name)) throw error;
+        outcomes.push(errorResponse(error).body);
+      }
+    }
+    return `{"Outcomes":[${outcomes.join(',')}]}`;
+  };
+}
+
+function endOfHeader(body: Uint8Array, at: number): number {
+  const found = body.indexOf(LINE_FEED, at);
+  const end = found < 0 ? body.length : found;
+  if (end - at <= LOAD_ROWS_MODEL_BYTES_MAX) return end;
+  throw validation(
+    `The columns and the data model of a batch take more than ${LOAD_ROWS_MODEL_BYTES_MAX} bytes.`,
+  );
+}
+
+async function outcomeOf(
+  { stored, repeated, empty, rejected }: LoadedRows,
+  member: string,
+): Promise<string> {
+  const slices: string[] = [];
+  for (let from = 0; from < rejected.length; from += REJECTED_PER_TURN) {
+    if (from > 0) await nextTurn();
+    const slice = rejected.slice(from, from + REJECTED_PER_TURN);
+    const rows = slice.map(({ position, reason }) => ({ [member]: position, Reason: reason }));
+    slices.push(JSON.stringify(rows).slice(1, -1));
+  }
+  const counts = `"Stored":${stored},"Repeated":${repeated},"Empty":${empty}`;
+  return `{${counts},"Rejected":[${slices.join(',')}]}`;
+}

@@ -1,0 +1,17 @@
+/**
+ * LoadColumns: writes typed rows, which are sent as one or more binary column batches
+ * (load-batches.ts, formats/columns/column-format.ts). Imports use it.
+ */
+import { ColumnLoads } from '../../../jobs/api.ts';
+import type { Handler, Needs } from '../operation.ts';
+import { readRequest } from '../shapes/shape.ts';
+import { BATCH_HEADER, loadBatches } from './load-batches.ts';
+
+export function loadColumns(deps: Needs<'catalog' | 'ingest'>): Handler {
+  const loads = new ColumnLoads(deps.ingest);
+  return loadBatches(deps, {
+    position: 'Row',
+    readHeader: (line) => readRequest(line, BATCH_HEADER),
+    load: (_, batch) => loads.load(batch, batch.target()),
+  });
+}

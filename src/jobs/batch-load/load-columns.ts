@@ -1,0 +1,62 @@
+/**
+ * Loads a column batch from a request body, and reports each row's outcome. A malformed batch is
+ * rejected before any of its rows is stored. Timestamps follow the rules of WriteRecords.
+ */
+import { BytesCache } from '../../base/bytes-cache.ts';
+import { ColumnReader } from '../../formats/api.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { nextTurn } from '../../host/timers.ts';
+import { chargeSeries, type Ingest } from '../../ingest/api.ts';
+import { type BatchSeries, ColumnRecords, seriesOf } from './column-records.ts';
+import { type LoadedRows, type LoadTarget, RequestWriter, SparePool } from './request-writer.ts';
+
+export interface GivenColumns {
+  readonly bytes: Uint8Array;
+  readonly version: bigint;
+  /** The id of the import that the rows belong to; empty if there is none. */
+  readonly load: string;
+  /** The number of rejected rows beyond which the load fails. */
+  readonly rejectedMax: number;
+}
+
+/** Cells to copy before yielding to the event loop, and the fixed cost of a row in cells. */
+const CELLS_PER_TURN = 10_000;
+const ROW_CELLS = 10;
+
+export class ColumnLoads {
+  readonly #ingest: Pick<Ingest, 'write'>;
+  readonly #spare = new SparePool<RequestWriter>();
+  readonly #series = new BytesCache<BatchSeries>(seriesCaches, chargeSeries);
+
+  constructor(ingest: Pick<Ingest, 'write'>) {
+    this.#ingest = ingest;
+  }
+
+  /**
+   * Rejected rows are identified by their index. Throws ValidationException if the batch is
+   * malformed, or the error of a retryable write failure, after which some rows may be stored.
+   */
+  async load(
+    { bytes, version, load, rejectedMax }: GivenColumns,
+    target: LoadTarget,
+  ): Promise<LoadedRows> {
+    const reader = await ColumnReader.open(bytes, nextTurn);
+    const series = await seriesOf(reader, this.#series);
+    const key = JSON.stringify([target.accountId, target.database, target.table.name, load]);
+    const request = this.#spare.take(key) ?? new RequestWriter(this.#ingest, target, load);
+    const { writer } = request;
+    const onError = (reason: string, row: number) => request.reject(reason, row);
+    const records = new ColumnRecords(reader, { series, version, writer, onError });
+    const rowsPerTurn = Math.ceil(CELLS_PER_TURN / (ROW_CELLS + reader.columns.length));
+    const loaded = await request.run(async () => {
+      for (let row = 0; row < reader.rows; row++) {
+        records.read(row);
+        if (writer.isBusy) await writer.waitForCapacity();
+        request.requireRejectedAtMost(rejectedMax);
+        if ((row + 1) % rowsPerTurn === 0) await nextTurn();
+      }
+    });
+    this.#spare.put(key, request);
+    return loaded;
+  }
+}
