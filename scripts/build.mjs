@@ -26,6 +26,7 @@ const { output } = await build({
   // suites.
   input: {
     main: 'src/main.ts',
+    'parse-thread': 'src/cli/transfer/parse-thread.ts',
     'query-thread': 'src/query/execute/run/query-thread.ts',
     'seal-thread': 'src/maintenance/seal-thread.ts',
     testing: 'src/testing.ts',

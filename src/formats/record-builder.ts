@@ -9,7 +9,7 @@ import { assert } from '../base/assert.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 import { isMissing } from './column-profile.ts';
 import { UNNAMED, type ValueType } from './columns/column-format.ts';
-import { ColumnWriter } from './columns/column-writer.ts';
+import { ColumnWriter, EncodedSeries } from './columns/column-writer.ts';
 import type { ValueColumn } from './columns/value-column.ts';
 import { type Mapping, type NamedOrFixed, SINGLE_MEASURE } from './mapping.ts';
 import { RepeatedHours, RowTimes, toUtc } from './row-times.ts';
@@ -48,8 +48,10 @@ interface Field {
   readonly type: ValueType;
 }
 
-interface MeasureField extends Field {
+export interface MeasureField extends Field {
   readonly values: ValueColumn;
+  /** Whether `read` leaves numbers such as `-12.5` unchanged, so that a caller may bypass it. */
+  readonly hasPlainNumbers: boolean;
 }
 
 /** What identifies a row in its table. */
@@ -62,15 +64,18 @@ type RowKey = Pick<BuiltRecord, 'Dimensions' | 'MeasureName' | 'Time'>;
 export class RecordBuilder {
   /** Receives the rows of `append()`. */
   readonly writer = new ColumnWriter();
+  /** Set when a time is invalid, or ambiguous and therefore resolved by the preceding rows. */
+  hasUnusualTimes = false;
   readonly #style: CellStyle;
   readonly #time: { readonly column: string; readonly times: RowTimes };
   readonly #hours: RepeatedHours;
+  readonly #mayRepeatHours: boolean;
   readonly #dimensions: readonly Field[];
   readonly #fixed: readonly { readonly Name: string; readonly Value: string }[];
   readonly #measureName: Field | string;
   readonly #series = new Map<string, BuiltRecord['Dimensions']>();
-  readonly #measures: readonly MeasureField[];
-  readonly #singles: readonly MeasureField[];
+  readonly measures: readonly MeasureField[];
+  readonly singles: readonly MeasureField[];
   readonly #columns: readonly string[];
   readonly #fields: Field[] = [];
   /** The number of columns when the field indexes were last resolved. */
@@ -92,6 +97,7 @@ export class RecordBuilder {
     const text = cellReader('varchar', 'iso', style);
     this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
     this.#hours = new RepeatedHours(time.repeated);
+    this.#mayRepeatHours = style.zone.isRepeated !== undefined || 'zoneColumn' in time;
     const named = Object.entries(dimensions);
     this.#dimensions = named.flatMap(([name, from]) => {
       if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];
@@ -115,11 +121,30 @@ export class RecordBuilder {
         const valueType = type.toUpperCase() as ValueType;
         const target = name.startsWith(SINGLE_MEASURE) ? UNNAMED : name;
         const values = this.writer.column(target, valueType);
-        return Object.assign(field(name, column, read, valueType), { values });
+        const hasPlainNumbers = readsPlainNumbers(read, valueType, ownStyle.missing);
+        return Object.assign(field(name, column, read, valueType), { values, hasPlainNumbers });
       },
     );
-    this.#singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
-    this.#measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
+    this.singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
+    this.measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
+  }
+
+  get zone(): TimeZone {
+    return this.#style.zone;
+  }
+
+  /** The indexes of the columns that determine a row's series. */
+  get seriesColumns(): readonly number[] {
+    const name = typeof this.#measureName === 'string' ? [] : [this.#measureName];
+    return [...this.#dimensions, ...name].map(({ at }) => at).filter((at) => at >= 0);
+  }
+
+  /** Returns undefined if the row has no valid series. */
+  seriesOf(cells: Cells): EncodedSeries | undefined {
+    this.#error = '';
+    const dimensions = this.#dimensionsOf(cells);
+    const name = this.#measureNameOf(cells);
+    return name && this.#error === '' ? new EncodedSeries(name, dimensions) : undefined;
   }
 
   build(cells: Cells): BuildResult {
@@ -140,8 +165,8 @@ export class RecordBuilder {
     writer.beginRow();
     const timeError = writer.time.set(key.Time);
     if (timeError !== undefined) return this.#timeError(cells, timeError);
-    if (!this.#singles.some((field) => this.#include(field, cells))) {
-      for (const field of this.#measures) this.#include(field, cells);
+    if (!this.singles.some((field) => this.#include(field, cells))) {
+      for (const field of this.measures) this.#include(field, cells);
     }
     if (this.#error !== '') return this.#error;
     if (writer.isRowEmpty) return null;
@@ -150,7 +175,7 @@ export class RecordBuilder {
 
   /** Passes over a row that is already imported. Its time may decide what later times mean. */
   skip(cells: Cells): void {
-    if (this.#style.zone.isRepeated !== undefined) this.#keyOf(cells);
+    if (this.#mayRepeatHours) this.#keyOf(cells);
   }
 
   /** Adds the field's value to the writer's row, and returns whether there is one. */
@@ -169,16 +194,19 @@ export class RecordBuilder {
     const time = this.#time.times.shown(cells);
     if ('fault' in time) return this.#timeError(cells, time.fault);
     const Dimensions = this.#dimensionsOf(cells);
-    const MeasureName =
-      typeof this.#measureName === 'string'
-        ? this.#measureName
-        : this.#value(this.#measureName, cells);
+    const MeasureName = this.#measureNameOf(cells);
     if (!MeasureName) return 'The row has no measure name.';
-    const utc = toUtc(time, this.#style, (shown) =>
-      this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), shown),
-    );
+    const utc = toUtc(time, this.#style, (wallClock) => {
+      this.hasUnusualTimes = true;
+      return this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), wallClock);
+    });
     if ('fault' in utc) return this.#timeError(cells, utc.fault);
     return { Dimensions, MeasureName, Time: utc.nanos };
+  }
+
+  #measureNameOf(cells: Cells): string | undefined {
+    const name = this.#measureName;
+    return typeof name === 'string' ? name : this.#value(name, cells);
   }
 
   /** All rows of a series share one array. */
@@ -217,6 +245,7 @@ export class RecordBuilder {
   }
 
   #timeError(cells: Cells, problem: string): string {
+    this.hasUnusualTimes = true;
     const { column, times } = this.#time;
     const text = times.textOf(cells);
     return isMissing(text) || text === ''
@@ -225,7 +254,7 @@ export class RecordBuilder {
   }
 
   #single(cells: Cells): Pick<BuiltRecord, 'MeasureValue' | 'MeasureValueType'> | undefined {
-    for (const field of this.#singles) {
+    for (const field of this.singles) {
       const MeasureValue = this.#value(field, cells);
       if (MeasureValue !== undefined) return { MeasureValue, MeasureValueType: field.type };
     }
@@ -234,7 +263,7 @@ export class RecordBuilder {
 
   #multi(cells: Cells): Pick<BuiltRecord, 'MeasureValues' | 'MeasureValueType'> | undefined {
     const MeasureValues: { Name: string; Value: string; Type: ValueType }[] = [];
-    for (const field of this.#measures) {
+    for (const field of this.measures) {
       const Value = this.#value(field, cells);
       if (Value !== undefined) MeasureValues.push({ Name: field.name, Value, Type: field.type });
     }
@@ -253,6 +282,11 @@ export class RecordBuilder {
     if (value !== null) this.#error ||= cellError(column, text, value.fault);
     return undefined;
   }
+}
+
+function readsPlainNumbers(read: CellReader, type: ValueType, missing: readonly string[]): boolean {
+  if (missing.some((marker) => /\d/.test(marker))) return false;
+  return type === 'DOUBLE' ? read('-1.234') === '-1.234' : type === 'BIGINT';
 }
 
 function existingZone(name: string | undefined): TimeZone {

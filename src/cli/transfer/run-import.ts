@@ -22,6 +22,7 @@ import {
 } from './import-state.ts';
 import { localFiles } from './local-files.ts';
 import { openSender } from './open-sender.ts';
+import { ParseThreads } from './parse-threads.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { RejectedRows } from './rejected-rows.ts';
 import { printErrors } from './show-records.ts';
@@ -59,8 +60,9 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   const done = new ProgressTracker(begun, options, progress);
   const { signal, release } = stopSignal();
   const onBytes = (bytes: number) => progress.add({ bytes });
+  const parsers = new ParseThreads();
   try {
-    await writeBatches(importBatches(localFiles, { files, mapping, from, onBytes }), {
+    await writeBatches(importBatches(localFiles, { files, mapping, from, onBytes, parsers }), {
       connections,
       signal,
       onDone: (rows) => done.add(rows),
@@ -76,6 +78,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     release();
     done.save();
     progress.end();
+    await parsers.close();
   }
   const { rejected } = done.state;
   if (signal.aborted) {

@@ -3,6 +3,8 @@
  * reports each row's outcome.
  */
 export { type Batch, type ImportPosition, importBatches, type RejectedRow } from './batches.ts';
+export { type BlockParsers, localParsers } from './block-batches.ts';
+export { type Block, type BlockFormat, BlockParser, type ParsedBlock } from './block-parser.ts';
 export { FileError, type FileStore, type OpenFile } from './file-store.ts';
 export { findClash } from './find-clash.ts';
 export { openSources, openTable, type SourceHints } from './open-source.ts';

@@ -5,6 +5,7 @@
 import type { ColumnBatch } from '../columns/column-format.ts';
 import { ColumnWriter } from '../columns/column-writer.ts';
 import type { Mapping } from '../mapping.ts';
+import { type BlockParsers, blockBatches, blockFormat, localParsers } from './block-batches.ts';
 import type { FileStore } from './file-store.ts';
 import { mappedRows, pointsOf, RowSource } from './found-rows.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
@@ -40,6 +41,8 @@ export interface BatchSource {
   readonly mapping: Mapping | undefined;
   readonly from?: ImportPosition;
   readonly onBytes?: (bytes: number) => void;
+  /** By default, blocks of CSV are parsed in the calling thread. */
+  readonly parsers?: BlockParsers;
 }
 
 /** Enough rows to amortise the per-request overhead. */
@@ -48,17 +51,17 @@ const BEGIN: ImportPosition = { file: 0, rows: 0 };
 
 export async function* importBatches(
   store: FileStore,
-  { files, mapping, from = BEGIN, onBytes }: BatchSource,
+  { files, mapping, from = BEGIN, onBytes, parsers = localParsers() }: BatchSource,
 ): AsyncGenerator<Batch> {
   for (let index = from.file; index < files.length; index++) {
     const file = files[index]!;
     const done = index === from.file ? from.rows : 0;
-    const reading = { store, file, index, mapping, done, onBytes };
-    yield* file.kind === 'lines' ? pointBatches(reading) : rowBatches(reading);
+    const reading = { store, file, index, mapping, done, onBytes, parsers };
+    yield* file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
   }
 }
 
-interface FileReading {
+export interface FileReading {
   readonly store: FileStore;
   readonly file: SourceFile;
   readonly index: number;
@@ -66,6 +69,25 @@ interface FileReading {
   /** The number of leading rows to skip. */
   readonly done: number;
   readonly onBytes: BatchSource['onBytes'] | undefined;
+  readonly parsers: BlockParsers;
+}
+
+/** Reads blocks for as long as that is possible, and any remaining rows one by one. */
+async function* tableBatches(reading: FileReading): AsyncGenerator<Batch> {
+  const format = blockFormat(reading.file, reading.mapping);
+  if (format === undefined) return yield* rowBatches(reading);
+  // The sequential reader starts over, but progress must count each byte once.
+  let reported = 0;
+  let read = 0;
+  const onBytes = (bytes: number): void => {
+    read += bytes;
+    if (read > reported) reading.onBytes?.(read - reported);
+    reported = Math.max(reported, read);
+  };
+  const done = yield* blockBatches({ ...reading, onBytes }, format);
+  read = 0;
+  if (done === undefined) yield new OpenBatch().close([], { file: reading.index + 1, rows: 0 });
+  else yield* rowBatches({ ...reading, done, onBytes });
 }
 
 async function* rowBatches(reading: FileReading): AsyncGenerator<Batch> {
