@@ -77,7 +77,7 @@ function recordText(decoded: DecodedWrite, row: number): string {
 function cellText({ cells, texts }: DecodedWrite, cell: number, type: number): string {
   switch (type) {
     case DOUBLE:
-      return String(cells.f64[cell]);
+      return Object.is(cells.f64[cell], -0) ? '-0' : String(cells.f64[cell]);
     case VARCHAR:
       return assertDefined(texts[cells.i32[cell * 2]!], 'a text');
     case BOOLEAN:

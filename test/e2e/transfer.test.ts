@@ -167,6 +167,16 @@ describe('tessera import', () => {
     expect(nobody).toMatchObject({ code: 3, stderr: expect.stringContaining('no server runs on') });
   });
 
+  test('parses a large file in other threads, and reports the lines of rejected rows', async () => {
+    const note = 'n'.repeat(1000);
+    const rows = Array.from({ length: 6000 }, (_, at) => `${startMs + at},a,${at},${note}${at}`);
+    const future = `${startMs + 2 * HOUR_MS},a,1,late`;
+    const path = file('large.csv', `time,site,n,note\n${[...rows, future].join('\n')}\n`);
+    const { stderr } = await importInto('threads', path, '--dimensions', 'site');
+    expect(stderr).toContain('Of 6,001, 6,000 rows in plant.threads');
+    expect(stderr).toContain('line 6002: The record timestamp');
+  });
+
   test('writes to servers without LoadColumns, such as Timestream itself', async () => {
     const refusal = '{"__type":"com.amazon.coral.service#UnknownOperationException"}';
     const asked = new Set<string>();

@@ -38,7 +38,7 @@ const JSON_TYPE = 'application/json';
 const BYTES_TYPE = 'application/octet-stream';
 
 export function memberRoutes(handlers: MemberHandlers, token: string): readonly BufferedRoute[] {
-  const decoder = new WriteRecordsDecoder();
+  const decoder = new WriteRecordsDecoder({ allowsEmptyStrings: true });
   return [
     fragmentsRoute(handlers, token),
     route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {

@@ -2,8 +2,10 @@ import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { columnBatches } from '../../../../test/support/column-batches.ts';
 import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
+import { forwardedWrite } from '../../../cluster/forwarded-write.ts';
 import type { BuiltRecord } from '../../../formats/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
+import { WriteRecordsDecoder } from '../write-records/decoder.ts';
 import { loadColumns } from './load-columns.ts';
 
 type Values = NonNullable<BuiltRecord['MeasureValues']>;
@@ -56,6 +58,24 @@ test('an empty string is a value, even if a row has no other', async () => {
   expect(await load(bytes)).toEqual({ Stored: 2, Repeated: 0, Empty: 0, Rejected: [] });
   expect(world.rows()).toMatchObject([{ note: '' }, { 'measure_value::varchar': '' }]);
   expect(await load(bytes)).toMatchObject({ Stored: 0, Repeated: 2 });
+});
+
+test('empty strings and negative zero survive forwarding to another member', async () => {
+  const { world, record, load } = await newLoader();
+  const owner = await newIngest();
+  const decoder = new WriteRecordsDecoder({ allowsEmptyStrings: true });
+  vi.spyOn(world.ingest, 'write').mockImplementation((decoded, account) => {
+    const { body } = forwardedWrite(decoded, [0, 1]);
+    expect(() => new WriteRecordsDecoder().decode(body)).toThrow('validation error');
+    return owner.ingest.write(decoder.decode(body), account);
+  });
+  const multi = record([
+    { Name: 'note', Value: '', Type: 'VARCHAR' },
+    { Name: 'n', Value: '-0', Type: 'DOUBLE' },
+  ]);
+  const single = { ...record([]), MeasureName: 's', MeasureValue: '' };
+  await load(encoded([multi, { ...single, MeasureValueType: 'VARCHAR' }]));
+  expect(owner.rows()).toMatchObject([{ note: '', n: -0 }, { 'measure_value::varchar': '' }]);
 });
 
 test('an invalid record rejects only its own row', async () => {

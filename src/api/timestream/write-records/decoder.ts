@@ -10,7 +10,7 @@
  */
 import { DecodedWrite } from '../../../ingest/api.ts';
 import { FastReader } from './fast-reader.ts';
-import { readGeneral } from './general-reader.ts';
+import { type ReadOptions, readGeneral } from './general-reader.ts';
 
 /**
  * Size of the column pool: the typical number of requests in flight. Each set takes about 40 KB.
@@ -20,11 +20,16 @@ const SPARE_MAX = 64;
 export class WriteRecordsDecoder {
   readonly #fast = new FastReader();
   readonly #spare: DecodedWrite[] = [];
+  readonly #options: ReadOptions;
+
+  constructor(options: ReadOptions = {}) {
+    this.#options = options;
+  }
 
   /** Throws SerializationException or ValidationException when the request is not valid. */
   decode(body: Uint8Array): DecodedWrite {
     const decoded = this.#spare.pop() ?? new DecodedWrite();
-    if (!this.#fast.read(body, decoded)) readGeneral(body, decoded);
+    if (!this.#fast.read(body, decoded)) readGeneral(body, decoded, this.#options);
     decoded.request = body;
     return decoded;
   }

@@ -23,6 +23,7 @@ import {
   MULTI,
   NO_MEASURES,
   readValue,
+  SCALAR_IN_CELL,
   TIME_INVALID,
   TIME_READ,
   typeCode,
@@ -40,7 +41,7 @@ const TYPE_NAMES = WIRE_TYPES.slice(1);
 const UNIT_NAMES = WIRE_UNITS.slice(1);
 const ANY: Bounds = { min: 0, max: Number.MAX_SAFE_INTEGER };
 const NOT_EMPTY: Bounds = { min: 1, max: Number.MAX_SAFE_INTEGER };
-const VALUE: Bounds = VALUE_LENGTH;
+const VALUE_OR_EMPTY: Bounds = { min: 0, max: VALUE_LENGTH.max };
 const TIME: Bounds = { min: 1, max: 256 };
 const DIMENSIONS: Bounds = { min: 0, max: DIMENSIONS_PER_RECORD_MAX };
 
@@ -50,18 +51,27 @@ interface FieldLocation {
   readonly path: string;
 }
 
-export function readGeneral(body: Uint8Array, decoded: DecodedWrite): void {
-  new GeneralReader(decoded).read(objectValue(parseJson(body), 'The request'));
+export interface ReadOptions {
+  /** Members forward records of other protocols, in which an empty string is a value. */
+  readonly allowsEmptyStrings?: boolean;
+}
+
+export function readGeneral(body: Uint8Array, decoded: DecodedWrite, options: ReadOptions = {}): void {
+  new GeneralReader(decoded, options).read(objectValue(parseJson(body), 'The request'));
 }
 
 class GeneralReader {
   readonly #decoded: DecodedWrite;
+  readonly #allowsEmptyStrings: boolean;
+  readonly #valueLength: Bounds;
   readonly #constraints = new Constraints();
   /** The individual value strings. The columns refer to their concatenation. */
   readonly #scalars: Uint8Array[] = [];
   #scalarBytes = 0;
 
-  constructor(decoded: DecodedWrite) {
+  constructor(decoded: DecodedWrite, { allowsEmptyStrings = false }: ReadOptions) {
+    this.#allowsEmptyStrings = allowsEmptyStrings;
+    this.#valueLength = allowsEmptyStrings ? VALUE_OR_EMPTY : VALUE_LENGTH;
     this.#decoded = decoded;
   }
 
@@ -100,8 +110,11 @@ class GeneralReader {
     decoded.measureType[row] = type === undefined ? ABSENT : typeCode(type);
     const unit = this.#choice(location, 'TimeUnit', UNIT_NAMES);
     decoded.timeUnit[row] = unit === undefined ? ABSENT : unitCode(unit);
-    const value = this.#text(location, 'MeasureValue', VALUE);
-    if (value !== undefined) this.#scalar(value, row);
+    const value = this.#text(location, 'MeasureValue', this.#valueLength);
+    if (value === '' && type === 'VARCHAR' && this.#allowsEmptyStrings) {
+      decoded.scalarStart[row] = SCALAR_IN_CELL;
+      this.#value(value, VARCHAR, row);
+    } else if (value !== undefined) this.#scalar(value, row);
     this.#time(this.#text(location, 'Time', TIME), row);
     const version = integerMember(record, 'Version');
     if (version !== undefined) {
@@ -136,7 +149,7 @@ class GeneralReader {
       const measure = objectValue(element ?? {}, 'A measure value');
       const location = { object: measure, path: `${path}.${i + 1}.member.` };
       names.push(this.#required(location, 'Name', NOT_EMPTY));
-      const value = this.#required(location, 'Value', VALUE);
+      const value = this.#required(location, 'Value', this.#valueLength);
       const type = typeCode(this.#choice(location, 'Type', TYPE_NAMES) ?? '');
       if (type === ABSENT && (measure['Type'] ?? null) === null)
         this.#constraints.notNull(`${location.path}type`);
@@ -158,7 +171,7 @@ class GeneralReader {
       decoded.cells.i32[cell * 2] = decoded.texts.push(text) - 1;
       decoded.cells.i32[cell * 2 + 1] = 0;
       decoded.valueBytes[row]! += bytes.length;
-      if (isValidVarcharSize(bytes.length)) return;
+      if (isValidVarcharSize(bytes.length) || (text === '' && this.#allowsEmptyStrings)) return;
     } else {
       decoded.valueBytes[row]! += valueBytes(type);
       const target = { cells: decoded.cells, cell, type };
