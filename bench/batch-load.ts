@@ -46,7 +46,11 @@ async function benchmark(): Promise<void> {
       console.log(`data      ${kind.name}, ${kind.hosts} hosts, ${rows} rows of ${bytes / rows} B`);
       await load(server, await newTable(server), file);
       const loaded = await measure(server, async (table) => await load(server, table, file), RUNS);
-      const imported = await measure(server, async (table) => importFile(server, table, join(directory, file)), RUNS);
+      const imported = await measure(
+        server,
+        async (table) => importFile(server, table, join(directory, file)),
+        RUNS,
+      );
       const ratio = (imported.seconds / loaded.seconds).toFixed(2);
       console.log(`load      ${describeCost(rows, loaded)}`);
       console.log(`import    ${describeCost(rows, imported)}; ${ratio} times as long as the load`);

@@ -13,9 +13,9 @@
  * so that it does not pay for sealing the rows of another.
  */
 import { linkSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DuckDBInstance } from '@duckdb/node-api';
+import { openEngine, readRows } from '../src/engine/api.ts';
 import {
   type Cost,
   describeCost,
@@ -35,7 +35,12 @@ const FLEET = { hosts: 1000, stepMs: 1000 };
 const WARM_UP_ROWS = 20_000;
 
 const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
-const duckDb = await (await DuckDBInstance.create()).connect();
+const duckDb = await openEngine({
+  memoryLimitBytes: 2 * 2 ** 30,
+  threads: availableParallelism(),
+  tempDirectory: join(dataDir, 'spill'),
+  allowedDirectories: [dataDir],
+});
 console.log(`machine   ${describeMachine()}`);
 try {
   const small = await benchmark(ROWS / 10);
@@ -47,7 +52,7 @@ try {
     console.log(`  ${name.padEnd(16)} ${wall} times as long, ${total} times the CPU time`);
   }
 } finally {
-  duckDb.closeSync();
+  await duckDb.close();
   rmSync(dataDir, { recursive: true, force: true });
 }
 
@@ -59,7 +64,7 @@ async function benchmark(rows: number): Promise<ReadonlyMap<string, Cost>> {
   writeRows(files.CSV, rows, FLEET);
   writeRows(join(directory, 'warm-up.csv'), WARM_UP_ROWS, FLEET);
   const typed = `SELECT * REPLACE (epoch_ms(time) AS time) FROM '${files.CSV}'`;
-  await duckDb.run(`COPY (${typed}) TO '${files.Parquet}'`);
+  await readRows(duckDb, `COPY (${typed}) TO '${files.Parquet}'`);
   const sizes = Object.entries(files).map(
     ([format, file]) => `${format} ${(statSync(file).size / 1e6).toFixed(1)} MB`,
   );
@@ -104,7 +109,7 @@ async function onNewServer(
 /** Hashing the values keeps DuckDB from using the statistics of a Parquet file instead. */
 async function readWithDuckDb(file: string): Promise<Cost> {
   const [startMs, cpuBefore] = [performance.now(), process.cpuUsage()];
-  await duckDb.run(`SELECT max(hash(COLUMNS(*))) FROM '${file}'`);
+  await readRows(duckDb, `SELECT max(hash(COLUMNS(*))) FROM '${file}'`);
   const { user, system } = process.cpuUsage(cpuBefore);
   return { seconds: (performance.now() - startMs) / 1000, cpu: (user + system) / 1e6 };
 }

@@ -107,7 +107,11 @@ async function send(operation: string, body: RequestBody, sending: Sending): Pro
   return await post(operation, body, sending);
 }
 
-async function post(operation: string, body: RequestBody, { key, stop }: Sending): Promise<Response> {
+async function post(
+  operation: string,
+  body: RequestBody,
+  { key, stop }: Sending,
+): Promise<Response> {
   const target = TARGET_PREFIX + operation;
   const atMs = Date.now() + clockOffsetMs;
   const signed = key && signatureHeaders(key, { target, body, host: api().host, atMs });

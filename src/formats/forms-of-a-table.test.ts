@@ -341,9 +341,14 @@ test('empty strings are omitted from measures, because WriteRecords would reject
   const builder = new RecordBuilder(mapping, ['time', 'site', 'note', 'n']);
   expect(builder.build(['2026-12-18', '', '', '1'])).toMatchObject({
     Dimensions: [{ Name: 'site', Value: '' }],
-    MeasureValues: [{ Name: 'note', Value: '' }, { Name: 'n', Value: '1' }],
+    MeasureValues: [
+      { Name: 'note', Value: '' },
+      { Name: 'n', Value: '1' },
+    ],
   });
-  expect(builder.build(['2026-12-18', 'a', '', null])).toMatchObject({ MeasureValues: [{ Name: 'note', Value: '' }] });
+  expect(builder.build(['2026-12-18', 'a', '', null])).toMatchObject({
+    MeasureValues: [{ Name: 'note', Value: '' }],
+  });
 });
 
 test('an infinite number is rejected instead of being read as a string', () => {

@@ -18,8 +18,9 @@ const NANOS_PER_UNIT: Readonly<Record<string, number>> = { s: 1e9, ms: 1e6, us: 
 /** The properties of a time mapping that this file implements. */
 const SUPPORTED: ReadonlySet<string> = new Set(['column', 'format', 'zone', 'repeated']);
 
-const [SPACE, PLUS, MINUS, POINT, ZERO, COLON, LETTER_T, LETTER_Z] = Array.from(' +-.0:TZ', (char) =>
-  char.charCodeAt(0),
+const [SPACE, PLUS, MINUS, POINT, ZERO, COLON, LETTER_T, LETTER_Z] = Array.from(
+  ' +-.0:TZ',
+  (char) => char.charCodeAt(0),
 ) as [number, number, number, number, number, number, number, number];
 /** The length of a time without decimals and offset, and that of an offset. */
 const SECONDS_LENGTH = 19;

@@ -1,7 +1,7 @@
 /** Jobs that users define: batch loads, and scheduled queries with their notifications. */
 export { BatchLoadScheduler } from './batch-load/batch-load-scheduler.ts';
-export { modelError } from './batch-load/load-plan.ts';
 export { ColumnLoads } from './batch-load/load-columns.ts';
+export { modelError } from './batch-load/load-plan.ts';
 export { RowLoads } from './batch-load/load-rows.ts';
 export type { LoadedRows, LoadTarget } from './batch-load/request-writer.ts';
 export { notificationCounter } from './metrics.ts';

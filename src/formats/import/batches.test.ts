@@ -45,7 +45,13 @@ async function read(lines: readonly string[], options: Partial<BatchSource>) {
     gunzip: (packed) => packed,
   };
   const { isExact = false } = mapping;
-  const layout: CsvLayout = { separator: ',', quote: '"', headerLine: 1, columns: COLUMNS, isExact };
+  const layout: CsvLayout = {
+    separator: ',',
+    quote: '"',
+    headerLine: 1,
+    columns: COLUMNS,
+    isExact,
+  };
   const stored = { path: 'a.csv', bytes: size, modifiedMs: 0, isCompressed: false };
   const file = { ...stored, kind: 'csv', encoding: 'utf-8', layout, fixed: { file: 'a' } } as const;
   const rows: string[] = [];

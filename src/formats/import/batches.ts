@@ -130,7 +130,9 @@ async function* pointBatches(reading: FileReading): AsyncGenerator<Batch> {
     for (const { line, text, record } of points) {
       if (seen++ < done) continue;
       const isRecord = record !== null && typeof record !== 'string';
-      const result = isRecord ? writerOf(record.MeasureName).addRecord(record, open.nextId) : record;
+      const result = isRecord
+        ? writerOf(record.MeasureName).addRecord(record, open.nextId)
+        : record;
       open.add(new RowSource(path, line, text), result);
       if (open.isFull) yield close({ file: index, rows: seen });
     }

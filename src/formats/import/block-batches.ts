@@ -150,7 +150,7 @@ async function* parseAhead(
   yield* pending;
 }
 
-/** Returns a function that finds a row by its line in the block, which is parsed again on demand. */
+/** Returns a function that finds a row by its line. The block is parsed again on demand. */
 function sourcesOf(
   format: BlockFormat,
   block: Block,

@@ -203,7 +203,7 @@ export class BlockParser {
     return series;
   }
 
-  /** Writes each field with a length prefix, and returns the key's length or -1 if it is too long. */
+  /** Writes each field with a length prefix, and returns the key's length or -1 if too long. */
   #writeKey(source: BlockRows): number {
     const { bytes, starts, ends } = source.reader;
     const key = this.#key;

@@ -1,8 +1,8 @@
 /** Reads the rows or points of a file, in order to convert them to records. */
 import { LinePoints } from '../line-points.ts';
 import { type Mapping, mappedColumns } from '../mapping.ts';
-import { reportedRow } from '../spreadsheet-text.ts';
 import { RecordBuilder } from '../record-builder.ts';
+import { reportedRow } from '../spreadsheet-text.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
 import { allOf, type ReadRows, readRows, textOf } from './read-file.ts';
@@ -51,7 +51,11 @@ export async function mappedRows(
 }
 
 /** Yields the points of a line protocol file. */
-export async function* pointsOf(store: FileStore, file: SourceFile, onBytes: RowOptions['onBytes']) {
+export async function* pointsOf(
+  store: FileStore,
+  file: SourceFile,
+  onBytes: RowOptions['onBytes'],
+) {
   const reading = { decoding: new TextDecoding(file.encoding), onBytes };
   const points = new LinePoints(file.unit, file.times, file.isScattered);
   for await (const chunk of textOf(store, file, reading)) {

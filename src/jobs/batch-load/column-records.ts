@@ -2,7 +2,7 @@
  * Copies the rows of a column batch into the records of a writer, without parsing any text.
  *
  * Ingest fails a whole write for some errors of a single record, such as an invalid name. Those are
- * checked here, once per series and per set of present values, so that only their rows are rejected.
+ * checked here, once per series and per set of present values, and reject only their rows.
  */
 import type { BytesCache } from '../../base/bytes-cache.ts';
 import { fromBigInt } from '../../base/int64.ts';

@@ -13,13 +13,15 @@ const LATE_MS = NOW_MS - 30 * 24 * 3600 * 1000;
 const PAUSE_MS = 100;
 
 const recordsOf = (ms: number, MeasureValue: string) =>
-  columnBatches(Array.from({ length: HOSTS }, (_, at) => ({
-    Dimensions: [{ Name: 'host', Value: `h${at}` }],
-    MeasureName: 'load',
-    MeasureValue,
-    MeasureValueType: 'DOUBLE' as const,
-    Time: `${ms}000000`,
-  })));
+  columnBatches(
+    Array.from({ length: HOSTS }, (_, at) => ({
+      Dimensions: [{ Name: 'host', Value: `h${at}` }],
+      MeasureName: 'load',
+      MeasureValue,
+      MeasureValueType: 'DOUBLE' as const,
+      Time: `${ms}000000`,
+    })),
+  );
 
 function senderTo(zone: (typeof CLUSTER_ZONES)[number]): RowSender {
   const member = cluster.member(zone);

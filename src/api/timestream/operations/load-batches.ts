@@ -1,5 +1,5 @@
 /**
- * The request and response that LoadRows and LoadColumns share. A request has any number of batches:
+ * The request and response of LoadRows and LoadColumns. A request has any number of batches:
  *
  *   {"TargetDatabaseName":…,"TargetTableName":…,"Bytes":28}⏎      the header, as one line of JSON
  *   …                                                             `Bytes` bytes of rows

@@ -1,8 +1,8 @@
 /** Records that are sent as columns become the same rows as by WriteRecords. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
 import { columnBatches } from '../../../../test/support/column-batches.ts';
+import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
 import { type BuiltRecord, recordsOf } from '../../../formats/api.ts';
 import { type BatchOutcome, RowSender } from '../../../formats/import/api.ts';
 import { loadColumns } from './load-columns.ts';

@@ -56,7 +56,11 @@ export interface ReadOptions {
   readonly allowsEmptyStrings?: boolean;
 }
 
-export function readGeneral(body: Uint8Array, decoded: DecodedWrite, options: ReadOptions = {}): void {
+export function readGeneral(
+  body: Uint8Array,
+  decoded: DecodedWrite,
+  options: ReadOptions = {},
+): void {
   new GeneralReader(decoded, options).read(objectValue(parseJson(body), 'The request'));
 }
 
