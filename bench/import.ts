@@ -109,7 +109,7 @@ async function onNewServer(
 /** Hashing the values keeps DuckDB from using the statistics of a Parquet file instead. */
 async function readWithDuckDb(file: string): Promise<Cost> {
   const [startMs, cpuBefore] = [performance.now(), process.cpuUsage()];
-  await readRows(duckDb, `SELECT max(hash(COLUMNS(*))) FROM '${file}'`);
+  await readRows(duckDb, `SELECT max(hash(COLUMNS(*)))::DOUBLE FROM '${file}'`);
   const { user, system } = process.cpuUsage(cpuBefore);
   return { seconds: (performance.now() - startMs) / 1000, cpu: (user + system) / 1e6 };
 }
