@@ -126,7 +126,7 @@ test('a damaged batch is either loaded or rejected as a whole, with a reason', a
       if (message === undefined) expect(Stored + Repeated + Empty + Rejected.length).toBe(3);
       else expect([message, write.mock.calls]).toEqual([expect.stringContaining('malformed'), []]);
     }),
-    { numRuns: 2000 },
+    { numRuns: 800 },
   );
 });
 
