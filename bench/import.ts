@@ -58,7 +58,8 @@ try {
 
 async function benchmark(rows: number): Promise<ReadonlyMap<string, Cost>> {
   const costs = new Map<string, Cost>();
-  const directory = join(dataDir, 'files');
+  // The engine caches Parquet metadata by path, so each size has its own directory.
+  const directory = join(dataDir, `files-${rows}`);
   const files = { CSV: join(directory, 'rows.csv'), Parquet: join(directory, 'rows.parquet') };
   mkdirSync(directory, { recursive: true });
   writeRows(files.CSV, rows, FLEET);
