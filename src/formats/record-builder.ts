@@ -1,5 +1,6 @@
 /**
- * Builds WriteRecords records from a file's rows according to a mapping. Times are in nanoseconds.
+ * Converts a file's rows according to a mapping: into typed columns for sending, or into
+ * WriteRecords records for comparing rows. Times are in nanoseconds.
  *
  * An invalid cell rejects its row, with a message that names the column and the text. Only empty
  * cells are omitted.
@@ -8,12 +9,13 @@ import { assert } from '../base/assert.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 import { isMissing } from './column-profile.ts';
 import { respelled } from './column-spellings.ts';
+import { UNNAMED, type ValueType } from './columns/column-format.ts';
+import { ColumnWriter, EncodedSeries } from './columns/column-writer.ts';
+import type { ValueColumn } from './columns/value-column.ts';
 import { type Mapping, mappedColumns, type NamedOrFixed, SINGLE_MEASURE } from './mapping.ts';
 import { RepeatedHours, RowTimes, toUtc } from './row-times.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
 import { zoneNamed } from './zone-name.ts';
-
-type ValueType = 'DOUBLE' | 'BIGINT' | 'VARCHAR' | 'BOOLEAN' | 'TIMESTAMP';
 
 /** A record in the shape that the SDK expects. */
 export interface BuiltRecord {
@@ -47,22 +49,34 @@ interface Field {
   readonly type: ValueType;
 }
 
+export interface MeasureField extends Field {
+  readonly values: ValueColumn;
+  /** Whether `read` leaves numbers such as `-12.5` unchanged, so that a caller may bypass it. */
+  readonly hasPlainNumbers: boolean;
+}
+
+/** What identifies a row in its table. */
+type RowKey = Pick<BuiltRecord, 'Dimensions' | 'MeasureName' | 'Time'>;
+
 /**
  * `columns` lists the rows' columns in order. A builder must read one file from its start, because
  * the row order resolves ambiguous times when DST ends.
  */
 export class RecordBuilder {
+  /** Receives the rows of `append()`. */
+  readonly writer = new ColumnWriter();
+  /** Set when a time is invalid, or ambiguous and therefore resolved by the preceding rows. */
+  hasUnusualTimes = false;
   readonly #style: CellStyle;
   readonly #time: { readonly column: string; readonly times: RowTimes };
   readonly #hours: RepeatedHours;
+  readonly #mayRepeatHours: boolean;
   readonly #dimensions: readonly Field[];
   readonly #fixed: readonly { readonly Name: string; readonly Value: string }[];
   readonly #measureName: Field | string;
   readonly #series = new Map<string, BuiltRecord['Dimensions']>();
-  readonly #measures: readonly Field[];
-  readonly #singles: readonly Field[];
-  /** Whether a dimension can be an empty string, which is a different series than omitting it. */
-  readonly #isExact: boolean;
+  readonly measures: readonly MeasureField[];
+  readonly singles: readonly MeasureField[];
   readonly #columns: readonly string[];
   readonly #fields: Field[] = [];
   /** The number of columns when the field indexes were last resolved. */
@@ -80,7 +94,6 @@ export class RecordBuilder {
       notMissing,
     };
     this.#style = style;
-    this.#isExact = isExact;
     this.#columns = columns;
     this.#width = columns.length;
     const spellings = respelled(columns, mappedColumns(mapping));
@@ -92,6 +105,7 @@ export class RecordBuilder {
     const text = cellReader('varchar', 'iso', style);
     this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
     this.#hours = new RepeatedHours(time.repeated);
+    this.#mayRepeatHours = style.zone.isRepeated !== undefined || 'zoneColumn' in time;
     const named = Object.entries(dimensions);
     this.#dimensions = named.flatMap(([name, from]) => {
       if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];
@@ -113,32 +127,95 @@ export class RecordBuilder {
           missing: [...missing, ...(own.missing ?? [])],
         };
         const read = cellReader(type, format, ownStyle);
-        return field(name, column, read, type.toUpperCase() as ValueType);
+        const valueType = type.toUpperCase() as ValueType;
+        const target = name.startsWith(SINGLE_MEASURE) ? UNNAMED : name;
+        const values = this.writer.column(target, valueType);
+        const hasPlainNumbers = readsPlainNumbers(read, valueType, ownStyle.missing);
+        return Object.assign(field(name, column, read, valueType), { values, hasPlainNumbers });
       },
     );
-    this.#singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
-    this.#measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
+    this.singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
+    this.measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
+  }
+
+  get zone(): TimeZone {
+    return this.#style.zone;
+  }
+
+  /** The indexes of the columns that determine a row's series. */
+  get seriesColumns(): readonly number[] {
+    const name = typeof this.#measureName === 'string' ? [] : [this.#measureName];
+    return [...this.#dimensions, ...name].map(({ at }) => at).filter((at) => at >= 0);
+  }
+
+  /** Returns undefined if the row has no valid series. */
+  seriesOf(cells: Cells): EncodedSeries | undefined {
+    this.#error = '';
+    const dimensions = this.#dimensionsOf(cells);
+    const name = this.#measureNameOf(cells);
+    return name && this.#error === '' ? new EncodedSeries(name, dimensions) : undefined;
   }
 
   build(cells: Cells): BuildResult {
+    const key = this.#keyOf(cells);
+    if (typeof key === 'string') return key;
+    const measured = this.#single(cells) ?? this.#multi(cells);
+    if (this.#error !== '') return this.#error;
+    if (measured === undefined) return null;
+    const { Dimensions, MeasureName, Time } = key;
+    return { Dimensions, MeasureName, ...measured, Time };
+  }
+
+  /** Adds a row to the writer. Otherwise returns an error message, or null as `build()` does. */
+  append(cells: Cells, id: number): string | null | undefined {
+    const key = this.#keyOf(cells);
+    if (typeof key === 'string') return key;
+    const { writer } = this;
+    writer.beginRow();
+    const timeError = writer.time.set(key.Time);
+    if (timeError !== undefined) return this.#timeError(cells, timeError);
+    if (!this.singles.some((field) => this.#include(field, cells))) {
+      for (const field of this.measures) this.#include(field, cells);
+    }
+    if (this.#error !== '') return this.#error;
+    if (writer.isRowEmpty) return null;
+    return writer.endRow(writer.series(key.MeasureName, key.Dimensions), id);
+  }
+
+  /** Passes over a row that is already imported. Its time may decide what later times mean. */
+  skip(cells: Cells): void {
+    if (this.#mayRepeatHours) this.#keyOf(cells);
+  }
+
+  /** Adds the field's value to the writer's row, and returns whether there is one. */
+  #include(field: MeasureField, cells: Cells): boolean {
+    const value = this.#value(field, cells);
+    if (value === undefined) return false;
+    const error = field.values.set(value);
+    if (error !== undefined) this.#error ||= cellError(field.column, cells[field.at] ?? '', error);
+    this.writer.include(field.values);
+    return true;
+  }
+
+  #keyOf(cells: Cells): RowKey | string {
     this.#error = '';
     if (this.#columns.length !== this.#width) this.#findFields();
     const time = this.#time.times.shown(cells);
     if ('fault' in time) return this.#timeError(cells, time.fault);
     const Dimensions = this.#dimensionsOf(cells);
-    const MeasureName =
-      typeof this.#measureName === 'string'
-        ? this.#measureName
-        : this.#value(this.#measureName, cells);
-    if (MeasureName === undefined) return 'The row has no measure name.';
-    const utc = toUtc(time, this.#style, (shown) =>
-      this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), shown),
-    );
+    const MeasureName = this.#measureNameOf(cells);
+    if (!MeasureName) return 'The row has no measure name.';
+    const utc = toUtc(time, this.#style, (wallClock) => {
+      this.hasUnusualTimes = true;
+      return this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), wallClock);
+    });
     if ('fault' in utc) return this.#timeError(cells, utc.fault);
-    const measured = this.#single(cells) ?? this.#multi(cells);
-    if (this.#error !== '') return this.#error;
-    if (measured === undefined) return null;
-    return { Dimensions, MeasureName, ...measured, Time: utc.nanos };
+    return { Dimensions, MeasureName, Time: utc.nanos };
+  }
+
+  #measureNameOf(cells: Cells): string | undefined {
+    const name = this.#measureName;
+    return typeof name === 'string' ? name : this.#value(name, cells);
   }
 
   /** All rows of a series share one array. */
@@ -148,7 +225,7 @@ export class RecordBuilder {
     if (known !== undefined) return known;
     const dimensions = [...this.#fixed];
     for (const field of this.#dimensions) {
-      const Value = cells[field.at] === '' && this.#isExact ? '' : this.#value(field, cells);
+      const Value = this.#value(field, cells);
       if (Value !== undefined) dimensions.push({ Name: field.name, Value });
     }
     if (this.#series.size >= SERIES_KEPT_MAX) this.#series.clear();
@@ -177,6 +254,7 @@ export class RecordBuilder {
   }
 
   #timeError(cells: Cells, problem: string): string {
+    this.hasUnusualTimes = true;
     const { column, times } = this.#time;
     const text = times.textOf(cells);
     return isMissing(text) || text === ''
@@ -185,7 +263,7 @@ export class RecordBuilder {
   }
 
   #single(cells: Cells): Pick<BuiltRecord, 'MeasureValue' | 'MeasureValueType'> | undefined {
-    for (const field of this.#singles) {
+    for (const field of this.singles) {
       const MeasureValue = this.#value(field, cells);
       if (MeasureValue !== undefined) return { MeasureValue, MeasureValueType: field.type };
     }
@@ -194,7 +272,7 @@ export class RecordBuilder {
 
   #multi(cells: Cells): Pick<BuiltRecord, 'MeasureValues' | 'MeasureValueType'> | undefined {
     const MeasureValues: { Name: string; Value: string; Type: ValueType }[] = [];
-    for (const field of this.#measures) {
+    for (const field of this.measures) {
       const Value = this.#value(field, cells);
       if (Value !== undefined) MeasureValues.push({ Name: field.name, Value, Type: field.type });
     }
@@ -203,16 +281,21 @@ export class RecordBuilder {
 
   /**
    * Returns undefined for a missing value, and also sets `#error` for an invalid one. An empty
-   * string counts as missing, because WriteRecords rejects it.
+   * string is a value if the column's reader keeps it, as in exact files and typed formats.
    */
   #value({ at, column, read }: Field, cells: Cells): string | undefined {
     const text = cells[at];
     if (text === null || text === undefined) return undefined;
     const value = read(text);
-    if (typeof value === 'string') return value === '' ? undefined : value;
+    if (typeof value === 'string') return value;
     if (value !== null) this.#error ||= cellError(column, text, value.fault);
     return undefined;
   }
+}
+
+function readsPlainNumbers(read: CellReader, type: ValueType, missing: readonly string[]): boolean {
+  if (missing.some((marker) => /\d/.test(marker))) return false;
+  return type === 'DOUBLE' ? read('-1.234') === '-1.234' : type === 'BIGINT';
 }
 
 function existingZone(name: string | undefined): TimeZone {

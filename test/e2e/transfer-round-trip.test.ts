@@ -192,7 +192,7 @@ describe.each(Object.entries(TABLES))('the table %s', (table, fillTable) => {
   });
 });
 
-test('WriteRecords explains that a timestamp measure must not be before 1970', async () => {
+test('WriteRecords rejects a timestamp measure before 1970', async () => {
   await createTable('strict');
   const record: WrittenRecord = {
     Dimensions: [{ Name: 'site', Value: 'a' }],
@@ -201,7 +201,7 @@ test('WriteRecords explains that a timestamp measure must not be before 1970', a
     MeasureValueType: 'MULTI',
     MeasureValues: [{ Name: 'built', Type: 'TIMESTAMP', Value: '-1' }],
   };
-  await expect(write('strict', [record])).rejects.toThrow('It must not be before 1970.');
+  await expect(write('strict', [record])).rejects.toThrow('for timestamp measure value type.');
 });
 
 test('rows with timestamp measures before 1970 can be unloaded and imported', async () => {

@@ -167,13 +167,23 @@ describe('tessera import', () => {
     expect(nobody).toMatchObject({ code: 3, stderr: expect.stringContaining('no server runs on') });
   });
 
-  test('writes to servers without LoadRows, such as Timestream itself', async () => {
+  test('parses a large file in other threads, and reports the lines of rejected rows', async () => {
+    const note = 'n'.repeat(1000);
+    const rows = Array.from({ length: 6000 }, (_, at) => `${startMs + at},a,${at},${note}${at}`);
+    const future = `${startMs + 2 * HOUR_MS},a,1,late`;
+    const path = file('large.csv', `time,site,n,note\n${[...rows, future].join('\n')}\n`);
+    const { stderr } = await importInto('threads', path, '--dimensions', 'site');
+    expect(stderr).toContain('Of 6,001, 6,000 rows in plant.threads');
+    expect(stderr).toContain('line 6002: The record timestamp');
+  });
+
+  test('writes to servers without LoadColumns, such as Timestream itself', async () => {
     const refusal = '{"__type":"com.amazon.coral.service#UnknownOperationException"}';
     const asked = new Set<string>();
     const other = createServer((incoming, answer) => {
       const operation = String(incoming.headers['x-amz-target']).replace(/^.*\./, '');
       asked.add(operation);
-      if (operation === 'LoadRows') {
+      if (operation === 'LoadColumns') {
         answer.writeHead(404, { 'content-type': 'application/x-amz-json-1.0' }).end(refusal);
         return;
       }
@@ -194,7 +204,7 @@ describe('tessera import', () => {
     expect(stderr).toContain('Of 251, 250 rows in plant.other');
     expect(stderr).toContain('line 252: The record timestamp');
     expect(code).toBe(1);
-    expect([...asked]).toEqual(expect.arrayContaining(['LoadRows', 'WriteRecords']));
+    expect([...asked]).toEqual(expect.arrayContaining(['LoadColumns', 'WriteRecords']));
     expect(await tableOf('other')).toHaveLength(251);
   });
 

@@ -154,7 +154,7 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   clock: '--time-of-day-format',
   repeated: '--repeated-hour',
   zone: '--timezone',
-    zoneColumn: '--timezone-column',
+  zoneColumn: '--timezone-column',
   place: '',
   columns: '',
 };

@@ -22,6 +22,7 @@ import {
 } from './import-state.ts';
 import { localFiles } from './local-files.ts';
 import { openSender } from './open-sender.ts';
+import { ParseThreads } from './parse-threads.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { RejectedRows } from './rejected-rows.ts';
 import { printErrors } from './show-records.ts';
@@ -59,17 +60,15 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   const done = new ProgressTracker(begun, options, progress);
   const { signal, release } = stopSignal();
   const onBytes = (bytes: number) => progress.add({ bytes });
+  const parsers = new ParseThreads();
   try {
-    await writeBatches(importBatches(localFiles, { files, mapping, from, onBytes }), {
+    await writeBatches(importBatches(localFiles, { files, mapping, from, onBytes, parsers }), {
       connections,
       signal,
       onDone: (rows) => done.add(rows),
-      sender: openSender(client, {
-        ...target,
-        version: options.version,
-        load: begun.load,
-        isLines: mapping === undefined,
-      }),
+      sender: openSender(client, { ...target, version: options.version, load: begun.load }, () =>
+        done.forgetLoad(),
+      ),
     });
   } catch (error) {
     printUndoHint(done.state, options);
@@ -79,6 +78,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     release();
     done.save();
     progress.end();
+    await parsers.close();
   }
   const { rejected } = done.state;
   if (signal.aborted) {
@@ -133,6 +133,14 @@ class ProgressTracker {
     };
     this.#progress.add({ rows: stored + repeated + rejected.length + empty });
     if (performance.now() - this.#savedMs > SAVE_EVERY_MS) this.save();
+  }
+
+  /** WriteRecords does not carry the id of the import, so its rows cannot be undone. */
+  forgetLoad(): void {
+    const { load, ...state } = this.state;
+    if (load === undefined) return;
+    process.stderr.write('This server lacks LoadColumns, so --undo will not find these rows.\n');
+    if (state.stored === 0) this.state = state;
   }
 
   save(): void {

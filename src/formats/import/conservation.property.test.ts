@@ -6,8 +6,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { storeOf } from '../../../test/support/packed-files.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
+import { recordsOf } from '../columns/column-reader.ts';
 import { openSources, surveyFiles, surveyMapping } from './api.ts';
-import { foundRows } from './found-rows.ts';
+import { importBatches } from './batches.ts';
 
 type Line = readonly string[];
 
@@ -88,10 +89,10 @@ test('cells in = stored + rejected + ignored', async () => {
       const guess = surveyMapping(survey, { table: [], measureName: 'm', hints });
       if (guess === undefined || 'questions' in guess) throw new Error(JSON.stringify(guess));
       let [records, cells] = [0, 0];
-      for await (const rows of foundRows(store, survey.files[0]!, { mapping: guess.mapping })) {
-        for (const { source, record } of rows.flatMap((row) => row ?? [])) {
-          if (typeof record === 'string') cells += cellsOn(lines[source.line - 1]!);
-          if (typeof record === 'string' || record === null) continue;
+      for await (const batch of importBatches(store, { ...survey, mapping: guess.mapping })) {
+        for (const { source } of batch.faults) cells += cellsOn(lines[source.line - 1]!);
+        const decoded = await Promise.all(batch.columns.map(({ bytes }) => recordsOf(bytes)));
+        for (const record of decoded.flat()) {
           records++;
           cells += 1 + record.MeasureValues!.length;
           for (const { Name, Value } of record.MeasureValues!) {

@@ -1,8 +1,8 @@
 /** Reads an import file as bytes, text or rows, decompressing it if necessary. */
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import { joined } from '../bytes.ts';
-import type { CsvLayout } from '../csv-layout.ts';
 import { withSpellings } from '../column-spellings.ts';
+import type { CsvLayout } from '../csv-layout.ts';
 import { CsvRows } from '../csv-rows.ts';
 import { UnpivotedRows } from '../csv-wide.ts';
 import { JsonRows } from '../json-rows.ts';

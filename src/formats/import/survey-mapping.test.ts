@@ -45,7 +45,8 @@ async function imported(
   if ('questions' in guess) return { rows, rejected, ignored: [], questions: guess.questions };
   for await (const batch of importBatches(store, { files: survey.files, mapping: guess.mapping })) {
     rejected.push(...batch.faults.map(({ source }) => source.line));
-    for (const { Dimensions, MeasureValues = [] } of batch.records) {
+    const records = await Promise.all(batch.columns.map(({ bytes }) => recordsOf(bytes)));
+    for (const { Dimensions, MeasureValues = [] } of records.flat()) {
       rows.push(
         Object.fromEntries(
           [...Dimensions, ...MeasureValues].map(({ Name, Value }) => [Name, Value]),
