@@ -4,6 +4,7 @@ import { storeOf, workbookFiles, zipOf } from '../../../test/support/packed-file
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import type { MappingHints, TableColumn } from '../api.ts';
+import { recordsOf } from '../columns/column-reader.ts';
 import {
   type FileStore,
   importBatches,
@@ -77,8 +78,8 @@ describe('values in CSV', () => {
     [['9223372036854775807', '1'], 'bigint', ['9223372036854775807', '1']],
     [['12 ms', '13ms', 'NA'], 'double', ['12', '13', undefined]],
     [['45%', '4.5 %'], 'double', ['45', '4.5']],
-    [['€ 3,50', '-€ 1.250,00'], 'double', ['3.50', '-1250.00']],
-    [['$1,250.00', '($3.10)'], 'double', ['1250.00', '-3.10']],
+    [['€ 3,50', '-€ 1.250,00'], 'double', ['3.5', '-1250']],
+    [['$1,250.00', '($3.10)'], 'double', ['1250', '-3.1']],
     [['21.5 °C', '-3 ° C'], 'double', ['21.5', '-3']],
     [['1A', '2A'], 'varchar', ['1A', '2A']],
     [['1 North', '2 North'], 'varchar', ['1 North', '2 North']],
