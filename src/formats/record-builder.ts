@@ -105,7 +105,7 @@ export class RecordBuilder {
     const text = cellReader('varchar', 'iso', style);
     this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
     this.#hours = new RepeatedHours(time.repeated);
-    this.#mayRepeatHours = style.zone.isRepeated !== undefined || 'zoneColumn' in time;
+    this.#mayRepeatHours = style.zone.isRepeated !== undefined || time.zoneColumn !== undefined;
     const named = Object.entries(dimensions);
     this.#dimensions = named.flatMap(([name, from]) => {
       if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];

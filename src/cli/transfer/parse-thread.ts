@@ -2,6 +2,7 @@
 import { parentPort } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import { type Block, type BlockFormat, BlockParser } from '../../formats/import/api.ts';
+import { movable, post } from '../../host/thread-messages.ts';
 
 /** The thread responds to each request, in order, with the result of `BlockParser.parse`. */
 export interface ParseRequest {
@@ -16,6 +17,6 @@ let parser: BlockParser | undefined;
 port.on('message', ({ format, block }: ParseRequest) => {
   if (format !== undefined) parser = new BlockParser(format);
   const parsed = assertDefined(parser, 'a parser').parse(block);
-  const buffers = parsed?.columns.flatMap(({ bytes, ids }) => [bytes.buffer, ids.buffer]);
-  port.postMessage(parsed, buffers);
+  const memory = parsed?.columns.flatMap(({ bytes, ids }) => [movable(bytes), movable(ids)]);
+  post(port, parsed, memory);
 });

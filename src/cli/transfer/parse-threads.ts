@@ -11,6 +11,7 @@ import {
   localParsers,
   type ParsedBlock,
 } from '../../formats/import/api.ts';
+import { post } from '../../host/thread-messages.ts';
 import type { ParseRequest } from './parse-thread.ts';
 
 /** The first bytes are parsed in the main thread, which takes less time than starting another. */
@@ -75,7 +76,7 @@ class ParseThread {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const request: ParseRequest = { format: format === this.#format ? undefined : format, block };
     this.#format = format;
-    this.#worker.postMessage(request);
+    post(this.#worker, request);
     return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }));
   }
 

@@ -68,7 +68,9 @@ export function blockFormat(
   const { column, clock = column } = mapping.time;
   const isInflux = columns[1] === 'result' && columns[2] === 'table';
   const hasTime = columns.includes(column) && columns.includes(clock);
-  return isSupported && hasTime && !isInflux ? { layout, fixed, mapping } : undefined;
+  const hasDefaults = Object.keys(fixed ?? {}).some((name) => columns.includes(name));
+  if (!isSupported || !hasTime || isInflux || hasDefaults) return undefined;
+  return { layout, fixed, mapping };
 }
 
 /** Returns the number of rows that are done if a block was declined, and otherwise undefined. */

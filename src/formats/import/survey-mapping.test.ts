@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { storeOf, workbookFiles, zipOf } from '../../../test/support/packed-files.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
-import type { MappingHints, TableColumn } from '../api.ts';
+import { type MappingHints, recordsOf, type TableColumn } from '../api.ts';
 import {
   type FileStore,
   importBatches,
