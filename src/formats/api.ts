@@ -1,5 +1,6 @@
 /** The public API of the file format readers and writers. Readers accept bytes from any source. */
 
+export type { BuiltRecord } from './built-record.ts';
 export { encodingByName } from './code-page.ts';
 export {
   type ColumnDecision,
@@ -26,7 +27,6 @@ export {
 export { type MappingHints, type TableColumn, withFormerNames } from './mapping-input.ts';
 export { newWorkbook, type WorkbookWriter } from './new-workbook.ts';
 export { isPacked, unpackFile } from './packed-file.ts';
-export type { BuiltRecord } from './record-builder.ts';
 export {
   type ColumnHead,
   csvLine,

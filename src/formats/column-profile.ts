@@ -13,7 +13,7 @@ import type { DeclaredColumn, SampleCell } from './rows.ts';
 import { Intervals } from './time-interval.ts';
 import { CLOCK, MAYBE_TIME } from './time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from './time-text.ts';
-import { ZoneCells } from './zone-column.ts';
+import { ZoneCells } from './zone-cells.ts';
 
 /** Strings that mean a missing value in any column. The import guide lists all such markers. */
 const MISSING =

@@ -10,7 +10,8 @@
  * points are buffered while their series continues, and for a while afterwards.
  */
 import { NEAR_POINTS_MAX, SERIES_POINTS_MAX } from '../base/limits/formats.ts';
-import type { BuildResult, BuiltRecord } from './record-builder.ts';
+import type { BuiltRecord } from './built-record.ts';
+import type { BuildResult } from './record-builder.ts';
 
 /** A line and the result of parsing it. */
 export interface LinePoint {

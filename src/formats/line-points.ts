@@ -11,10 +11,11 @@
  * the second pass merges their fields (joined-points.ts).
  */
 import { LINE_CHARS_MAX, POINT_CHARS_MAX } from '../base/limits/formats.ts';
+import type { BuiltRecord } from './built-record.ts';
 import { JoinedPoints, type LinePoint } from './joined-points.ts';
 import { SINGLE_MEASURE } from './mapping.ts';
 import { toInteger } from './number-text.ts';
-import type { BuildResult, BuiltRecord } from './record-builder.ts';
+import type { BuildResult } from './record-builder.ts';
 import { RescanBudget } from './rescan-budget.ts';
 import type { TimeFormat } from './time-mapping.ts';
 import { Utf8Chunks } from './utf8-chunks.ts';

@@ -6,6 +6,7 @@
  * cells are omitted.
  */
 import { assert } from '../base/assert.ts';
+import type { BuiltRecord } from './built-record.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 import { isMissing } from './column-profile.ts';
 import { respelled } from './column-spellings.ts';
@@ -16,20 +17,6 @@ import { type Mapping, mappedColumns, type NamedOrFixed, SINGLE_MEASURE } from '
 import { RepeatedHours, RowTimes, toUtc } from './row-times.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
 import { zoneNamed } from './zone-name.ts';
-
-/** A record in the shape that the SDK expects. */
-export interface BuiltRecord {
-  readonly Dimensions: { readonly Name: string; readonly Value: string }[];
-  readonly MeasureName: string;
-  readonly MeasureValueType: ValueType | 'MULTI';
-  readonly MeasureValue?: string;
-  readonly MeasureValues?: {
-    readonly Name: string;
-    readonly Value: string;
-    readonly Type: ValueType;
-  }[];
-  readonly Time: string;
-}
 
 const SERIES_KEPT_MAX = 100_000;
 
@@ -105,7 +92,7 @@ export class RecordBuilder {
     const text = cellReader('varchar', 'iso', style);
     this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
     this.#hours = new RepeatedHours(time.repeated);
-    this.#mayRepeatHours = style.zone.isRepeated !== undefined || 'zoneColumn' in time;
+    this.#mayRepeatHours = style.zone.isRepeated !== undefined || time.zoneColumn !== undefined;
     const named = Object.entries(dimensions);
     this.#dimensions = named.flatMap(([name, from]) => {
       if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];

@@ -22,8 +22,7 @@ const ZONE_WORDS =
 const DETAIL_WORDS =
   /\b(?:cd|code|id|name|abbr\w*|local|iana|in|h|hrs?|hours?|min\w*|s|sec\w*|ms|milli\w*|zone|offset)\b/g;
 const NUMBER = /^[-+]?\d+(?:[.,]\d+)?$/;
-const MAY_BE_ZONE = /^(?:[A-Za-z][\w/()+:\u2212 -]{0,39}|[-+\u2212]?\d{1,2}:\d{2}(?::00)?)$/;
-const NAMES_MAX = 600;
+const CACHED_ZONES_MAX = 600;
 const OFFSET_MINUTES_MAX = 14 * 60;
 
 /** Abbreviations with several meanings, which another one in the same column settles. */
@@ -33,17 +32,6 @@ const ALIASES = [
   { name: 'BST', offset: '+01:00', beside: /^GMT$/ },
   { name: 'IST', offset: '+01:00', beside: /^GMT$/ },
 ] as const;
-
-/** Collects the distinct strings of a column, as long as all of them could be time zones. */
-export class ZoneCells {
-  names: Set<string> | undefined = new Set();
-
-  add(text: string): void {
-    if (this.names === undefined || this.names.has(text)) return;
-    if (this.names.size < NAMES_MAX && MAY_BE_ZONE.test(text)) this.names.add(text);
-    else this.names = undefined;
-  }
-}
 
 function plainName(name: string): string {
   const spaced = name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
@@ -180,7 +168,7 @@ export function zoneReader({
   const cache = new Map<string, TimeZone | undefined>();
   return (text) => {
     if (!cache.has(text)) {
-      if (cache.size >= NAMES_MAX) cache.clear();
+      if (cache.size >= CACHED_ZONES_MAX) cache.clear();
       cache.set(text, parse(text.trim()));
     }
     return cache.get(text);

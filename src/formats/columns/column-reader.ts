@@ -9,7 +9,7 @@ import {
   COLUMN_BATCH_ROWS_MAX,
   COLUMN_BATCH_SERIES_BYTES_MAX,
 } from '../../base/limits/batch-load.ts';
-import type { BuiltRecord } from '../record-builder.ts';
+import type { BuiltRecord } from '../built-record.ts';
 import {
   COLUMN_FORMAT_VERSION,
   COLUMN_TYPES,

@@ -14,7 +14,7 @@ import {
   COLUMN_BATCH_SERIES_BYTES_MAX,
 } from '../../base/limits/batch-load.ts';
 import { MEASURES_PER_RECORD_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
-import type { BuiltRecord } from '../record-builder.ts';
+import type { BuiltRecord } from '../built-record.ts';
 import {
   COLUMN_FORMAT_VERSION,
   type ColumnBatch,

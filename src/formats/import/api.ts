@@ -2,7 +2,8 @@
  * File import, shared by the CLI and the console: detects formats, converts rows to records, and
  * reports each row's outcome.
  */
-export { type Batch, type ImportPosition, importBatches, type RejectedRow } from './batches.ts';
+export type { Batch, ImportPosition, RejectedRow } from './batch.ts';
+export { importBatches } from './batches.ts';
 export { type BlockParsers, localParsers } from './block-batches.ts';
 export { type Block, type BlockFormat, BlockParser, type ParsedBlock } from './block-parser.ts';
 export { describeIgnored } from './describe-ignored.ts';

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { recordsOf } from '../columns/column-reader.ts';
 import type { CsvLayout } from '../csv-layout.ts';
 import type { Mapping } from '../mapping.ts';
-import { type BatchSource, type ImportPosition, importBatches } from './batches.ts';
+import type { ImportPosition } from './batch.ts';
+import { type BatchSource, importBatches } from './batches.ts';
 import { type BlockParsers, localParsers } from './block-batches.ts';
 import type { FileStore } from './file-store.ts';
 

@@ -5,35 +5,17 @@
 import type { ColumnBatch } from '../columns/column-format.ts';
 import { ColumnWriter } from '../columns/column-writer.ts';
 import type { Mapping } from '../mapping.ts';
-import { type BlockParsers, blockBatches, blockFormat, localParsers } from './block-batches.ts';
+import type { Batch, ImportPosition, RejectedRow } from './batch.ts';
+import {
+  type BlockParsers,
+  blockBatches,
+  blockFormat,
+  type FileReading,
+  localParsers,
+} from './block-batches.ts';
 import type { FileStore } from './file-store.ts';
 import { mappedRows, pointsOf, RowSource } from './found-rows.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
-
-export interface RejectedRow {
-  readonly source: RowSource;
-  readonly reason: string;
-}
-
-/** A position between rows: the file index, and the number of its rows that are done. */
-export interface ImportPosition {
-  readonly file: number;
-  readonly rows: number;
-}
-
-export interface Batch {
-  readonly columns: readonly ColumnBatch[];
-  /** The number of rows in `columns`. */
-  readonly records: number;
-  /** Returns the source of a row by its id in `columns`. */
-  readonly sourceOf: (id: number) => RowSource;
-  /** Rows that could not be converted to records. */
-  readonly faults: readonly RejectedRow[];
-  /** The number of rows without any measure value, which have nothing to store. */
-  readonly empty: number;
-  /** The position that the import has reached once this batch is done. */
-  readonly place: ImportPosition;
-}
 
 export interface BatchSource {
   readonly files: readonly SourceFile[];
@@ -59,17 +41,6 @@ export async function* importBatches(
     const reading = { store, file, index, mapping, done, onBytes, parsers };
     yield* file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
   }
-}
-
-export interface FileReading {
-  readonly store: FileStore;
-  readonly file: SourceFile;
-  readonly index: number;
-  readonly mapping: Mapping | undefined;
-  /** The number of leading rows to skip. */
-  readonly done: number;
-  readonly onBytes: BatchSource['onBytes'] | undefined;
-  readonly parsers: BlockParsers;
 }
 
 /** Reads blocks for as long as that is possible, and any remaining rows one by one. */

@@ -11,7 +11,7 @@ import { joined } from '../bytes.ts';
 import type { Mapping } from '../mapping.ts';
 import type { Cells } from '../record-builder.ts';
 import { TextDecoding } from '../text-encoding.ts';
-import type { Batch, FileReading } from './batches.ts';
+import type { Batch } from './batch.ts';
 import {
   type Block,
   type BlockFormat,
@@ -19,6 +19,7 @@ import {
   BlockRows,
   type ParsedBlock,
 } from './block-parser.ts';
+import type { FileStore } from './file-store.ts';
 import { RowSource } from './found-rows.ts';
 import { textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
@@ -29,6 +30,17 @@ export interface BlockParsers {
   readonly concurrency: number;
   /** The blocks of a file share one `format` object. */
   parse(format: BlockFormat, block: Block): Promise<ParsedBlock | undefined>;
+}
+
+export interface FileReading {
+  readonly store: FileStore;
+  readonly file: SourceFile;
+  readonly index: number;
+  readonly mapping: Mapping | undefined;
+  /** The number of leading rows to skip. */
+  readonly done: number;
+  readonly onBytes: ((bytes: number) => void) | undefined;
+  readonly parsers: BlockParsers;
 }
 
 /** Parses blocks in the calling thread. */
@@ -68,7 +80,9 @@ export function blockFormat(
   const { column, clock = column } = mapping.time;
   const isInflux = columns[1] === 'result' && columns[2] === 'table';
   const hasTime = columns.includes(column) && columns.includes(clock);
-  return isSupported && hasTime && !isInflux ? { layout, fixed, mapping } : undefined;
+  const hasDefaults = Object.keys(fixed ?? {}).some((name) => columns.includes(name));
+  if (!isSupported || !hasTime || isInflux || hasDefaults) return undefined;
+  return { layout, fixed, mapping };
 }
 
 /** Returns the number of rows that are done if a block was declined, and otherwise undefined. */

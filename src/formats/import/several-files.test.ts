@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { BuiltRecord } from '../record-builder.ts';
+import type { BuiltRecord } from '../built-record.ts';
 import { FileClashes, fileNames } from './several-files.ts';
 
 const record = (site: string, Time: string, MeasureValue: string): BuiltRecord => ({

@@ -2,7 +2,7 @@
  * Distinguishes the series of files that have no identifying column, such as those of data loggers.
  */
 import { hash32 } from '../../base/hash.ts';
-import type { BuiltRecord } from '../record-builder.ts';
+import type { BuiltRecord } from '../built-record.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 /**

@@ -4,7 +4,7 @@
  *   batches    1 ✓   2 ✓   3 …   4 ✓   5 …
  *                      ↑ the reported position: everything before it is stored or rejected
  */
-import type { Batch, ImportPosition, RejectedRow } from './batches.ts';
+import type { Batch, ImportPosition, RejectedRow } from './batch.ts';
 import type { RowSender } from './row-sender.ts';
 
 export interface DoneRows {
