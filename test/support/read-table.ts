@@ -1,11 +1,12 @@
 /** Reads a whole in-memory file as an import does, for tests of the resulting rows. */
 
-import { type BuiltRecord, RecordBuilder } from '../../src/formats/record-builder.ts';
+import type { BuiltRecord } from '../../src/formats/built-record.ts';
 import { findCsvLayout } from '../../src/formats/csv-layout.ts';
 import { CsvRows } from '../../src/formats/csv-rows.ts';
 import { textKind } from '../../src/formats/file-kind.ts';
 import { type Guess, guessMapping, type MappingHints } from '../../src/formats/guess-mapping.ts';
 import { JsonRows } from '../../src/formats/json-rows.ts';
+import { RecordBuilder } from '../../src/formats/record-builder.ts';
 import type { SourceRow } from '../../src/formats/rows.ts';
 import { TableProfile } from '../../src/formats/table-profile.ts';
 import { TextDecoding } from '../../src/formats/text-encoding.ts';
