@@ -12,6 +12,8 @@ export interface ComparisonRule {
    * summation order are allowed.
    */
   readonly tolerance?: number;
+  /** Maximum difference as a fraction of the expected value. */
+  readonly relativeTolerance?: number;
 }
 
 /** The last digits of a floating-point sum depend on the summation order. */
@@ -23,7 +25,7 @@ const MILLISECONDS_END = 23;
 
 /** Describes the first difference, or returns undefined if the results match. */
 export function differenceOf(
-  { keys, tolerance = 0 }: ComparisonRule,
+  { keys, tolerance = 0, relativeTolerance = RELATIVE_TOLERANCE }: ComparisonRule,
   expected: Rows,
   actual: Rows,
 ): string | undefined {
@@ -38,7 +40,7 @@ export function differenceOf(
     for (let at = keys; at < row.length; at++) {
       if (textOf(row[at]) === textOf(other[at])) continue;
       const [value, reference] = [Number(row[at]), Number(other[at])];
-      const allowed = Math.max(tolerance, Math.abs(reference) * RELATIVE_TOLERANCE);
+      const allowed = Math.max(tolerance, Math.abs(reference) * relativeTolerance);
       // The comparison is written so that NaN differs from everything.
       if (!(Math.abs(value - reference) <= allowed)) {
         return `${value} instead of ${reference} in row ${key || '1'}, column ${at + 1}`;

@@ -7,7 +7,7 @@
  *   queries.NAME.peers.PEER     the same for another database
  *   cold                        like queries, but each measured right after a restart
  *   ingest, size, throughput    .tessera, .peers.PEER
- *   questions                   seed, rows, questions: sql, and ms and cpu_ms per system or state
+ *   questions                   seed, table, rows, questions: sql, STATE.tessera, STATE.PEER
  *   history                     questions.NAME: rows, median_ms per system, ratio; loads
  *   floor                       by query type
  *   growth                      by direction and store, then by query type, one entry per size

@@ -16,9 +16,9 @@ export class ObjectReader {
   readonly tables: readonly string[];
   readonly #engine: Engine;
 
-  static async open(dataDir: string): Promise<ObjectReader> {
+  static async open(dataDir: string, memoryLimitBytes = MEMORY_BYTES): Promise<ObjectReader> {
     const engine = await openEngine({
-      memoryLimitBytes: MEMORY_BYTES,
+      memoryLimitBytes,
       threads: availableParallelism(),
       tempDirectory: join(dataDir, 'bench-spill'),
       allowedDirectories: [dataDir],

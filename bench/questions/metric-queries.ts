@@ -1,6 +1,6 @@
 /**
- * Generates random analytical queries for a table. Each query is assembled from randomly chosen
- * clauses, in one of these shapes:
+ * Generates random analytical queries for a table of metrics. Each query is assembled from randomly
+ * chosen clauses, in one of these shapes:
  *
  *   groups        SELECT keys, aggregates … WHERE … GROUP BY keys [HAVING …]
  *   top           the same, ordered by an aggregate, with a LIMIT
@@ -15,35 +15,24 @@
 
 import type { Random } from '../lib/random.ts';
 import type { Dialect } from './dialects.ts';
-import { type Measure, type RandomTable, STATES } from './table.ts';
+import { type Measure, type MetricTable, STATES } from './metric-table.ts';
+import type { RandomQuery } from './workload.ts';
 
-export interface RandomQuery {
-  /** Number of leading key columns that identify a row. */
-  readonly keys: number;
-  /**
-   * Maximum difference between two values, beyond rounding errors from the summation order. For a
-   * query with a percentile, this is the distance from the exact result.
-   */
-  readonly tolerance?: number;
-  /** `table` is the table to query, or a subset of it with the same columns. */
-  readonly sql: (dialect: Dialect, table: RandomTable) => string;
-}
-
-type Text = (dialect: Dialect, table: RandomTable) => string;
+type Text = (dialect: Dialect) => string;
 
 /** Values go from 0 to 101, and approx_percentile may differ by 0.8 %. */
 const PERCENTILE_TOLERANCE = 0.81;
 
-export function randomQuery(random: Random, table: RandomTable): RandomQuery {
+export function randomMetricQuery(random: Random, table: MetricTable): RandomQuery {
   return new QueryGenerator(random, table).query();
 }
 
 class QueryGenerator {
   readonly #random: Random;
-  readonly #table: RandomTable;
+  readonly #table: MetricTable;
   #isApproximate = false;
 
-  constructor(random: Random, table: RandomTable) {
+  constructor(random: Random, table: MetricTable) {
     this.#random = random;
     this.#table = table;
   }
@@ -72,8 +61,8 @@ class QueryGenerator {
     const having = keys.length > 0 && this.#random.chance(0.15);
     return {
       keys: keys.length,
-      sql: (d, t) =>
-        grouped(d, t, keys, aggregates, where) + (having ? ` HAVING count(*) > ${least}` : ''),
+      sql: (d) =>
+        grouped(d, keys, aggregates, where) + (having ? ` HAVING count(*) > ${least}` : ''),
     };
   }
 
@@ -85,7 +74,7 @@ class QueryGenerator {
     const order = ['a1 DESC', ...keys.map((_, at) => `k${at + 1}`)].join(', ');
     return {
       keys: keys.length,
-      sql: (d, t) => `${grouped(d, t, keys, aggregates, where)} ORDER BY ${order} LIMIT ${limit}`,
+      sql: (d) => `${grouped(d, keys, aggregates, where)} ORDER BY ${order} LIMIT ${limit}`,
     };
   }
 
@@ -95,10 +84,10 @@ class QueryGenerator {
     const isNumber = measure.type === 'double';
     return {
       keys: isNumber ? 0 : 1,
-      sql: (d, t) => {
+      sql: (d) => {
         const each =
-          `SELECT device, ${d.newest(measure.name)} AS newest FROM ${d.table(t)}` +
-          `${where(d, t)} GROUP BY device`;
+          `SELECT device, ${d.newest(measure.name)} AS newest FROM ${d.table}` +
+          `${where(d)} GROUP BY device`;
         return isNumber
           ? `SELECT count(*), avg(newest), max(newest) FROM (${each}) s`
           : `SELECT newest, count(*) FROM (${each}) s GROUP BY newest`;
@@ -115,9 +104,9 @@ class QueryGenerator {
     const where = this.#where();
     return {
       keys: 1,
-      sql: (d, t) =>
+      sql: (d) =>
         `SELECT k1, ${outer}(a1), count(*) FROM (SELECT ${dimension} AS k1, ${d.bin(minutes)} AS k2, ` +
-        `${inner}(${name}) AS a1 FROM ${d.table(t)}${where(d, t)} ` +
+        `${inner}(${name}) AS a1 FROM ${d.table}${where(d)} ` +
         `GROUP BY ${dimension}, ${d.bin(minutes)}) s GROUP BY k1`,
     };
   }
@@ -127,9 +116,9 @@ class QueryGenerator {
     const where = this.#where();
     return {
       keys: 1,
-      sql: (d, t) =>
+      sql: (d) =>
         `SELECT device, max(step), avg(step) FROM (SELECT device, ${name} - lag(${name}) ` +
-        `OVER (PARTITION BY device ORDER BY time) AS step FROM ${d.table(t)}${where(d, t)}) s ` +
+        `OVER (PARTITION BY device ORDER BY time) AS step FROM ${d.table}${where(d)}) s ` +
         'GROUP BY device',
     };
   }
@@ -139,8 +128,8 @@ class QueryGenerator {
     const where = this.#where(3);
     return {
       keys: 2 + columns.length,
-      sql: (d, t) =>
-        `SELECT time, device, ${columns.join(', ')} FROM ${d.table(t)}${where(d, t)} ` +
+      sql: (d) =>
+        `SELECT time, device, ${columns.join(', ')} FROM ${d.table}${where(d)} ` +
         `ORDER BY time${this.#table.isRegular ? '' : ' DESC'}, device LIMIT 100`,
     };
   }
@@ -151,10 +140,10 @@ class QueryGenerator {
     const where = this.#where();
     return {
       keys: 1,
-      sql: (d, t) =>
+      sql: (d) =>
         `SELECT g.k1, g.a1 - w.a1 FROM (SELECT ${dimension} AS k1, avg(${name}) AS a1 ` +
-        `FROM ${d.table(t)}${where(d, t)} GROUP BY ${dimension}) g ` +
-        `CROSS JOIN (SELECT avg(${name}) AS a1 FROM ${d.table(t)}) w`,
+        `FROM ${d.table}${where(d)} GROUP BY ${dimension}) g ` +
+        `CROSS JOIN (SELECT avg(${name}) AS a1 FROM ${d.table}) w`,
     };
   }
 
@@ -200,8 +189,8 @@ class QueryGenerator {
       plain(`count(DISTINCT ${counted})`),
       plain('avg(CASE WHEN good THEN 1.0 ELSE 0.0 END)'),
       (d) => d.deviation(a),
-      (d, t) => d.countIf(condition(d, t)),
-      (d, t) => `avg(CASE WHEN ${condition(d, t)} THEN ${a} END)`,
+      (d) => d.countIf(condition(d)),
+      (d) => `avg(CASE WHEN ${condition(d)} THEN ${a} END)`,
       approximate,
     ]);
     this.#isApproximate ||= chosen === approximate;
@@ -215,11 +204,11 @@ class QueryGenerator {
     const conditions = Array.from({ length: Math.max(least, this.#random.whole(0, 2)) }, () =>
       this.#condition(),
     );
-    return (d, t) => {
-      const span = t.untilMs - t.fromMs;
+    return (d) => {
+      const { fromMs, untilMs } = this.#table;
       const timestamp = (fraction: number): string =>
-        d.timestamp(Math.floor(t.fromMs + fraction * span));
-      const texts = conditions.map((condition) => condition(d, t));
+        d.timestamp(Math.floor(fromMs + fraction * (untilMs - fromMs)));
+      const texts = conditions.map((condition) => condition(d));
       if (share < 1) texts.push(`time >= ${timestamp(at)} AND time < ${timestamp(at + share)}`);
       return texts.length === 0 ? '' : ` WHERE ${texts.join(' AND ')}`;
     };
@@ -264,16 +253,15 @@ function plain(text: string): Text {
 
 function grouped(
   d: Dialect,
-  t: RandomTable,
   keys: readonly Text[],
   aggregates: readonly Text[],
   where: Text,
 ): string {
-  const texts = keys.map((key) => key(d, t));
+  const texts = keys.map((key) => key(d));
   const items = [
     ...texts.map((text, at) => `${text} AS k${at + 1}`),
-    ...aggregates.map((aggregate, at) => `${aggregate(d, t)} AS a${at + 1}`),
+    ...aggregates.map((aggregate, at) => `${aggregate(d)} AS a${at + 1}`),
   ];
   const by = texts.length === 0 ? '' : ` GROUP BY ${texts.join(', ')}`;
-  return `SELECT ${items.join(', ')} FROM ${d.table(t)}${where(d, t)}${by}`;
+  return `SELECT ${items.join(', ')} FROM ${d.table}${where(d)}${by}`;
 }

@@ -8,6 +8,7 @@
 
 import { Random } from '../lib/random.ts';
 import { Walks } from '../lib/walks.ts';
+import { isSentIn, type Phase, type Timeline } from './timeline.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -27,17 +28,10 @@ export interface Measure {
   readonly share: number;
 }
 
-export interface RandomTable {
+export interface MetricTable extends Timeline {
   readonly devices: number;
   readonly dimensions: readonly Dimension[];
   readonly measures: readonly Measure[];
-  readonly rows: number;
-  readonly fromMs: number;
-  readonly untilMs: number;
-  /** Fraction of the time range, at its end, that is still in memory during the first queries. */
-  readonly hotShare: number;
-  /** Fraction of the rows that arrive late, after the others have been sealed. */
-  readonly lateShare: number;
   /** Whether all devices report at the same timestamps. */
   readonly isRegular: boolean;
 }
@@ -61,7 +55,7 @@ const ALWAYS: readonly Omit<Measure, 'share'>[] = [
 ];
 export const STATES = ['idle', 'running', 'error', 'service'];
 
-export function randomTable(random: Random, rows: number, untilMs: number): RandomTable {
+export function randomMetricTable(random: Random, rows: number, untilMs: number): MetricTable {
   const devices = random.magnitude(5, 2000);
   const hours = random.magnitude(12, 24 * 60);
   const isAlwaysPresent = (): boolean => random.chance(0.7);
@@ -88,18 +82,8 @@ export function randomTable(random: Random, rows: number, untilMs: number): Rand
   };
 }
 
-/** Returns the most recent `share` of the table, with the same row density. */
-export function recentSubset(table: RandomTable, share: number): RandomTable {
-  const fromMs = table.untilMs - (table.untilMs - table.fromMs) * share;
-  return { ...table, rows: Math.round(table.rows * share), fromMs };
-}
-
-/**
- * Yields line protocol in time order for the old rows, which are sealed first, the recent rows, or
- * the late rows, which span the whole time range. A tenth of the late rows are duplicates, as from
- * devices that retry unacknowledged writes.
- */
-export function* linesOf(table: RandomTable, which: 'old' | 'recent' | 'late'): Generator<string> {
+/** Yields line protocol in time order. */
+export function* metricLines(table: MetricTable, phase: Phase): Generator<string> {
   const { devices, measures, rows, fromMs, untilMs } = table;
   const recentMs = untilMs - (untilMs - fromMs) * table.hotShare;
   const random = new Random(rows + devices);
@@ -113,18 +97,14 @@ export function* linesOf(table: RandomTable, which: 'old' | 'recent' | 'late'): 
       const isSilent = (step * 7 + device * 31) % 1000 < 20;
       const jitterMs = table.isRegular ? 0 : Math.floor(random.next() * stepMs);
       const fields = fieldsOf(measures, random, (at) => walks.next(device * measures.length + at));
-      const late = random.next();
-      const isLate = late < table.lateShare;
-      const isRepeated = isLate && late < table.lateShare / 10;
-      const age = fromMs + step * stepMs < recentMs ? 'old' : 'recent';
-      const isIn = which === 'late' ? isLate : which === age && (!isLate || isRepeated);
-      if (isSilent || !isIn) continue;
+      const isRecent = fromMs + step * stepMs >= recentMs;
+      if (!isSentIn(phase, isRecent, random.next() / table.lateShare) || isSilent) continue;
       yield `${heads[device]} ${fields} ${Math.floor(fromMs + step * stepMs) + jitterMs}000000\n`;
     }
   }
 }
 
-function headOf({ dimensions }: RandomTable, device: number): string {
+function headOf({ dimensions }: MetricTable, device: number): string {
   const tags = dimensions.map(({ name, values }) => `${name}=${name}-${device % values}`);
   return `m,${tags.join(',')}`;
 }
