@@ -8,6 +8,7 @@ import { configurationPage } from './configuration.mjs';
 import { errorsPage } from './errors.mjs';
 import { fastPathsPage } from './fast-paths.mjs';
 import { functionPages } from './functions.mjs';
+import { javascriptFunctionsPage } from './javascript-functions.mjs';
 import { LIMIT_MODULES, limitsPage } from './limits.mjs';
 import { page } from './markdown.mjs';
 import { metricsPage } from './metrics.mjs';
@@ -21,6 +22,8 @@ export async function referencePages({ load, readSource }) {
   const { FLAG_ALIASES } = await load('host/config/aliases');
   const { SERVICE_ERRORS } = await load('base/errors');
   const { documentedFunctions } = await load('query/analyse/functions/registry');
+  const { instantiate } = await load('query/analyse/functions/resolve');
+  const { NATIVE_STRING_FUNCTIONS } = await load('query/lower/api');
   const { FAST_PATH_DESCRIPTIONS } = await load('base/fast-paths');
   const { createProgram } = await load('cli/program');
   const { valueText } = await load('cli/help');
@@ -34,6 +37,10 @@ export async function referencePages({ load, readSource }) {
     ['limits.md', limitsPage(LIMIT_MODULES.map(readSource), Object.assign({}, ...limits))],
     ['metrics.md', await metricsPage(load)],
     ...functionPages(documentedFunctions()),
+    [
+      'sql/javascript.md',
+      javascriptFunctionsPage(documentedFunctions(), instantiate, NATIVE_STRING_FUNCTIONS),
+    ],
   ]);
 }
 
@@ -45,6 +52,7 @@ function indexPage() {
       [
         '* [SQL syntax](../guides/sql-syntax.md): `SELECT` and the other statements',
         '* [SQL functions](sql/README.md)',
+        '* [Functions that run in JavaScript](sql/javascript.md)',
         '* [Fast paths](fast-paths.md)',
         '* [Command-line interface](cli.md)',
         '* [Configuration](configuration.md)',

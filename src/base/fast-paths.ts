@@ -35,6 +35,7 @@ export const FAST_PATH_DESCRIPTIONS = [
     'subquery_comparison',
     'evaluates IN, ANY and ALL over doubles, arrays and rows without comparing all pairs',
   ],
+  ['native_strings', 'computes regular expression, URL and JSON functions without JavaScript'],
   ['reduce_sum', 'computes a reduce() that only adds for all elements at once'],
 ] as const;
 

@@ -317,3 +317,9 @@ export const KERNEL_EXPRESSION_NODES_MAX = 200;
  * partition interleave. This takes up to 5 ms. With more series, DuckDB sorts the rows.
  */
 export const ORDERED_SERIES_MAX = 20_000;
+
+/**
+ * Maximum size of a regular expression that runs in DuckDB: its length, and its number of character
+ * ranges with repetitions expanded. RE2 rejects more repetitions. Larger ones run in JavaScript.
+ */
+export const RE2_PATTERN_SIZE_MAX = 1000;

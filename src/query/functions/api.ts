@@ -1,5 +1,9 @@
 /**
- * The public interface of the SQL functions: parsing dates, times and timestamps, and unit lengths.
+ * The public interface of the SQL functions: parsing dates, times and timestamps, unit lengths, and
+ * the translation of regular expressions for DuckDB.
  */
 export { UNIT_NANOS } from './calendar.ts';
+export { LINE_TERMINATORS } from './java-regexp-class.ts';
 export { PARSING, parseDate, parseTime, parseTimestamp } from './parse-time.ts';
+export { type Re2Pattern, translateToRe2 } from './re2-pattern.ts';
+export { readReplacement } from './regexp-replacement.ts';

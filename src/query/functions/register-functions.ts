@@ -1,8 +1,9 @@
 /** Makes all functions that are written in TypeScript callable from the SQL of an engine. */
-import { type Engine, perRow } from '../../engine/api.ts';
+import type { Engine } from '../../engine/api.ts';
 import type { SqlFunction } from './define-functions.ts';
 import { hashFunctions } from './hash-functions.ts';
 import { jsonCastFunctions, jsonFunctions } from './json-functions.ts';
+import { perDistinctRow } from './memoize.ts';
 import { numberFunctions } from './number-functions.ts';
 import { attempt, PARSING } from './parse-time.ts';
 import { percentileFunctions } from './percentile-functions.ts';
@@ -38,9 +39,9 @@ const FUNCTIONS: readonly SqlFunction[] = [
  */
 export function registerFunctions(engine: Engine, checkMemory: CheckMemory = () => {}): void {
   for (const each of [...sizeFunctions(checkMemory), ...FUNCTIONS]) {
-    engine.registerFunction('apply' in each ? perRow(each) : each);
+    engine.registerFunction('apply' in each ? perDistinctRow(each) : each);
     if (!('apply' in each && PARSING.test(each.name))) continue;
     const apply: typeof each.apply = (...values) => attempt(() => each.apply(...values)) ?? null;
-    engine.registerFunction(perRow({ ...each, name: `try_${each.name}`, apply }));
+    engine.registerFunction(perDistinctRow({ ...each, name: `try_${each.name}`, apply }));
   }
 }

@@ -25,6 +25,7 @@ import { columnName } from '../plan/api.ts';
 import { addedUpText } from './added-up.ts';
 import { Captures } from './captures.ts';
 import { coalesceInTry, holdsFailingConstant, quietText } from './guards.ts';
+import { nativeStringText } from './native-strings.ts';
 import { type Item, inSteps } from './select.ts';
 import { checkLength, fieldText, literalText } from './text.ts';
 
@@ -137,10 +138,11 @@ function isWrittenNull(expression: Expression): boolean {
 }
 
 function callText(
-  { overload, type }: ExpressionOf<'call' | 'operation'>,
+  call: ExpressionOf<'call' | 'operation'>,
   operands: readonly Expression[],
   context: ExpressionContext,
 ): string {
+  const { overload, type } = call;
   const { lower, nulls } = overload;
   const isNull = operands.some(isWrittenNull);
   // DuckDB forgets the type of a NULL literal, and with it the type of the call.
@@ -148,7 +150,8 @@ function callText(
   const args = operands.map((operand) => expressionText(operand, context));
   const types = { arguments: operands.map((operand) => operand.type), result: type };
   assert(lower.kind === 'sql', `${overload.name} is a scalar function`);
-  const called = lower.text(args, types, constantsFor(overload, context.constants));
+  const general = lower.text(args, types, constantsFor(overload, context.constants));
+  const called = nativeStringText(call, args[0] ?? '', general, context.fastPaths) ?? general;
   const text = isNull ? `CAST(${called} AS ${physicalType(type)})` : called;
   return overload.volatility === 'volatile' ? context.hoistVolatile(text) : text;
 }
