@@ -30,7 +30,7 @@ export function javascriptFunctionsPage(families, instantiate, nativeNames) {
         'values repeat. `npm run bench -- functions` prints the cost per row of the common ones.',
       'Whether a function in the last column calls JavaScript depends on its signature, on which ' +
         'arguments are literals, or on their values. Many do so only in rare cases, such as a ' +
-        'unit that is not a literal. Casts and operators are not listed.',
+        'unit that is not a literal. Aggregates make one call per group. Casts and operators are not listed.',
       table(['family', 'in every call', 'depending on the arguments'], rows),
       '## Regular expressions, URLs and JSON',
       'The [fast path](../fast-paths.md) `native_strings` runs these calls in DuckDB, if the ' +
@@ -63,8 +63,8 @@ function isUnconditional(sql) {
   return at >= 0 && !sql.slice(0, at).includes('CASE');
 }
 
-/** Literals for which some functions have a lowering of their own: a unit, formats and a number. */
-const LITERALS = { varchar: ["'hour'", "'%Y'", "'yyyy'"], integer: ['1'], bigint: ['1'] };
+/** Literals for which some functions have a lowering of their own. */
+const LITERALS = { varchar: ["'hour'", "'%Y'", "'yyyy'"], integer: ['1'], bigint: ['1'], 'interval-day-second': ['1'] };
 
 /** Lowers a call with columns as arguments, and with a literal in each position. */
 function sampleSql({ lower, variables, parameters, result }, instantiate) {

@@ -44,7 +44,7 @@ async function expectSameRows(calls: readonly string[], subjects: readonly strin
 
 /** Counts the subjects for which a call does not fall back to JavaScript. */
 async function countNativeRows(call: string, subjects: readonly string[]): Promise<number> {
-  const sql = sqlOf([call], subjects).replace(/ELSE fn_\w+\([^)]*\)/, `ELSE '§'`);
+  const sql = sqlOf([call], subjects).replace(/THEN fn_\w+\([^)]*\)/, `THEN '§'`);
   return (await readRows(engine, sql)).filter(([, value]) => value !== '§').length;
 }
 

@@ -2,7 +2,7 @@
  * The fast path `native_strings`: computes regular expression, URL and JSON functions with DuckDB's
  * own functions, which run in parallel and do not copy strings to JavaScript.
  *
- *     CASE WHEN <both agree on this string> THEN <DuckDB's function> ELSE <JavaScript function> END
+ *     CASE WHEN <they may differ on this string> THEN <JavaScript> ELSE <DuckDB's function> END
  *
  * All arguments but the first must be literals. A call that fails because of them is declined.
  */
@@ -49,7 +49,8 @@ export function nativeStringText(
   if (!isCheap(subject) && !(readsOnce && guards.length === 0)) return undefined;
   fastPaths.recordUse('native_strings');
   if (guards.length === 0) return text;
-  return `(CASE WHEN ${guards.join(' AND ')} THEN ${text} ELSE ${general} END)`;
+  // In this order, a NULL subject does not reach JavaScript either.
+  return `(CASE WHEN NOT (${guards.join(' AND ')}) THEN ${general} ELSE ${text} END)`;
 }
 
 /** Returns null for anything but a literal, which may be widened from integer to bigint. */
@@ -204,7 +205,7 @@ const PLAIN_JSON = (() => {
   return `^${object(String.raw`${scalar}|${object(scalar)}|\[${list(`(?:${scalar})`)}\]`)}$`;
 })();
 
-/** Matches the start of a value that is no scalar, or a number that DuckDB may spell differently. */
+/** Matches the start of an array, an object, or a number that DuckDB may spell differently. */
 const RESPELLED_VALUE = String.raw`[\[{]|-0|0\.0000|-?[\d.]{16}|-?\d+\.\d*0[,}]`;
 
 const jsonScalar: NativeLowering = (subject, [path]) => {
