@@ -64,7 +64,12 @@ function isUnconditional(sql) {
 }
 
 /** Literals for which some functions have a lowering of their own. */
-const LITERALS = { varchar: ["'hour'", "'%Y'", "'yyyy'"], integer: ['1'], bigint: ['1'], 'interval-day-second': ['1'] };
+const LITERALS = {
+  varchar: ["'hour'", "'%Y'", "'yyyy'"],
+  integer: ['1'],
+  bigint: ['1'],
+  'interval-day-second': ['1'],
+};
 
 /** Lowers a call with columns as arguments, and with a literal in each position. */
 function sampleSql({ lower, variables, parameters, result }, instantiate) {
