@@ -26,6 +26,12 @@ export type Decompress = (bytes: Uint8Array, length: number) => Uint8Array;
 /** Buffer bytes per row, for any column type. */
 export const ROW_BYTES = 8;
 
+/** A half-open range of rows. */
+export interface RowRange {
+  readonly from: number;
+  readonly until: number;
+}
+
 /** The pages of a column, from its first one on. */
 interface Pages {
   readonly bytes: Uint8Array;
@@ -33,16 +39,18 @@ interface Pages {
   readonly rows: number;
   /** The output buffer. The returned view is valid until it is overwritten. */
   readonly memory: ArrayBuffer;
+  /** The rows that will be read, by default all. The values of other rows are undefined. */
+  readonly needed?: RowRange | undefined;
 }
 
 export function decodeChunk(
   { type, codec }: Pick<ColumnMetaData, 'type' | 'codec'>,
-  { bytes, rows, memory }: Pages,
+  { bytes, rows, memory, needed = { from: 0, until: rows } }: Pages,
   decompress: Decompress,
 ): VectorView {
   assert(codec === 'ZSTD' || codec === 'UNCOMPRESSED', `objects are not compressed by ${codec}`);
   const chunk = chunkOf(type, rows, memory);
-  for (let at = 0; chunk.filled < rows; ) {
+  for (let at = 0; chunk.filled < needed.until; ) {
     const header = readPageHeader(bytes, at);
     const { length } = header;
     at = header.end + header.compressedLength;
@@ -55,16 +63,16 @@ export function decodeChunk(
     // A dictionary value takes at least four bytes.
     const valuesMax = header.kind === 'dictionary' ? length / 4 : rows - chunk.filled;
     assert(header.values <= valuesMax, 'a page of an object has too many values');
-    decodePage(chunk, page, header);
+    decodePage(chunk, page, header, needed);
   }
   return chunk.view();
 }
 
 /** The loops over values have no bounds checks of their own, and rely on those of the runtime. */
-function decodePage(chunk: Chunk, page: Uint8Array, header: PageHeader): void {
+function decodePage(chunk: Chunk, page: Uint8Array, header: PageHeader, needed: RowRange): void {
   try {
     if (header.kind === 'dictionary') chunk.setDictionary(page, header.values);
-    else chunk.addPage(page, header);
+    else chunk.addPage(page, header, needed);
   } catch (cause) {
     if (!(cause instanceof RangeError || cause instanceof TypeError)) throw cause;
     throw new Error('a page of an object is damaged', { cause });
@@ -98,13 +106,17 @@ abstract class Chunk<A extends BigInt64Array | Int32Array = BigInt64Array | Int3
 
   abstract setDictionary(page: Uint8Array, count: number): void;
   abstract view(): VectorView;
-  protected abstract read(page: Uint8Array, encoding: Encoding, into: A): void;
+  /** Fills at least the range `needed` of `into`, or all of it if there is no range. */
+  protected abstract read(page: Uint8Array, encoding: Encoding, into: A, needed?: RowRange): void;
 
-  addPage(page: Uint8Array, { values: count, encoding }: PageHeader): void {
+  addPage(page: Uint8Array, { values: count, encoding }: PageHeader, needed: RowRange): void {
     const first = this.filled;
     const values = page.subarray(4 + littleEndian(page, 0));
     if (isOneRun(page, { from: 4, value: 1, count })) {
-      this.read(values, encoding, this.cells.subarray(first, first + count) as A);
+      this.read(values, encoding, this.cells.subarray(first, first + count) as A, {
+        from: Math.max(0, needed.from - first),
+        until: Math.min(count, needed.until - first),
+      });
     } else {
       const levels = new Int32Array(count);
       unpackRuns(page, { from: 4, bits: 1 }, levels);
@@ -152,19 +164,25 @@ class NumberChunk extends Chunk<BigInt64Array<ArrayBuffer>> {
     return Object.assign(base, { kind: 'bigint' as const, bigints: cells, cells32 });
   }
 
-  protected read(page: Uint8Array, encoding: Encoding, into: BigInt64Array): void {
+  protected read(
+    page: Uint8Array,
+    encoding: Encoding,
+    all: BigInt64Array,
+    needed: RowRange = { from: 0, until: all.length },
+  ): void {
+    const into = all.subarray(0, needed.until);
     switch (encoding) {
       case 'RLE_DICTIONARY':
       case 'PLAIN_DICTIONARY': {
         const runs = { from: 1, bits: page[0] ?? 0 };
-        unpackNumbered(page, runs, { dictionary: this.#dictionary, into });
+        unpackNumbered(page, runs, { dictionary: this.#dictionary, into }, needed.from);
         return;
       }
       case 'PLAIN':
         copyBytes(page, into);
         return;
       case 'BYTE_STREAM_SPLIT':
-        uniteBytes(page, 8, halvesOf(into));
+        uniteBytes(page, 8, halvesOf(all), needed);
         return;
       case 'DELTA_BINARY_PACKED':
         unpackDeltas(page, 0, halvesOf(into));

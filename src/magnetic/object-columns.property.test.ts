@@ -13,7 +13,7 @@ import {
 import { assertDefined } from '../base/assert.ts';
 import { readRows, type VectorValue, type VectorView } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { ObjectColumns, objectsRelation } from './api.ts';
+import { ObjectColumns, objectsRelation, SummaryCache } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -77,11 +77,39 @@ async function columnsOf(path: string): Promise<VectorValue[][]> {
   return rows;
 }
 
-it('has the same values in every column', async () => {
-  const random = fc.record({ columns, time: times, rows: rowCounts });
+/** Reads a range of each group on its own. Returns the first cell that differs from `expected`. */
+async function differenceInRanges(
+  path: string,
+  shares: readonly number[],
+  expected: readonly (readonly VectorValue[])[],
+): Promise<string | undefined> {
+  return await ObjectColumns.with(nodeDisk, path, async (file) => {
+    for (const group of file.groups) {
+      const bounds = shares.map((share) => Math.floor(share * (group.until - group.from - 1)));
+      const needed = { from: Math.min(...bounds), until: Math.max(...bounds) + 1 };
+      for (const [column, held] of heldBy(LAYOUT).entries()) {
+        const view = await file.read(group, held, needed);
+        for (let row = needed.from; row < needed.until; row++) {
+          const value = expected[group.from + row]![column];
+          if (!Object.is(cellOf(view, row), value)) return `row ${row}, column ${column}`;
+        }
+      }
+    }
+    return undefined;
+  });
+}
+
+it('has the same values in every column, and in any range of rows', async () => {
+  const share = fc.nat(1000).map((thousandths) => thousandths / 1000);
+  const random = fc.record({
+    columns,
+    time: times,
+    rows: rowCounts,
+    range: fc.tuple(share, share),
+  });
   let objects = 0;
   await fc.assert(
-    fc.asyncProperty(random, async ({ columns: texts, time, rows }) => {
+    fc.asyncProperty(random, async ({ columns: texts, time, rows, range }) => {
       const items = Object.entries(texts).map(
         ([name, text]) => `(${text})::${TYPES[name as keyof typeof TYPES]} AS ${name}`,
       );
@@ -100,10 +128,26 @@ it('has the same values in every column', async () => {
         return row.some((value, column) => !Object.is(value, other[column]));
       });
       expect([differing, found[differing]]).toEqual([-1, undefined]);
+      expect(await differenceInRanges(path, range, found)).toBeUndefined();
     }),
     { numRuns: 12 },
   );
 }, 120_000);
+
+it('has its footer parsed once if the summary cache has space for it', async () => {
+  const path = `${bench.directory}/footer.parquet`;
+  const relation = `SELECT 'eu' AS d0, 'a' AS d1, 'cpu' AS measure_name, 1::BIGINT AS "time",
+    1::BIGINT AS ts_version, 1.5 AS c0, 2.5 AS c4, 1::BIGINT AS c5, 'x' AS c6, true AS c7,
+    1::BIGINT AS c8`;
+  await writeObject(bench.engine, { layout: LAYOUT, relation, path, sortFirst: undefined });
+  for (const bytesMax of [100, 100_000]) {
+    const cache = new SummaryCache(nodeDisk, bytesMax);
+    const [first, second] = [await cache.open(path), await cache.open(path)];
+    expect(first.groups === second.groups).toBe(bytesMax > 100);
+    expect(cache.bytes).toBeLessThanOrEqual(bytesMax);
+    await Promise.all([first.close(), second.close()]);
+  }
+});
 
 it('is rejected if a page cannot be decompressed', async () => {
   const path = `${bench.directory}/damaged.parquet`;

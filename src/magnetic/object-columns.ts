@@ -8,7 +8,7 @@ import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { VectorView } from '../engine/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
-import { type Decompress, decodeChunk, ROW_BYTES } from './column-chunk.ts';
+import { type Decompress, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
 import { readTail } from './file-tail.ts';
 import { type ColumnContent, objectColumn } from './object-layout.ts';
 import { hasValues, pagesOf } from './parquet-footer.ts';
@@ -50,11 +50,16 @@ export class ObjectColumns {
     spare = new ArrayBuffer(0);
   }
 
-  static async open(disk: Disk, path: string): Promise<ObjectColumns> {
+  /** The footer is not read if the object's row groups are passed in. */
+  static async open(
+    disk: Disk,
+    path: string,
+    groups?: readonly RowGroup[],
+  ): Promise<ObjectColumns> {
     const decompress = await zstdDecoder();
     const file = await disk.open(path, 'read');
     try {
-      return new ObjectColumns(file, await readGroups(file), decompress);
+      return new ObjectColumns(file, groups ?? (await readGroups(file)), decompress);
     } catch (error) {
       await file.close();
       throw error;
@@ -93,16 +98,21 @@ export class ObjectColumns {
 
   /**
    * Returns the values that a column of the object has in one of its groups. They are valid until
-   * the next call, or until the object is closed.
+   * the next call, or until the object is closed. If `needed` is given, only these rows of the
+   * group may be accessed.
    */
-  async read({ from, until, columns }: RowGroup, held: ColumnContent): Promise<VectorView> {
+  async read(
+    { from, until, columns }: RowGroup,
+    held: ColumnContent,
+    needed?: RowRange,
+  ): Promise<VectorView> {
     const column = assertDefined(columns.get(objectColumn(held).fieldId), 'a column of the object');
     const bytes = new Uint8Array(column.bytes);
     await this.#file.read(bytes, column.offset);
     const rows = until - from;
     if (this.#memory.byteLength < rows * ROW_BYTES)
       this.#memory = new ArrayBuffer(rows * ROW_BYTES);
-    return decodeChunk(column, { bytes, rows, memory: this.#memory }, this.#decompress);
+    return decodeChunk(column, { bytes, rows, memory: this.#memory, needed }, this.#decompress);
   }
 
   close(): Promise<void> {

@@ -59,17 +59,20 @@ export function unpackRuns(bytes: Uint8Array, packed: PackedRuns, into: Int32Arr
 
 /**
  * Fills `into` with values of a dictionary whose numbers are in the runs. All cells of 8 bytes are
- * copied as integers, which takes half as long as copying their halves.
+ * copied as integers, which takes half as long as copying their halves. Runs that end before the
+ * row `first` are skipped.
  */
 export function unpackNumbered(
   bytes: Uint8Array,
   packed: PackedRuns,
   { dictionary, into }: { readonly dictionary: BigInt64Array; readonly into: BigInt64Array },
+  first = 0,
 ): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const runs = new Runs(bytes, packed, into.length);
   while (runs.next()) {
     const { row, until, from, value } = runs;
+    if (until <= first) continue;
     if (value === PACKED) {
       unpackEights(view, { from, bits: packed.bits }, dictionary, into.subarray(row, until));
     } else into.fill(dictionary[value] ?? 0n, row, until);
@@ -242,12 +245,17 @@ class VarintReader {
 }
 
 /** Reassembles 4- or 8-byte values from byte planes (BYTE_STREAM_SPLIT). */
-export function uniteBytes(planes: Uint8Array, width: 4 | 8, into: Int32Array): void {
+export function uniteBytes(
+  planes: Uint8Array,
+  width: 4 | 8,
+  into: Int32Array,
+  { from, until } = { from: 0, until: (into.length * 4) / width },
+): void {
   const words = width / 4;
   const count = into.length / words;
   for (let word = 0; word < words; word++) {
     const at = word * 4 * count;
-    for (let value = 0; value < count; value++) {
+    for (let value = from; value < until; value++) {
       into[value * words + word] =
         planes[at + value]! |
         (planes[at + count + value]! << 8) |

@@ -5,15 +5,19 @@
  *     arrays     unpacked
  *     coarse     rolled up into longer spans, or across series
  *
+ * It also holds the row groups from the footers of objects, within the same budget.
+ *
  * Objects are immutable, so entries never become stale. Under memory pressure, arrays are evicted
- * first, and each representation is evicted in LRU order. The compact representations therefore
+ * first, then footers, and each kind is evicted in LRU order. The compact representations therefore
  * survive a statement that reads the summaries of very many objects.
  */
 
 import { LRUCache } from 'lru-cache';
+import { sumOf } from '../base/arithmetic.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Disk } from '../host/disk.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
+import { ObjectColumns, type RowGroup } from './object-columns.ts';
 import { type ObjectSummary, readSummary } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
 
@@ -28,10 +32,12 @@ export interface SummaryProjection {
   readonly detail?: SummaryDetail;
 }
 
-/** The three caches share one memory budget, which #trim() enforces. */
+/** The caches share one memory budget, which #trim() enforces. */
 const SHARED = { maxSize: Number.MAX_SAFE_INTEGER };
 /** The largest share of the memory that coarse summaries take. */
 const COARSE_SHARE_MAX = 1 / 2;
+/** Heap memory of the location of one column chunk. */
+const CHUNK_LOCATION_BYTES = 150;
 
 export class SummaryCache {
   readonly #disk: Disk;
@@ -44,6 +50,11 @@ export class SummaryCache {
   readonly #arrays = new LRUCache<string, SummaryArray>({
     ...SHARED,
     sizeCalculation: ({ byteLength }) => Math.max(1, byteLength),
+  });
+  readonly #footers = new LRUCache<string, readonly RowGroup[]>({
+    ...SHARED,
+    sizeCalculation: (groups) =>
+      1 + sumOf(groups, ({ columns }) => columns.size) * CHUNK_LOCATION_BYTES,
   });
   /** Coarse summaries have the path of their object and their detail as keys. */
   readonly #coarse: LRUCache<string, CoarseSummary>;
@@ -58,11 +69,20 @@ export class SummaryCache {
   }
 
   get bytes(): number {
-    return this.#packed.calculatedSize + this.#arrays.calculatedSize + this.#coarse.calculatedSize;
+    const summaries = this.#packed.calculatedSize + this.#coarse.calculatedSize;
+    return summaries + this.#arrays.calculatedSize + this.#footers.calculatedSize;
   }
 
   clear(): void {
-    for (const cache of [this.#packed, this.#arrays, this.#coarse]) cache.clear();
+    for (const cache of [this.#packed, this.#arrays, this.#coarse, this.#footers]) cache.clear();
+  }
+
+  /** Opens an object, and parses its footer only if it is not cached. The caller closes it. */
+  async open(path: string): Promise<ObjectColumns> {
+    const file = await ObjectColumns.open(this.#disk, path, this.#footers.get(path));
+    this.#footers.set(path, file.groups);
+    this.#trim();
+    return file;
   }
 
   /**
@@ -95,10 +115,9 @@ export class SummaryCache {
   }
 
   #trim(): void {
-    const bytesMax = this.#bytesMax - this.#coarse.calculatedSize;
-    const isOver = () => this.#arrays.calculatedSize + this.#packed.calculatedSize > bytesMax;
-    while (isOver() && this.#arrays.size > 0) this.#arrays.pop();
-    while (isOver() && this.#packed.size > 0) this.#packed.pop();
+    for (const cache of [this.#arrays, this.#footers, this.#packed]) {
+      while (this.bytes > this.#bytesMax && cache.size > 0) cache.pop();
+    }
   }
 
   async #whole(path: string, columns: readonly number[]): Promise<ObjectSummary | undefined> {

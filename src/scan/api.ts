@@ -95,18 +95,21 @@ export {
 } from './object-cache/cached-object.ts';
 export { ObjectCache } from './object-cache/object-cache.ts';
 export {
+  cheapestReading,
   extractingShares,
+  hasShortSeries,
   isDecodable,
   isQuickerAsFile,
+  isQuickerBySql,
   isWorthSharing,
   readersOf,
   readingOfObjects,
-  requestedRows,
   rowGroupBytes,
   type Sharing,
   shareObjects,
 } from './object-reading.ts';
 export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
+export { requestedRows } from './reading-costs.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';

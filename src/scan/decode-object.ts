@@ -11,7 +11,6 @@
 
 import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
-import { EXTRACT_GAP_ROWS_MAX } from '../base/limits/query.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { AbortSignalLike, Engine, RunOptions } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
@@ -55,7 +54,9 @@ export async function decodeObject(
 ): Promise<TileImage> {
   const { path, rows } = object.base ?? object;
   const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
-  const all = summary ? summedSeries(summary, object) : await seriesOf(object);
+  const all = summary
+    ? summedSeries(summary, object, rowsBySeries(summary))
+    : await seriesOf(object);
   const whole = { series: all, stretches: [{ from: 0, until: rows }] };
   const { series, stretches } = await withoutDeletedRows(whole, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
@@ -66,18 +67,23 @@ export async function decodeObject(
   return tile.image();
 }
 
-/** Returns the series of an object as listed in its summary. */
-export function summedSeries(
-  { dimensions, measureNames, series, rows }: ObjectSummary,
+function rowsBySeries({ series, rows }: ObjectSummary): ReadonlyMap<number, number> {
+  const counts = new Map<number, number>();
+  for (let cell = 0; cell < series.length; cell++) add(counts, series[cell]!, rows[cell]!);
+  return counts;
+}
+
+/** Returns the definitions of the series in `counts`, which maps them to their numbers of rows. */
+function summedSeries(
+  { dimensions, measureNames }: ObjectSummary,
   object: CachedObject,
+  counts: ReadonlyMap<number, number>,
 ): readonly SealedSeries[] {
   const measureNameOf = textOf(measureNames);
   const texts = object.dimensions.map(({ id, name }) => {
     return { id, name, textIn: textOf(dimensions.get(id)) };
   });
-  const counts = new Int32Array(measureNames.codes.length);
-  for (let cell = 0; cell < series.length; cell++) counts[series[cell]!]! += rows[cell]!;
-  return Array.from(counts, (count, at) => ({
+  return Array.from(counts, ([at, count]) => ({
     definition: {
       dimensions: texts.flatMap(({ id, name, textIn }) => {
         const value = textIn(at);
@@ -113,7 +119,7 @@ async function seriesOf({ dimensions, ...object }: CachedObject): Promise<readon
  * Appends row ranges of an object to the tile. Throws RunFailure if cancelled. The tile is dropped
  * on cancellation and on read errors.
  */
-export async function fillTile(
+async function fillTile(
   tile: SealedTile,
   { path, base, columns }: CachedObject,
   rows: {
@@ -121,9 +127,10 @@ export async function fillTile(
     /** Whether the versions of the rows will be read. */
     readonly hasVersions: boolean;
     readonly signal?: AbortSignalLike | undefined;
+    readonly footers?: SummaryCache;
   },
 ): Promise<void> {
-  const { stretches, hasVersions, signal } = rows;
+  const { stretches, hasVersions, signal, footers } = rows;
   const filled: readonly (readonly [SealedColumn, ColumnContent])[] = [
     ['time', { kind: 'time' }],
     ...(hasVersions ? [['version', { kind: 'version' }] as const] : []),
@@ -131,19 +138,21 @@ export async function fillTile(
   ];
   let file: ObjectColumns | undefined;
   try {
-    file = await ObjectColumns.open(nodeDisk, base?.path ?? path);
+    const stored = base?.path ?? path;
+    file = await (footers?.open(stored) ?? ObjectColumns.open(nodeDisk, stored));
     for (const group of file.groups) {
-      const own = stretches.filter(({ from, until }) => from < group.until && group.from < until);
+      const own = stretches
+        .filter(({ from, until }) => from < group.until && group.from < until)
+        .map(({ from, until }) => ({
+          from: Math.max(from, group.from) - group.from,
+          until: Math.min(until, group.until) - group.from,
+        }));
       if (own.length === 0) continue;
       if (signal?.aborted) throw new RunFailure('cancelled', 'cancelled');
+      const needed = { from: own[0]!.from, until: own.at(-1)!.until };
       for (const [column, held] of filled) {
-        const vector = await file.read(group, held);
-        for (const { from, until } of own) {
-          tile.fill(column, vector, {
-            from: Math.max(from, group.from) - group.from,
-            until: Math.min(until, group.until) - group.from,
-          });
-        }
+        const vector = await file.read(group, held, needed);
+        for (const range of own) tile.fill(column, vector, range);
       }
     }
   } catch (error) {
@@ -181,12 +190,7 @@ export async function extractRows(
   const found = await kept.read(file.path, { columns: [] }, (summary) => {
     if (summary === undefined) return undefined;
     const { stretches, rows } = extractOf(summary, request);
-    const series = summedSeries(summary, object);
-    const own = [...rows].map(([id, count]) => ({
-      ...assertDefined(series[id], 'it'),
-      rows: count,
-    }));
-    return { stretches, series: own };
+    return { stretches, series: summedSeries(summary, object, rows) };
   });
   const { engine } = thread;
   const extract = found ?? {
@@ -198,7 +202,7 @@ export async function extractRows(
   const bytes = cachedBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
   tile.begin(series);
-  await fillTile(tile, object, { stretches, hasVersions, signal: options.signal });
+  await fillTile(tile, object, { stretches, hasVersions, signal: options.signal, footers: kept });
   return tile.open(request);
 }
 
@@ -207,30 +211,21 @@ function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   const { series, spans, rows, spanNanos } = summary;
   const passing = passingCells(requestedSeriesFilters(request), summary);
   let next = 0;
-  const firstSpan = floorDiv(request.fromTime, spanNanos);
-  const lastSpan = floorDiv(request.untilTime - 1n, spanNanos);
+  const firstSpan = Number(floorDiv(request.fromTime, spanNanos));
+  const lastSpan = Number(floorDiv(request.untilTime - 1n, spanNanos));
   const stretches: { from: number; until: number }[] = [];
   const counts = new Map<number, number>();
   let at = 0;
-  // Cells between two requested ones. They are read too if the gap is small.
-  let between: number[] = [];
-  for (let cell = 0; cell < series.length; cell++) {
+  for (let cell = 0; next < passing.length; cell++) {
     const from = at;
     at += rows[cell]!;
-    const isPassing = passing[next] === cell;
-    if (isPassing) next++;
-    const isIn = isPassing && spans[cell]! >= firstSpan && spans[cell]! <= lastSpan;
-    if (!isIn) {
-      between.push(cell);
-      continue;
-    }
+    if (passing[next] !== cell) continue;
+    next++;
+    if (spans[cell]! < firstSpan || spans[cell]! > lastSpan) continue;
     const last = stretches.at(-1);
-    if (last !== undefined && from - last.until <= EXTRACT_GAP_ROWS_MAX) {
-      for (const each of between) add(counts, series[each]!, rows[each]!);
-      last.until = at;
-    } else stretches.push({ from, until: at });
+    if (last?.until === from) last.until = at;
+    else stretches.push({ from, until: at });
     add(counts, series[cell]!, rows[cell]!);
-    between = [];
   }
   return { stretches, rows: counts };
 }

@@ -2,6 +2,7 @@
  * Chooses how the rows of objects are read, based on measured costs. SQL reads a cached object:
  *
  *     most rows of a large object are requested ───────► from its file, on all of DuckDB's threads
+ *     very many short series are requested ────────────► from its file, even instead of a kernel
  *     fewer ───────────────────────────────────────────► from memory, skipping the other rows
  *
  * A kernel gets the rows of uncached objects as follows:
@@ -10,6 +11,8 @@
  *     few rows are requested ──────────────────────────► extracted (decode-object.ts)
  *     SQL would have to keep too many values ─┬ fits ──► decoded into the object cache
  *                                             └ else ──► extracted, object by object
+ *     requested often, and decoded as fast as scanned ─► decoded into the object cache
+ *     summaries or memory provide most other rows ─────► extracted
  *     otherwise ───────────────────────────────────────► read by SQL, cached in the background
  *
  * In a cluster, the objects of a scan can be distributed over several processes:
@@ -20,7 +23,7 @@
  * therefore stay warm, and few objects move when a process joins or leaves. Pure.
  */
 
-import { larger, smaller, sumOf } from '../base/arithmetic.ts';
+import { sumOf } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { SQL_VALUES_MAX } from '../base/limits/query.ts';
 import { SEAL_PIECE_BYTES } from '../base/limits/write.ts';
@@ -32,7 +35,15 @@ import type { ScanFilters } from './kernel/rows/row-selection.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
 import { cachedBytes, cachedCells, type DecodableObject } from './object-cache/cached-object.ts';
 import type { ObjectCache } from './object-cache/object-cache.ts';
+import {
+  decodingCells,
+  extractedRows,
+  extractionCells,
+  requestedRows,
+  sqlCells,
+} from './reading-costs.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
+import type { MemorySource } from './tile-sources.ts';
 
 /**
  * Reading this fraction of an object's rows from memory takes as long as reading its whole file.
@@ -44,10 +55,22 @@ const SQL_VALUE_BYTES = 32;
 const PAGE_COPIES = 4;
 /** Each fragment queues for a worker like a statement, and that queue is bounded. */
 const EXTRACTING_PARTS_MAX = 16;
-/**
- * Assumed fraction of the series that match one value of a dimension whose values are not listed.
- */
-const VALUE_SHARE = 1 / 16;
+/** Visiting a series of a cached object takes as long as reading this many rows from its file. */
+const SERIES_FILE_ROWS = 16;
+/** SQL replaces a kernel only if few other rows have to be passed to it from memory. */
+const SHORT_SERIES_SHARE_MIN = 0.9;
+/** The aggregates that cost SQL as little for each row as they cost a kernel. */
+const SIMPLE_AGGREGATES: ReadonlySet<ScanKernel['aggregates'][number]['kind']> = new Set([
+  'count-rows',
+  'count',
+  'sum',
+  'sum-integer',
+  'avg',
+  'min',
+  'max',
+]);
+/** A statement may take this many times as long as SQL would, if it fills the cache meanwhile. */
+const WAITING_FACTOR_MAX = 2;
 
 /**
  * Whether SQL reads a cached object faster from its file. Passing a row from memory costs up to
@@ -63,6 +86,30 @@ export function isQuickerAsFile(
   const isFiltered = (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0;
   if (isFiltered || measureNames !== undefined || object.rows < fileRowsMin) return false;
   return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
+}
+
+/** Whether a cached object has so many requested series that SQL scans its whole file faster. */
+export function hasShortSeries(
+  { object, statistics }: Pick<MemorySource, 'object' | 'statistics'>,
+  filters: Pick<ScanFilters, 'rowFilters'> | undefined,
+  { fileRowsMin }: SizeThresholds,
+): boolean {
+  // Conditions on measures skip most series cheaply.
+  if (object === undefined || (filters?.rowFilters.length ?? 0) > 0) return false;
+  return object.rows >= fileRowsMin && statistics.series * SERIES_FILE_ROWS > object.rows;
+}
+
+/** Whether SQL computes the kernel's groups faster from the files of these cached objects. */
+export function isQuickerBySql(
+  kernel: ScanKernel,
+  hot: readonly MemorySource[],
+  thresholds: SizeThresholds,
+): boolean {
+  if (hot.length === 0 || kernel.window !== undefined) return false;
+  if (!kernel.aggregates.every(({ kind }) => SIMPLE_AGGREGATES.has(kind))) return false;
+  const rowsIn = ({ statistics }: MemorySource): number => statistics.rows;
+  const short = hot.filter((source) => hasShortSeries(source, kernel, thresholds));
+  return sumOf(short, rowsIn) > sumOf(hot, rowsIn) * SHORT_SERIES_SHARE_MIN;
 }
 
 /** Whether these measure columns of an object may be decoded. If not, only SQL reads them. */
@@ -102,8 +149,7 @@ export function readingOfObjects(
   request: SnapshotRequest,
   { bytesMax, extractedRowsMax, engineBytesMax = Number.POSITIVE_INFINITY }: ReadingLimits,
 ): 'extracted' | 'decoded' | 'by-sql' {
-  const requested = sumOf(objects, (object) => requestedRows(object, request));
-  if (requested <= extractedRowsMax) return 'extracted';
+  if (extractedRows(objects, request) <= extractedRowsMax) return 'extracted';
   const keepsValues = kernel.aggregates.some(
     ({ kind, ...aggregate }) =>
       kind === 'percentile' ||
@@ -117,6 +163,37 @@ export function readingOfObjects(
   return cachedBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
 }
 
+/** The sources of a scan that either a kernel or SQL can read. */
+interface ComparedScan {
+  /** The uncached objects whose rows the kernel needs. */
+  readonly missing: readonly TileObject[];
+  /** The objects that only SQL would read, because summaries or the tile index cover them. */
+  readonly covered: readonly TileObject[];
+  readonly rowsInMemory: number;
+  readonly request: SnapshotRequest;
+  readonly measures: number;
+}
+
+/**
+ * Compares decoding the missing objects with leaving the whole scan to SQL. `isWorthCaching` means
+ * that later statements will probably read them too.
+ */
+export function cheapestReading(
+  { missing, covered, rowsInMemory, request, measures }: ComparedScan,
+  isWorthCaching: boolean,
+): 'extracted' | 'decoded' | 'by-sql' {
+  const scanning = (objects: readonly TileObject[]): number =>
+    sumOf(objects, (object) => sqlCells(object, request, measures));
+  const others = scanning(covered) + rowsInMemory * (1 + measures);
+  const bySql = scanning(missing) + others;
+  const decoding = sumOf(missing, (object) => decodingCells(object, measures));
+  if (isWorthCaching && decoding <= bySql * WAITING_FACTOR_MAX) return 'decoded';
+  const extraction = sumOf(missing, (object) => extractionCells(object, request, measures));
+  // At equal cost SQL is preferred, because it uses all CPUs for any number of objects.
+  const isMinor = covered.length > 0 || extraction < others;
+  return isMinor && extraction < bySql ? 'extracted' : 'by-sql';
+}
+
 /** Divides any number of objects among a bounded number of fragments. */
 export function extractingShares(
   objects: readonly ObjectSource[],
@@ -127,19 +204,6 @@ export function extractingShares(
       Math.floor((at * count) / objects.length) === part ? { ...object, reading: 'brought' } : [],
     ),
   );
-}
-
-/** Estimates how many rows of the object are requested. */
-export function requestedRows(object: TileObject, request: SnapshotRequest): number {
-  const { minTime, maxTime, rows, dimensionValues } = object;
-  const from = larger(minTime, request.fromTime);
-  const until = smaller(maxTime + 1n, request.untilTime);
-  let share = Number(until - from) / Number(maxTime - minTime + 1n);
-  for (const [id, values] of request.dimensions ?? []) {
-    const all = dimensionValues.get(id);
-    share *= Math.min(1, all ? values.length / all.length : values.length * VALUE_SHARE);
-  }
-  return rows * share;
 }
 
 export interface Sharing {

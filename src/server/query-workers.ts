@@ -110,6 +110,7 @@ export function openObjectCache(
       spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),
     decode: (object, lent) => workerPool.decode(object, lent),
+    giveWay: () => workerPool.giveWay(),
     isIdle: () => workerPool.isIdle,
     onFailed: (err) =>
       logger.warn({ err }, 'an object could not be cached; falling back to the SQL engine'),

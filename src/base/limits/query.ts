@@ -215,6 +215,11 @@ export const DECODED_CELLS_MAX = 20_000_000;
  * a few hundred megabytes.
  */
 export const SQL_VALUES_MAX = 20_000_000;
+/**
+ * Time for which the background decoding of an object waits for running queries. It is about what
+ * decoding takes, so a server under constant load spends half of one thread on filling its cache.
+ */
+export const GIVE_WAY_MS_MAX = 250;
 /** Number of statements that must read an object before it enters the object cache. */
 export const OBJECT_CACHE_USES_MIN = 2;
 /**
@@ -256,11 +261,6 @@ export const IN_PLACE_RESULT_CELLS_MAX = 10_000;
  * same thread waits that long several times per statement.
  */
 export const KERNEL_CELLS_PER_TURN = 500_000;
-/**
- * Largest gap between requested rows of an object that is read rather than skipped. Reading it
- * takes as long as issuing another statement.
- */
-export const EXTRACT_GAP_ROWS_MAX = 20_000;
 /**
  * Rows that a statement may extract from objects directly instead of using SQL, which has a startup
  * cost of ten milliseconds.

@@ -85,12 +85,17 @@ beforeEach(() => {
   idleThreads = 0;
 });
 
-function newResidents(bytesMax = 2 ** 26, spare?: ObjectCacheOptions['spare']): ObjectCache {
+function newResidents(
+  bytesMax = 2 ** 26,
+  spare?: ObjectCacheOptions['spare'],
+  giveWay?: () => Promise<void>,
+): ObjectCache {
   return new ObjectCache({
     memory: world.memory,
     magnetic,
     bytesMax,
     ...(spare && { spare }),
+    ...(giveWay && { giveWay }),
     decode({ resident }, lent) {
       decoded.push(resident);
       return decodeObject(engine, resident, { memory: { slabs: world.memory.slabs, lent } });
@@ -149,6 +154,12 @@ function texts(rows: readonly object[], without: readonly string[] = []): string
 function textsOf(snapshot: TileSnapshot | undefined): string[] {
   const { descriptor } = assertDefined(snapshot, 'a snapshot');
   return texts(readTile(new TileReader(world.memory.slabs, descriptor), world.table()));
+}
+
+async function bytesInCache(object: DecodableObject): Promise<number> {
+  const objectCache = newResidents();
+  releaseAll(await objectCache.open([object], EVERYTHING));
+  return objectCache.bytes;
 }
 
 function releaseAll(snapshots: readonly TileSnapshot[]): void {
@@ -329,6 +340,32 @@ describe('an object that is wanted', () => {
     expect(newResidents(100).isWorthWaiting(all)).toBe(false);
   });
 
+  it('is not worth waiting for if many other columns would be decoded too', async () => {
+    const wanting = await sealed();
+    const objectCache = newResidents();
+    const whole = () => wanting('d', 'b', 'v', 'o', 't').resident;
+    for (let use = 0; use < 2; use++) objectCache.want([wanting('d')], undefined, whole);
+    expect(objectCache.isWorthWaiting([wanting('d')])).toBe(false);
+    expect(objectCache.isWorthWaiting([wanting('d', 'b', 'v')])).toBe(true);
+    await objectCache.settled();
+  });
+
+  it('is decoded only after running queries, which decode just their own columns', async () => {
+    const wanting = await sealed();
+    let endQueries = (): void => {};
+    const ended = new Promise<void>((resolve) => {
+      endQueries = resolve;
+    });
+    const objectCache = newResidents(undefined, undefined, () => ended);
+    const whole = () => wanting('d', 'b', 'v', 'o', 't').resident;
+    for (let use = 0; use < 2; use++) objectCache.want([wanting('d')], undefined, whole);
+    releaseAll(await objectCache.open([wanting('d')], EVERYTHING));
+    expect(decoded.map(({ columns }) => columns.length)).toEqual([1]);
+    endQueries();
+    await objectCache.settled();
+    expect(decoded.map(({ columns }) => columns.length)).toEqual([1, 5]);
+  });
+
   it('is not when there is too much of it, or no room', async () => {
     const { file, resident } = (await sealed())('d');
     const objectCache = newResidents();
@@ -356,7 +393,7 @@ describe('an object that is wanted', () => {
   it('may take spare memory, and gives it back when others need it', async () => {
     const all = await Promise.all(Array.from({ length: 4 }, () => sealed()));
     const objects = all.map((wanting) => wanting('d'));
-    const one = cachedBytes(assertDefined(objects[0], 'an object').resident) * 1.5;
+    const one = (await bytesInCache(objects[0]!)) * 1.1;
     let spare = one * 3;
     let trim = (): void => {};
     const timers = {
@@ -379,7 +416,7 @@ describe('an object that is wanted', () => {
 
   it('gives way under memory pressure, and still serves its readers', async () => {
     const objects = [(await sealed())('d'), (await sealed())('d')];
-    const one = cachedBytes(assertDefined(objects[0], 'an object').resident) * 1.5;
+    const one = (await bytesInCache(objects[0]!)) * 1.1;
     const timers = { ...systemTimers, every: () => () => {} };
     const objectCache = newResidents(one, { bytes: () => one, timers });
     const found = () => objects.map(({ resident }) => objectCache.find(resident) !== undefined);

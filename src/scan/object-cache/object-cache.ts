@@ -49,7 +49,9 @@ export interface ObjectCacheOptions {
   readonly magnetic: MagneticStore;
   /** Decodes an object in a thread that has an engine, in lent memory. Rejects with RunFailure. */
   readonly decode: (object: DecodableObject, lent: LentMemory) => Promise<TileImage>;
-  /** Whether another decoding thread is idle. Defaults to never. */
+  /** Resolves when background decoding may start without delaying queries. Defaults to at once. */
+  readonly giveWay?: () => Promise<void>;
+  /** Whether another thread can be spared for decoding. Defaults to never. */
   readonly isIdle?: () => boolean;
   /** The cache's own budget in bytes, which it gives up only under critical memory pressure. */
   readonly bytesMax: number;
@@ -69,6 +71,8 @@ interface CacheEntry {
  * Decoding it again for each newly requested column would take longer.
  */
 const WHOLE_CELLS_MAX = 16_000_000;
+/** A statement waits for at most this multiple of the cells that it needs itself. */
+const AWAITED_CELLS_FACTOR_MAX = 2;
 /** Memory lent for decoding, as a multiple of the estimate, since blocks come in fixed sizes. */
 const LENT_SHARE = 5 / 4;
 /** Interval at which the cache releases memory that is needed by the memory store. */
@@ -87,7 +91,7 @@ export class ObjectCache {
    */
   readonly #growth = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
   readonly #queued = new Map<string, DecodableObject>();
-  readonly #decoding = new Map<string, Promise<void>>();
+  readonly #decoding = new Map<string, { done: Promise<void>; columns: Columns }>();
   /** Paths of objects that were forgotten while they were being decoded. */
   readonly #forgotten = new Set<string>();
   #working: Promise<void> | undefined;
@@ -172,10 +176,19 @@ export class ObjectCache {
     this.#begin();
   }
 
-  /** Whether it pays off for a statement to wait until the missing objects are decoded. */
+  /** Whether the missing objects are worth caching, and few enough for a statement to wait. */
   isWorthWaiting(objects: readonly DecodableObject[]): boolean {
     const missing = this.#missing(objects);
-    return cellsOf(missing) <= DECODED_CELLS_MAX && this.#isWorthDecoding(objects, missing);
+    // The statement would also wait for the columns that are cached or being decoded.
+    const cells = sumOf(missing, ({ resident: { path, rows, columns } }) => {
+      const others = unionOf(
+        this.#decoding.get(path)?.columns ?? [],
+        this.#byPath.peek(path)?.columns,
+      );
+      return cachedCells({ rows, columns: unionOf(columns, others) });
+    });
+    const cellsMax = Math.min(DECODED_CELLS_MAX, cellsOf(objects) * AWAITED_CELLS_FACTOR_MAX);
+    return cells <= cellsMax && this.#isWorthDecoding(objects, missing);
   }
 
   /** Whether all the objects fit in the cache and are likely to be queried again. */
@@ -261,13 +274,15 @@ export class ObjectCache {
     });
   }
 
-  /** Decodes the queued objects one at a time, or in parallel while threads are idle. */
+  /** Decodes the queued objects between queries, and in parallel while threads are idle. */
   async #work(): Promise<void> {
+    const { giveWay } = this.#options;
     const running = new Set<Promise<void>>();
     while (this.#queued.size + running.size > 0) {
+      if (running.size === 0 && giveWay !== undefined) await giveWay();
       const [next] = this.#queued.values();
       if (next === undefined || (running.size > 0 && this.#options.isIdle?.() !== true)) {
-        await Promise.race(running);
+        if (running.size > 0) await Promise.race(running);
         continue;
       }
       this.#queued.delete(next.resident.path);
@@ -299,7 +314,7 @@ export class ObjectCache {
   async read(object: DecodableObject, use: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
     for (let other = this.#decoding.get(path); other !== undefined; ) {
-      await other.catch(() => {});
+      await other.done.catch(() => {});
       other = this.#decoding.get(path);
     }
     const cached = this.find(object.resident);
@@ -311,7 +326,7 @@ export class ObjectCache {
   async #decode(object: DecodableObject, onTile: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
     const decoding = this.#load(object, onTile);
-    this.#decoding.set(path, decoding);
+    this.#decoding.set(path, { done: decoding, columns: object.resident.columns });
     try {
       await decoding;
     } catch (error) {

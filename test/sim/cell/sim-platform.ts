@@ -75,7 +75,8 @@ function queryWorkers({ ground, process }: MemberContext, memory: MemoryStore): 
     during: (work) => ground.time.during(work),
     onKilled: (close) => process.onEnd(close),
   });
-  return Object.assign(workers, { isIdle: true, started: async () => {}, stop: async () => {} });
+  const done = async (): Promise<void> => {};
+  return Object.assign(workers, { isIdle: true, giveWay: done, started: done, stop: done });
 }
 
 function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter {

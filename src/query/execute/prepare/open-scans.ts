@@ -12,22 +12,24 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
-import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
   cachedBytes,
+  cheapestReading,
   columnsIn,
   extentsOf,
   extractingShares,
   type Fragment,
   fitsKernel,
   type GroupsFragment,
+  hasShortSeries,
   isDecodable,
   isInMemory,
   isInOrder,
   isQuickerAsFile,
+  isQuickerBySql,
   isWorthSharing,
   knownGroups,
   measuresOf,
@@ -57,6 +59,7 @@ import { isLargeJoin } from '../../lower/api.ts';
 import type { DirectRows } from '../../plan/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { reportOf, type ScanReport } from './explain.ts';
+import { isCheapToOrder } from './ordering-cost.ts';
 import type { ScannedTable } from './scanned-table.ts';
 import {
   DescribedSources,
@@ -88,13 +91,6 @@ export interface ScanDeps {
    */
   readonly overlapFinder?: Pick<Overlaps, 'mayOverlap'>;
 }
-
-/**
- * Above this fraction of out-of-order rows, sorting all rows in SQL is faster than handling each
- * late row in a kernel. Up to LATE_ROWS_MIN late rows are always accepted.
- */
-const LATE_SHARE_MAX = 1 / 150;
-const LATE_ROWS_MIN = 500;
 
 /** Scans that are added for the branches of a relation get ids above this value. */
 const PLANNED_SCANS_MAX = 2 ** 20;
@@ -169,9 +165,12 @@ export class OpenScans {
       nearest === undefined &&
       isQuickerAsFile(object, scanned.request, scanned.earlyFilters, this.#thresholds);
     // Cached objects that may overlap hot rows are deduplicated in memory.
-    const files = found.hot.flatMap(({ object }) =>
-      object && magnetic.isAvailableLocally(object) && isFile(object) ? object : [],
-    );
+    const files = found.hot.flatMap((source) => {
+      const { object } = source;
+      if (object === undefined || nearest || !magnetic.isAvailableLocally(object)) return [];
+      const isShort = hasShortSeries(source, scanned.earlyFilters, this.#thresholds);
+      return isShort || isFile(object) ? object : [];
+    });
     const rest = without(found, new Set(files));
     const sources = { ...rest, objects: [...rest.objects, ...files] };
     const others = found.objects.filter((object) => !isFile(object));
@@ -203,6 +202,8 @@ export class OpenScans {
     const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
     if (!objectsOf(rest).every((object) => isDecodable(object, scanned.measures))) return undefined;
+    const remote = this.#snapshot.remoteGroups(scanId) ?? [];
+    if (!answered && remote.length === 0 && this.#prefersFiles(kernel, rest)) return undefined;
     const described = this.#described(scanned);
     const local = [...described.tiles(rest.hot), ...described.overlaps(rest.overlaps)];
     const before =
@@ -210,7 +211,7 @@ export class OpenScans {
         ? []
         : this.#objectFragments({ scanned, sources: rest }, kernel, {
             objects: described.objects(rest.objects),
-            isRest: answered !== undefined,
+            covered: [...(answered?.objects ?? [])],
           });
     if (before === undefined || !(readsFragments || local.every(isInMemory))) return undefined;
     const all = [...local, ...before.flat()];
@@ -232,7 +233,6 @@ export class OpenScans {
     const fragment = { kind: 'part', scanId, kernel, names } as const;
     const limited = { ...fragment, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
     this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
-    const remote = this.#snapshot.remoteGroups(scanId) ?? [];
     if (remote.length > 0) this.#fastPaths.recordUse('remote_aggregation');
     const groups = [...remote, ...(answered?.groups ?? [])];
     return {
@@ -320,16 +320,16 @@ export class OpenScans {
 
   /**
    * Distributes the uncached objects over fragments that are read before the statement runs.
-   * Returns undefined if SQL should read them instead. `isRest` means that the tile index or
-   * summaries already cover other objects of the scan.
+   * Returns undefined if SQL should read them instead. `covered` holds the other objects of the
+   * scan, for which the tile index or summaries provide the result.
    */
   #objectFragments(
     scan: OpenScan,
     kernel: ScanKernel,
-    { objects, isRest }: { readonly objects: readonly ObjectSource[]; readonly isRest: boolean },
+    { objects, covered }: { objects: readonly ObjectSource[]; covered: readonly TileObject[] },
   ): readonly (readonly ObjectSource[])[] | undefined {
     const { readsFragments = false, objectCache, sharing } = this.#deps;
-    const { plan, request } = scan.scanned;
+    const { plan, request, measures } = scan.scanned;
     const isSelective = plan.dimensionEquals.length > 0;
     const shared =
       sharing && objectCache && isWorthSharing(objects, { sharing, isSelective, objectCache })
@@ -346,10 +346,23 @@ export class OpenScans {
       engineBytesMax: this.engineBytesMax,
     });
     if (reading === 'extracted') return extractingShares(objects);
-    if (reading === 'by-sql' && !isRest && !this.#isWorthWaiting(scan)) return undefined;
-    const bytes = sumOf(objects, ({ resident }) => cachedBytes(resident));
-    if (bytes <= objectCache.bytesMax) return objects.map((object) => [object]);
-    return reading === 'decoded' ? extractingShares(objects) : undefined;
+    const fits = sumOf(objects, ({ resident }) => cachedBytes(resident)) <= objectCache.bytesMax;
+    if (!fits) return reading === 'decoded' ? extractingShares(objects) : undefined;
+    const { objects: missing, hot } = scan.sources;
+    const rowsInMemory = rowsOf(hot.map(({ statistics }) => statistics));
+    const compared = { missing, covered, rowsInMemory, request, measures: measures.length };
+    const cheapest =
+      reading === 'by-sql'
+        ? cheapestReading(compared, objectCache.isWorthWaiting(objects))
+        : reading;
+    if (cheapest === 'by-sql') return undefined;
+    return cheapest === 'decoded' ? objects.map((object) => [object]) : extractingShares(objects);
+  }
+
+  /** Whether SQL should read the files of cached objects instead of running the kernel. */
+  #prefersFiles(kernel: ScanKernel, { hot, overlaps }: TileSources): boolean {
+    if (overlaps.length > 0 || !isQuickerBySql(kernel, hot, this.#thresholds)) return false;
+    return hot.every(({ object }) => !object || this.#deps.magnetic.isAvailableLocally(object));
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
@@ -365,12 +378,6 @@ export class OpenScans {
     );
   }
 
-  /** Whether the statement should wait for its missing objects to be loaded into the cache. */
-  #isWorthWaiting({ scanned, sources }: OpenScan): boolean {
-    const objects = this.#described(scanned).objects(kindsOf(sources).objects);
-    return this.#deps.objectCache?.isWorthWaiting(objects) === true;
-  }
-
   /** Whether all sources are in memory. If not, requests the missing objects from the cache. */
   #isInMemory({ scanned, sources }: OpenScan): boolean {
     if (objectsOf(sources).length === 0) return true;
@@ -380,15 +387,8 @@ export class OpenScans {
 
   /** Whether a kernel that reads values of previous rows can run without sorting many. */
   #isInOrder(scan: OpenScan, kernel: ScanKernel): boolean {
-    if (!this.#isInMemory(scan)) return false;
+    if (!this.#isInMemory(scan) || !isCheapToOrder(scan.sources)) return false;
     const hot = hotOf(scan.sources);
-    if (sumOf(hot, ({ statistics }) => statistics.series) > ORDERED_SERIES_MAX) return false;
-    const late = scan.sources.overlaps.reduce((sum, overlap) => {
-      const sizes = overlap.hot.map(({ statistics }) => statistics.rows);
-      return sum + rowsOf(overlap.hot.map(({ statistics }) => statistics)) - Math.max(...sizes);
-    }, 0);
-    const rows = rowsOf(hot.map(({ statistics }) => statistics));
-    if (late > Math.max(LATE_ROWS_MIN, rows * LATE_SHARE_MAX)) return false;
     const thread = { slabs: this.#deps.memory.slabs, dictionaries: new TileDictionaries() };
     const tiles = this.#described(scan.scanned).tiles(hot);
     return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));

@@ -14,7 +14,11 @@
  */
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import { WORKER_POOL_STOP_MS_MAX, WORKERS_RETIRED_MAX } from '../../../base/limits/query.ts';
+import {
+  GIVE_WAY_MS_MAX,
+  WORKER_POOL_STOP_MS_MAX,
+  WORKERS_RETIRED_MAX,
+} from '../../../base/limits/query.ts';
 import type { Logger } from '../../../host/logger.ts';
 import type { MemoryBudget } from '../../../host/memory-budget.ts';
 import type { ProcessMemory } from '../../../host/process-memory.ts';
@@ -54,6 +58,7 @@ export interface WorkerPoolOptions {
 }
 
 const RESTART_MS = 5000;
+const GIVE_WAY_POLL_MS = 10;
 /** A fragment returns one page of unlimited size. */
 const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY };
 
@@ -82,9 +87,20 @@ export class WorkerPool {
     return this.#workers.length;
   }
 
-  /** Whether at least one worker has no page or fragment in progress. */
+  /** Whether a worker can take background work while another one stays free for queries. */
   get isIdle(): boolean {
-    return this.#workers.some((worker) => worker.isAlive && worker.making === 0);
+    return this.#workers.filter((worker) => worker.isAlive && worker.making === 0).length > 1;
+  }
+
+  /**
+   * Resolves when no page is in progress, or after a limited time, so that background work also
+   * advances under constant load. It always pauses first, to let a prepared statement start.
+   */
+  async giveWay(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < GIVE_WAY_MS_MAX; waitedMs += GIVE_WAY_POLL_MS) {
+      await this.#options.timers.sleep(GIVE_WAY_POLL_MS);
+      if (this.#pagesInProgress.size === 0 || this.#stopping) return;
+    }
   }
 
   /** Size of each thread's summary cache. */
