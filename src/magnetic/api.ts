@@ -13,6 +13,7 @@ export {
   type StoredGroup,
   storedGroupsOf,
 } from './assemble-object.ts';
+export { BloomFilter } from './bloom-filter.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export {

@@ -7,7 +7,7 @@ import type {
   VectorValue,
   VectorView,
 } from '../../engine/api.ts';
-import type { ColumnContent } from '../../magnetic/api.ts';
+import type { BloomFilter, ColumnContent } from '../../magnetic/api.ts';
 import { halvesOf } from '../../memory/api.ts';
 import { StringPool } from './string-pool.ts';
 
@@ -176,6 +176,35 @@ export class ColumnBuffer {
       bytes += length;
     }
     return bytes;
+  }
+
+  /** Returns the number of runs of equal strings in these rows, ignoring NULLs. */
+  stringRuns(from: number, until: number): number {
+    const { cells, hasValue } = this;
+    let runs = 0;
+    for (let row = from, code = -1; row < until; row++) {
+      if (hasValue[row] === 0 || cells[row] === code) continue;
+      code = cells[row]!;
+      runs++;
+    }
+    return runs;
+  }
+
+  /** Adds the strings or numbers of these rows to a filter. */
+  addTo(filter: BloomFilter, from: number, until: number): void {
+    const { cells, hasValue, isNumeric } = this;
+    const strings = this.#strings;
+    const bytes = isNumeric
+      ? new DataView(cells.buffer, cells.byteOffset, cells.byteLength)
+      : strings.view();
+    for (let row = from; row < until; row++) {
+      if (hasValue[row] === 0) continue;
+      if (isNumeric) filter.add(bytes, 8 * row, 8 * row + 8);
+      else {
+        const code = this.#firstCode + cells[row]!;
+        filter.add(bytes, strings.offsetOf(code), strings.offsetOf(code + 1));
+      }
+    }
   }
 
   /** Passes rows to the engine. */

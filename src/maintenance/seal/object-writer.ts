@@ -22,16 +22,12 @@ import {
   storedGroupsOf,
   writeParquet,
 } from '../../magnetic/api.ts';
+import { ChunkFilters, type GatheredColumn } from './chunk-filters.ts';
 import { type ColumnBuffer, physicalType, SliceTooLarge } from './column-buffer.ts';
 import { forEachSlice, type SealContext, type Slice } from './slices.ts';
 
 /** Reads a column of a slice into the workspace. */
 export type ReadSlice = (column: ColumnContent, slice: Slice) => Promise<ColumnBuffer>;
-
-interface GatheredColumn {
-  readonly column: NamedColumn;
-  readonly buffer: ColumnBuffer;
-}
 
 /** DuckDB needs up to a megabyte for each column that it encodes, even for few rows. */
 const PIECE_COLUMNS_MAX = 32;
@@ -44,6 +40,7 @@ export class ObjectWriter {
   readonly #path: string;
   readonly #groups: StoredGroup[] = [];
   readonly #temporaryPaths: string[] = [];
+  readonly #filters = new ChunkFilters();
 
   private constructor(context: SealContext, layout: ObjectLayout, path: string) {
     this.#context = context;
@@ -132,6 +129,7 @@ export class ObjectWriter {
       for (const [at, { chunks }] of written.entries()) {
         for (const [fieldId, chunk] of chunks) groups[at]!.chunks.set(fieldId, chunk);
       }
+      for (const column of piece) await this.#filters.add(column, groups);
     } finally {
       engine.dropScan(scan);
     }
@@ -153,6 +151,7 @@ export class ObjectWriter {
     const isOnePiece =
       only !== undefined &&
       others.length === 0 &&
+      !this.#filters.hasAdded &&
       groups.every(({ chunks }) => [...chunks.values()].every(({ path }) => path === only));
     if (isOnePiece) {
       await nodeDisk.rename(only, this.#path);

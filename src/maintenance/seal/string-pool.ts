@@ -68,6 +68,16 @@ export class StringPool {
     return this.#bytes.toString('utf8', this.#ends[code], this.#ends[code + 1]);
   }
 
+  /** Returns the bytes of all strings. The view is valid until the next string is added. */
+  view(): DataView {
+    return new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.length);
+  }
+
+  /** Returns where a string starts in view(), which is also where the previous one ends. */
+  offsetOf(code: number): number {
+    return this.#ends[code]!;
+  }
+
   byteLength(code: number): number {
     return this.#ends[code + 1]! - this.#ends[code]!;
   }
