@@ -24,6 +24,7 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['direct_rows', 'returns rows of tiles without SQL'],
   ['top_rows', 'reads only the newest or oldest rows for ORDER BY time with LIMIT'],
   ['top_bins', 'reads only the newest or oldest bins for ORDER BY a bin of time with LIMIT'],
+  ['top_values', 'skips row groups of objects for ORDER BY a numeric measure with LIMIT'],
   ['tile_index', 'takes count(*), min(time) and max(time) of objects from the tile index'],
   ['summaries', 'aggregates the stored summaries of objects instead of their rows'],
   ['object_cache', 'reads objects as decoded columns in memory instead of as Parquet files'],

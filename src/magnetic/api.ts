@@ -108,3 +108,4 @@ export {
   writeParquet,
 } from './write-object.ts';
 export { zstdDecoder } from './zstd.ts';
+export { rowGroupExtremes, type TopRows, topRowsRelation } from './top-rows.ts';

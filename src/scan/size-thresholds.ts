@@ -13,6 +13,8 @@ export interface SizeThresholds {
   readonly extractedRowsMax: number;
   /** Minimum number of cells for which a second query worker joins a scan. */
   readonly parallelCellsMin: number;
+  /** Rows that top-N expects in a row group when it estimates how many groups it can skip. */
+  readonly topGroupRows: number;
 }
 
 export const SIZE_THRESHOLDS: SizeThresholds = {
@@ -20,4 +22,5 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   fileRowsMin: 100_000,
   extractedRowsMax: EXTRACTED_ROWS_MAX,
   parallelCellsMin: FRAGMENT_CELLS_MIN,
+  topGroupRows: 100_000,
 };

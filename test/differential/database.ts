@@ -52,6 +52,7 @@ const LOWERED: SizeThresholds = {
   fileRowsMin: 1,
   extractedRowsMax: 1000,
   parallelCellsMin: 200,
+  topGroupRows: 0,
 };
 
 interface ExecutorSettings {

@@ -51,6 +51,8 @@ import {
   type RowsFragment,
   readFragment,
   remoteFragmentMetrics,
+  SIZE_THRESHOLDS,
+  type SizeThresholds,
   scanRelation,
   splitFragment,
   TileDictionaries,
@@ -81,6 +83,9 @@ interface Way {
   readonly isCold?: boolean;
   /** The memory that the planner assumes for the engine, so that windows take several passes. */
   readonly engineBytesMax?: number;
+  readonly thresholds?: SizeThresholds;
+  /** Is called with the text of the SQL that runs. */
+  readonly onSql?: (sql: string) => void;
 }
 
 const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n - 1n) as Nanos };
@@ -189,10 +194,12 @@ export class BothWays {
     const { kernels, isCold = false, engineBytesMax = Number.POSITIVE_INFINITY } = way;
     if (kernels && !isCold) await this.#decodeAll(world);
     const { objectCache, ...deps } = this.#parts(world);
-    const options = { ...deps, engineBytesMax, ...(!isCold && { objectCache }) };
+    const thresholds = way.thresholds ?? SIZE_THRESHOLDS;
+    const options = { ...deps, engineBytesMax, thresholds, ...(!isCold && { objectCache }) };
     const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, options);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const { statement } = prepared;
+    if (statement.kind === 'sql') way.onSql?.(String(statement.sql));
     if (way.engineBytesMax !== undefined)
       expect(String(statement.kind === 'sql' && statement.sql)).toContain('RECURSIVE');
     const hasKernel = statement.kind !== 'sql' || statement.scans.some((scan) => 'kernel' in scan);

@@ -88,6 +88,7 @@ class Statements {
       [24, () => this.#grouped(this.#source(depth))],
       [4, () => this.#newestBins(this.#source(depth))],
       [8, () => this.#rows(this.#source(depth))],
+      [2, () => this.#extremeRows()],
       [2, () => this.#distinct(this.#source(depth))],
       [this.#context.sqlWeight(4 * nested), () => this.#setOperation(depth - 1)],
       [this.#context.sqlWeight(3 * nested), () => this.#withClause(depth - 1)],
@@ -417,6 +418,16 @@ class Statements {
     const isTotal = time.length > 0 || terms.every(({ type }) => isScalar(type));
     if (!isTotal || !this.#choices.chance(75)) return query;
     return this.#ordered(query, this.#choices.chance(25) ? undefined : scope.uniqueTime);
+  }
+
+  /** The rows with the highest or lowest values of a measure, with their strings. */
+  #extremeRows(): Query {
+    const key = this.#choices.pick(['d', 'n', 'e', 'counter']);
+    const terms = TABLE_COLUMNS.filter(({ sql }) => [key, 'time', 's'].includes(sql));
+    const { list, ...scope } = this.#selectList(terms, TABLE);
+    const sql = `SELECT ${list} FROM ${this.#table.from}${this.#where(this.#table, 25, 0)}`;
+    const first = scope.columns[terms.findIndex((term) => term.sql === key)];
+    return this.#ordered({ ...scope, sql }, first?.sql);
   }
 
   #distinct(source: Source): Query {

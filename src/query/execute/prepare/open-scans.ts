@@ -14,7 +14,7 @@ import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
-import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
+import type { MagneticStore, ObjectPin, TopRows } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
   cachedBytes,
@@ -68,6 +68,7 @@ import {
   without,
 } from './scanned-table.ts';
 import { tableRelation } from './table-relation.ts';
+import { topScanOf } from './top-scan.ts';
 
 export interface ScanDeps {
   readonly memory: MemoryStore;
@@ -160,7 +161,7 @@ export class OpenScans {
    * Adds a scan whose rows SQL reads. Returns false if other members have sent aggregated groups
    * instead of some of the rows. `isSorted` means that SQL sorts all rows that it reads.
    */
-  add(scanned: ScannedTable, isSorted = false): boolean {
+  add(scanned: ScannedTable, isSorted = false, top?: TopRows): boolean {
     const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
@@ -187,7 +188,7 @@ export class OpenScans {
     this.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       this.tasks.push(this.#sqlFragment(scanned, sources));
-    } else this.#addRelation(scanned, sources, isSorted);
+    } else this.#addRelation(scanned, sources, isSorted, top);
     return true;
   }
 
@@ -413,7 +414,7 @@ export class OpenScans {
     });
   }
 
-  #addRelation(scanned: ScannedTable, sources: TileSources, isSorted: boolean): void {
+  #addRelation(scanned: ScannedTable, sources: TileSources, isSorted: boolean, top?: TopRows): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
@@ -423,19 +424,19 @@ export class OpenScans {
     for (const object of objectsOf(read)) {
       this.rowGroupBytes = Math.max(this.rowGroupBytes, rowGroupBytes(object, scanned.measures));
     }
+    const bounded = top && topScanOf(top, scanned, read.objects, this.#thresholds);
+    if (bounded) this.#fastPaths.recordUse('top_values');
     const { sql, scans } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,
       sources: read,
       ...(decided && { decided }),
       narrowing: this.#narrowing(scanned),
+      top: bounded,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, this.engineBytesMax),
       magnetic,
-      newScanId: () => {
-        this.#lastScanId += 1;
-        return this.#lastScanId;
-      },
+      newScanId: () => ++this.#lastScanId,
     });
     this.tasks.push(...scans);
     this.relations.set(scanned.plan.scan, sql);

@@ -43,6 +43,7 @@ import {
   planStatement,
 } from './plan-statement.ts';
 import { ScannedTable } from './scanned-table.ts';
+import { topRowsOf } from './top-scan.ts';
 
 export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
   /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
@@ -195,7 +196,9 @@ function statementOf(
   const left = sqlPlan(plan, planned, { running, exactScans: true });
   const isSorted = sortsAllRows(left);
   for (const table of tablesOf(planned, left)) {
-    if (table.plan.kernel === undefined && !scans.add(table, isSorted)) return undefined;
+    if (table.plan.kernel !== undefined) continue;
+    const top = planned.fastPaths.allows('top_values') ? topRowsOf(left.relation, table) : undefined;
+    if (!scans.add(table, isSorted, top)) return undefined;
   }
   const sql = withRelations(
     lowerQuery(left, planned, passesOf(left, scans, planned)),

@@ -23,11 +23,14 @@ import {
   mergedRelation,
   objectColumn,
   objectsRelation,
+  rowGroupExtremes,
+  topRowsRelation,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
 import type { Overlap, RowsColumn, RowsFragment, TileSources } from '../../../scan/api.ts';
 import { hotScan, scanRelation } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import type { TopScan } from './top-scan.ts';
 
 export interface TableRelation {
   /** The relation, in parentheses. */
@@ -46,6 +49,8 @@ export interface RelationRequest {
   readonly rows: SnapshotRequest;
   /** Leaves out hot rows that cannot replace any others. */
   readonly narrowing?: Pick<RowsFragment, 'filters' | 'nearest'>;
+  /** Leaves out rows of objects that cannot be among the first of a sort. */
+  readonly top?: TopScan | undefined;
   /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
   readonly isStaged?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
@@ -77,12 +82,19 @@ class RelationBuilder {
       branches.push(scanRelation(scan, scanSlot(scan.scanId)));
     }
     const stored = this.#objects(objects, this.#held);
-    if (stored !== undefined) branches.push(this.#named(stored));
+    if (stored !== undefined) branches.push(this.#named(this.#narrowed(stored)));
     // At least one branch is needed, for the types of the columns.
     if (hot.length > 0 || branches.length === 0) {
       branches.push(this.#named(this.#hot(hot, this.#held, this.#request.narrowing)));
     }
     return branches;
+  }
+
+  #narrowed(stored: string): string {
+    const { top, magnetic } = this.#request;
+    if (top === undefined) return stored;
+    const files = top.boundFrom?.map((object) => magnetic.readable(object));
+    return topRowsRelation(stored, files ? rowGroupExtremes(files, top) : stored, top);
   }
 
   #named(relation: string): string {

@@ -1,0 +1,89 @@
+/** Tests that a bound on the first sort key never removes a row of the result. */
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { BothWays } from '../../../../test/support/both-ways.ts';
+import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
+import { SIZE_THRESHOLDS } from '../../../scan/api.ts';
+
+/** The doubles of each object. The last ones stay in the memory store. */
+const DOUBLES: readonly (readonly (string | undefined)[])[] = [
+  ['900', '-900', '1'],
+  ['1e300', '-800', '2'],
+  ['1e300', undefined],
+  ['1e299', '0.30000000000000004', '-0.0'],
+  [undefined, undefined],
+  ['0.1', '0.1', '0.3'],
+  ['0', '-1e299', undefined],
+  ['0.30000000000000004', '1e-300'],
+  ['-1.5e300', '-1'],
+  ['7', '7', '-7'],
+  ['8', undefined, '-3'],
+];
+
+function rowsOf(object: number): readonly Row[] {
+  return DOUBLES[object]!.map((double, row) => {
+    const integer = BigInt((object * 5 + row) % 7) + (row === 1 ? -(2n ** 62n) : 2n ** 62n);
+    const cells = [
+      { Name: 'v', Type: 'VARCHAR', Value: `row ${row} of ${object}` },
+      ...(double === undefined ? [] : [{ Name: 'd', Type: 'DOUBLE', Value: double }]),
+      ...(object % 4 === 2 ? [] : [{ Name: 'b', Type: 'BIGINT', Value: `${integer}` }]),
+    ];
+    return { host: 'abc'[row]!, region: 'eu', measure: 'm', second: 10 * object + row + 1, cells };
+  });
+}
+
+let ways: BothWays;
+let world: IngestWorld;
+beforeAll(async () => {
+  ways = await BothWays.open();
+  world = await newIngest();
+  await write(world, [FIRST], 1);
+  for (const object of DOUBLES.keys()) {
+    await write(world, rowsOf(object), 1);
+    if (object < DOUBLES.length - 1) await ways.seal(world);
+    // The statistics of the first object still have its deleted and its replaced value.
+    if (object === 0) await ways.thin(world, "d0 = 'b'");
+  }
+  await write(world, [{ ...rowsOf(9)[0]!, cells: [{ Name: 'd', Type: 'DOUBLE', Value: '0' }] }], 2);
+}, 60_000);
+afterAll(() => ways.close());
+
+const statements = fc
+  .record({
+    key: fc.constantFrom('d', 'd', 'b'),
+    order: fc.constantFrom('DESC', 'ASC', 'DESC', 'ASC', 'DESC NULLS FIRST'),
+    condition: fc.oneof(
+      fc.constant('true'),
+      fc.constantFrom("host = 'a'", `time > ${at(32)}`, "v LIKE 'row 1%'", 'd < 1'),
+    ),
+    offset: fc.constantFrom(0, 0, 2),
+    limit: fc.oneof(fc.integer({ min: 1, max: 7 }), fc.integer({ min: 0, max: 30 })),
+  })
+  .map(
+    ({ key, order, condition, offset, limit }) =>
+      `SELECT time, d, b, upper(v) FROM iot.sensors ${condition === 'true' ? '' : `WHERE ${condition}`}
+       ORDER BY ${key} ${order}, time, host OFFSET ${offset} LIMIT ${limit}`,
+  );
+
+test('top-N over objects returns the rows of the reference mode', async () => {
+  const bounds = new Set<string>();
+  const way = {
+    kernels: true,
+    isCold: true,
+    thresholds: { ...SIZE_THRESHOLDS, topGroupRows: 0 },
+    onSql(sql: string) {
+      if (!sql.includes('WITH bound')) bounds.add('none');
+      else bounds.add(sql.includes('parquet_metadata') ? 'statistics' : 'rows');
+    },
+  };
+  await fc.assert(
+    fc.asyncProperty(statements, async (sql) => {
+      const expected = await ways.answer(world, sql, { kernels: false, isCold: true });
+      expect(expected).toHaveProperty('rows');
+      expect(await ways.answer(world, sql, way)).toEqual(expected);
+    }),
+    { numRuns: 100 },
+  );
+  expect([...bounds].sort()).toEqual(['none', 'rows', 'statistics']);
+}, 120_000);
