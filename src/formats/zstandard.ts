@@ -10,8 +10,8 @@
  */
 import { Decompress } from 'fzstd';
 import { ZSTANDARD_WINDOW_BYTES_MAX } from '../base/limits/formats.ts';
-import { joined } from './bytes.ts';
 import { XxHash64 } from '../base/xxhash64.ts';
+import { joined } from './bytes.ts';
 
 const MAGIC = 0xfd2fb528;
 /** The magic number of skippable frames, without its lowest four bits. */

@@ -101,6 +101,7 @@ export {
 } from './summarise-object.ts';
 export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
+export { rowGroupExtremes, type TopRows, topRowsRelation } from './top-rows.ts';
 export {
   OBJECT_ROW_GROUP_ROWS,
   objectOrder,
@@ -108,4 +109,3 @@ export {
   writeParquet,
 } from './write-object.ts';
 export { zstdDecoder } from './zstd.ts';
-export { rowGroupExtremes, type TopRows, topRowsRelation } from './top-rows.ts';

@@ -39,17 +39,21 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-test.each([true, false])('NaN, infinities and NULL keep their ranks (descending: %s)', async (descending) => {
-  for (let count = 1; count <= 18; count++) {
-    const top = { column, descending, count };
-    const order = `ORDER BY c4 ${descending ? 'DESC' : 'ASC'} NULLS LAST LIMIT ${count}`;
-    const firstOf = (rows: string) => readRows(bench.engine, `SELECT c4 FROM (${rows}) ${order}`);
-    const expected = await firstOf(relation);
-    for (const values of [relation, rowGroupExtremes(objects, top)]) {
-      expect(await firstOf(topRowsRelation(relation, values, top))).toEqual(expected);
+test.each([true, false])(
+  'NaN, infinities and NULL keep their ranks (descending: %s)',
+  async (descending) => {
+    for (let count = 1; count <= 18; count++) {
+      const top = { column, descending, count };
+      const order = `ORDER BY c4 ${descending ? 'DESC' : 'ASC'} NULLS LAST LIMIT ${count}`;
+      const firstOf = (rows: string) => readRows(bench.engine, `SELECT c4 FROM (${rows}) ${order}`);
+      const expected = await firstOf(relation);
+      for (const values of [relation, rowGroupExtremes(objects, top)]) {
+        expect(await firstOf(topRowsRelation(relation, values, top))).toEqual(expected);
+      }
     }
-  }
-}, 60_000);
+  },
+  60_000,
+);
 
 test('the statistics leave only the rows that reach the bound', async () => {
   const top = { column, descending: true, count: 2 };

@@ -414,7 +414,12 @@ export class OpenScans {
     });
   }
 
-  #addRelation(scanned: ScannedTable, sources: TileSources, isSorted: boolean, top?: TopRows): void {
+  #addRelation(
+    scanned: ScannedTable,
+    sources: TileSources,
+    isSorted: boolean,
+    top?: TopRows,
+  ): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };

@@ -197,7 +197,9 @@ function statementOf(
   const isSorted = sortsAllRows(left);
   for (const table of tablesOf(planned, left)) {
     if (table.plan.kernel !== undefined) continue;
-    const top = planned.fastPaths.allows('top_values') ? topRowsOf(left.relation, table) : undefined;
+    const top = planned.fastPaths.allows('top_values')
+      ? topRowsOf(left.relation, table)
+      : undefined;
     if (!scans.add(table, isSorted, top)) return undefined;
   }
   const sql = withRelations(

@@ -4,11 +4,7 @@
  */
 import { sumOf } from '../../../base/arithmetic.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
-import {
-  OBJECT_ROW_GROUP_ROWS,
-  objectColumn,
-  type TopRows,
-} from '../../../magnetic/api.ts';
+import { OBJECT_ROW_GROUP_ROWS, objectColumn, type TopRows } from '../../../magnetic/api.ts';
 import { requestedRows, type SizeThresholds } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { QueryPlan } from '../../plan/api.ts';
