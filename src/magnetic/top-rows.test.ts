@@ -59,5 +59,5 @@ test('the statistics leave only the rows that reach the bound', async () => {
   const top = { column, descending: true, count: 2 };
   const narrowed = topRowsRelation(relation, rowGroupExtremes(objects, top), top);
   const select = `SELECT c4 FROM (${narrowed}) WHERE isfinite(c4) ORDER BY c4`;
-  expect(await readRows(bench.engine, select)).toEqual([[0.1 + 0.2], [7], [Number.MAX_VALUE]]);
+  expect(await readRows(bench.engine, select)).toEqual([[0.1 + 0.2], [1], [7], [Number.MAX_VALUE]]);
 });

@@ -14,7 +14,7 @@ import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
-import type { MagneticStore, ObjectPin, TopRows } from '../../../magnetic/api.ts';
+import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
   cachedBytes,
@@ -68,7 +68,7 @@ import {
   without,
 } from './scanned-table.ts';
 import { tableRelation } from './table-relation.ts';
-import { topScanOf } from './top-scan.ts';
+import { type ScanOrder, topScanOf } from './top-scan.ts';
 
 export interface ScanDeps {
   readonly memory: MemoryStore;
@@ -159,9 +159,9 @@ export class OpenScans {
 
   /**
    * Adds a scan whose rows SQL reads. Returns false if other members have sent aggregated groups
-   * instead of some of the rows. `isSorted` means that SQL sorts all rows that it reads.
+   * instead of some of the rows.
    */
-  add(scanned: ScannedTable, isSorted = false, top?: TopRows): boolean {
+  add(scanned: ScannedTable, order: ScanOrder): boolean {
     const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
@@ -188,7 +188,7 @@ export class OpenScans {
     this.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       this.tasks.push(this.#sqlFragment(scanned, sources));
-    } else this.#addRelation(scanned, sources, isSorted, top);
+    } else this.#addRelation(scanned, sources, order);
     return true;
   }
 
@@ -414,12 +414,7 @@ export class OpenScans {
     });
   }
 
-  #addRelation(
-    scanned: ScannedTable,
-    sources: TileSources,
-    isSorted: boolean,
-    top?: TopRows,
-  ): void {
+  #addRelation(scanned: ScannedTable, sources: TileSources, { isSorted, top }: ScanOrder): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };

@@ -200,7 +200,7 @@ function statementOf(
     const top = planned.fastPaths.allows('top_values')
       ? topRowsOf(left.relation, table)
       : undefined;
-    if (!scans.add(table, isSorted, top)) return undefined;
+    if (!scans.add(table, { isSorted, top })) return undefined;
   }
   const sql = withRelations(
     lowerQuery(left, planned, passesOf(left, scans, planned)),

@@ -12,6 +12,13 @@ import type { ScannedTable } from './scanned-table.ts';
 
 type Relation = QueryPlan['relation'];
 
+/** How a statement sorts the rows of a scan. */
+export interface ScanOrder {
+  /** Whether SQL sorts all rows that it reads. */
+  readonly isSorted: boolean;
+  readonly top: TopRows | undefined;
+}
+
 export interface TopScan extends TopRows {
   /** The objects whose row group statistics give the bound. Without them, the key is read twice. */
   readonly boundFrom?: readonly TileObject[];
