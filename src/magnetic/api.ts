@@ -13,6 +13,7 @@ export {
   type StoredGroup,
   storedGroupsOf,
 } from './assemble-object.ts';
+export { BloomFilter } from './bloom-filter.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export {
@@ -100,6 +101,7 @@ export {
 } from './summarise-object.ts';
 export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
+export { rowGroupExtremes, type TopRows, topRowsRelation } from './top-rows.ts';
 export {
   OBJECT_ROW_GROUP_ROWS,
   objectOrder,
