@@ -23,6 +23,7 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['direct_groups', 'sorts, limits and returns the groups of a kernel without SQL'],
   ['direct_rows', 'returns rows of tiles without SQL'],
   ['top_rows', 'reads only the newest or oldest rows for ORDER BY time with LIMIT'],
+  ['top_in_memory', 'passes SQL only the first rows of tiles for ORDER BY a measure with LIMIT'],
   ['top_bins', 'reads only the newest or oldest bins for ORDER BY a bin of time with LIMIT'],
   ['top_values', 'skips row groups of objects for ORDER BY a numeric measure with LIMIT'],
   ['tile_index', 'takes count(*), min(time) and max(time) of objects from the tile index'],

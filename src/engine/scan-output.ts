@@ -17,7 +17,6 @@ import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
 import { SCAN_CELLS_MAX, SCAN_RUN_ROWS_MAX, SCAN_RUN_ROWS_MIN } from '../base/limits/query.ts';
 import { quotedName } from '../base/sql-quotes.ts';
-import type { ScanCells } from './scan-buffer.ts';
 import { ScanBuffer } from './scan-buffer.ts';
 import {
   SCAN_ROWS_MAX,
@@ -39,7 +38,7 @@ export interface ScanOutput {
 export interface ScanLayout {
   readonly function: string;
   columns(source: ScanSource): readonly { readonly name: string; readonly type: VectorType }[];
-  open(source: ScanSource, projected: readonly number[], cells: ScanCells): ScanOutput;
+  open(source: ScanSource, projected: readonly number[]): ScanOutput;
 }
 
 /** Returns the FROM item that reads a source row by row, whatever its size. */
@@ -64,8 +63,8 @@ export function tableText(id: number, { columns, rowsEstimated = 0 }: ScanSource
 export const ROWS: ScanLayout = {
   function: 'tile_scan',
   columns: ({ columns }) => columns,
-  open(source, projected, cells) {
-    const buffers = projected.map((at) => new ScanBuffer(source.columns[at]!.type, cells));
+  open(source, projected) {
+    const buffers = projected.map((at) => new ScanBuffer(source.columns[at]!.type));
     const cursor = source.open(projected);
     return {
       fill(chunk) {
@@ -89,7 +88,7 @@ export const RUNS: ScanLayout = {
     ...columns.map(({ name, type, isOfRun }) => ({ name, type: isOfRun ? type : { list: type } })),
     { name: LENGTH, type: { list: 'boolean' } },
   ],
-  open: (source, projected, cells) => new RunOutput(source, projected, cells),
+  open: (source, projected) => new RunOutput(source, projected),
 };
 
 class RunOutput implements ScanOutput {
@@ -102,13 +101,13 @@ class RunOutput implements ScanOutput {
   /** Offset and length of each run in the lists, as DuckDB list entries. */
   readonly #entries = new Int32Array(4 * SCAN_RUNS_MAX);
 
-  constructor(source: ScanSource, projected: readonly number[], cells: ScanCells) {
+  constructor(source: ScanSource, projected: readonly number[]) {
     this.#lengthAt = projected.indexOf(source.columns.length);
     const columns = projected.filter((at) => at < source.columns.length);
     const typeOf = (at: number): SourceColumn => source.columns[at]!;
     this.#buffers = columns.map((at) => {
       const { type, isOfRun } = typeOf(at);
-      return isOfRun ? new RunBuffer(type, cells) : new ScanBuffer(type, cells);
+      return isOfRun ? new RunBuffer(type) : new ScanBuffer(type);
     });
     const lists = Math.max(1, columns.filter((at) => !typeOf(at).isOfRun).length);
     const rows = Math.floor(SCAN_CELLS_MAX / lists);

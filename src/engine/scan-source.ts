@@ -8,6 +8,7 @@
  * self-join opens several cursors on one source.
  */
 
+import type { Utf8Span } from '../base/utf8-span.ts';
 import type { ResultVector, VectorType } from './vector.ts';
 
 /** The number of rows in a DuckDB vector, and the minimum capacity of a ScanColumn. */
@@ -61,7 +62,7 @@ export interface ScanCursor {
  *
  *   double   doubles[i]                  bigint   bigints[i], or cells32[2i] low, [2i+1] high
  *   integer  ints[i]                     boolean  bytes[i], 0 or 1
- *   varchar  fillText, putCodes, setText
+ *   varchar  fillText, putCodes
  *
  * No row is NULL when next() is called. Cells that are not written may hold values from the
  * previous call. next() must read the array properties again on each call, because the arrays may
@@ -83,8 +84,6 @@ export interface ScanColumn
     codes: ArrayLike<number>,
     range: { readonly from: number; readonly until: number; readonly row: number },
   ): void;
-  /** Sets one row without a dictionary, so that the scan does not retain the string. */
-  setText?(row: number, text: string): void;
   /** List columns are filled only through this property. */
   readonly lists?: ResultVector;
 }
@@ -92,6 +91,8 @@ export interface ScanColumn
 /** An append-only dictionary of strings. The engine caches some of them for the whole scan. */
 export interface ScanDictionary {
   text(code: number): string;
+  /** Locates the valid UTF-8 of a string. If present, the engine uses it instead of text(). */
+  utf8?(code: number): Utf8Span;
 }
 
 /** Wraps an array of strings, which may still grow, as a dictionary. */

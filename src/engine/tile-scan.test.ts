@@ -352,7 +352,7 @@ describe.each([
     engine.dropScan(id);
   });
 
-  test('keeps texts that are too long or too many to retain for the whole scan', async () => {
+  test('keeps many long strings of several dictionaries, which repeat within a chunk', async () => {
     const codes = 60_000;
     const text = (code: number) => `${code}`.padEnd([3, 250, 250, 300][code % 4]!, 'é');
     // Codes repeat in adjacent rows and in others. One row in 11 is NULL.
@@ -379,6 +379,34 @@ describe.each([
       return value !== (code < 0 ? null : text(code + Number(isFilled)));
     });
     expect([found.length, wrong]).toEqual([2 * codes, -1]);
+    engine.dropScan(id);
+  });
+
+  test('takes the bytes of a dictionary that has them, without decoding', async () => {
+    const rows = 70_000;
+    const text = (code: number) => `${code}`.padEnd([0, 12, 13, 70][code % 4]!, code % 3 ? 'x' : 'é');
+    // Short strings stay in the hash table across chunks, and the long ones then overflow it.
+    const codeOf = (row: number) => (row < 5000 ? (row % 9) * 4 : row % 5 === 0 ? row % 50 : row);
+    const dictionary: ScanDictionary = {
+      text: () => expect.unreachable(),
+      utf8(code) {
+        const bytes = Buffer.from(`<${text(code)}>`);
+        return { bytes, from: 1, length: bytes.length - 2 };
+      },
+    };
+    const id = engine.addScan(
+      source({
+        columns: [{ name: 'v', type: 'varchar' }],
+        rows,
+        fill(column, _name, from, count) {
+          const codes = Array.from({ length: count }, (_, row) => codeOf(from + row));
+          column.putCodes(dictionary, codes, { from: 0, until: count, row: 0 });
+        },
+      }),
+    );
+    const found = await readRows(engine, `SELECT v FROM ${engine.tableOf(id)}`);
+    const wrong = found.findIndex(([value], row) => value !== text(codeOf(row)));
+    expect([found.length, wrong]).toEqual([rows, -1]);
     engine.dropScan(id);
   });
 

@@ -7,32 +7,23 @@
  *   main  ─► cursor.next() and one memcpy a column      (until it says 0)
  *
  * DuckDB calls these functions on the thread that opened the engine, while its own threads wait.
- * Its threads take turns reading one cursor, so the rest of the plan runs in parallel. Other
- * operators may still refer to the scan's strings, so ScanCells retains them until the scan is
- * dropped.
+ * Its threads take turns reading one cursor, so the rest of the plan runs in parallel.
  */
 import duckdb from '@duckdb/node-bindings';
 import { assertDefined } from '../base/assert.ts';
 import type { ThrownErrors } from './engine-error.ts';
-import { ScanCells } from './scan-buffer.ts';
 import { ROWS, RUNS, type ScanLayout, type ScanOutput, tableText } from './scan-output.ts';
 import type { ScanSource } from './scan-source.ts';
 import { toLogicalType } from './vector.ts';
 
-interface Scan {
-  readonly source: ScanSource;
-  readonly cells: ScanCells;
-}
-
 /** The state of a scan, which DuckDB keeps while the plan runs. */
 interface OpenScan {
-  readonly scan: Scan;
   readonly output: ScanOutput;
   ended: boolean;
 }
 
 export class TileScans {
-  readonly #scans = new Map<number, Scan>();
+  readonly #scans = new Map<number, ScanSource>();
   readonly #thrown: ThrownErrors;
   readonly #threads: number;
   #nextId = 1;
@@ -44,12 +35,12 @@ export class TileScans {
 
   add(source: ScanSource): number {
     const id = this.#nextId++;
-    this.#scans.set(id, { source, cells: new ScanCells() });
+    this.#scans.set(id, source);
     return id;
   }
 
   tableOf(id: number): string {
-    return tableText(id, this.#scanOf(id).source);
+    return tableText(id, this.#scanOf(id));
   }
 
   drop(id: number): void {
@@ -74,31 +65,31 @@ export class TileScans {
     duckdb.destroy_table_function_sync(handle);
   }
 
-  #scanOf(id: number): Scan {
+  #scanOf(id: number): ScanSource {
     return assertDefined(this.#scans.get(id), `scan ${id}`);
   }
 
   #bind(info: duckdb.TableFunctionBindInfo, layout: ScanLayout): void {
     const id = Number(duckdb.get_int64(duckdb.bind_get_parameter(info, 0)));
-    const scan = this.#scanOf(id);
-    for (const { name, type } of layout.columns(scan.source)) {
+    const source = this.#scanOf(id);
+    for (const { name, type } of layout.columns(source)) {
       duckdb.bind_add_result_column(info, name, toLogicalType(type));
     }
-    const { rowsEstimated } = scan.source;
+    const { rowsEstimated } = source;
     if (rowsEstimated !== undefined) {
       // DuckDB estimates that unnesting yields one row per list.
       duckdb.bind_set_cardinality(info, Math.max(0, Math.round(rowsEstimated)), false);
     }
-    duckdb.bind_set_bind_data(info, scan);
+    duckdb.bind_set_bind_data(info, source);
   }
 
   #init(info: duckdb.TableFunctionInitInfo, layout: ScanLayout): void {
-    const scan = duckdb.init_get_bind_data(info) as Scan;
+    const source = duckdb.init_get_bind_data(info) as ScanSource;
     const projected = Array.from({ length: duckdb.init_get_column_count(info) }, (_, k) =>
       duckdb.init_get_column_index(info, k),
     );
-    const output = layout.open(scan.source, projected, scan.cells);
-    const open: OpenScan = { scan, output, ended: false };
+    const output = layout.open(source, projected);
+    const open: OpenScan = { output, ended: false };
     duckdb.init_set_init_data(info, open);
     duckdb.init_set_max_threads(info, this.#threads);
   }

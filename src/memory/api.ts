@@ -57,6 +57,7 @@ export {
   cutSnapshot,
   dividedSlices,
   sampledSnapshot,
+  selectedSnapshot,
   trimmedSnapshot,
 } from './snapshot/cut-snapshot.ts';
 export { newestVersions, rowsApart } from './snapshot/newest-versions.ts';

@@ -133,3 +133,4 @@ export {
   prunedTiles,
   type TileSources,
 } from './tile-sources.ts';
+export { type SqlRowsFragment, type TopValues, topTiles } from './top-values.ts';

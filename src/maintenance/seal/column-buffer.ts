@@ -59,9 +59,6 @@ function alignedLength(bytes: number): number {
   return Math.ceil(bytes / 8) * 8;
 }
 
-/** A string is passed to the engine once, instead of once per row, if this many rows have it. */
-const ROWS_PER_SHARED_STRING = 8;
-
 /** Row `positions[i] - firstPosition` of some values goes to row `targets[i] - firstTarget` of a buffer. */
 export interface RowMoves {
   readonly positions: Int32Array;
@@ -81,9 +78,9 @@ export class ColumnBuffer {
   /** Codes in `cells` count from this code of the pool. */
   readonly #firstCode: number;
   readonly #poolBytesMax: number;
-  #codes = 0;
   readonly #dictionary: ScanDictionary = {
     text: (code) => this.#strings.text(this.#firstCode + code),
+    utf8: (code) => this.#strings.utf8(this.#firstCode + code),
   };
 
   /** Only the newest buffer of a workspace may be filled. All its rows are NULL at first. */
@@ -111,7 +108,6 @@ export class ColumnBuffer {
   codeOf(text: string): number {
     const code = this.#strings.add(text) - this.#firstCode;
     if (this.#strings.usedBytes > this.#poolBytesMax) throw new SliceTooLarge();
-    this.#codes = Math.max(this.#codes, code + 1);
     return code;
   }
 
@@ -222,20 +218,12 @@ export class ColumnBuffer {
 
   #fillStrings(out: ScanColumn, from: number, until: number): void {
     const { cells, hasValue } = this;
-    if (out.setText === undefined || this.#codes * ROWS_PER_SHARED_STRING <= this.rows) {
-      // Dimensions are long runs of one string, or of NULL.
-      for (let row = from, end = row; row < until; row = end) {
-        const isSet = hasValue[row]!;
-        const code = cells[row]!;
-        while (end < until && hasValue[end] === isSet && (isSet === 0 || cells[end] === code))
-          end++;
-        out.fillText(this.#dictionary, isSet === 1 ? code : -1, row - from, end - from);
-      }
-      return;
-    }
-    for (let row = from; row < until; row++) {
-      if (hasValue[row] === 0) out.setNull(row - from);
-      else out.setText(row - from, this.#dictionary.text(cells[row]!));
+    // Dimensions are long runs of one string, or of NULL.
+    for (let row = from, end = row; row < until; row = end) {
+      const isSet = hasValue[row]!;
+      const code = cells[row]!;
+      while (end < until && hasValue[end] === isSet && (isSet === 0 || cells[end] === code)) end++;
+      out.fillText(this.#dictionary, isSet === 1 ? code : -1, row - from, end - from);
     }
   }
 }

@@ -4,6 +4,7 @@
  * small.
  */
 import { grownInts } from '../../base/group-table.ts';
+import type { Utf8Span } from '../../base/utf8-span.ts';
 
 const RECENT_STRINGS_MAX = 4096;
 const RECENT_CHARACTERS_MAX = 1024 * 1024;
@@ -80,6 +81,10 @@ export class StringPool {
 
   byteLength(code: number): number {
     return this.#ends[code + 1]! - this.#ends[code]!;
+  }
+
+  utf8(code: number): Utf8Span {
+    return { bytes: this.#bytes, from: this.#ends[code]!, length: this.byteLength(code) };
   }
 
   /** Compares two strings byte by byte. */

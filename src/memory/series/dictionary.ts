@@ -10,6 +10,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { hash32Range } from '../../base/hash.ts';
+import type { Utf8Span } from '../../base/utf8-span.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import type { Address, Slabs } from '../chunks/slabs.ts';
 import { InternCursor, InternTable } from './intern-table.ts';
@@ -97,6 +98,8 @@ export class Dictionary {
   }
 }
 
+const NO_BYTES: Uint8Array = new Uint8Array(0);
+
 /** A tile's dictionary as of a snapshot. It works on any thread. */
 export class DictionaryReader {
   /** Number of strings; all codes are below it. */
@@ -104,6 +107,7 @@ export class DictionaryReader {
   readonly #slabs: Slabs;
   readonly #directory: Address;
   readonly #cursor: InternCursor;
+  readonly #span = { bytes: NO_BYTES, from: 0, length: 0 };
 
   constructor(slabs: Slabs, root: { readonly directory: Address; readonly size: number }) {
     this.#slabs = slabs;
@@ -116,6 +120,16 @@ export class DictionaryReader {
   bytes(code: number): Uint8Array {
     const { slab, from, length } = this.#seek(code);
     return this.#slabs.u8[slab]!.subarray(from, from + length);
+  }
+
+  /** Locates the bytes of a string without allocating. The next call reuses the result. */
+  utf8(code: number): Utf8Span {
+    const { slab, from, length } = this.#seek(code);
+    const span = this.#span;
+    span.bytes = this.#slabs.u8[slab]!;
+    span.from = from;
+    span.length = length;
+    return span;
   }
 
   /** A hash of the string's bytes, which is the same in all tiles. */

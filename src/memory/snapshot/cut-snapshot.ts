@@ -55,6 +55,39 @@ export function trimmedSnapshot(
   return pieceOf(descriptor, kept.slice(0, length), rows);
 }
 
+/** Each slice has a fixed cost, so one with more runs of selected rows is only trimmed. */
+const SELECTED_RUNS_MAX = 16;
+
+/**
+ * Like trimmedSnapshot(), but also removes the rows between a few selected ones, by making a slice
+ * of each run of consecutive rows.
+ */
+export function selectedSnapshot(
+  descriptor: SnapshotDescriptor,
+  filter: SliceFilter,
+): SnapshotDescriptor {
+  const { slices } = descriptor;
+  const kept: number[] = [];
+  let rows = 0;
+  for (let at = 0; at < slices.length; at += SLICE_INTS) {
+    const selected = filter.rowsOf(at / SLICE_INTS);
+    if (selected === undefined) continue;
+    const { order, from, until } = selected;
+    const starts = [from];
+    for (let i = from + 1; i < until && starts.length <= SELECTED_RUNS_MAX; i++) {
+      if (order[i] !== order[i - 1]! + 1) starts.push(i);
+    }
+    if (starts.length > SELECTED_RUNS_MAX) starts.length = 1;
+    for (const [run, start] of starts.entries()) {
+      const first = order[start]!;
+      const end = order[(starts[run + 1] ?? until) - 1]! + 1;
+      kept.push(...slices.subarray(at, at + SLICE.rowFrom), first, end);
+      rows += end - first;
+    }
+  }
+  return pieceOf(descriptor, Int32Array.from(kept), rows);
+}
+
 /** Samples one row in every `step`. The stride varies, to avoid aliasing with periodic values. */
 export function sampledSnapshot(descriptor: SnapshotDescriptor, step: number): SnapshotDescriptor {
   const { slices } = descriptor;

@@ -87,12 +87,14 @@ export function sqlPlan(
   const read = new Map(scansOf(needed).map((scan) => [scan.scan, scanColumns(scan)]));
   const plans = scans.map((plan): ScanPlan => {
     if (running?.has(plan.scan)) return plan;
-    const { kernel: _, input, nearest, ...rows } = plan;
-    const all = exactScans && input && nearest ? readFilters(input, context) : undefined;
+    const { kernel: _, input, nearest, top, ...rows } = plan;
+    // The first rows can be searched only if the scan evaluates all conditions.
+    const isSearched = exactScans && input && (nearest ?? top);
+    const all = isSearched ? readFilters(input, context, top === undefined) : undefined;
     const mayFilter = input !== undefined && context.fastPaths.allows('scan_filters');
     const filters = all ?? (mayFilter ? earlyFilters(input, context) : undefined);
     const columns = read.get(plan.scan) ?? plan.columns;
-    return { ...rows, columns, ...(filters && { filters }), ...(all && { nearest }) };
+    return { ...rows, columns, ...(filters && { filters }), ...(all && { nearest, top }) };
   });
   return { relation: needed, outputs, scans: plans };
 }

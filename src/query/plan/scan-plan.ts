@@ -24,7 +24,7 @@
 
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { type NearestRows, narrowed } from '../../scan/api.ts';
+import { type NearestRows, narrowed, type TopValues } from '../../scan/api.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
@@ -45,6 +45,7 @@ import {
   type ColumnEquality,
   conjunctsOf,
   equalityOf,
+  isMeasure,
   isNever,
   mergePredicates,
   predicatesOf,
@@ -83,6 +84,8 @@ export interface ScanPlan {
   readonly filters?: Filters;
   /** Present if only the earliest or latest rows that satisfy all conditions are needed. */
   readonly nearest?: NearestRows | undefined;
+  /** Present if only the first such rows in the order of a measure are needed. */
+  readonly top?: TopValues<ColumnRef> | undefined;
   /** Present if the scan returns the groups of this kernel instead of the table's rows. */
   readonly kernel?: ChosenKernel;
 }
@@ -94,7 +97,7 @@ export function columnName(column: number): string {
 
 export function planScan(
   scan: Scan,
-  { predicates = [], input, nearest }: Partial<ScanDemand> = {},
+  { predicates = [], input, nearest, top }: Partial<ScanDemand> = {},
 ): ScanPlan {
   const columns = scanColumns(scan);
   return {
@@ -103,6 +106,7 @@ export function planScan(
     columns,
     input,
     nearest,
+    top,
     ...pruning(scan, predicates),
   };
 }
@@ -142,8 +146,10 @@ interface Demand {
   readonly definitions: ReadonlyMap<ColumnId, Expression>;
 }
 
-/** Maximum number of rows kept in memory for sorting by time. */
-const NEAREST_ROWS_MAX = 100_000n;
+/** Maximum limit of a sort for which the scan searches the first rows. */
+const TOP_ROWS_MAX = 100_000n;
+/** The types of measures whose order is that of their values as doubles, except for ties. */
+const RANKED_TYPES: ReadonlySet<string> = new Set(['double', 'bigint', 'timestamp']);
 
 const EVERYTHING: Demand = {
   predicates: [],
@@ -157,6 +163,7 @@ export interface ScanDemand {
   readonly predicates: readonly SimplePredicate[];
   readonly input: KernelInput;
   readonly nearest?: NearestRows;
+  readonly top?: TopValues<ColumnRef>;
 }
 
 export function pushDown(
@@ -253,7 +260,7 @@ class Pusher {
     this.push(right, renamed(demand, columns, rightColumns));
   }
 
-  /** A limited sort whose first key is the time needs only a few rows of the scan below it. */
+  /** A limited sort whose first key is the time or a number needs only a few rows of its scan. */
   #sort(sort: RelationOf<'sort'>, demand: Demand): void {
     const { kind: _kind, input, keys, limit, offset, ...rest } = sort;
     noOtherFields(rest);
@@ -261,11 +268,22 @@ class Pusher {
     const [first] = keys;
     if (first === undefined || limit === undefined) return;
     const count = limit + (offset ?? 0n);
-    if (count > NEAREST_ROWS_MAX || !this.#context.fastPaths.allows('top_rows')) return;
-    const below = KernelInput.of(input);
-    if (below?.sourceOf(first.expression)?.kind !== 'time') return;
-    const nearest = { count: Number(count), isNewestFirst: first.descending };
-    this.scans.set(below.scan.scan, { ...this.scans.get(below.scan.scan)!, nearest });
+    const below = count > TOP_ROWS_MAX ? undefined : KernelInput.of(input);
+    const { expression, descending, nullsFirst, ...restOfKey } = first;
+    noOtherFields(restOfKey);
+    const column = below?.sourceOf(expression);
+    if (below === undefined || column === undefined) return;
+    const { fastPaths } = this.#context;
+    const { scan } = below.scan;
+    if (column.kind === 'time' && fastPaths.allows('top_rows')) {
+      const nearest = { count: Number(count), isNewestFirst: descending };
+      this.scans.set(scan, { ...this.scans.get(scan)!, nearest });
+    }
+    const isRanked = isMeasure(column) && RANKED_TYPES.has(column.type.kind);
+    if (isRanked && count > 0n && fastPaths.allows('top_in_memory')) {
+      const top = { column, count: Number(count), descending, nullsFirst };
+      this.scans.set(scan, { ...this.scans.get(scan)!, top });
+    }
   }
 
   #and(demand: Demand, condition: Expression): Demand {

@@ -1,5 +1,6 @@
 /** Caches the decoded strings of tiles within one thread, so that queries share them. */
 import { LRUCache } from 'lru-cache';
+import type { Utf8Span } from '../../base/utf8-span.ts';
 import type { ScanDictionary } from '../../engine/api.ts';
 import type { DictionaryReader } from '../../memory/api.ts';
 
@@ -22,6 +23,10 @@ class GrowingDictionary implements ScanDictionary {
 
   constructor(reader: DictionaryReader) {
     this.reader = reader;
+  }
+
+  utf8(code: number): Utf8Span {
+    return this.reader.utf8(code);
   }
 
   text(code: number): string {

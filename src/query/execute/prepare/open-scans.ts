@@ -179,7 +179,8 @@ export class OpenScans {
     this.#scans.set(scanId, { scanned, sources });
     this.#asFiles.set(scanId, files.length);
     if (scanned.plan.filters && hotOf(sources).length > 0) {
-      this.#fastPaths.recordUse(nearest ? 'top_rows' : 'scan_filters');
+      const pruning = scanned.plan.top ? 'top_in_memory' : 'scan_filters';
+      this.#fastPaths.recordUse(nearest ? 'top_rows' : pruning);
     }
     const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
     this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
@@ -431,7 +432,7 @@ export class OpenScans {
       columns: scanned.columns,
       sources: read,
       ...(decided && { decided }),
-      narrowing: this.#narrowing(scanned),
+      narrowing: scanned.narrowing,
       top: bounded,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, this.engineBytesMax),
@@ -456,7 +457,7 @@ export class OpenScans {
   #sqlFragment(scanned: ScannedTable, sources: TileSources): RowsFragment {
     return this.#rowsFragment(scanned, sources, {
       columns: scanned.columns,
-      ...this.#narrowing(scanned),
+      ...scanned.narrowing,
     });
   }
 
@@ -469,13 +470,6 @@ export class OpenScans {
     const described = this.#described(scanned);
     const sources = [...described.tiles(hot), ...described.overlaps(overlaps)];
     return { kind: 'part', scanId: scanned.plan.scan, sources, ...requested };
-  }
-
-  #narrowing({
-    earlyFilters: filters,
-    plan,
-  }: ScannedTable): Pick<RowsFragment, 'filters' | 'nearest'> {
-    return filters ? { filters, nearest: plan.nearest } : {};
   }
 
   /**

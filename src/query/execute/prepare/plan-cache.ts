@@ -189,6 +189,7 @@ function boundPlan(
     columns,
     kernel,
     nearest,
+    top,
     ...ofConditions
   } = assertDefined(plan.scans[0], 'a scan');
   // These fields follow from the conditions, and are computed again.
@@ -196,7 +197,7 @@ function boundPlan(
   const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
   noOtherFields(rest);
   const skipped = pruning(input.scan, predicatesOfAll(input.conditions, context));
-  const scan = { scan: id, table, columns, input, nearest, ...skipped };
+  const scan = { scan: id, table, columns, input, nearest, top, ...skipped };
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
   }

@@ -31,6 +31,7 @@ import {
   type TileSource,
   type TileSources,
   withinRetention,
+  type SqlRowsFragment,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
@@ -91,6 +92,14 @@ export class ScannedTable {
     return this.plan.filters && this.filtersOf(this.plan.filters);
   }
 
+  /** The rows of tiles that SQL needs. */
+  get narrowing(): Pick<SqlRowsFragment, 'filters' | 'nearest' | 'top'> {
+    const filters = this.earlyFilters;
+    if (filters === undefined) return {};
+    const { nearest, top } = this.plan;
+    return { filters, nearest, top: top && { ...top, column: this.sourceOf(top.column) } };
+  }
+
   filtersOf(filters: DirectRows['filters']): ScanFilters {
     return mapColumns({ ...filters, keys: [], aggregates: [] }, (column) => this.sourceOf(column));
   }
@@ -110,6 +119,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
     columns: _columns,
     filters: _filters,
     nearest: _nearest,
+    top: _top,
     kernel: _kernel,
     ...names
   } = others;

@@ -19,6 +19,7 @@ import {
   type GroupsSource,
   type OpenTile,
   openFragmentTiles,
+  topTiles,
   openRows,
   type ReadContext,
   type ReadingThread,
@@ -150,7 +151,7 @@ export class ThreadRun {
   async #source(part: Fragment): Promise<ScanSource> {
     if ('kernel' in part) return await this.#groupsOf(part);
     const tiles = await openFragmentTiles(part, (sources) => this.#tiles(sources));
-    return this.#counted(new TileScanSource(part, tiles));
+    return this.#counted(new TileScanSource(part, await topTiles(part, tiles, this.#reading)));
   }
 
   /** Reads only the newest or oldest bins if these have all groups that the result needs. */

@@ -8,13 +8,18 @@ import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelComparison, TimeRange } from '../scan-kernel.ts';
 
+export interface SourceDictionary extends ScanDictionary {
+  /** The number of strings, if all codes below it are valid. */
+  readonly size?: number;
+}
+
 /** An open tile or the summary of an object, both of which have series. */
 export interface SeriesSource {
   readonly index: number;
   readonly reader: {
     measureCode(series: number): number;
     dimensionCode(series: number, dimensionId: number): number;
-    readonly dictionary: { text(code: number): string };
+    readonly dictionary: SourceDictionary;
   };
 }
 

@@ -18,7 +18,8 @@ import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
 import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, TimeClamp } from './open-tile.ts';
 import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
-import { MATCH, NO_MATCH, type SeriesTest, seriesTest, TextTest } from './series-filter.ts';
+import { type SeriesTest, seriesTest } from './series-filter.ts';
+import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
 
 /** Makes the view of what is tested. */
 export type ViewOf = (operand: Operand, as?: 'stored' | 'double') => ColumnView;
@@ -105,7 +106,7 @@ class OfText extends ColumnTest {
     // The inner loop calls nothing, so that its arrays are looked up once.
     for (let at = from; at < until; ) {
       this.#test.matches(tile, ints[base + order[at]!]!);
-      const results = this.#test.answersOf(tile);
+      const results = this.#test.resultsOf(tile);
       for (; at < until; at++) {
         const row = isInPlace ? at : order[at]!;
         const code = ints[(base + row) | 0]!;
