@@ -20,8 +20,6 @@ const SLOT_INTS = 6;
 const CODE = 4;
 const EPOCH = 5;
 const SLOTS_MIN = 32;
-/** A larger table would not fit in the processor's cache. */
-const SLOTS_MAX = 16_384;
 /** Copying fewer bytes than this is faster in a loop than through a view. */
 const LOOP_BYTES_MAX = 64;
 const NO_BYTES = Buffer.alloc(0);
@@ -47,7 +45,8 @@ export class DictionaryCells {
 
   /** Starts a vector of at most `rows` rows. Cells with offsets into the last one are dropped. */
   begin(rows: number): void {
-    this.#slotsMax = Math.min(rows, SLOTS_MAX);
+    // The table is at most half full, so it can grow to hold a string for each row.
+    this.#slotsMax = 2 * rows;
     if (this.#heapBytes > 0) this.#clear();
     this.#heapBytes = 0;
   }

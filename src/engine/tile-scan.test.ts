@@ -384,7 +384,8 @@ describe.each([
 
   test('takes the bytes of a dictionary that has them, without decoding', async () => {
     const rows = 70_000;
-    const text = (code: number) => `${code}`.padEnd([0, 12, 13, 70][code % 4]!, code % 3 ? 'x' : 'é');
+    const text = (code: number) =>
+      `${code}`.padEnd([0, 12, 13, 70][code % 4]!, code % 3 ? 'x' : 'é');
     // Short strings stay in the hash table across chunks, and the long ones then overflow it.
     const codeOf = (row: number) => (row < 5000 ? (row % 9) * 4 : row % 5 === 0 ? row % 50 : row);
     const dictionary: ScanDictionary = {

@@ -14,7 +14,15 @@ afterAll(() => database.close());
 
 const DIRECTIONS = ['', 'DESC', 'NULLS FIRST', 'DESC NULLS FIRST'];
 const CONDITIONS = ['true', "host <> 'a' AND n > 2", "s LIKE '%a%'", 'time > ago(90m)', 'b'];
-const LIMITS = ['LIMIT 1', 'LIMIT 20', 'OFFSET 7 LIMIT 3', 'LIMIT 400', 'LIMIT 5000', 'LIMIT 0', 'LIMIT 2'];
+const LIMITS = [
+  'LIMIT 1',
+  'LIMIT 20',
+  'OFFSET 7 LIMIT 3',
+  'LIMIT 400',
+  'LIMIT 5000',
+  'LIMIT 0',
+  'LIMIT 2',
+];
 
 /** `huge` has NaN and infinities, and `big` has integers that a double cannot tell apart. */
 test.each(['d', 'huge', 'n', 'big', 'ts'].map((key, at) => [key, at] as const))(

@@ -19,7 +19,6 @@ import {
   type GroupsSource,
   type OpenTile,
   openFragmentTiles,
-  topTiles,
   openRows,
   type ReadContext,
   type ReadingThread,
@@ -28,6 +27,7 @@ import {
   readFragment,
   readGroups,
   TileScanSource,
+  topTiles,
 } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
 import type { FilesLocation } from '../unload/files-task.ts';

@@ -93,7 +93,7 @@ const HASH_MASK = 2 ** 30 - 1;
 
 /** Rejects the strings whose length or hash is not that of any constant. */
 class Membership implements ByteMatcher {
-  readonly isCheap = false;
+  readonly isCheap = true;
   /** One bit for each length, modulo 32. */
   #lengths = 0;
   readonly #hashes = new Set<number>();

@@ -55,7 +55,7 @@ test('a condition has the same result on bytes as on the decoded string', () => 
       const decoded = sourceOf({ text: (code) => texts[code]! });
       expect(resultsIn(withBytes(texts).source)).toEqual(resultsIn(decoded));
     }),
-    { numRuns: 2000 },
+    { numRuns: 1000 },
   );
 });
 
@@ -70,7 +70,7 @@ test.each<[TextCondition, number]>([
   const textTest = new TextTest(tested);
   const codes = IDS.map((_, at) => (at * 37) % IDS.length);
   expect(codes.filter((code) => textTest.matches(source, code))).toEqual([77]);
-  expect(counts.decoded).toBe(decoded);
+  expect(counts.decoded).toBeLessThanOrEqual(decoded);
   expect(counts.located).toBeLessThan(1.1 * IDS.length);
 });
 

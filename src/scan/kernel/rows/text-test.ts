@@ -3,8 +3,8 @@
  * their bytes where possible (byte-matcher.ts).
  *
  * Strings are tested when a row first has them. Rows are grouped by series, so this visits a large
- * dictionary in random order. Once many strings have been tested that way, a cheap condition is
- * tested on all others in the order in which they are stored, which avoids the cache misses.
+ * dictionary in random order. Once many strings have been tested that way, the bytes of all
+ * are tested in the order in which they are stored, which avoids the cache misses.
  */
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import type { TextCondition } from '../scan-kernel.ts';
@@ -16,7 +16,7 @@ export const NO_MATCH = 1;
 export const MATCH = 2;
 
 /** The whole dictionary is tested after one in this many of its strings has been requested. */
-const SWEEP_RATIO = 32;
+const SWEEP_RATIO = { cheap: 32, costly: 4 };
 /** Smaller dictionaries fit in the processor's cache. */
 const SWEEP_SIZE_MIN = 1024;
 
@@ -48,9 +48,9 @@ export class TextTest {
     const { size = 0 } = dictionary;
     const tested = (this.#tested[tile.index] ?? 0) + 1;
     this.#tested[tile.index] = tested;
-    if (this.#bytes?.isCheap && size >= SWEEP_SIZE_MIN && tested * SWEEP_RATIO >= size) {
+    const ratio = this.#bytes?.isCheap ? SWEEP_RATIO.cheap : SWEEP_RATIO.costly;
+    if (this.#bytes !== undefined && size >= SWEEP_SIZE_MIN && tested * ratio >= size) {
       this.#sweep(dictionary, this.#reserve(tile, size), size);
-      this.#tested[tile.index] = 0;
     }
     const result = this.#test(dictionary, code);
     this.#reserve(tile, code + 1)[code] = result;
@@ -58,7 +58,7 @@ export class TextTest {
   }
 
   #sweep(dictionary: SourceDictionary, results: Uint8Array, size: number): void {
-    for (let code = 0; code < size; code++) results[code] = this.#test(dictionary, code);
+    for (let code = 0; code < size; code++) results[code] ||= this.#test(dictionary, code);
   }
 
   #test(dictionary: SourceDictionary, code: number): number {
