@@ -27,11 +27,11 @@ import {
   type ScanFilters,
   type ScanKernel,
   type SizeThresholds,
+  type SqlRowsFragment,
   type TableRead,
   type TileSource,
   type TileSources,
   withinRetention,
-  type SqlRowsFragment,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
