@@ -11,6 +11,7 @@ import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
 export { isLargeJoin, sortsAllRows, threadBytesOf } from './memory-estimates.ts';
+/** @public */
 export { NATIVE_STRING_FUNCTIONS } from './native-strings.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */

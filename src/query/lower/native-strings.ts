@@ -235,5 +235,5 @@ const LOWERINGS: ReadonlyMap<string, NativeLowering> = new Map([
   ['json_extract_scalar', jsonScalar],
 ]);
 
-/** The names of the functions that this fast path covers, for the reference documentation. */
+/** The names of the functions that this fast path covers, for the reference. @public */
 export const NATIVE_STRING_FUNCTIONS: readonly string[] = [...LOWERINGS.keys()];
