@@ -88,7 +88,7 @@ export function isQuickerAsFile(
   return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
 }
 
-/** Whether a cached object has so many requested series that SQL scans its whole file faster. */
+/** Whether the requested series of a cached object are short enough to favour a file scan. */
 export function hasShortSeries(
   { object, statistics }: Pick<MemorySource, 'object' | 'statistics'>,
   filters: Pick<ScanFilters, 'rowFilters'> | undefined,

@@ -75,7 +75,7 @@ export class Layouts {
 
   /** The layout with which a series continues when `layout` lacks a column of its next row. */
   following(layout: ChunkLayout, columns: readonly ColumnDefinition[]): ChunkLayout {
-    // So many layouts mean that unions do not settle, and would only add NULL cells.
+    // With this many layouts, unions are not converging and would only add NULL cells.
     if (this.count >= MANY_LAYOUTS || isSparse(columns, layout.columns.length)) {
       return this.covering(columns);
     }
