@@ -16,7 +16,7 @@ test('a long statement shrinks to little more than the part that fails', async (
     if (sql.length < 600 || !sql.includes('stddev')) continue;
     const shrunk = await shrink(tree, textOf, async (each) => textOf(each).includes('stddev'));
     expect(textOf(shrunk)).toContain('stddev');
-    expect(textOf(shrunk).length).toBeLessThan(100);
+    expect(textOf(shrunk).length).toBeLessThan(80);
     return;
   }
 });

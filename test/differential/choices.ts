@@ -92,6 +92,10 @@ function* simplifications(tree: ChoiceTree): Generator<ChoiceTree> {
   for (const [at, draw] of draws.entries()) {
     if (draw !== 0) yield { rule, draws: draws.with(at, 0), children };
   }
+  // The simplest alternative may lack the part that fails, so the other earlier ones are tried too.
+  for (let earlier = 1; earlier < count; earlier++) {
+    yield { rule, draws: [earlier], children };
+  }
   for (const [at, child] of children.entries()) {
     for (const simpler of simplifications(child)) {
       yield { rule, draws, children: children.with(at, simpler) };
