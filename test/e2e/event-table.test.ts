@@ -1,0 +1,81 @@
+/**
+ * Follows a table with unique strings through seals, mutations, a rename and a restart. Its objects
+ * have Bloom filters and columns that are never cached, and a stale filter would hide rows.
+ */
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parquetMetadata } from 'hyparquet';
+import { afterAll, expect, test } from 'vitest';
+import { type Life, retention, startLife } from '../support/life.ts';
+import { runCommand } from '../support/tessera.ts';
+
+const ROWS = 50_000;
+const traceOf = (row: number): string => createHash('sha256').update(`${row}`).digest('hex');
+
+let life: Life;
+afterAll(() => life?.server.dispose());
+
+/** Looks each string up three times, because repeated queries make objects enter the cache. */
+async function expectLookups(column: string, rows: ReadonlyMap<string, number | undefined>) {
+  for (let round = 0; round < 3; round++) {
+    for (const [trace, row] of rows) {
+      const found = await life.rows(`SELECT seq FROM life.events WHERE ${column} = '${trace}'`);
+      expect(found, trace).toEqual(row === undefined ? [] : [[`${row}`]]);
+    }
+  }
+  const selected = `SELECT seq, ${column} FROM life.events ORDER BY seq DESC LIMIT 3`;
+  const counted = `SELECT count(DISTINCT ${column}), sum(seq) FROM life.events`;
+  for (const sql of [selected, counted]) {
+    const reference = sql.replace('SELECT', 'SELECT /*+ NO_FAST_PATHS */');
+    expect(await life.rows(sql)).toEqual(await life.rows(reference));
+  }
+}
+
+test('lookups by value stay right through the life of an event table', async () => {
+  life = await startLife({ tileRows: 2 * ROWS });
+  const { dataDir } = life.server;
+  await life.createTable('events', retention(1, 30));
+  const now = await life.now();
+  const path = join(dataDir, 'events.csv');
+  const lines = Array.from(
+    { length: ROWS },
+    (_, row) => `${now - ROWS + row},h${row % 5},${row},${traceOf(row)}\n`,
+  );
+  writeFileSync(path, `time,host,seq,trace\n${lines.join('')}`);
+  const flags = ['--table', 'life.events', '--time-format', 'ms', '--dimensions', 'host'];
+  const files = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
+  const imported = await runCommand(['import', path, ...flags, ...files, '--data', dataDir]);
+  expect(imported.code, imported.stderr).toBe(0);
+  const sample = [0, 7, 8, 25_000, ROWS - 1];
+  const expected = new Map<string, number | undefined>(sample.map((row) => [traceOf(row), row]));
+  expected.set('corrected', undefined);
+  await expectLookups('trace', expected);
+
+  await life.advance('3h');
+  expect(await life.metric('tessera_memory_rows')).toBe(0);
+  const [key = ''] = await life.objects('tiles');
+  const footer = parquetMetadata(
+    new Uint8Array(readFileSync(join(dataDir, 'objects', key))).buffer,
+  );
+  const chunks = footer.row_groups[0]?.columns.map(({ meta_data }) => meta_data);
+  const traces = chunks?.find((chunk) => chunk?.path_in_schema[0] === 'trace');
+  expect(traces?.bloom_filter_offset).toBeDefined();
+  await expectLookups('trace', expected);
+
+  await life.rows(`UPDATE life.events SET trace = 'corrected' WHERE trace = '${traceOf(7)}'`);
+  await life.rows(`DELETE FROM life.events WHERE trace = '${traceOf(ROWS - 1)}'`);
+  expected
+    .set('corrected', 7)
+    .set(traceOf(7), undefined)
+    .set(traceOf(ROWS - 1), undefined);
+  await expectLookups('trace', expected);
+
+  await life.rows('ALTER TABLE life.events RENAME COLUMN trace TO trace_id');
+  await life.advance('1h');
+  await expectLookups('trace_id', expected);
+
+  await life.server.stop();
+  life = await startLife({ dataDir, tileRows: 2 * ROWS });
+  await expectLookups('trace_id', expected);
+});
