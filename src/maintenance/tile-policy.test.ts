@@ -199,7 +199,6 @@ describe('a tile of the memory store', () => {
     ['is left to grow', { rows: 1999 }, undefined],
     ['is sealed at twice its rows', { rows: 2000 }, { kind: 'seal', why: 'late' }],
     ['or its bytes', { bytes: SETTINGS.hotBytesMax * 2 }, { kind: 'seal', why: 'late' }],
-    ['or with a layout for every row', { layouts: 20_000 }, { kind: 'seal', why: 'late' }],
   ])('without room above its newest row %s', (_, hot, need) => {
     const facts = { newest: NOW, ...hot };
     expect(needOf(full, facts)).toEqual(need);

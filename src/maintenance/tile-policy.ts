@@ -15,7 +15,6 @@
 
 import { sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
-import { GENERATION_LAYOUTS_MAX } from '../base/limits/store.ts';
 import { memoryHorizon, type Retention, retentionHorizon } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
@@ -84,8 +83,6 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
   const { active } = tile;
   if (active !== undefined) {
     if (hasMisplacedRows(tile, facts.extentOf(active))) return { kind: 'seal', why: 'misplaced' };
-    const { layouts = 0 } = facts.usageOf(active);
-    if (layouts > GENERATION_LAYOUTS_MAX) return { kind: 'seal', why: 'late' };
     const pickTask = rectangle.timeHi <= memory ? lateTask : hotTask;
     return (
       pickTask(tile, active, facts) ??

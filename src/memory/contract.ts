@@ -110,8 +110,7 @@ export interface SnapshotDescriptor {
   readonly generation: GenerationId;
   readonly table: TableId;
   readonly slices: Int32Array;
-  /** For each layout the number of its columns, then each column packed (shape.ts). */
-  readonly layouts: Int32Array;
+  readonly layouts: { readonly directory: number; readonly size: number };
   /** The address of the directory of series keys, then one more than their highest dimension id. */
   readonly directories: Int32Array;
   readonly dictionary: { readonly directory: number; readonly size: number };
@@ -143,6 +142,7 @@ export interface TileImage {
    * Strings are indexes into `texts`.
    */
   readonly series: Int32Array;
+  /** The packed forms of the layouts, one after another (layout.ts). */
   readonly layouts: Int32Array;
   /** For each chunk its series, its layout, its number of rows and the address of its block. */
   readonly chunks: Int32Array;
@@ -197,8 +197,6 @@ export interface GenerationUsage {
   readonly series: number;
   /** All memory of the generation: rows, strings, series, indexes, layouts and shapes. */
   readonly bytes: number;
-  /** The number of distinct sets of columns in its chunks. */
-  readonly layouts?: number;
   /** The oldest WAL entry that the generation needs; undefined if it needs none. */
   readonly firstEntry: LogIndex | undefined;
   /** Bytes of the WAL from that entry on, which the generation keeps from being truncated. */

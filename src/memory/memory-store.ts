@@ -314,7 +314,6 @@ class HotTiles implements MemoryStore {
       rows: chunks.rows,
       series: series.count,
       bytes: memory.bytes,
-      layouts: writer.tile.layouts.count,
       firstEntry: writer.firstEntry,
       logBytes: writer.logBytes,
       isDeferred: shard.isDeferred(generation),

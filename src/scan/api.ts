@@ -70,7 +70,6 @@ export {
   isBySeriesAndTime,
   isInMemory,
   kernelCells,
-  layoutCells,
   overlapCells,
   rowsOf,
   summedCells,

@@ -113,8 +113,6 @@ export function isBySeriesAndTime({ keys }: Pick<ScanKernel, 'keys'>): boolean {
 const DECODED_CELLS = 10;
 /** Fixed cost of visiting a slice, in cells. */
 const SLICE_CELLS = 64;
-/** Cost of unpacking one column of a layout, in cell reads. */
-const LAYOUT_COLUMN_CELLS = 50;
 /**
  * Cost of testing and rejecting a row, in cells. Further conditions cost little, because they test
  * only the rows that passed the first.
@@ -157,17 +155,6 @@ export function summedCells({ resident }: ObjectSource): number {
 export function overlapCells(sources: readonly FragmentSource[]): number {
   const tiles = sources.flatMap((source) => (source.kind === 'contest' ? source.tiles : []));
   return sumOf(tiles, ({ tile }) => tile.statistics.rows + SLICE_CELLS * tile.statistics.slices);
-}
-
-/**
- * Estimates the cost of opening the snapshots, in cell reads. It matters only for tiles whose rows
- * have thousands of combinations of columns.
- */
-export function layoutCells(sources: readonly FragmentSource[]): number {
-  const tiles = sources.flatMap((source) => (source.kind === 'contest' ? source.tiles : source));
-  return sumOf(tiles, (source) =>
-    source.kind === 'tile' ? LAYOUT_COLUMN_CELLS * source.tile.layouts.length : 0,
-  );
 }
 
 /** Returns the extents of the sources that this process reads. */

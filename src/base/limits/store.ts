@@ -27,15 +27,10 @@ export const LATE_ROWS_MOVED_MAX = 128;
  */
 export const LATE_CHUNK_ROWS = 256;
 /**
- * Layouts of a tile that have exactly the columns of their rows. Each costs a microsecond in every
- * snapshot, so further combinations of columns share a layout.
+ * Layouts of a tile that have exactly the columns of their rows. Further combinations of columns
+ * share a layout, so that a series is not split into many small chunks.
  */
 export const TILE_EXACT_LAYOUTS_MAX = 256;
-/**
- * Layouts beyond which a generation is sealed, however small it is. Only sparse rows with ever new
- * combinations of columns get this far, and every query has to unpack their layouts.
- */
-export const GENERATION_LAYOUTS_MAX = 16_384;
 /** NULL columns that a row may get by sharing a layout. They take as much memory as a new layout. */
 export const LAYOUT_SPARE_COLUMNS_MAX = 64;
 /** Cached shapes of one tile: enough for about two thousand measures with different columns. */

@@ -144,26 +144,31 @@ export class GenerationSource implements RowSource {
 
 /** With these lists, a thousand rare measures do not each cost a lookup in every slice. */
 function measuresOf(reader: TileReader): ReadonlyMap<number, Int32Array | undefined> {
-  const [first, second] = reader.layouts.all();
-  if (second === undefined) return new Map(first?.columns.map(({ id }) => [id, undefined]));
-  const slicesOfLayouts = new Map<ReturnType<TileReader['layoutOf']>, number[]>();
-  for (let slice = 0; slice < reader.sliceCount; slice++) {
-    const layout = reader.layoutOf(slice);
-    const slices = slicesOfLayouts.get(layout);
-    if (slices === undefined) slicesOfLayouts.set(layout, [slice]);
-    else slices.push(slice);
+  const { layouts, sliceCount } = reader;
+  if (reader.descriptor.layouts.size === 1) {
+    const columns = layouts.get(0).columns();
+    return new Map(columns.map(({ id }) => [id, undefined]));
   }
-  const lists = new Map<number, number[] | undefined>();
-  for (const [{ columns }, slices] of slicesOfLayouts) {
-    for (const { id } of columns) {
-      if (!lists.has(id)) lists.set(id, []);
-      const list = lists.get(id);
-      if (list === undefined) continue;
-      if (list.length + slices.length > reader.sliceCount * SPARSE_SHARE) lists.set(id, undefined);
-      else for (const slice of slices) list.push(slice);
+  const forEachColumn = (visit: (id: number, slice: number) => void): void => {
+    for (let slice = 0; slice < sliceCount; slice++) {
+      const layout = reader.layoutOf(slice);
+      for (let slot = 0; slot < layout.width; slot++) visit(layout.idAt(slot), slice);
     }
+  };
+  const counts = new Map<number, number>();
+  forEachColumn((id) => counts.set(id, (counts.get(id) ?? 0) + 1));
+  const lists = new Map<number, Int32Array | undefined>();
+  for (const [id, count] of counts) {
+    lists.set(id, count <= sliceCount * SPARSE_SHARE ? new Int32Array(count) : undefined);
   }
-  return new Map([...lists].map(([id, list]) => [id, list && new Int32Array(list).sort()]));
+  forEachColumn((id, slice) => {
+    const list = lists.get(id);
+    if (list === undefined) return;
+    const remaining = counts.get(id)!;
+    list[list.length - remaining] = slice;
+    counts.set(id, remaining - 1);
+  });
+  return lists;
 }
 
 /** With these lists, thousands of rare labels do not each cost a lookup in every series. */

@@ -49,7 +49,7 @@ export function clearNulls(slabs: BlockMemory, block: Block, row: number): void 
   const { address, capacity, layout } = block;
   const slab = slabOf(address);
   const base = byteOf(address);
-  for (let slot = 0; slot < layout.columns.length; slot++) {
+  for (let slot = 0; slot < layout.width; slot++) {
     if (nullCount(slabs, block, slot) === 0 || !isNull(slabs, block, slot, row)) continue;
     slabs.u8[slab]![base + layout.nullsByte(capacity, slot) + (row >>> 3)]! &= ~(1 << (row & 7));
     slabs.i32[slab]![(base >>> 2) + slot]! -= 1;
@@ -75,8 +75,8 @@ export function copyRows(memories: Memories, copy: RowCopy): void {
     to: to.layout.versionByte(to.capacity),
     bytes: 8,
   });
-  for (let slot = 0; slot < to.layout.columns.length; slot++) {
-    const own = from.layout === to.layout ? slot : from.layout.slotOf(to.layout.columns[slot]!.id);
+  for (let slot = 0; slot < to.layout.width; slot++) {
+    const own = from.layout === to.layout ? slot : from.layout.slotOf(to.layout.idAt(slot));
     if (own < 0) {
       for (let i = 0; i < rows; i++) setNull(memories.to, to, slot, at + i);
       continue;
@@ -84,7 +84,7 @@ export function copyRows(memories: Memories, copy: RowCopy): void {
     moveCells(memories, copy, {
       from: from.layout.columnByte(from.capacity, own),
       to: to.layout.columnByte(to.capacity, slot),
-      bytes: to.layout.cellBytes[slot]!,
+      bytes: to.layout.cellBytesAt(slot),
     });
     if (nullCount(memories.from, from, own) === 0) continue;
     for (let i = 0; i < rows; i++) {
@@ -98,8 +98,8 @@ export function makeGap(slabs: BlockMemory, block: Block, row: number, rows: num
   const { layout, capacity, address } = block;
   moveUp(slabs, address, { from: layout.headBytes, bytes: 8, row, rows });
   moveUp(slabs, address, { from: layout.versionByte(capacity), bytes: 8, row, rows });
-  for (let slot = 0; slot < layout.columns.length; slot++) {
-    const bytes = layout.cellBytes[slot]!;
+  for (let slot = 0; slot < layout.width; slot++) {
+    const bytes = layout.cellBytesAt(slot);
     moveUp(slabs, address, { from: layout.columnByte(capacity, slot), bytes, row, rows });
   }
 }
@@ -121,7 +121,7 @@ function moveUp(
 }
 
 export function hasNulls(slabs: BlockMemory, block: Block): boolean {
-  for (let slot = 0; slot < block.layout.columns.length; slot++) {
+  for (let slot = 0; slot < block.layout.width; slot++) {
     if (nullCount(slabs, block, slot) > 0) return true;
   }
   return false;

@@ -174,7 +174,7 @@ export class Chunks {
   allocate(layout: ChunkLayout, capacity: number): Block {
     const bytes = layout.bytesFor(capacity);
     const address = this.arena.allocateChunk(bytes);
-    if (layout.columns.length > 0) {
+    if (layout.width > 0) {
       const u8 = this.arena.slabs.u8[slabOf(address)]!;
       const base = byteOf(address);
       u8.fill(0, base, base + layout.headBytes);

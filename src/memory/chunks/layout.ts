@@ -18,77 +18,99 @@
  * readers need no lock.
  *
  * A slot is a column's position in its layout; slots are ordered by cell size, then by column id.
- * Layouts belong to a tile (layouts.ts), and are never changed or removed.
+ * Layouts belong to a tile (layouts.ts), and are never changed or removed. In a sparse table every
+ * row can have its own, so a layout is only a small view of its packed form: the number of columns,
+ * followed by each column as an integer (packed-column.ts), in the order of the slots.
  */
-import { assert, assertNever } from '../../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { CHUNK_BYTES_MAX, CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
-import type { StoredType } from '../../base/types.ts';
-
-export interface ColumnDefinition {
-  readonly id: number;
-  readonly type: StoredType;
-}
-
-export function cellBytesOf(type: StoredType): 8 | 4 | 1 {
-  switch (type) {
-    case 'double':
-    case 'bigint':
-    case 'timestamp':
-      return 8;
-    case 'varchar':
-      return 4;
-    case 'boolean':
-      return 1;
-    default:
-      return assertNever(type, 'stored type');
-  }
-}
+import {
+  type ColumnDefinition,
+  cellBytesOf,
+  columnIdOf,
+  packColumn,
+  unpackColumn,
+} from './packed-column.ts';
 
 export class ChunkLayout {
   readonly id: number;
-  readonly columns: readonly ColumnDefinition[];
-  readonly cellBytes: readonly number[];
+  /** The number of columns. */
+  readonly width: number;
   readonly headBytes: number;
   /** Bytes of one row without its NULL bits. */
   readonly rowBytes: number;
-  /** Number of rows in the largest chunk, a multiple of 8. */
-  readonly rowsMax: number;
+  readonly #ints: Int32Array;
+  /** The position of the first column in `#ints`. */
+  readonly #first: number;
   /** The slots after the last 8-byte column and after the last 4-byte column. */
   readonly #wideEnd: number;
   readonly #textEnd: number;
-  readonly #firstId: number;
 
-  constructor(id: number, columns: Iterable<ColumnDefinition>) {
+  /** The packed form begins at `ints[at]`, and must not change afterwards. */
+  constructor(id: number, ints: Int32Array, at: number) {
+    const width = ints[at]!;
+    let wideEnd = 0;
+    let textEnd = 0;
+    for (let slot = 0; slot < width; slot++) {
+      const column = ints[at + 1 + slot]!;
+      const isInOrder = slot === 0 || bySizeThenId(ints[at + slot]!, column) < 0;
+      assert(isInOrder, 'the columns of a layout are distinct and in the order of their slots');
+      if (cellBytesOf(column) === 8) wideEnd++;
+      if (cellBytesOf(column) >= 4) textEnd++;
+    }
     this.id = id;
-    this.columns = Array.from(columns).toSorted(bySizeThenId);
-    const count = this.columns.length;
-    this.cellBytes = this.columns.map(({ type }) => cellBytesOf(type));
-    this.#wideEnd = this.cellBytes.lastIndexOf(8) + 1;
-    this.#textEnd = Math.max(this.#wideEnd, this.cellBytes.lastIndexOf(4) + 1);
-    this.#firstId = this.columns[0]?.id ?? 0;
-    const areDistinct = this.columns.every((column, slot) => this.slotOf(column.id) === slot);
-    assert(areDistinct, 'a layout names a column twice');
-    this.headBytes = Math.ceil(count / 2) * 8;
-    this.rowBytes = this.rowBytesBefore(count);
-    const fitting = Math.floor(CHUNK_BYTES_MAX / (this.rowBytes + count / 8)) & ~7;
-    this.rowsMax = Math.max(8, Math.min(CHUNK_ROWS_MAX, fitting));
+    this.width = width;
+    this.#ints = ints;
+    this.#first = at + 1;
+    this.#wideEnd = wideEnd;
+    this.#textEnd = textEnd;
+    this.headBytes = ((width + 1) >>> 1) * 8;
+    this.rowBytes = this.rowBytesBefore(width);
+  }
+
+  static of(id: number, columns: readonly ColumnDefinition[]): ChunkLayout {
+    return new ChunkLayout(id, packedLayoutOf(columns), 0);
+  }
+
+  /** Number of rows in the largest chunk, a multiple of 8. */
+  get rowsMax(): number {
+    const fitting = Math.floor(CHUNK_BYTES_MAX / (this.rowBytes + this.width / 8)) & ~7;
+    return Math.max(8, Math.min(CHUNK_ROWS_MAX, fitting));
+  }
+
+  /** Returns a new array of all columns, in the order of their slots. */
+  columns(): readonly ColumnDefinition[] {
+    return Array.from({ length: this.width }, (_, slot) => this.columnAt(slot));
+  }
+
+  columnAt(slot: number): ColumnDefinition {
+    return unpackColumn(this.#ints[this.#first + slot]!)!;
+  }
+
+  idAt(slot: number): number {
+    return columnIdOf(this.#ints[this.#first + slot]!);
+  }
+
+  cellBytesAt(slot: number): 8 | 4 | 1 {
+    if (slot < this.#wideEnd) return 8;
+    return slot < this.#textEnd ? 4 : 1;
   }
 
   /** The column's slot, or -1 when the layout lacks the column. */
   slotOf(columnId: number): number {
+    if (this.width === 0) return -1;
     // The columns of most layouts have consecutive ids.
-    const guess = columnId - this.#firstId;
-    const { columns } = this;
-    if (guess >= 0 && guess < columns.length && columns[guess]!.id === columnId) return guess;
+    const guess = columnId - this.idAt(0);
+    if (guess >= 0 && guess < this.width && this.idAt(guess) === columnId) return guess;
     let slot = this.#search(columnId, 0, this.#wideEnd);
     if (slot < 0) slot = this.#search(columnId, this.#wideEnd, this.#textEnd);
-    return slot < 0 ? this.#search(columnId, this.#textEnd, columns.length) : slot;
+    return slot < 0 ? this.#search(columnId, this.#textEnd, this.width) : slot;
   }
 
   #search(columnId: number, from: number, until: number): number {
     for (let low = from, high = until; low < high; ) {
       const middle = (low + high) >>> 1;
-      const { id } = this.columns[middle]!;
+      const id = this.idAt(middle);
       if (id === columnId) return middle;
       if (id < columnId) low = middle + 1;
       else high = middle;
@@ -97,7 +119,7 @@ export class ChunkLayout {
   }
 
   bytesFor(capacity: number): number {
-    return this.nullsByte(capacity, this.columns.length);
+    return this.nullsByte(capacity, this.width);
   }
 
   /** The bytes per row of all columns before the slot. */
@@ -121,6 +143,14 @@ export class ChunkLayout {
   }
 }
 
-function bySizeThenId(a: ColumnDefinition, b: ColumnDefinition): number {
-  return cellBytesOf(b.type) - cellBytesOf(a.type) || a.id - b.id;
+/** The packed form of a layout with these columns. */
+export function packedLayoutOf(columns: readonly ColumnDefinition[]): Int32Array {
+  const packed = new Int32Array(1 + columns.length);
+  packed[0] = columns.length;
+  packed.set(columns.map(packColumn).sort(bySizeThenId), 1);
+  return packed;
+}
+
+function bySizeThenId(a: number, b: number): number {
+  return cellBytesOf(b) - cellBytesOf(a) || columnIdOf(a) - columnIdOf(b);
 }

@@ -2,62 +2,86 @@
  * The layouts of one tile, and the choice of a layout for rows whose columns change.
  *
  * A layout with more columns than a row needs wastes a NULL cell for each of them, while a layout
- * for every combination of columns costs heap memory and slows down every snapshot. So:
+ * for every combination of columns splits a series into many small chunks. So:
  *
  * - A series that gets new columns continues with the union of the old and the new ones, unless
  *   its rows would then be almost all NULL.
  * - Once a tile has many layouts, further combinations share one layout with all of the tile's
- *   columns, again unless their rows would be almost all NULL. The layouts of such a tile are
- *   charged to it, so that it is sealed before they fill the memory.
+ *   columns, again unless their rows would be almost all NULL.
+ *
+ * In a very sparse table, every row therefore has its own layout. Their packed forms are interned
+ * in shared memory, so that they are not objects in any heap and a snapshot need not copy them.
  */
+import { hash32Range } from '../../base/hash.ts';
 import { LAYOUT_SPARE_COLUMNS_MAX, TILE_EXACT_LAYOUTS_MAX } from '../../base/limits/store.ts';
+import { InternTable } from '../series/intern-table.ts';
 import type { IndexMemory } from './arena.ts';
-import { ChunkLayout, type ColumnDefinition } from './layout.ts';
+import { type ChunkLayout, packedLayoutOf } from './layout.ts';
+import { LayoutReader, type LayoutsRoot } from './layout-reader.ts';
+import type { ColumnDefinition } from './packed-column.ts';
+import { grownLength, resized } from './tile-memory.ts';
 
-/** Heap memory of a layout with its key and its packed form, and of each of its columns. */
-const LAYOUT_BYTES = 600;
-const COLUMN_BYTES = 26;
 /** A row is too sparse for a layout with this many times its columns, plus the spare ones. */
 const SPARSE_FACTOR = 4;
 const MANY_LAYOUTS = 8192;
 
+/** A packed form as the intern table takes it. */
+interface LayoutKey {
+  readonly bytes: Uint8Array;
+  readonly hash: number;
+}
+
 export class Layouts {
-  readonly #memory: Pick<IndexMemory, 'charge'>;
-  readonly #layouts: ChunkLayout[] = [];
-  readonly #byKey = new Map<string, ChunkLayout>();
+  readonly #memory: IndexMemory;
+  readonly #packed: InternTable;
+  readonly #reader: LayoutReader;
+  #rowBytes = new Int32Array(0);
   /** The columns of all layouts, by id. */
   readonly #columns = new Map<number, ColumnDefinition>();
   /** The layout that had all of these columns when it was last needed. */
   #widest: ChunkLayout | undefined;
 
-  constructor(memory: Pick<IndexMemory, 'charge'>) {
+  constructor(memory: IndexMemory) {
     this.#memory = memory;
+    this.#packed = new InternTable(memory);
+    this.#reader = new LayoutReader(memory.slabs, this.#packed);
   }
 
-  get count(): number {
-    return this.#layouts.length;
+  /** The current layouts, for a snapshot. */
+  root(): LayoutsRoot {
+    return { directory: this.#packed.directory, size: this.#packed.size };
+  }
+
+  /** The ids of the columns that any layout has. */
+  columnIds(): readonly number[] {
+    return [...this.#columns.keys()];
   }
 
   get(id: number): ChunkLayout {
-    return this.#layouts[id]!;
+    return this.#reader.get(id);
+  }
+
+  /** The same as `get(id).rowBytes`, without reading the layout. */
+  rowBytesOf(id: number): number {
+    return this.#rowBytes[id]!;
   }
 
   /** The layout with exactly these columns. */
   of(columns: readonly ColumnDefinition[]): ChunkLayout {
     const key = keyOf(columns);
-    return this.#byKey.get(key) ?? this.#add(key, columns);
+    return this.#find(key) ?? this.#add(key, columns);
   }
 
   /** A layout with at least these columns. */
   covering(columns: readonly ColumnDefinition[]): ChunkLayout {
     const key = keyOf(columns);
-    const existing = this.#byKey.get(key);
+    const existing = this.#find(key);
     if (existing !== undefined) return existing;
     const isShared =
-      this.#layouts.length >= TILE_EXACT_LAYOUTS_MAX && !isSparse(columns, this.#columns.size);
+      this.#packed.size >= TILE_EXACT_LAYOUTS_MAX && !isSparse(columns, this.#columns.size);
     if (!isShared) return this.#add(key, columns);
     for (const column of columns) this.#columns.set(column.id, column);
-    if (this.#widest?.columns.length !== this.#columns.size) {
+    if (this.#widest?.width !== this.#columns.size) {
       this.#widest = this.of([...this.#columns.values()]);
     }
     return this.#widest;
@@ -70,24 +94,35 @@ export class Layouts {
   including(layout: ChunkLayout, columns: readonly ColumnDefinition[]): ChunkLayout {
     const missing = new Map<number, ColumnDefinition>();
     for (const column of columns) if (layout.slotOf(column.id) < 0) missing.set(column.id, column);
-    return missing.size === 0 ? layout : this.covering([...layout.columns, ...missing.values()]);
+    return missing.size === 0 ? layout : this.covering([...layout.columns(), ...missing.values()]);
   }
 
   /** The layout with which a series continues when `layout` lacks a column of its next row. */
   following(layout: ChunkLayout, columns: readonly ColumnDefinition[]): ChunkLayout {
     // With this many layouts, unions are not converging and would only add NULL cells.
-    if (this.count >= MANY_LAYOUTS || isSparse(columns, layout.columns.length)) {
+    if (this.#packed.size >= MANY_LAYOUTS || isSparse(columns, layout.width)) {
       return this.covering(columns);
     }
     return this.including(layout, columns);
   }
 
-  #add(key: string, columns: readonly ColumnDefinition[]): ChunkLayout {
-    const layout = new ChunkLayout(this.#layouts.length, columns);
-    this.#byKey.set(key, layout);
-    this.#layouts.push(layout);
+  /** Retires the shared memory. No layout may be used afterwards, except through a snapshot. */
+  retireAll(): void {
+    this.#packed.retireAll();
+  }
+
+  #find({ bytes, hash }: LayoutKey): ChunkLayout | undefined {
+    const id = this.#packed.find(bytes, bytes.length, hash);
+    return id < 0 ? undefined : this.get(id);
+  }
+
+  #add({ bytes, hash }: LayoutKey, columns: readonly ColumnDefinition[]): ChunkLayout {
+    const layout = this.get(this.#packed.add(bytes, bytes.length, hash));
+    if (layout.id === this.#rowBytes.length) {
+      this.#rowBytes = resized(this.#memory, this.#rowBytes, grownLength(layout.id));
+    }
+    this.#rowBytes[layout.id] = layout.rowBytes;
     for (const column of columns) this.#columns.set(column.id, column);
-    this.#memory.charge(LAYOUT_BYTES + COLUMN_BYTES * columns.length);
     return layout;
   }
 }
@@ -97,6 +132,7 @@ function isSparse(columns: readonly ColumnDefinition[], width: number): boolean 
   return width > columns.length * SPARSE_FACTOR + LAYOUT_SPARE_COLUMNS_MAX;
 }
 
-function keyOf(columns: readonly ColumnDefinition[]): string {
-  return new Int32Array(columns.map(({ id }) => id)).sort().join(' ');
+function keyOf(columns: readonly ColumnDefinition[]): LayoutKey {
+  const bytes = new Uint8Array(packedLayoutOf(columns).buffer);
+  return { bytes, hash: hash32Range(bytes, 0, bytes.length) | 0 };
 }

@@ -9,32 +9,13 @@
  */
 
 import { TILE_SHAPES_BYTES_MAX } from '../../base/limits/store.ts';
-import { STORED_TYPES } from '../../base/types.ts';
 import type { IndexMemory } from './arena.ts';
-import type { ChunkLayout, ColumnDefinition } from './layout.ts';
+import type { ChunkLayout } from './layout.ts';
+import { type ColumnDefinition, unpackColumn } from './packed-column.ts';
 
 /** Heap memory of a shape or a mapping, and of each number in their arrays. */
 const OBJECT_BYTES = 400;
 const NUMBER_BYTES = 8;
-
-/** One object per packed column, which all shapes and layouts share. There are a few thousand. */
-const COLUMNS = new Map<number, ColumnDefinition>();
-
-/** Packs a column id and its type into one number, as stored in WAL entries. */
-export function packColumn(column: ColumnDefinition): number {
-  return (column.id << 3) | STORED_TYPES.indexOf(column.type);
-}
-
-/** Reverses packColumn(); undefined when the number is not a packed column. */
-export function unpackColumn(packed: number): ColumnDefinition | undefined {
-  let column = COLUMNS.get(packed);
-  if (column !== undefined) return column;
-  const type = STORED_TYPES[packed & 7];
-  if (type === undefined || packed < 0) return undefined;
-  column = { id: packed >>> 3, type };
-  COLUMNS.set(packed, column);
-  return column;
-}
 
 /** Says where the cells of a shape go in a chunk of a layout. */
 export interface ShapeMapping {
@@ -81,7 +62,7 @@ export class Shape {
     if (mapping === undefined) {
       mapping = this.#map(layout);
       this.#mappings?.set(layout, mapping);
-      const numbers = mapping === null ? 0 : 2 * layout.columns.length;
+      const numbers = mapping === null ? 0 : 2 * layout.width;
       this.#charge(OBJECT_BYTES + NUMBER_BYTES * numbers);
     }
     this.#lastLayout = layout;
@@ -91,8 +72,8 @@ export class Shape {
   #map(layout: ChunkLayout): ShapeMapping | null {
     const slots = this.columns.map((column) => layout.slotOf(column.id));
     if (slots.includes(-1)) return null;
-    const cellBytes = slots.map((slot) => layout.cellBytes[slot]!);
-    const isAbsent = layout.columns.map(() => true);
+    const cellBytes = slots.map((slot) => layout.cellBytesAt(slot));
+    const isAbsent = new Array<boolean>(layout.width).fill(true);
     for (const slot of slots) isAbsent[slot] = false;
     const absent: number[] = [];
     for (let slot = 0; slot < isAbsent.length; slot++) if (isAbsent[slot]) absent.push(slot);

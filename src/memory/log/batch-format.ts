@@ -38,7 +38,7 @@ import { Buffer } from 'node:buffer';
 import { assert } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
-import { unpackColumn } from '../chunks/shape.ts';
+import { unpackColumn } from '../chunks/packed-column.ts';
 
 export const ENTRY_MAGIC = 0x42525354;
 export const ENTRY_VERSION = 1;

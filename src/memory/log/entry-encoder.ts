@@ -6,7 +6,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { GenerationId, TableId } from '../../base/brand.ts';
-import { packColumn } from '../chunks/shape.ts';
+import { packColumn } from '../chunks/packed-column.ts';
 import type { Dictionary } from '../series/dictionary.ts';
 import type { SeriesTable } from '../series/series-table.ts';
 import {

@@ -5,7 +5,7 @@
 import type { GenerationId, Nanos, TableId } from '../../base/brand.ts';
 import type { StoredType } from '../../base/types.ts';
 import { bigintOf, isLess } from '../chunks/halves.ts';
-import { unpackColumn } from '../chunks/shape.ts';
+import { unpackColumn } from '../chunks/packed-column.ts';
 import { decodeEntry } from './batch-format.ts';
 
 export interface EntrySummary {

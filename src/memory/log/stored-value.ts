@@ -40,8 +40,8 @@ export function isStoredValue(
   const block = chunks.block(stored.chunk);
   const { layout } = block;
   let filled = 0;
-  for (let slot = 0; slot < layout.columns.length; slot++) {
-    if (layout.columns[slot]!.id === LOAD_COLUMN_ID) continue;
+  for (let slot = 0; slot < layout.width; slot++) {
+    if (layout.idAt(slot) === LOAD_COLUMN_ID) continue;
     if (!isNull(chunks.arena.slabs, block, slot, stored.row)) filled += 1;
   }
   let cells = batch.cellStart[row + 1]! - batch.cellStart[row]!;
@@ -73,7 +73,7 @@ export function hasStoredCells(
     if (batch.cellColumn[cell] === LOAD_COLUMN_ID) continue;
     const slot = layout.slotOf(batch.cellColumn[cell]!);
     if (slot < 0 || isNull(chunks.arena.slabs, block, slot, stored.row)) return false;
-    const bytes = layout.cellBytes[slot]!;
+    const bytes = layout.cellBytesAt(slot);
     const byte =
       byteOf(block.address) + layout.columnByte(block.capacity, slot) + stored.row * bytes;
     const lo = batch.cells.i32[cell * 2]!;
@@ -81,7 +81,7 @@ export function hasStoredCells(
       const hi = batch.cells.i32[cell * 2 + 1]!;
       const [storedLo, storedHi] = [ints[byte >>> 2]!, ints[(byte >>> 2) + 1]!];
       if (storedLo === lo && storedHi === hi) continue;
-      const isDouble = layout.columns[slot]!.type === 'double';
+      const isDouble = layout.columnAt(slot).type === 'double';
       if (!(isSealed && isDouble && isZero(storedLo, storedHi) && isZero(lo, hi))) return false;
     } else if (bytes === 4) {
       if (dictionary.codeOf(batch.texts[lo]!) !== ints[byte >>> 2]) return false;

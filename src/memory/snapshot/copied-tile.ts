@@ -7,10 +7,7 @@ import { TileReader } from './tile-reader.ts';
 
 /** Returns the same rows in memory of their own, which is freed with the reader. */
 export async function copiedTile(reader: TileReader): Promise<TileReader> {
-  const columns = new Set(
-    reader.layouts.all().flatMap((layout) => layout.columns.map(({ id }) => id)),
-  );
   const arena = new SharedArena();
-  const tile = await tileOf(imageOf(reader, columns), arena);
+  const tile = await tileOf(imageOf(reader), arena);
   return new TileReader(arena.slabs, takeSnapshot(arena, tile, ALL_TIMES).descriptor);
 }

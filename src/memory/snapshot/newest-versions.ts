@@ -218,14 +218,14 @@ class SeriesRows {
   hasMeasuresOf(other: SeriesRows): boolean {
     const { slabs } = this.#reader;
     const [own, theirs] = [this.row, other.row];
-    return theirs.block.layout.columns.every(({ id }, slot) => {
-      if (id === LOAD_COLUMN_ID) return true;
-      const ownSlot = own.block.layout.slotOf(id);
-      return (
-        (ownSlot >= 0 && !isNull(slabs, own.block, ownSlot, own.row)) ||
-        isNull(other.#reader.slabs, theirs.block, slot, theirs.row)
-      );
-    });
+    const { layout } = theirs.block;
+    for (let slot = 0; slot < layout.width; slot++) {
+      if (layout.idAt(slot) === LOAD_COLUMN_ID) continue;
+      const ownSlot = own.block.layout.slotOf(layout.idAt(slot));
+      if (ownSlot >= 0 && !isNull(slabs, own.block, ownSlot, own.row)) continue;
+      if (!isNull(other.#reader.slabs, theirs.block, slot, theirs.row)) return false;
+    }
+    return true;
   }
 
   seriesIn(united: UnitedTile): number {

@@ -34,14 +34,12 @@ import type {
   TileSnapshot,
 } from '../contract.ts';
 import type { HotTile } from '../tile/hot-tile.ts';
-import { packLayouts } from './packed-layouts.ts';
 
 /** Positions of the integers of one slice in `SnapshotDescriptor.slices`. */
 export const SLICE = {
   series: 0,
   address: 1,
   capacity: 2,
-  /** Number of the layout within the snapshot. */
   layout: 3,
   rowFrom: 4,
   rowUntil: 5,
@@ -126,18 +124,12 @@ function describe(
     generation: tile.id,
     table: tile.table,
     slices: collector.takeSlices(),
-    layouts: packLayouts(collector.layoutIds.map((id) => tile.layouts.get(id))),
+    layouts: tile.layouts.root(),
     directories: tile.series.directories(),
     dictionary: { directory: tile.dictionary.directory, size: tile.dictionary.size },
     statistics,
   };
-  return { descriptor, statistics, columns: () => columnsOf(tile, collector.layoutIds) };
-}
-
-function columnsOf(tile: HotTile, layouts: readonly number[]): readonly number[] {
-  const ids = new Set<number>();
-  for (const layout of layouts) for (const { id } of tile.layouts.get(layout).columns) ids.add(id);
-  return [...ids];
+  return { descriptor, statistics, columns: () => tile.layouts.columnIds() };
 }
 
 /**
@@ -148,11 +140,6 @@ function columnsOf(tile: HotTile, layouts: readonly number[]): readonly number[]
 class SliceCollector {
   #slices: Int32Array;
   #count = 0;
-  /** For each layout of the snapshot, its id in the tile. */
-  readonly layoutIds: number[] = [];
-  readonly #layoutNumbers = new Map<number, number>();
-  #lastLayoutId = -1;
-  #lastLayoutNumber = -1;
   readonly #chunks: Chunks;
   readonly #fromLo: number;
   readonly #fromHi: number;
@@ -254,30 +241,18 @@ class SliceCollector {
     slices[at + SLICE.series] = series;
     slices[at + SLICE.address] = records[record + ADDRESS]!;
     slices[at + SLICE.capacity] = records[record + CAPACITY]!;
-    slices[at + SLICE.layout] = this.#layoutNumber(records[record + LAYOUT]!);
+    slices[at + SLICE.layout] = records[record + LAYOUT]!;
     slices[at + SLICE.rowFrom] = from;
     slices[at + SLICE.rowUntil] = until;
     this.#count += 1;
     this.#rows += until - from;
-    this.#bytes += (until - from) * this.#chunks.layoutOf(chunk).rowBytes;
+    this.#bytes += (until - from) * this.#chunks.layouts.rowBytesOf(records[record + LAYOUT]!);
   }
 
   #grow(): void {
     const slices = new Int32Array(this.#slices.length * 2);
     slices.set(this.#slices);
     this.#slices = slices;
-  }
-
-  #layoutNumber(id: number): number {
-    if (id === this.#lastLayoutId) return this.#lastLayoutNumber;
-    let number = this.#layoutNumbers.get(id);
-    if (number === undefined) {
-      number = this.layoutIds.push(id) - 1;
-      this.#layoutNumbers.set(id, number);
-    }
-    this.#lastLayoutId = id;
-    this.#lastLayoutNumber = number;
-    return number;
   }
 
   #widen(chunk: number, firstRow: number, lastRow: number): void {

@@ -10,11 +10,11 @@
 
 import type { Block } from '../chunks/block.ts';
 import type { ChunkLayout } from '../chunks/layout.ts';
+import { LayoutReader } from '../chunks/layout-reader.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type { SnapshotDescriptor } from '../contract.ts';
 import { KeyReader } from '../series/coded-key.ts';
 import { DictionaryReader } from '../series/dictionary.ts';
-import { type SnapshotLayouts, unpackLayouts } from './packed-layouts.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
 
 export class TileReader {
@@ -22,7 +22,7 @@ export class TileReader {
   readonly descriptor: SnapshotDescriptor;
   readonly dictionary: DictionaryReader;
   readonly sliceCount: number;
-  readonly layouts: SnapshotLayouts;
+  readonly layouts: LayoutReader;
   readonly #keys: KeyReader;
 
   constructor(slabs: Slabs, descriptor: SnapshotDescriptor) {
@@ -31,7 +31,7 @@ export class TileReader {
     this.dictionary = new DictionaryReader(slabs, descriptor.dictionary);
     this.#keys = new KeyReader(slabs);
     this.sliceCount = descriptor.slices.length / SLICE_INTS;
-    this.layouts = unpackLayouts(descriptor.layouts);
+    this.layouts = new LayoutReader(slabs, descriptor.layouts);
   }
 
   /** One more than the highest dimension id that a series may have. */
@@ -96,7 +96,7 @@ export class TileReader {
     return byteOf(this.addressOf(slice)) + this.layoutOf(slice).versionByte(this.#capacity(slice));
   }
 
-  /** Byte of the slab at which the column begins. Each cell has `layout.cellBytes[slot]` bytes. */
+  /** Byte of the slab at which the column begins. Each cell has `cellBytesAt(slot)` bytes. */
   columnByte(slice: number, slot: number): number {
     const column = this.layoutOf(slice).columnByte(this.#capacity(slice), slot);
     return byteOf(this.addressOf(slice)) + column;

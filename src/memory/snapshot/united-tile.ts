@@ -68,7 +68,7 @@ export class UnitedTile {
     this.#batch.version.i64[added] = 0n;
     const columns = new Set<number>();
     for (const { reader, block, row } of rows) {
-      for (const { id, type } of block.layout.columns) this.#types.set(id, type);
+      for (const { id, type } of block.layout.columns()) this.#types.set(id, type);
       const { slabs, dictionary } = reader;
       addStoredCells(this.#batch, { slabs, block, row, dictionary }, columns);
       // Only the newest row says which load the combined row belongs to.

@@ -110,10 +110,11 @@ export function addStoredCells(
 ): void {
   const { layout, capacity, address } = block;
   const ints = slabs.i32[slabOf(address)]!;
-  for (const [slot, { id }] of layout.columns.entries()) {
+  for (let slot = 0; slot < layout.width; slot++) {
+    const id = layout.idAt(slot);
     if (columns.has(id) || isNull(slabs, block, slot, row)) continue;
     columns.add(id);
-    const bytes = layout.cellBytes[slot]!;
+    const bytes = layout.cellBytesAt(slot);
     const byte = byteOf(address) + layout.columnByte(capacity, slot) + row * bytes;
     if (bytes === 8) batch.addHalves(id, ints[byte >>> 2]!, ints[(byte >>> 2) + 1]!);
     else if (bytes === 4) batch.addText(id, dictionary.text(ints[byte >>> 2]!));

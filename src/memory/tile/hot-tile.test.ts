@@ -143,7 +143,7 @@ describe('rows with changing fields', () => {
     const tile = new HotTile(arena, IDS);
     write(tile, 5000, (row) => ({ dimensions: [[0, `${row}`]], columns: someOf(5, 30, row) }));
     const reader = new TileReader(arena.slabs, takeSnapshot(arena, tile, ALL_TIMES).descriptor);
-    expect(reader.layouts.all().length).toBeLessThanOrEqual(TILE_EXACT_LAYOUTS_MAX + 1);
+    expect(reader.descriptor.layouts.size).toBeLessThanOrEqual(TILE_EXACT_LAYOUTS_MAX + 1);
   });
 
   it('are read back as a map of points would return them, in any order of time', () => {
@@ -183,7 +183,7 @@ function pointsOf(reader: TileReader): Map<string, string> {
     const slab = reader.slabOf(slice);
     for (let row = reader.rowFrom(slice); row < reader.rowUntil(slice); row++) {
       const time = reader.slabs.i32[slab]![reader.timeByte(slice) / 4 + row * 2];
-      const cells = block.layout.columns.flatMap(({ id }, slot) => {
+      const cells = block.layout.columns().flatMap(({ id }, slot) => {
         if (isNull(reader.slabs, block, slot, row)) return [];
         return `${id}=${reader.slabs.f64[slab]![reader.columnByte(slice, slot) / 8 + row]}`;
       });

@@ -104,6 +104,7 @@ export class HotTile {
   drop(): void {
     this.#isDropped = true;
     this.chunks.retireAll();
+    this.layouts.retireAll();
     this.series.retireAll();
     this.dictionary.retireAll();
     this.memory.close();

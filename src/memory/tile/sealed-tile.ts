@@ -15,8 +15,9 @@ import type { VectorView } from '../../engine/api.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import { type Block, setNull } from '../chunks/block.ts';
 import { halvesOf } from '../chunks/halves.ts';
-import { ChunkLayout, type ColumnDefinition } from '../chunks/layout.ts';
+import { ChunkLayout } from '../chunks/layout.ts';
 import type { LentChunks } from '../chunks/lent-chunks.ts';
+import type { ColumnDefinition } from '../chunks/packed-column.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type {
   SeriesDefinition,
@@ -184,7 +185,7 @@ export class SealedTile {
     const { slabs } = this.#tile.chunks.arena;
     const slab = slabOf(block.address);
     const slot = typeof column === 'number' ? this.#layout.slotOf(column) : -1;
-    const cellBytes = slot < 0 ? 8 : this.#layout.cellBytes[slot]!;
+    const cellBytes = slot < 0 ? 8 : this.#layout.cellBytesAt(slot);
     const byte = byteOf(block.address) + this.#columnByte(column, block) + at * cellBytes;
     if (vector.kind === 'varchar') {
       this.#copyTexts(vector, slabs.i32[slab]!.subarray(byte >>> 2), row, taken);
@@ -222,7 +223,7 @@ export function* sealedBytes(
   columns: readonly ColumnDefinition[],
   series: readonly SealedSeries[],
 ): Iterable<number> {
-  const layout = new ChunkLayout(0, columns);
+  const layout = ChunkLayout.of(0, columns);
   for (const { rows } of series) {
     for (const own of chunksOf(rows, layout)) yield layout.bytesFor(chunkCapacityFor(own));
   }

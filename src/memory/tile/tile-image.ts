@@ -14,30 +14,27 @@ import { movable } from '../../host/thread-messages.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import { type Block, type BlockMemory, codesOf, copyRows, isNull } from '../chunks/block.ts';
-import { ChunkLayout } from '../chunks/layout.ts';
+import type { ChunkLayout } from '../chunks/layout.ts';
 import { type Address, addressOf, SLAB_UNITS, UNIT_BYTES } from '../chunks/slabs.ts';
 import type { TileImage } from '../contract.ts';
 import type { DictionaryReader } from '../series/dictionary.ts';
-import { packLayouts, unpackLayouts } from '../snapshot/packed-layouts.ts';
 import type { TileReader } from '../snapshot/tile-reader.ts';
 import { HotTile } from './hot-tile.ts';
+import { ImageLayouts, unpackLayouts } from './image-layouts.ts';
 
 const CHUNK_INTS = 4;
 
-/** Makes an image that has only the measure columns in `columns`. */
-export function imageOf(reader: TileReader, columns: ReadonlySet<number>): TileImage {
+/** Makes an image that has only the measure columns in `columns`, by default all. */
+export function imageOf(reader: TileReader, columns?: ReadonlySet<number>): TileImage {
   const { generation, table, statistics } = reader.descriptor;
   const texts = new Texts(reader.dictionary);
-  const layouts = reader.layouts.all().map((layout) => {
-    const projected = layout.columns.filter(({ id }) => columns.has(id));
-    return new ChunkLayout(layout.id, projected);
-  });
+  const layouts = new ImageLayouts(columns);
   const { series, chunks, slabUnits } = planImage(reader, layouts, texts);
   const memory = memoryOf(
     slabUnits.map((units) => movable(new Int32Array((units * UNIT_BYTES) / 4))),
   );
   for (let slice = 0; slice < reader.sliceCount; slice++) {
-    const { block: to, rows } = chunkAt(chunks, slice, layouts);
+    const { block: to, rows } = chunkAt(chunks, slice, layouts.all);
     const from = reader.blockOf(slice);
     const copy = { from, row: reader.rowFrom(slice), to, at: 0, rows };
     copyRows({ from: reader.slabs, to: memory }, copy);
@@ -50,7 +47,7 @@ export function imageOf(reader: TileReader, columns: ReadonlySet<number>): TileI
     series,
     chunks,
     texts: texts.all,
-    layouts: packLayouts(layouts),
+    layouts: layouts.packed(),
     slabs: memory.i32,
   };
 }
@@ -63,6 +60,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
   const { generation, table, statistics } = reader.descriptor;
   const texts = new Texts(reader.dictionary);
   for (let code = 0; code < reader.dictionary.size; code++) texts.numberOf(code);
+  const layouts = new ImageLayouts();
   const series: number[] = [];
   const chunks = new Int32Array(reader.sliceCount * CHUNK_INTS);
   let last = -1;
@@ -73,7 +71,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
     const { address, capacity, layout } = reader.blockOf(slice);
     const rows = reader.rowUntil(slice);
     assert(capacity === chunkCapacityFor(rows), 'a block has room for its rows');
-    chunks.set([id, layout.id, rows, address], slice * CHUNK_INTS);
+    chunks.set([id, layouts.of(layout).id, rows, address], slice * CHUNK_INTS);
   }
   return {
     generation,
@@ -82,7 +80,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
     chunks,
     series: Int32Array.from(series),
     texts: texts.all,
-    layouts: reader.descriptor.layouts.slice(),
+    layouts: layouts.packed(),
     slabs: reader.slabs.i32,
   };
 }
@@ -96,8 +94,8 @@ export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotT
   for (const text of image.texts) tile.dictionary.intern(text);
   addSeries(tile, image.series);
   const memory = memoryOf(image.slabs);
-  const layouts = unpackLayouts(image.layouts).all();
-  const own = layouts.map(({ columns }) => tile.layouts.of(columns));
+  const layouts = unpackLayouts(image.layouts);
+  const own = layouts.map((layout) => tile.layouts.of(layout.columns()));
   let bytesInTurn = 0;
   for (let chunk = 0; chunk * CHUNK_INTS < image.chunks.length; chunk++) {
     const { series, block: from, rows } = chunkAt(image.chunks, chunk, layouts);
@@ -122,7 +120,7 @@ export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotT
 /**
  * Plans the image: numbers the series in the order of the slices, and places blocks slab by slab.
  */
-function planImage(reader: TileReader, layouts: readonly ChunkLayout[], texts: Texts) {
+function planImage(reader: TileReader, layouts: ImageLayouts, texts: Texts) {
   const series: number[] = [];
   const chunks = new Int32Array(reader.sliceCount * CHUNK_INTS);
   const slabUnits: number[] = [0];
@@ -134,7 +132,7 @@ function planImage(reader: TileReader, layouts: readonly ChunkLayout[], texts: T
       last = id;
       count += 1;
     }
-    const layout = layouts[reader.layoutOf(slice).id]!;
+    const layout = layouts.of(reader.layoutOf(slice));
     const rows = reader.rowUntil(slice) - reader.rowFrom(slice);
     const address = allocate(slabUnits, layout.bytesFor(chunkCapacityFor(rows)));
     chunks.set([count - 1, layout.id, rows, address], slice * CHUNK_INTS);
@@ -182,8 +180,8 @@ function renumber(
   { block, rows }: Pick<PlacedChunk, 'block' | 'rows'>,
   texts: Texts,
 ): void {
-  for (const [slot, { type }] of block.layout.columns.entries()) {
-    if (type !== 'varchar') continue;
+  for (let slot = 0; slot < block.layout.width; slot++) {
+    if (block.layout.columnAt(slot).type !== 'varchar') continue;
     const codes = codesOf(memory, block, slot);
     for (let row = 0; row < rows; row++) {
       codes[row] = isNull(memory, block, slot, row) ? 0 : texts.numberOf(codes[row]!);

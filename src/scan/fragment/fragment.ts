@@ -32,7 +32,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 11;
+export const FRAGMENT_FORMAT = 12;
 
 export type Fragment = RowsFragment | GroupsFragment;
 

@@ -24,7 +24,7 @@ function tileOf(number: number, rows: readonly number[]): SnapshotDescriptor {
     tile: number,
     generation: number as GenerationId,
     table: 1 as TableId,
-    layouts: new Int32Array(),
+    layouts: { directory: 0, size: 0 },
     directories: new Int32Array(),
     dictionary: { directory: 0, size: 0 },
     slices: Int32Array.from(slices),

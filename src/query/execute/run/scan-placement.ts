@@ -30,7 +30,6 @@ import {
   isDivisible,
   isInMemory,
   kernelCells,
-  layoutCells,
   narrowed,
   type ObjectSource,
   overlapCells,
@@ -54,9 +53,6 @@ const CELLS_PER_GROUP = 8;
 /** Whether the main thread runs the statement in less time than sending it to a worker takes. */
 export function fitsInPlace(statement: Statement): statement is GroupsStatement | RowsStatement {
   if (statement.files !== undefined) return false;
-  if (statement.kind !== 'sql' && layoutCells(statement.scan.sources) > IN_PLACE_CELLS_MAX) {
-    return false;
-  }
   switch (statement.kind) {
     case 'sql':
       return false;

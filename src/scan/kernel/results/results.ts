@@ -189,7 +189,7 @@ class FoundCells {
       const byte = bits[reader.nullsByte(slice, columnSlot) + (row >>> 3)]!;
       if ((byte & (1 << (row & 7))) !== 0) return -1;
     }
-    return reader.columnByte(slice, columnSlot) + row * layout.cellBytes[columnSlot]!;
+    return reader.columnByte(slice, columnSlot) + row * layout.cellBytesAt(columnSlot);
   }
 }
 
