@@ -1,12 +1,12 @@
 /** Measures DuckDB and ClickHouse. Both get their rows from the objects that Tessera wrote. */
 import { dirname } from 'node:path';
-import { PROCESS_MEMORY_BYTES_MIN } from '../../src/base/limits/memory.ts';
 import type { Harness } from '../lib/harness.ts';
 import { cpuMs } from '../lib/machine.ts';
 import { ObjectReader, objectFiles } from '../lib/object-reader.ts';
 import { CHDB, EmbeddedPeer } from '../lib/peers/embedded-peer.ts';
 import { CLICKHOUSE, DUCKDB, EXACT } from './dialects.ts';
 import { type Measurement, measureAll, measureOnce, runAll, type SqlSystem } from './measure.ts';
+import { CONSTRAINED_BYTES } from './states.ts';
 import type { Workload } from './workload.ts';
 
 type Measurements = Promise<readonly Measurement[]>;
@@ -28,7 +28,7 @@ export async function coldDuckDb(dataDir: string, { queries }: Workload): Measur
 
 /** Gives DuckDB the memory limit of Tessera's whole process. */
 export function constrainedDuckDb(dataDir: string, { queries }: Workload): Measurements {
-  const reader = ObjectReader.open(dataDir, PROCESS_MEMORY_BYTES_MIN);
+  const reader = ObjectReader.open(dataDir, CONSTRAINED_BYTES);
   return withDuckDb(reader, DUCKDB, async (system) => {
     await runAll(system, queries);
     return measureAll(system, queries);

@@ -1,5 +1,8 @@
 /** The states in which Tessera is measured, each with its peer and its target. */
 
+/** The memory limit of both systems in the constrained state, as the operations guide recommends. */
+export const CONSTRAINED_BYTES = 2 ** 30;
+
 export interface StateDefinition {
   readonly title: string;
   readonly peer: 'ClickHouse' | 'DuckDB';

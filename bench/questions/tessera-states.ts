@@ -1,14 +1,13 @@
 /** Loads a workload into Tessera, puts the server into each state, and measures the queries. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PROCESS_MEMORY_BYTES_MIN } from '../../src/base/limits/memory.ts';
 import { dividedBytes } from '../../src/host/config/memory-plan.ts';
 import type { Harness } from '../lib/harness.ts';
 import { objectBytes } from '../lib/server.ts';
 import { Tessera } from '../lib/tsbs/tessera.ts';
 import { TESSERA } from './dialects.ts';
 import { type Measurement, measureAll, measureOnce, runAll, type SqlSystem } from './measure.ts';
-import type { State } from './states.ts';
+import { CONSTRAINED_BYTES, type State } from './states.ts';
 import type { Workload } from './workload.ts';
 
 const HOUR_MS = 3_600_000;
@@ -68,10 +67,10 @@ export class TesseraStates {
 
   async constrained(): Promise<readonly Measurement[]> {
     const bytes = objectBytes(this.dataDir);
-    const scale = bytes / (DATA_TO_MEMORY * PROCESS_MEMORY_BYTES_MIN);
-    const flags = ['--memory-limit', `${PROCESS_MEMORY_BYTES_MIN / 2 ** 20}M`];
+    const scale = bytes / (DATA_TO_MEMORY * CONSTRAINED_BYTES);
+    const flags = ['--memory-limit', `${CONSTRAINED_BYTES / 2 ** 20}M`];
     if (scale < 1) {
-      const cacheBytes = scale * AUTO_CACHE_SHARE * dividedBytes(PROCESS_MEMORY_BYTES_MIN, 1);
+      const cacheBytes = scale * AUTO_CACHE_SHARE * dividedBytes(CONSTRAINED_BYTES, 1);
       flags.push('--object-cache-limit', `${Math.ceil(cacheBytes / 1024)}K`);
     }
     console.log(

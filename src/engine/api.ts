@@ -30,5 +30,5 @@ export {
   type ScanSource,
   scanDictionary,
 } from './scan-source.ts';
-export type { ScalarType, VectorType } from './vector.ts';
+export type { EncodedTexts, ScalarType, VectorType } from './vector.ts';
 export { type ResultVector, Validity, type VectorView, type ViewOf, viewOf } from './vector.ts';

@@ -7,6 +7,7 @@
  */
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
+import type { Utf8Span } from '../base/utf8-span.ts';
 import { EngineError } from './engine-error.ts';
 
 interface ViewBase {
@@ -76,6 +77,16 @@ export function viewOf<Kind extends VectorView['kind']>(
 export interface TextAccess {
   readonly kind: 'varchar';
   text(row: number): string;
+  /** Present if the rows refer to a list of strings whose bytes can be read without decoding. */
+  readonly encoded?: EncodedTexts;
+}
+
+export interface EncodedTexts {
+  /** The position of each row's string in the list. It is arbitrary for NULL. */
+  readonly indexes: Int32Array;
+  readonly count: number;
+  /** The next call reuses the result. */
+  utf8(index: number): Utf8Span;
 }
 
 /**

@@ -20,6 +20,7 @@ import {
   unpackRuns,
 } from './packed-integers.ts';
 import { type PageHeader, readPageHeader } from './page-header.ts';
+import { PageTexts } from './page-texts.ts';
 
 export type Decompress = (bytes: Uint8Array, length: number) => Uint8Array;
 
@@ -214,7 +215,7 @@ class BooleanChunk extends Chunk<Int32Array<ArrayBuffer>> {
 
 /** Its cells index a list of strings that starts with the dictionary's. */
 class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
-  readonly #texts: string[] = [];
+  readonly #texts = new PageTexts(this.cells);
 
   setDictionary(page: Uint8Array, count: number): void {
     this.#readPlain(page, new Int32Array(count));
@@ -222,8 +223,9 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
 
   view(): VectorView {
     const base = new Validity(this.rows, this.valid);
-    const text = (row: number): string => (base.isNull(row) ? '' : this.#texts[this.cells[row]!]!);
-    return Object.assign(base, { kind: 'varchar' as const, text });
+    const text = (row: number): string =>
+      base.isNull(row) ? '' : this.#texts.text(this.cells[row]!);
+    return Object.assign(base, { kind: 'varchar' as const, text, encoded: this.#texts });
   }
 
   protected read(page: Uint8Array, encoding: Encoding, into: Int32Array): void {
@@ -240,7 +242,7 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
         let at = unpackDeltas(page, 0, lengths);
         for (let row = 0; row < into.length; row++) {
           const length = lengths[row * 2]!;
-          into[row] = this.#add(page, at, length);
+          into[row] = this.#texts.add(page, at, length);
           at += length;
         }
         return;
@@ -253,14 +255,9 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
   #readPlain(page: Uint8Array, into: Int32Array): void {
     for (let row = 0, at = 0; row < into.length; row++) {
       const length = littleEndian(page, at);
-      into[row] = this.#add(page, at + 4, length);
+      into[row] = this.#texts.add(page, at + 4, length);
       at += 4 + length;
     }
-  }
-
-  #add({ buffer, byteOffset }: Uint8Array, from: number, length: number): number {
-    assert(length >= 0, 'a string in a page of an object has a negative length');
-    return this.#texts.push(Buffer.from(buffer, byteOffset + from, length).toString()) - 1;
   }
 }
 

@@ -22,19 +22,22 @@ function largeIn(series: number, dimensionBytes: number, ...measureBytes: number
   return largeColumnsOf(file, layout, series);
 }
 
-test('numbers and repeated strings are decoded', () => {
+test('numbers and repeated strings are not large', () => {
   expect(largeIn(10_000, MB, 1.5 * MB, 1.5 * MB, 1.5 * MB)).toEqual([]);
 });
 
-test('unique strings are not, and leave the other columns unaffected', () => {
-  expect(largeIn(100, MB, 40 * MB, MB)).toEqual([4]);
+test('unique strings are listed with their size, and leave the other columns unaffected', () => {
+  expect(largeIn(100, MB, 40 * MB, MB)).toEqual([{ id: 4, textMib: 39 }]);
 });
 
-test('of many columns with some distinct strings, the smallest are decoded', () => {
-  expect(largeIn(100, MB, 4 * MB, 3 * MB, 3.5 * MB)).toEqual([4, 6]);
+test('of many columns with some distinct strings, the smallest are not large', () => {
+  expect(largeIn(100, MB, 4 * MB, 3 * MB, 3.5 * MB)).toEqual([
+    { id: 4, textMib: 3 },
+    { id: 6, textMib: 2 },
+  ]);
 });
 
 test('series count by their number and by their length', () => {
-  expect(largeIn(500_000, 5 * MB)).toEqual([SERIES_KEYS]);
-  expect(largeIn(20_000, 40 * MB)).toEqual([SERIES_KEYS]);
+  expect(largeIn(500_000, 5 * MB)).toEqual([{ id: SERIES_KEYS }]);
+  expect(largeIn(20_000, 40 * MB)).toEqual([{ id: SERIES_KEYS }]);
 });

@@ -1,10 +1,10 @@
 /**
- * Finds the columns of an object that are not worth decoding into a tile. Every distinct string and
- * every series is an object in the heap while it is decoded, and the main thread indexes it again.
+ * Finds the columns of an object whose strings dominate the cost of decoding it into a tile. Very
+ * many series are never decoded, because each is an object in the heap meanwhile.
  */
 import { sumOf } from '../base/arithmetic.ts';
-import { DECODED_KEY_BYTES_MAX, DECODED_TEXT_BYTES_MAX } from '../base/limits/store.ts';
-import { SERIES_KEYS } from '../tiles/api.ts';
+import { DECODED_KEY_BYTES_MAX, SMALL_TEXT_BYTES_MAX } from '../base/limits/store.ts';
+import { type LargeColumn, SERIES_KEYS } from '../tiles/api.ts';
 import type { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent } from './object-layout.ts';
 
@@ -19,7 +19,7 @@ export function largeColumnsOf(
   file: Pick<ObjectColumns, 'rows' | 'uncompressedBytes'>,
   layout: readonly { readonly holds: ColumnContent }[],
   series: number,
-): readonly number[] {
+): readonly LargeColumn[] {
   const textBytes = (column: ColumnContent): number =>
     Math.max(0, file.uncompressedBytes(column) - CODE_BYTES * file.rows);
   const columns = layout.map(({ holds }) => holds);
@@ -27,7 +27,7 @@ export function largeColumnsOf(
     (column) => column.kind === 'dimension' && file.uncompressedBytes(column) > 0,
   );
   const keyBytes = series * (SERIES_BYTES + DIMENSION_BYTES * keys.length) + sumOf(keys, textBytes);
-  const large = keyBytes > DECODED_KEY_BYTES_MAX ? [SERIES_KEYS] : [];
+  const large: LargeColumn[] = keyBytes > DECODED_KEY_BYTES_MAX ? [{ id: SERIES_KEYS }] : [];
   const measures = columns.flatMap((column) =>
     column.kind === 'measure' && column.type === 'varchar'
       ? { id: column.columnId, bytes: textBytes(column) }
@@ -36,7 +36,7 @@ export function largeColumnsOf(
   let total = 0;
   for (const { id, bytes } of measures.sort((a, b) => a.bytes - b.bytes)) {
     total += bytes;
-    if (total > DECODED_TEXT_BYTES_MAX) large.push(id);
+    if (total > SMALL_TEXT_BYTES_MAX) large.push({ id, textMib: Math.ceil(bytes / 2 ** 20) });
   }
-  return large.sort((a, b) => a - b);
+  return large.sort((a, b) => a.id - b.id);
 }

@@ -63,6 +63,7 @@ export {
 export { newestVersions, rowsApart } from './snapshot/newest-versions.ts';
 export { type NullSink, type SliceFilter, TileCursor } from './snapshot/tile-cursor.ts';
 export { TileReader } from './snapshot/tile-reader.ts';
+export { imageMemory } from './tile/image-texts.ts';
 export {
   type SealedColumn,
   type SealedSeries,

@@ -113,7 +113,14 @@ export interface SnapshotDescriptor {
   readonly layouts: { readonly directory: number; readonly size: number };
   /** The address of the directory of series keys, then one more than their highest dimension id. */
   readonly directories: Int32Array;
-  readonly dictionary: { readonly directory: number; readonly size: number };
+  readonly dictionary: {
+    readonly directory: number;
+    readonly size: number;
+    /** The first unused code of each page that is not full (intern-table.ts). */
+    readonly gaps?: readonly number[];
+    /** Results of TileSnapshot.codeOf(), which other threads cannot call. */
+    readonly knownCodes?: ReadonlyMap<string, number>;
+  };
   readonly statistics: SnapshotStatistics;
 }
 
@@ -122,6 +129,8 @@ export interface TileSnapshot {
   readonly statistics: SnapshotStatistics;
   /** Ids of the measure columns in which rows may have a value, in any order. */
   columns(): readonly number[];
+  /** The dictionary code of a string: -1 if there is none, undefined if the tile was dropped. */
+  codeOf(text: string): number | undefined;
   /**
    * Ends the snapshot; call it only when no reader will touch the rows again. Further calls do
    * nothing.
@@ -137,6 +146,8 @@ export interface TileImage {
   readonly generation: GenerationId;
   readonly table: TableId;
   readonly texts: readonly string[];
+  /** Replaces `texts` in the image of an object: all UTF-8, and the end of each string in it. */
+  readonly packedTexts?: { readonly bytes: Uint8Array; readonly ends: Int32Array };
   /**
    * For each series: its measure name, its number of dimensions, then the id and value of each.
    * Strings are indexes into `texts`.

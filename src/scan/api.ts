@@ -34,7 +34,7 @@ export { isDivisible, splitFragment } from './fragment/split-fragment.ts';
 export { TileDictionaries } from './fragment/tile-dictionaries.ts';
 export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
 export { BIN_NANOS_MAX, BIN_NANOS_MIN } from './kernel/groups/time-bins.ts';
-export { columnsRead, mapColumns } from './kernel/map-columns.ts';
+export { columnsRead, mapColumns, textsParsed } from './kernel/map-columns.ts';
 export { FilledColumn } from './kernel/results/filled-column.ts';
 export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
 export { inOrder, sortedRows } from './kernel/results/row-order.ts';
@@ -60,6 +60,7 @@ export type {
   ScanKernel,
   SeriesFilter,
   TextCondition,
+  TextFunction,
   TimeRange,
 } from './kernel/scan-kernel.ts';
 export { valueKeyOf } from './kernel/scan-kernel.ts';
@@ -90,6 +91,7 @@ export {
   type DecodedObject,
   type DecodeRequest,
   decodableObject,
+  isDecodable,
   measuresOf,
 } from './object-cache/cached-object.ts';
 export { ObjectCache } from './object-cache/object-cache.ts';
@@ -97,7 +99,6 @@ export {
   cheapestReading,
   extractingShares,
   hasShortSeries,
-  isDecodable,
   isQuickerAsFile,
   isQuickerBySql,
   isWorthSharing,
@@ -125,6 +126,7 @@ export {
   takeLocalSnapshot,
   withinRetention,
 } from './table-snapshot.ts';
+export { withKnownCodes } from './text-lookups.ts';
 export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type MemorySource,

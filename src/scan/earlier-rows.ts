@@ -23,7 +23,7 @@ import {
   spaceOf,
 } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import { cachedBytes, decodableObject, measuresOf } from './object-cache/cached-object.ts';
+import { chunkBytes, decodableObject, measuresOf } from './object-cache/cached-object.ts';
 import type { ObjectCache } from './object-cache/object-cache.ts';
 import type { Overlaps } from './overlap/overlaps.ts';
 import { RunFailure } from './run-failure.ts';
@@ -130,7 +130,7 @@ export class EarlierRows {
     const { rows, met: candidates, outcomes, table } = check;
     const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
     const textBytes = object.largeColumns === undefined ? 0 : object.bytes * TEXT_GROWTH;
-    if (cachedBytes(decodable.resident) + textBytes > objectCache.bytesMax) return;
+    if (chunkBytes(decodable.resident) + textBytes > objectCache.bytesMax) return;
     try {
       await objectCache.read(decodable, (tile) => {
         for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));

@@ -6,7 +6,7 @@ import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
-import { columnsRead } from './kernel/map-columns.ts';
+import { columnsRead, textsParsed } from './kernel/map-columns.ts';
 import { type KernelAggregate, type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
@@ -118,6 +118,8 @@ const SLICE_CELLS = 64;
  * only the rows that passed the first.
  */
 const FILTER_CELLS = 2;
+/** Cost per row of a pattern or a function of strings, if one in ten rows has a new string. */
+const PARSING_CELLS = 16;
 
 /**
  * Estimates the cost of reading the sources, in cells read by a kernel. Tile rows are counted from
@@ -126,7 +128,9 @@ const FILTER_CELLS = 2;
 export function kernelCells(kernel: ScanKernel, sources: readonly FragmentSource[]): number {
   const { aggregated, filtered } = columnsRead(kernel);
   const bins = kernel.keys.filter(({ kind }) => kind === 'bin').length;
-  const perRow = readsEdgesOnly(kernel) ? 0 : aggregated + bins + (filtered > 0 ? FILTER_CELLS : 0);
+  const filtering = filtered > 0 ? FILTER_CELLS : 0;
+  const parsing = aggregated + filtered > 0 ? PARSING_CELLS * textsParsed(kernel) : 0;
+  const perRow = readsEdgesOnly(kernel) ? 0 : aggregated + bins + filtering + parsing;
   const perSummed = (1 + kernel.keys.length + kernel.aggregates.length) * SUMMED_CELLS;
   const cellsOf = (source: FragmentSource): number => {
     switch (source.kind) {

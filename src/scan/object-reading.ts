@@ -29,16 +29,25 @@ import { SQL_VALUES_MAX } from '../base/limits/query.ts';
 import { SEAL_PIECE_BYTES } from '../base/limits/write.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../magnetic/api.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
-import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
+import type { TileObject } from '../tiles/api.ts';
 import type { Fragment, ObjectSource } from './fragment/fragment.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
-import type { ScanKernel } from './kernel/scan-kernel.ts';
-import { cachedBytes, cachedCells, type DecodableObject } from './object-cache/cached-object.ts';
+import type { RowFilter, ScanKernel } from './kernel/scan-kernel.ts';
+import {
+  type CachedObject,
+  cachedBytes,
+  cachedCells,
+  columnsIn,
+  type DecodableObject,
+  isDecodable,
+  textBytesOf,
+} from './object-cache/cached-object.ts';
 import type { ObjectCache } from './object-cache/object-cache.ts';
 import {
   decodingCells,
   extractedRows,
   extractionCells,
+  parsingCellsSaved,
   requestedRows,
   sqlCells,
 } from './reading-costs.ts';
@@ -74,7 +83,7 @@ const WAITING_FACTOR_MAX = 2;
 
 /**
  * Whether SQL reads a cached object faster from its file. Passing a row from memory costs up to
- * twice as much as decoding it, but rows of other series are skipped. Conditions on measures are
+ * twice as much as decoding it, but rows of other series are skipped. Conditions on numbers are
  * evaluated just as quickly in the file.
  */
 export function isQuickerAsFile(
@@ -83,9 +92,17 @@ export function isQuickerAsFile(
   filters: ScanFilters | undefined,
   { fileRowsMin }: SizeThresholds,
 ): boolean {
-  const isFiltered = (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0;
+  const isFiltered =
+    (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0 ||
+    filters?.rowFilters.some(isSearchOfStrings) === true;
   if (isFiltered || measureNames !== undefined || object.rows < fileRowsMin) return false;
   return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
+}
+
+/** Few rows are expected to pass such a filter, and it tests each distinct string only once. */
+function isSearchOfStrings(filter: RowFilter): boolean {
+  if (filter.kind !== 'text') return false;
+  return filter.condition.kind !== 'compare' || filter.condition.operator === '=';
 }
 
 /** Whether the requested series of a cached object are short enough to favour a file scan. */
@@ -106,30 +123,29 @@ export function isQuickerBySql(
   thresholds: SizeThresholds,
 ): boolean {
   if (hot.length === 0 || kernel.window !== undefined) return false;
+  if (hot.every(({ object }) => object && searchesLongTexts(kernel, object))) return true;
   if (!kernel.aggregates.every(({ kind }) => SIMPLE_AGGREGATES.has(kind))) return false;
   const rowsIn = ({ statistics }: MemorySource): number => statistics.rows;
   const short = hot.filter((source) => hasShortSeries(source, kernel, thresholds));
   return sumOf(short, rowsIn) > sumOf(hot, rowsIn) * SHORT_SERIES_SHARE_MIN;
 }
 
-/** Whether these measure columns of an object may be decoded. If not, only SQL reads them. */
-export function isDecodable(
-  { largeColumns }: Pick<TileObject, 'largeColumns'>,
-  columns: readonly { readonly id: number }[],
-): boolean {
-  if (largeColumns === undefined) return true;
-  return (
-    !largeColumns.includes(SERIES_KEYS) && !columns.some(({ id }) => largeColumns.includes(id))
-  );
+/** With this many bytes of distinct strings per row, RE2 on the file beats JavaScript in memory. */
+const LONG_TEXT_BYTES = 64;
+
+function searchesLongTexts({ rowFilters }: ScanKernel, object: TileObject): boolean {
+  return rowFilters.some((filter) => {
+    if (filter.kind !== 'text' || filter.condition.kind !== 'regexp') return false;
+    if (filter.column.kind !== 'measure' || filter.functions !== undefined) return false;
+    const { columnId: id, type } = filter.column;
+    return textBytesOf(columnsIn(object, [{ id, type }])) > object.rows * LONG_TEXT_BYTES;
+  });
 }
 
 /** Estimates the memory in which one thread of the engine reads these measures of an object. */
-export function rowGroupBytes(
-  object: TileObject,
-  columns: readonly { readonly id: number }[],
-): number {
+export function rowGroupBytes(object: TileObject, columns: CachedObject['columns']): number {
   const { rows, bytes } = object.base ?? object;
-  const read = columns.filter(({ id }) => object.columns.includes(id));
+  const read = columnsIn(object, columns);
   const share = isDecodable(object, read) ? (1 + read.length) / (1 + object.columns.length) : 1;
   const groupBytes = bytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / rows);
   return Math.min(groupBytes * share, SEAL_PIECE_BYTES) * PAGE_COPIES;
@@ -171,7 +187,8 @@ interface ComparedScan {
   readonly covered: readonly TileObject[];
   readonly rowsInMemory: number;
   readonly request: SnapshotRequest;
-  readonly measures: number;
+  readonly measures: CachedObject['columns'];
+  readonly kernel: ScanKernel;
 }
 
 /**
@@ -179,12 +196,13 @@ interface ComparedScan {
  * that later statements will probably read them too.
  */
 export function cheapestReading(
-  { missing, covered, rowsInMemory, request, measures }: ComparedScan,
+  { missing, covered, rowsInMemory, request, measures, kernel }: ComparedScan,
   isWorthCaching: boolean,
 ): 'extracted' | 'decoded' | 'by-sql' {
   const scanning = (objects: readonly TileObject[]): number =>
-    sumOf(objects, (object) => sqlCells(object, request, measures));
-  const others = scanning(covered) + rowsInMemory * (1 + measures);
+    sumOf(objects, (object) => sqlCells(object, request, measures.length));
+  const parsing = sumOf(missing, (object) => parsingCellsSaved(object, request, kernel));
+  const others = scanning(covered) + rowsInMemory * (1 + measures.length) + parsing;
   const bySql = scanning(missing) + others;
   const decoding = sumOf(missing, (object) => decodingCells(object, measures));
   if (isWorthCaching && decoding <= bySql * WAITING_FACTOR_MAX) return 'decoded';

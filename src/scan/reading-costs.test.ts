@@ -25,8 +25,14 @@ const METRICS: TileObject = {
 const EVENTS: TileObject = { ...METRICS, summarySpanNanos: 0n };
 
 function kernelOf(kind: string, rowFilters: readonly object[] = []): ScanKernel {
-  return { aggregates: [{ kind }], rowFilters } as unknown as ScanKernel;
+  return { keys: [], aggregates: [{ kind }], rowFilters } as unknown as ScanKernel;
 }
+
+const SCAN = {
+  rowsInMemory: 0,
+  request: ALL_TIMES,
+  measures: [{ id: 4, type: 'double' }],
+} as const;
 
 test('one series is extracted only if a summary locates it, or if the object is tiny', () => {
   const request = { ...ALL_TIMES, dimensions: new Map([[0, ['host']]]) };
@@ -46,8 +52,21 @@ test.each([
   ['events next to very many summaries', EVENTS, 100, false, 'extracted'],
 ] as const)('the cheapest way to read %s', (_, object, summaries, isOften, expected) => {
   const covered = Array.from({ length: summaries }, () => METRICS);
-  const scan = { missing: [object], covered, rowsInMemory: 0, request: ALL_TIMES, measures: 1 };
+  const scan = { ...SCAN, missing: [object], covered, kernel: kernelOf('avg') };
   expect(cheapestReading(scan, isOften)).toBe(expected);
+});
+
+test('a kernel parses repeated JSON even if it has to decode the object, but not unique JSON', () => {
+  const column = { kind: 'measure', columnId: 4, type: 'varchar' };
+  const functions = [{ name: 'json_extract_scalar', argument: '$.a' }];
+  const kernel = kernelOf('count-rows', [{ kind: 'text', column, functions }]);
+  const readings = [3, 100].map((textMib) => {
+    const missing = [
+      { ...EVENTS, largeColumns: [{ id: 4, textMib }], dimensions: [], summarySpanNanos: 1n },
+    ];
+    return cheapestReading({ ...SCAN, missing, covered: [], kernel }, false);
+  });
+  expect(readings).toEqual(['extracted', 'by-sql']);
 });
 
 test('SQL replaces only simple kernels over very many short series', () => {

@@ -12,6 +12,7 @@ import type { FragmentSource } from './fragment/fragment.ts';
 import { openTile } from './fragment/open-tiles.ts';
 import { TileDictionaries } from './fragment/tile-dictionaries.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
+import { textsParsed } from './kernel/map-columns.ts';
 import { type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-extents.ts';
 import { RunFailure } from './run-failure.ts';
@@ -29,7 +30,8 @@ export function sampledValues(
   slabs: Slabs,
 ): SampledValues | undefined {
   const key = valueKeyOf(kernel);
-  if (key === undefined || kernel.window !== undefined) return undefined;
+  if (key === undefined || kernel.window !== undefined || textsParsed(key.column) > 0)
+    return undefined;
   const rows = rowsOf(extentsOf(sources));
   if (rows < ROWS_MIN || !sources.every(isInMemory)) return undefined;
   const step = Math.ceil(rows / SAMPLE_ROWS);
@@ -38,8 +40,10 @@ export function sampledValues(
     .flatMap((source) => (source.kind === 'contest' ? source.tiles : source))
     .flatMap((source) => (source.kind === 'tile' ? sampledSnapshot(source.tile, step) : []))
     .map((tile, place) => ({ ...openTile(thread, { tile, place }, place), ranges: undefined }));
+  // Patterns may take too long for the main thread.
+  const rowFilters = kernel.rowFilters.filter((filter) => textsParsed(filter) === 0);
   const run = new KernelRun(
-    { ...kernel, keys: [key], aggregates: [{ kind: 'count-rows' }] },
+    { ...kernel, rowFilters, keys: [key], aggregates: [{ kind: 'count-rows' }] },
     tiles,
   );
   try {

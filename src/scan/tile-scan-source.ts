@@ -87,7 +87,8 @@ function textRowsMax({ reader: { dictionary } }: OpenTile, columns: number): num
   let bytes = 0;
   for (let at = 0; at < SAMPLED_TEXTS; at++) {
     // The golden ratio spreads the sample evenly, and never keeps step with a number of columns.
-    bytes += dictionary.bytes(Math.floor(((at * 0.618034) % 1) * dictionary.size)).length;
+    const number = Math.floor(((at * 0.618034) % 1) * dictionary.size);
+    bytes += dictionary.utf8(Math.min(number, dictionary.pageOf(number).until - 1)).length;
   }
   const average = bytes / SAMPLED_TEXTS;
   if (average * dictionary.size <= CALL_TEXT_BYTES) return Number.POSITIVE_INFINITY;

@@ -4,6 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
+import { DECODED_TEXT_SHARE_MAX } from '../base/limits/store.ts';
 import type { ReadFragments } from '../cluster/api.ts';
 import type { Config } from '../host/config/config.ts';
 import { plannedBytes } from '../host/config/memory-plan.ts';
@@ -106,6 +107,7 @@ export function openObjectCache(
     memory,
     magnetic,
     bytesMax: config.objectCacheBytesMax,
+    textBytesMax: (config.queryMemoryBytesMax / config.queryWorkers) * DECODED_TEXT_SHARE_MAX,
     ...(config.objectCacheGrows && {
       spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),

@@ -35,6 +35,7 @@ export {
   tileIndexFromJson,
   tileIndexToJson,
 } from './tile-index-json.ts';
+export type { LargeColumn } from './tile-object.ts';
 export { SERIES_KEYS, type TileObject, thinned, withBase } from './tile-object.ts';
 export {
   type DeletedRowsJson,

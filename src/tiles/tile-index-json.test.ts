@@ -133,7 +133,11 @@ describe('an object as JSON', () => {
     const objects = [
       newObject('x1', -5n, 5n),
       newObject('x2', -(1n << 63n), (1n << 63n) - 1n),
-      { ...newObject('x4', 0n, 1n), summarySpanNanos: 0n, largeColumns: [-1, 5] },
+      {
+        ...newObject('x4', 0n, 1n),
+        summarySpanNanos: 0n,
+        largeColumns: [{ id: -1 }, { id: 5, textMib: 40 }],
+      },
       newObject('x3', 1_700_000_000_123_456_789n, 1_700_000_000_123_456_789n),
     ];
     for (const object of objects) {

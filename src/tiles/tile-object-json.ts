@@ -19,7 +19,7 @@
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import type { DeletedRows } from './tile.ts';
-import { type TileObject, thinned } from './tile-object.ts';
+import { type LargeColumn, type TileObject, thinned } from './tile-object.ts';
 
 type NumbersJson = readonly number[] | number;
 type TextsJson = readonly string[] | number;
@@ -108,7 +108,10 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
   for (const [id, list] of object.dimensionValues) values.push(id, lists.texts(list));
   const { summarySpanNanos, largeColumns = [] } = object;
   if (summarySpanNanos !== undefined) {
-    values.push(SPAN_ID, lists.texts([summarySpanNanos, ...largeColumns].map(String)));
+    values.push(
+      SPAN_ID,
+      lists.texts([String(summarySpanNanos), ...largeColumns.map(largeColumnText)]),
+    );
   }
   return [
     1,
@@ -149,8 +152,17 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
     measureNames: names === null ? undefined : lists.texts(names),
     dimensionValues,
     ...(spanNanos !== undefined && { summarySpanNanos: BigInt(spanNanos) }),
-    ...(largeColumns.length > 0 && { largeColumns: largeColumns.map(Number) }),
+    ...(largeColumns.length > 0 && { largeColumns: largeColumns.map(largeColumnOf) }),
   };
+}
+
+function largeColumnText({ id, textMib }: LargeColumn): string {
+  return textMib === undefined ? String(id) : `${id}:${textMib}`;
+}
+
+function largeColumnOf(text: string): LargeColumn {
+  const [id, textMib] = text.split(':');
+  return { id: Number(id), ...(textMib !== undefined && { textMib: Number(textMib) }) };
 }
 
 function valuesFromJson(

@@ -34,16 +34,22 @@ export interface TileObject {
    */
   readonly summarySpanNanos?: bigint;
   /**
-   * Ids of the measure columns with too many or too long strings to be worth decoding, and
-   * SERIES_KEYS if that is true of the series. Absent if there are none, or if they are unknown.
+   * The measure columns with many or long strings, and SERIES_KEYS if the series have them. Absent
+   * if there are none, or if they are unknown.
    */
-  readonly largeColumns?: readonly number[];
+  readonly largeColumns?: readonly LargeColumn[];
   /**
    * Present if the object's own file is a deletion list. The list holds row positions in this base
    * object, and the object consists of all other rows. Its time range, names and values may then
    * include some that only deleted rows have.
    */
   readonly base?: TileObject;
+}
+
+export interface LargeColumn {
+  readonly id: number;
+  /** An upper bound on its distinct strings, in whole MiB. Without one, it is never decoded. */
+  readonly textMib?: number;
 }
 
 /** Stands for the dimensions and the measure name in a list of column ids. */

@@ -48,7 +48,20 @@ export interface Dataset {
   readonly endMs: number;
 }
 
-export const STRINGS = ['idle', 'busy', 'Busy', 'a%b', "it's", 'größe', '😀', ' ', '10', '9'];
+export const STRINGS = [
+  'idle',
+  'busy',
+  'Busy',
+  'a%b',
+  "it's",
+  'größe',
+  '😀',
+  ' ',
+  '10',
+  '9',
+  'https://a.example/x?q=idle',
+  '{"a": "idle", "n": 10}',
+];
 export const HUGE_DOUBLES = [
   '1.7976931348623157e308',
   '-1e308',

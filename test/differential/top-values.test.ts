@@ -47,7 +47,8 @@ test.each(['d', 'huge', 'n', 'big', 'ts'].map((key, at) => [key, at] as const))(
 
 test.each([
   ['SELECT s FROM iot.hot WHERE b ORDER BY d DESC LIMIT 5', true],
-  ["SELECT s FROM iot.hot WHERE regexp_like(s, 'a') ORDER BY d DESC LIMIT 5", false],
+  ["SELECT s FROM iot.hot WHERE regexp_like(s, 'a') ORDER BY d DESC LIMIT 5", true],
+  ['SELECT s FROM iot.hot WHERE length(s) > 1 ORDER BY d DESC LIMIT 5', false],
   ['SELECT DISTINCT d FROM iot.hot ORDER BY d DESC LIMIT 5', false],
   ['SELECT d FROM iot.hot ORDER BY s DESC LIMIT 5', false],
   ['/*+ NO_FAST_PATHS(top_in_memory) */ SELECT s FROM iot.hot ORDER BY d DESC LIMIT 5', false],

@@ -1,6 +1,6 @@
 /**
  * Follows a table with unique strings through seals, mutations, a rename and a restart. Its objects
- * have Bloom filters and columns that are never cached, and a stale filter would hide rows.
+ * have Bloom filters and large columns, and a stale filter would hide rows.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';

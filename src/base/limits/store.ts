@@ -44,8 +44,13 @@ export const TILE_WAITING_WRITES_MAX = 1024;
 export const OBJECT_BYTES_MAX = 256 * 1024 * 1024;
 /** Memory for the series of an object that is decoded: about 30,000 with ten short dimensions. */
 export const DECODED_KEY_BYTES_MAX = 32 * 1024 * 1024;
-/** Distinct strings in the measures of an object that are decoded. They take five times as much. */
-export const DECODED_TEXT_BYTES_MAX = 2 * 1024 * 1024;
+/** Distinct strings in the measures of an object that are decoded whatever the memory limit. */
+export const SMALL_TEXT_BYTES_MAX = 2 * 1024 * 1024;
+/**
+ * Share of a query worker's memory that the further strings of a decoded object may amount to. They
+ * take four times their size meanwhile.
+ */
+export const DECODED_TEXT_SHARE_MAX = 1 / 8;
 /**
  * Values of a dimension, or measure names, that the tile index lists for an object. This is enough
  * for regions, kinds and states, by which dashboards select. Hosts are found by the statistics in

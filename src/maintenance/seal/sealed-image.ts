@@ -36,7 +36,8 @@ export function decodingSink(
   if (!isDecodable(contents, [])) return undefined;
   const measures = layout
     .flatMap(({ holds }) => (holds.kind === 'measure' ? holds : []))
-    .filter(({ columnId: id }) => contents.columns.includes(id) && isDecodable(contents, [{ id }]));
+    .filter(({ columnId: id }) => contents.columns.includes(id))
+    .filter(({ columnId: id, type }) => isDecodable(contents, [{ id, type }]));
   const ids = new Set(measures.map(({ columnId }) => columnId));
   const columns = measures.map(({ columnId: id, type }) => ({ id, type }));
   const stringBytes = sumOf(measures, (held) =>

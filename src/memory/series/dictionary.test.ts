@@ -4,8 +4,7 @@ import { SharedArena } from '../chunks/arena.ts';
 import { Dictionary, DictionaryReader } from './dictionary.ts';
 
 function readerOf(arena: SharedArena, dictionary: Dictionary): DictionaryReader {
-  const { directory, size } = dictionary;
-  return new DictionaryReader(arena.slabs, { directory, size });
+  return new DictionaryReader(arena.slabs, dictionary.root());
 }
 
 describe('the dictionary', () => {
@@ -26,6 +25,35 @@ describe('the dictionary', () => {
       }),
       { numRuns: 20 },
     );
+  });
+
+  it('gives a string the same code whether it comes as bytes or not', () => {
+    const dictionary = new Dictionary(new SharedArena());
+    const ascii = fc.string({ minLength: 36, maxLength: 44 });
+    fc.assert(
+      fc.property(fc.oneof(ascii, fc.string({ unit: 'grapheme', maxLength: 50 })), (text) => {
+        const bytes = Buffer.from(`<${text}>`);
+        const code = dictionary.internUtf8({ bytes, from: 1, length: bytes.length - 2 });
+        expect(dictionary.codeOf(text)).toBe(code);
+      }),
+    );
+  });
+
+  it('stores the strings of each column together, and lists only codes that exist', () => {
+    const arena = new SharedArena();
+    const dictionary = new Dictionary(arena);
+    const texts = Array.from({ length: 9000 }, (_, at) => `${at % 3}/${at}`);
+    const codes = texts.map((text, at) => dictionary.intern(text, at % 3));
+    expect(texts.map((text) => dictionary.codeOf(text))).toEqual(codes);
+    const reader = readerOf(arena, dictionary);
+    const pages: string[][] = [];
+    for (let number = 0; number < reader.size; number += 256) {
+      const { from, until } = reader.pageOf(number);
+      pages.push(Array.from({ length: until - from }, (_, at) => reader.text(from + at)));
+    }
+    expect(pages.flat().sort()).toEqual(texts.toSorted());
+    const mixed = pages.filter((page) => new Set(page.map((text) => text[0])).size > 1);
+    expect(mixed).toHaveLength(3);
   });
 
   it('holds many strings across many pages and blocks', () => {

@@ -1,9 +1,10 @@
 /**
  * The string dictionary of one tile: dimension values, measure names and varchar measures.
  *
- * Codes are 0, 1, 2 … in order of appearance. A string keeps its code and its address for the
- * lifetime of the tile. It is stored once, as UTF-8 in shared memory (intern-table.ts), and no
- * JavaScript string is retained.
+ * A string keeps its code and its address for the lifetime of the tile. It is stored once, as UTF-8
+ * in shared memory (intern-table.ts), and no JavaScript string is retained. Codes are 0, 1, 2 … in
+ * order of appearance, except that a column with many distinct strings gets its own pages of codes.
+ * A scan of that column then does not touch the memory of the other columns' strings.
  *
  * Only the writer can look up the code of a string. Strings are never removed, so a tile with a
  * high-cardinality varchar measure grows until it is dropped.
@@ -13,10 +14,14 @@ import { hash32Range } from '../../base/hash.ts';
 import type { Utf8Span } from '../../base/utf8-span.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import type { Address, Slabs } from '../chunks/slabs.ts';
-import { InternCursor, InternTable } from './intern-table.ts';
+import type { SnapshotDescriptor } from '../contract.ts';
+import { InternCursor, InternTable, PAGE_SHIFT } from './intern-table.ts';
 
 /** Shorter ASCII strings are encoded faster by a loop than by a call into Node.js. */
 const LOOP_CHARS_MAX = 40;
+
+/** A column gets its own pages once it has added this many strings. */
+const SHARED_STRINGS_MAX = 256;
 
 /** Holds the UTF-8 and the hash of one string at a time. */
 class StringEncoder {
@@ -25,32 +30,63 @@ class StringEncoder {
   hash = 0;
   #buffer = Buffer.from(this.bytes.buffer);
 
-  /** Equal strings take the same path, so the two paths may use different hash functions. */
   encode(text: string): void {
     if (text.length <= LOOP_CHARS_MAX && this.#encodeAscii(text)) return;
-    if (text.length * 3 > this.bytes.length) {
-      this.bytes = new Uint8Array(text.length * 3);
-      this.#buffer = Buffer.from(this.bytes.buffer);
-    }
+    this.#reserve(text.length * 3);
     this.length = this.#buffer.write(text);
     this.hash = hash32Range(this.bytes, 0, this.length) | 0;
   }
 
-  /** Returns false if the string is not ASCII. The hash is FNV-1a with a final mix. */
+  /** Has the same effect as encode() for the string with these bytes. */
+  copy({ bytes, from, length }: Utf8Span): void {
+    this.#reserve(length);
+    const own = this.bytes;
+    this.length = length;
+    if (length > LOOP_CHARS_MAX) own.set(bytes.subarray(from, from + length));
+    else {
+      let hash = FNV_OFFSET;
+      let allBits = 0;
+      for (let i = 0; i < length; i++) {
+        const byte = bytes[from + i]!;
+        own[i] = byte;
+        allBits |= byte;
+        hash = Math.imul(hash ^ byte, FNV_PRIME);
+      }
+      this.hash = mixed(hash);
+      if (allBits < 0x80) return;
+    }
+    this.hash = hash32Range(own, 0, length) | 0;
+  }
+
+  /** Returns false if the string is not ASCII. */
   #encodeAscii(text: string): boolean {
     const { bytes } = this;
-    let hash = 0x811c_9dc5 | 0;
+    let hash = FNV_OFFSET;
     for (let i = 0; i < text.length; i++) {
       const char = text.charCodeAt(i);
       if (char >= 0x80) return false;
       bytes[i] = char;
-      hash = Math.imul(hash ^ char, 0x0100_0193);
+      hash = Math.imul(hash ^ char, FNV_PRIME);
     }
-    hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
-    this.hash = hash ^ (hash >>> 15);
+    this.hash = mixed(hash);
     this.length = text.length;
     return true;
   }
+
+  #reserve(bytes: number): void {
+    if (bytes <= this.bytes.length) return;
+    this.bytes = new Uint8Array(bytes);
+    this.#buffer = Buffer.from(this.bytes.buffer);
+  }
+}
+
+/** Short ASCII strings are hashed while they are copied, by FNV-1a with a final mix. */
+const FNV_OFFSET = 0x811c_9dc5 | 0;
+const FNV_PRIME = 0x0100_0193;
+
+function mixed(hash: number): number {
+  const product = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+  return product ^ (product >>> 15);
 }
 
 /** The string that is being looked up. */
@@ -60,6 +96,8 @@ export class Dictionary {
   readonly #slabs: Slabs;
   readonly #strings: InternTable;
   readonly #cursor: InternCursor;
+  /** The number of strings that each column has added to the shared pages. */
+  readonly #sharedCounts = new Map<number, number>();
 
   constructor(memory: IndexMemory) {
     this.#slabs = memory.slabs;
@@ -86,11 +124,36 @@ export class Dictionary {
     return textAt(this.#slabs, this.#cursor);
   }
 
-  intern(text: string): number {
+  /** The current strings, for a snapshot. */
+  root(): SnapshotDescriptor['dictionary'] {
+    const { directory, size } = this;
+    const gaps = this.#strings.gaps();
+    return gaps === undefined ? { directory, size } : { directory, size, gaps };
+  }
+
+  intern(text: string, columnId?: number): number {
     STRING.encode(text);
+    return this.#internEncoded(columnId);
+  }
+
+  /** The bytes must be valid UTF-8. */
+  internUtf8(text: Utf8Span): number {
+    STRING.copy(text);
+    return this.#internEncoded(undefined);
+  }
+
+  #internEncoded(columnId: number | undefined): number {
     const { bytes, length, hash } = STRING;
     const code = this.#strings.find(bytes, length, hash);
-    return code >= 0 ? code : this.#strings.add(bytes, length, hash);
+    return code >= 0 ? code : this.#strings.add(bytes, length, hash, this.#groupOf(columnId));
+  }
+
+  #groupOf(columnId: number | undefined): number | undefined {
+    if (columnId === undefined) return undefined;
+    const count = this.#sharedCounts.get(columnId) ?? 0;
+    if (count === SHARED_STRINGS_MAX) return columnId;
+    this.#sharedCounts.set(columnId, count + 1);
+    return undefined;
   }
 
   retireAll(): void {
@@ -102,18 +165,32 @@ const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** A tile's dictionary as of a snapshot. It works on any thread. */
 export class DictionaryReader {
-  /** Number of strings; all codes are below it. */
+  /** All codes are below this. Not all lower numbers are codes: see pageOf(). */
   readonly size: number;
+  readonly knownCodes: ReadonlyMap<string, number> | undefined;
   readonly #slabs: Slabs;
   readonly #directory: Address;
+  readonly #gaps: readonly number[] | undefined;
   readonly #cursor: InternCursor;
   readonly #span = { bytes: NO_BYTES, from: 0, length: 0 };
 
-  constructor(slabs: Slabs, root: { readonly directory: Address; readonly size: number }) {
+  constructor(slabs: Slabs, root: SnapshotDescriptor['dictionary']) {
+    this.knownCodes = root.knownCodes;
+    this.#gaps = root.gaps;
     this.#slabs = slabs;
     this.#directory = root.directory;
     this.#cursor = new InternCursor(slabs);
     this.size = root.size;
+  }
+
+  /** Returns the codes of the page that contains a number. Their strings are adjacent in memory. */
+  pageOf(number: number): { readonly from: number; readonly until: number } {
+    const page = number >>> PAGE_SHIFT;
+    const gap = this.#gaps?.find((id) => id >>> PAGE_SHIFT === page);
+    return {
+      from: page << PAGE_SHIFT,
+      until: gap ?? Math.min(this.size, (page + 1) << PAGE_SHIFT),
+    };
   }
 
   /** The UTF-8 bytes of a string, as a view of shared memory. */

@@ -1,5 +1,5 @@
 /**
- * Gives each distinct byte string a dense id, and stores it once, in shared memory. The dictionary
+ * Gives each distinct byte string an id, and stores it once, in shared memory. The dictionary
  * and the series table of a tile are both built on it.
  *
  *   directory ──► page of 256 entries ──► block of strings
@@ -10,6 +10,9 @@
  * Strings and pages never move. A full directory is replaced by a larger one and retired, so a
  * reader keeps the directory's address as of its snapshot, and reads only the ids that existed
  * then. Strings are packed without gaps, so they are aligned if all their lengths are.
+ *
+ * Ids are 0, 1, 2 … unless strings are added in several groups. Each group fills its own pages and
+ * blocks, so that a reader of one group touches little memory. The last page of a group has a gap.
  *
  * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 10 to
  * 16 bytes per string. It grows incrementally, so that no write has to rehash millions of strings.
@@ -22,13 +25,13 @@ const BLOCK_BYTES_MIN = 1024;
 const BLOCK_DOUBLINGS_MAX = 6;
 const OFFSET_BITS = 6;
 const OFFSET_MASK = UNIT_BYTES - 1;
-const PAGE_SHIFT = 8;
+export const PAGE_SHIFT = 8;
 const PAGE_MASK = (1 << PAGE_SHIFT) - 1;
 const PAGE_BYTES = 8 << PAGE_SHIFT;
 const DIRECTORY_PAGES_MIN = 16;
 const SLOTS_MIN = 32;
-/** Ids that each lookup and each addition move to the larger hash table while it grows. */
-const REHASH_STEP = 4;
+/** Slots that each lookup and each addition move to the larger hash table while it grows. */
+const REHASH_STEP = 6;
 /** Heap memory for the address and the size of a block. */
 const BLOCK_RECORD_BYTES = 24;
 const NO_INTS = new Int32Array(0);
@@ -61,9 +64,25 @@ export class InternCursor {
 /** Copying or comparing fewer bytes than this is faster in a loop than through a view. */
 const LOOP_BYTES_MAX = 96;
 
+/** Where the next string of a group goes. */
+class Group {
+  /** A multiple of the page size if the group needs a new page. */
+  nextId = 0;
+  page: Address = 0;
+  blocks = 0;
+  /** The current block of strings, its size, and the bytes of it that are in use. */
+  block: Address = 0;
+  blockBytes = 0;
+  filledBytes = 0;
+}
+
 export class InternTable {
-  /** Number of strings; all ids are below it. */
+  /** One more than the highest id. */
   size = 0;
+  #count = 0;
+  #pages = 0;
+  readonly #shared = new Group();
+  #groups: Map<number, Group> | undefined;
   /** The address from which readers start; 0 while the table is empty. */
   directory: Address = 0;
   readonly #memory: IndexMemory;
@@ -71,18 +90,12 @@ export class InternTable {
   #directoryPages = 0;
   /** The address and the size of each page and each block of strings. */
   #blocks: number[] = [];
-  #page: Address = 0;
-  #stringBlocks = 0;
-  /** The current block of strings, its size, and the bytes of it that are in use. */
-  #block: Address = 0;
-  #blockBytes = 0;
-  #filledBytes = 0;
   #hashes = NO_INTS;
   /** Open addressing, at most three quarters full. A slot holds id + 1. */
   #slots = NO_INTS;
   /** The previous hash table. It is needed until no id is left to rehash. */
   #oldSlots = NO_INTS;
-  /** Ids below this one are only in the previous table. */
+  /** The ids in the previous table's slots below this one are not yet in the current table. */
   #unmoved = 0;
 
   constructor(memory: IndexMemory) {
@@ -107,30 +120,48 @@ export class InternTable {
   }
 
   /** Adds a string that `find()` has not found, and returns its id. */
-  add(bytes: Uint8Array, length: number, hash: number): number {
-    const id = this.size;
-    if ((id & PAGE_MASK) === 0) this.#addPage(id >>> PAGE_SHIFT);
-    if (this.#filledBytes + length >= this.#blockBytes) this.#addStringBlock(length + 1);
+  add(bytes: Uint8Array, length: number, hash: number, groupKey?: number): number {
+    const group = groupKey === undefined ? this.#shared : this.#groupOf(groupKey);
+    if ((group.nextId & PAGE_MASK) === 0) this.#addPage(group);
+    if (group.filledBytes + length >= group.blockBytes) this.#addStringBlock(group, length + 1);
+    const id = group.nextId++;
     const { i32, u8 } = this.#memory.slabs;
-    const slab = u8[slabOf(this.#block)]!;
-    const from = byteOf(this.#block) + this.#filledBytes;
+    const slab = u8[slabOf(group.block)]!;
+    const from = byteOf(group.block) + group.filledBytes;
     if (length > LOOP_BYTES_MAX) slab.set(bytes.subarray(0, length), from);
     else for (let i = 0; i < length; i++) slab[from + i] = bytes[i]!;
-    const entries = i32[slabOf(this.#page)]!;
-    const at = (byteOf(this.#page) >>> 2) + (id & PAGE_MASK) * 2;
-    entries[at] = this.#block + (this.#filledBytes >>> OFFSET_BITS);
+    const entries = i32[slabOf(group.page)]!;
+    const at = (byteOf(group.page) >>> 2) + (id & PAGE_MASK) * 2;
+    entries[at] = group.block + (group.filledBytes >>> OFFSET_BITS);
     entries[at + 1] = (length << OFFSET_BITS) | (from & OFFSET_MASK);
-    this.#filledBytes += length;
+    group.filledBytes += length;
 
-    if (id === this.#hashes.length) {
+    if (id >= this.#hashes.length) {
       this.#hashes = resized(this.#memory, this.#hashes, grownLength(id));
     }
     if (this.#unmoved > 0) this.#rehashSome();
-    if (id * 4 >= this.#slots.length * 3) this.#growSlots();
+    if (this.#count++ * 4 >= this.#slots.length * 3) this.#growSlots();
     this.#hashes[id] = hash;
     this.#occupy(id);
-    this.size = id + 1;
+    this.size = Math.max(this.size, id + 1);
     return id;
+  }
+
+  /** Returns the first id of each gap, or undefined if there is only one group. */
+  gaps(): readonly number[] | undefined {
+    if (this.#groups === undefined) return undefined;
+    const nextIds = [this.#shared, ...this.#groups.values()].map(({ nextId }) => nextId);
+    return nextIds.filter((id) => (id & PAGE_MASK) !== 0);
+  }
+
+  #groupOf(key: number): Group {
+    this.#groups ??= new Map();
+    let group = this.#groups.get(key);
+    if (group === undefined) {
+      group = new Group();
+      this.#groups.set(key, group);
+    }
+    return group;
   }
 
   /** Retires all blocks. The table then finds nothing, and must not be added to. */
@@ -173,31 +204,36 @@ export class InternTable {
 
   #growSlots(): void {
     this.#oldSlots = this.#slots;
-    this.#unmoved = this.size;
+    this.#unmoved = this.#oldSlots.length;
     this.#slots = new Int32Array(Math.max(SLOTS_MIN, this.#slots.length * 2));
     this.#memory.charge(this.#slots.byteLength);
   }
 
   #rehashSome(): void {
     const end = Math.max(0, this.#unmoved - REHASH_STEP);
-    while (this.#unmoved > end) this.#occupy(--this.#unmoved);
+    while (this.#unmoved > end) {
+      const id = this.#oldSlots[--this.#unmoved]! - 1;
+      if (id >= 0) this.#occupy(id);
+    }
     if (end > 0) return;
     this.#memory.charge(-this.#oldSlots.byteLength);
     this.#oldSlots = NO_INTS;
   }
 
-  #addStringBlock(bytesMin: number): void {
-    const doublings = Math.min(this.#stringBlocks++, BLOCK_DOUBLINGS_MAX);
-    this.#blockBytes = Math.max(BLOCK_BYTES_MIN << doublings, bytesMin);
-    this.#block = this.#allocate(this.#blockBytes);
-    this.#filledBytes = 0;
+  #addStringBlock(group: Group, bytesMin: number): void {
+    const doublings = Math.min(group.blocks++, BLOCK_DOUBLINGS_MAX);
+    group.blockBytes = Math.max(BLOCK_BYTES_MIN << doublings, bytesMin);
+    group.block = this.#allocate(group.blockBytes);
+    group.filledBytes = 0;
   }
 
-  #addPage(page: number): void {
+  #addPage(group: Group): void {
+    const page = this.#pages++;
     if (page === this.#directoryPages) this.#growDirectory();
-    this.#page = this.#allocate(PAGE_BYTES);
+    group.page = this.#allocate(PAGE_BYTES);
+    group.nextId = page << PAGE_SHIFT;
     const ints = this.#memory.slabs.i32[slabOf(this.directory)]!;
-    ints[(byteOf(this.directory) >>> 2) + page] = this.#page;
+    ints[(byteOf(this.directory) >>> 2) + page] = group.page;
   }
 
   #growDirectory(): void {

@@ -126,10 +126,15 @@ function describe(
     slices: collector.takeSlices(),
     layouts: tile.layouts.root(),
     directories: tile.series.directories(),
-    dictionary: { directory: tile.dictionary.directory, size: tile.dictionary.size },
+    dictionary: tile.dictionary.root(),
     statistics,
   };
-  return { descriptor, statistics, columns: () => tile.layouts.columnIds() };
+  return {
+    descriptor,
+    statistics,
+    columns: () => tile.layouts.columnIds(),
+    codeOf: (text) => (tile.isDropped ? undefined : (tile.dictionary.codeOf(text) ?? -1)),
+  };
 }
 
 /**

@@ -146,7 +146,8 @@ export class HotTile {
   #internTexts(entry: Entry, codes: Int32Array, shape: Shape, firstCell: number): void {
     for (const offset of shape.textCells) {
       const text = entry.cells[(firstCell + offset) * 2]!;
-      if (codes[text]! < 0) codes[text] = this.dictionary.intern(entry.texts[text]!);
+      if (codes[text]! >= 0) continue;
+      codes[text] = this.dictionary.intern(entry.texts[text]!, shape.columns[offset]!.id);
     }
   }
 }

@@ -11,7 +11,7 @@
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { ALL_TIMES } from '../../base/types.ts';
-import type { VectorView } from '../../engine/api.ts';
+import type { EncodedTexts, VectorView } from '../../engine/api.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import { type Block, setNull } from '../chunks/block.ts';
 import { halvesOf } from '../chunks/halves.ts';
@@ -84,6 +84,8 @@ export class SealedTile {
   readonly #layout: ChunkLayout;
   readonly #pendingChunks: PendingChunk[] = [];
   readonly #progress = new Map<SealedColumn, Progress>();
+  /** The tile's codes for the strings of the latest vector, or -1 until a row has them. */
+  #interned: { readonly encoded: EncodedTexts; readonly codes: Int32Array } | undefined;
 
   /** `bytes` is the estimated size of the rows. Pass it if the tile is short-lived. */
   constructor(
@@ -212,8 +214,20 @@ export class SealedTile {
     row: number,
     rows: number,
   ): void {
+    const { dictionary } = this.#tile;
+    const { encoded } = vector;
+    if (encoded !== undefined && encoded !== this.#interned?.encoded) {
+      this.#interned = { encoded, codes: new Int32Array(encoded.count).fill(-1) };
+    }
+    const known = this.#interned?.codes;
     for (let i = 0; i < rows; i++) {
-      codes[i] = vector.isNull(row + i) ? 0 : this.#tile.dictionary.intern(vector.text(row + i));
+      if (vector.isNull(row + i)) codes[i] = 0;
+      else if (encoded === undefined) codes[i] = dictionary.intern(vector.text(row + i));
+      else {
+        const index = encoded.indexes[row + i]!;
+        if (!(known![index]! >= 0)) known![index] = dictionary.internUtf8(encoded.utf8(index));
+        codes[i] = known![index]!;
+      }
     }
   }
 }

@@ -17,10 +17,10 @@ import { type Block, type BlockMemory, codesOf, copyRows, isNull } from '../chun
 import type { ChunkLayout } from '../chunks/layout.ts';
 import { type Address, addressOf, SLAB_UNITS, UNIT_BYTES } from '../chunks/slabs.ts';
 import type { TileImage } from '../contract.ts';
-import type { DictionaryReader } from '../series/dictionary.ts';
 import type { TileReader } from '../snapshot/tile-reader.ts';
 import { HotTile } from './hot-tile.ts';
 import { ImageLayouts, unpackLayouts } from './image-layouts.ts';
+import { addTexts, packTexts, Texts } from './image-texts.ts';
 
 const CHUNK_INTS = 4;
 
@@ -58,15 +58,14 @@ export function imageOf(reader: TileReader, columns?: ReadonlySet<number>): Tile
  */
 export function wholeImageOf(reader: TileReader): TileImage {
   const { generation, table, statistics } = reader.descriptor;
-  const texts = new Texts(reader.dictionary);
-  for (let code = 0; code < reader.dictionary.size; code++) texts.numberOf(code);
+  const sameCodes = { numberOf: (code: number) => code };
   const layouts = new ImageLayouts();
   const series: number[] = [];
   const chunks = new Int32Array(reader.sliceCount * CHUNK_INTS);
   let last = -1;
   for (let slice = 0; slice < reader.sliceCount; slice++) {
     const id = reader.seriesOf(slice);
-    if (id !== last) series.push(...seriesInts(reader, id, texts));
+    if (id !== last) series.push(...seriesInts(reader, id, sameCodes));
     last = id;
     const { address, capacity, layout } = reader.blockOf(slice);
     const rows = reader.rowUntil(slice);
@@ -79,7 +78,8 @@ export function wholeImageOf(reader: TileReader): TileImage {
     statistics,
     chunks,
     series: Int32Array.from(series),
-    texts: texts.all,
+    texts: [],
+    packedTexts: packTexts(reader),
     layouts: layouts.packed(),
     slabs: reader.slabs.i32,
   };
@@ -91,7 +91,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
  */
 export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotTile> {
   const tile = new HotTile(arena, image);
-  for (const text of image.texts) tile.dictionary.intern(text);
+  await addTexts(tile.dictionary, image);
   addSeries(tile, image.series);
   const memory = memoryOf(image.slabs);
   const layouts = unpackLayouts(image.layouts);
@@ -189,7 +189,11 @@ function renumber(
   }
 }
 
-function seriesInts(reader: TileReader, series: number, texts: Texts): readonly number[] {
+function seriesInts(
+  reader: TileReader,
+  series: number,
+  texts: Pick<Texts, 'numberOf'>,
+): readonly number[] {
   const dimensions: number[] = [];
   reader.forEachDimension(series, (id, code) => dimensions.push(id, texts.numberOf(code)));
   return [texts.numberOf(reader.measureCode(series)), dimensions.length / 2, ...dimensions];
@@ -208,24 +212,5 @@ function addSeries(tile: HotTile, series: Int32Array): void {
     }
     const coded = { measureCode, dimensionIds, dimensionCodes };
     tile.series.resolveCoded(coded, { high: 0, low: 0 });
-  }
-}
-
-/** The strings that the rows use, numbered in order of appearance. */
-class Texts {
-  readonly all: string[] = [];
-  readonly #dictionary: DictionaryReader;
-  readonly #numbers = new Map<number, number>();
-
-  constructor(dictionary: DictionaryReader) {
-    this.#dictionary = dictionary;
-  }
-
-  numberOf(code: number): number {
-    const existing = this.#numbers.get(code);
-    if (existing !== undefined) return existing;
-    const number = this.all.push(this.#dictionary.text(code)) - 1;
-    this.#numbers.set(code, number);
-    return number;
   }
 }

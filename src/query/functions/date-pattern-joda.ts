@@ -7,6 +7,7 @@
  * are one.
  */
 import { assert } from '../../base/assert.ts';
+import { withPatternCache } from '../../base/text/pattern-cache.ts';
 import { timeZone } from '../../formats/api.ts';
 import {
   calendarName,
@@ -20,7 +21,6 @@ import {
   numberElement,
 } from './date-pattern.ts';
 import { offsetSeconds } from './parse-time.ts';
-import { withPatternCache } from './pattern-cache.ts';
 
 /** Abbreviations of time zones from RFC 822 and daily use, in seconds east of Greenwich. */
 const ZONES: Readonly<Record<string, number>> = {

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { describe, expect, it } from 'vitest';
-import { REGEXP_V8_FLAGS, translateJavaRegexp } from './java-regexp.ts';
+import { REGEXP_V8_FLAGS, translateJavaRegexp } from '../../base/text/java-regexp.ts';
 
 function matches(pattern: string, text: string): readonly string[] {
   const expression = translateJavaRegexp(pattern).expressionFor(text);

@@ -1,51 +1,22 @@
-/**
- * JSON functions over text. Paths have the simple forms that Trino's json_extract takes:
- *
- *     $   .name   [0]   ["name"]
- *
- * Text that is not JSON gives NULL, except in json_parse, which fails.
- */
+/** JSON functions over text. Text that is not JSON gives NULL, except in json_parse, which fails. */
 
-import { type JsonBuilder, readJsonAs } from '../../base/json-reader.ts';
+import {
+  isScalar,
+  itemsOf,
+  type Json,
+  membersOf,
+  parsed,
+  readJson,
+  readPath,
+  scalarAt,
+  scalarText,
+  valueAt,
+} from '../../base/text/json-value.ts';
+import { withPatternCache } from '../../base/text/pattern-cache.ts';
 import { defineFunctions } from './define-functions.ts';
 import { formatDouble } from './format-double.ts';
 
-type Step = string | number;
-
-function readPath(path: string): readonly Step[] {
-  const bad = () => new Error(`Invalid JSON path: '${path}'`);
-  if (!path.startsWith('$')) throw bad();
-  const form = /\.(\w[\w:-]*)|\[(\d+)\]|\["((?:[^"\\]|\\.)*)"\]|\['((?:[^'\\]|\\.)*)'\]/y;
-  const steps: Step[] = [];
-  for (let at = 1; at < path.length; at = form.lastIndex) {
-    form.lastIndex = at;
-    const found = form.exec(path);
-    if (found === null) throw bad();
-    const quoted = found[3] ?? found[4];
-    if (found[2] !== undefined) steps.push(Number(found[2]));
-    else steps.push(found[1] ?? quoted?.replace(/\\(.)/g, '$1') ?? '');
-  }
-  return steps;
-}
-
-function parsed(text: string): Json | undefined {
-  try {
-    return readJson(text);
-  } catch {
-    // The text is not JSON, for which the functions return NULL.
-    return undefined;
-  }
-}
-
-function atPath(text: string, path: string): Json | undefined {
-  const steps = readPath(path);
-  let value = parsed(text);
-  for (const step of steps) {
-    const items = itemsOf(value);
-    value = items === undefined ? membersOf(value)?.get(String(step)) : items[Number(step)];
-  }
-  return value;
-}
+const stepsOf = withPatternCache(readPath);
 
 function size(value: Json | undefined): bigint | null {
   if (value === undefined) return null;
@@ -64,12 +35,12 @@ function arrayContains(text: string, needle: string): boolean | null {
 export const jsonFunctions = defineFunctions({
   'fn_json_parse(varchar) -> varchar': (text) => writeJson(sortMembers(readJson(text))),
   'fn_json_extract(varchar, varchar) -> varchar': (text, path) => {
-    const value = atPath(text, path);
+    const value = valueAt(text, stepsOf(path));
     return value === undefined ? null : writeJson(value);
   },
   'fn_json_extract_scalar(varchar, varchar) -> varchar': (text, path) =>
-    scalarText(atPath(text, path)),
-  'fn_json_size(varchar, varchar) -> bigint': (text, path) => size(atPath(text, path)),
+    scalarAt(text, stepsOf(path)),
+  'fn_json_size(varchar, varchar) -> bigint': (text, path) => size(valueAt(text, stepsOf(path))),
   'fn_json_array_length(varchar) -> bigint': (text) => {
     const items = itemsOf(parsed(text));
     return items === undefined ? null : BigInt(items.length);
@@ -170,55 +141,7 @@ export const jsonCastFunctions = defineFunctions({
   'fn_json_double(varchar) -> double': (text) => castScalar(text, 'double', readDouble),
 });
 
-/**
- * A JSON value that keeps numbers as they are written, and is written again without blanks. Keys
- * keep their order unless they are sorted. If a key occurs again, its last value counts. Numbers
- * with a point or an exponent are written as doubles are, so that 1.50 and 1.5 are equal.
- *
- * `JSON.parse` would round integers beyond 2^53.
- */
-type Json = null | boolean | string | { readonly digits: string } | Items | Members;
-type Items = { readonly items: readonly Json[] };
-type Members = { readonly members: ReadonlyMap<string, Json> };
-
-function parseFailure(text: string): Error {
-  return new Error(`Cannot convert value to JSON: '${text}'`);
-}
-
-const FORM: JsonBuilder<Json> = {
-  depthMax: 500,
-  scalar: (value) => value,
-  number: (digits) => ({ digits }),
-  array: (items) => ({ items }),
-  object: (members) => ({ members }),
-  invalid: parseFailure,
-  tooDeep: parseFailure,
-};
-
-function readJson(text: string): Json {
-  return readJsonAs(text, FORM);
-}
-
-function itemsOf(value: Json | undefined): Items['items'] | undefined {
-  return typeof value === 'object' && value !== null && 'items' in value ? value.items : undefined;
-}
-
-function membersOf(value: Json | undefined): Members['members'] | undefined {
-  return typeof value === 'object' && value !== null && 'members' in value
-    ? value.members
-    : undefined;
-}
-
-function isScalar(value: Json): boolean {
-  return itemsOf(value) === undefined && membersOf(value) === undefined;
-}
-
-/** The text of a value that is neither an array nor an object. JSON's null gives NULL. */
-function scalarText(value: Json | undefined): string | null {
-  if (typeof value !== 'object') return value === undefined ? null : String(value);
-  return value !== null && 'digits' in value ? value.digits : null;
-}
-
+/** Numbers with a point or an exponent are written as doubles are, so that 1.50 equals 1.5. */
 function numberText(digits: string): string {
   const isInteger = !/[.eE]/.test(digits);
   const value = Number(digits);

@@ -11,7 +11,11 @@
  * The translation relies on none of RE2's flags and shorthands: all classes are written out.
  */
 import { RE2_PATTERN_SIZE_MAX } from '../../base/limits/query.ts';
-import { escapedCharacter, LINE_TERMINATORS, PatternReader } from './java-regexp-class.ts';
+import {
+  escapedCharacter,
+  LINE_TERMINATORS,
+  PatternReader,
+} from '../../base/text/java-regexp-class.ts';
 
 export interface Re2Pattern {
   readonly source: string;

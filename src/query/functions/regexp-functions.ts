@@ -2,18 +2,17 @@
  * regexp_like, regexp_extract, regexp_extract_all, regexp_replace and regexp_split, with the
  * patterns of java-regexp.ts.
  */
+
+import {
+  expressionAtStart,
+  type JavaRegexp,
+  translateJavaRegexp,
+} from '../../base/text/java-regexp.ts';
+import { withPatternCache } from '../../base/text/pattern-cache.ts';
 import { defineFunctions } from './define-functions.ts';
-import { type JavaRegexp, translateJavaRegexp } from './java-regexp.ts';
-import { withPatternCache } from './pattern-cache.ts';
 import { readReplacement } from './regexp-replacement.ts';
 
 const compile = withPatternCache(translateJavaRegexp);
-
-function from(regexp: JavaRegexp, text: string): RegExp {
-  const expression = regexp.expressionFor(text);
-  expression.lastIndex = 0;
-  return expression;
-}
 
 /** Whether the offset is between the two halves of a surrogate pair, where nothing can match. */
 function splitsCharacter(text: string, at: number): boolean {
@@ -21,7 +20,7 @@ function splitsCharacter(text: string, at: number): boolean {
 }
 
 function matchesOf(regexp: JavaRegexp, text: string): readonly RegExpExecArray[] {
-  return [...text.matchAll(from(regexp, text))].filter(
+  return [...text.matchAll(expressionAtStart(regexp, text))].filter(
     (match) => match[0] !== '' || !splitsCharacter(text, match.index),
   );
 }
@@ -72,11 +71,11 @@ function split(text: string, pattern: string): readonly string[] {
 
 export const regexpFunctions = defineFunctions({
   'fn_regexp_like(varchar, varchar) -> boolean': (text, pattern) =>
-    from(compile(pattern), text).test(text),
+    expressionAtStart(compile(pattern), text).test(text),
   'fn_regexp_extract(varchar, varchar, bigint) -> varchar': (text, pattern, group) => {
     const regexp = compile(pattern);
     const number = checkGroup(regexp, group);
-    const match = from(regexp, text).exec(text);
+    const match = expressionAtStart(regexp, text).exec(text);
     return match && groupOf(match, number);
   },
   'fn_regexp_extract_all(varchar, varchar, bigint) -> varchar[]': extractAll,

@@ -1,5 +1,5 @@
 /** Parses the replacement argument of regexp_replace, which has Java's syntax. */
-import type { JavaRegexp } from './java-regexp.ts';
+import type { JavaRegexp } from '../../base/text/java-regexp.ts';
 
 type Groups = Pick<JavaRegexp, 'groupCount' | 'groupNames'>;
 

@@ -5,6 +5,7 @@
  */
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
 import { SEQUENCE_ENTRIES_MAX } from '../../base/limits/query.ts';
+import { withPatternCache } from '../../base/text/pattern-cache.ts';
 import {
   addMonthsToDays,
   checkedNanos,
@@ -34,7 +35,6 @@ import {
   parseTime,
   parseTimestamp,
 } from './parse-time.ts';
-import { withPatternCache } from './pattern-cache.ts';
 import { localTime, utcTime } from './zones.ts';
 
 const mysql = withPatternCache(mysqlPattern);

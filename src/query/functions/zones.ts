@@ -2,8 +2,8 @@
  * Time zone conversion. A timestamp has no zone: a converted one holds the zone's wall-clock time.
  */
 import { floorDiv } from '../../base/arithmetic.ts';
+import { withPatternCache } from '../../base/text/pattern-cache.ts';
 import { zoneNamed } from '../../formats/api.ts';
-import { withPatternCache } from './pattern-cache.ts';
 
 const SECOND = 1_000_000_000n;
 

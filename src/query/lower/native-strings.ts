@@ -9,14 +9,10 @@
 import { type FastPaths, noOtherFields } from '../../base/fast-paths.ts';
 import { VALUE_BYTES_UNCHECKED } from '../../base/limits/query.ts';
 import { quotedText, textLiteral } from '../../base/sql-quotes.ts';
+import { LINE_TERMINATORS } from '../../base/text/java-regexp-class.ts';
 import { isCheap } from '../analyse/functions/sql-text.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
-import {
-  LINE_TERMINATORS,
-  type Re2Pattern,
-  readReplacement,
-  translateToRe2,
-} from '../functions/api.ts';
+import { type Re2Pattern, readReplacement, translateToRe2 } from '../functions/api.ts';
 
 interface NativeCall {
   readonly text: string;
@@ -235,5 +231,5 @@ const LOWERINGS: ReadonlyMap<string, NativeLowering> = new Map([
   ['json_extract_scalar', jsonScalar],
 ]);
 
-/** The names of the functions that this fast path covers, for the reference. @public */
+/** The names of the functions that this fast path covers. */
 export const NATIVE_STRING_FUNCTIONS: readonly string[] = [...LOWERINGS.keys()];

@@ -38,6 +38,7 @@ import { aggregateText, directionText, windowText } from './calls.ts';
 import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
 import { asJoinCondition, holdsFailingConstant } from './guards.ts';
+import { ParsedColumns } from './parsed-columns.ts';
 import { passCondition, passesText } from './passes.ts';
 import {
   type Item,
@@ -62,6 +63,7 @@ const JOINS = { inner: 'JOIN', left: 'LEFT JOIN', right: 'RIGHT JOIN', full: 'FU
 
 export class RelationLowering {
   readonly #context: ExpressionContext;
+  readonly #parsed: ParsedColumns;
   #names = 0;
   /** The number of sub-queries and lateral joins around the current relation. */
   #depth = 0;
@@ -73,6 +75,7 @@ export class RelationLowering {
 
   constructor({ nowNanos, fastPaths }: PlanContext, passes?: PlannedPasses) {
     this.#passes = passes;
+    this.#parsed = new ParsedColumns(fastPaths);
     this.#context = {
       constants: { nowNanos },
       fastPaths,
@@ -134,6 +137,7 @@ export class RelationLowering {
       case 'with':
         return this.#with(relation);
       case 'filter': {
+        this.#parsed.noteCondition(relation.condition);
         const input = this.#fresh(this.#select(relation.input), isPlainStar);
         const { select, texts } = this.#texts(input, conjunctsOf(relation.condition));
         return { ...select, where: [...select.where, ...texts] };
@@ -145,7 +149,8 @@ export class RelationLowering {
         const input = this.#fresh(this.#select(relation.input), isPlainStar);
         const expressions = additions.map(({ expression }) => expression);
         const { select, texts } = this.#texts(input, expressions);
-        return { ...select, items: itemsOf(additions, texts) };
+        const once = texts.map((text, at) => this.#parsed.textOf(additions[at]!, text));
+        return { ...select, items: itemsOf(additions, once) };
       }
       case 'aggregate':
         return this.#aggregate(relation);

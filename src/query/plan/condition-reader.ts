@@ -5,27 +5,38 @@
  */
 
 import { likeMatcher } from '../../base/like-matcher.ts';
-import { narrowed, type SeriesFilter, type TextCondition, type TimeRange } from '../../scan/api.ts';
+import {
+  narrowed,
+  type RowFilter,
+  type SeriesFilter,
+  type TextCondition,
+  type TimeRange,
+} from '../../scan/api.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
+import { translateToRe2 } from '../functions/api.ts';
 import { fold, foldToNanos, foldToText } from './fold.ts';
 import { belongsToSeries, complete, type KernelInput } from './kernel-input.ts';
-import { type Compared, comparisonsIn, timesWhere } from './predicate.ts';
+import { type Compared, comparisonsIn, isMeasure, timesWhere } from './predicate.ts';
+import { type TextOperand, TextReader } from './text-reader.ts';
 
-interface TextFilter {
+const REGEXP_LIKE = 'regexp_like(varchar, varchar) -> boolean';
+
+interface TextFilter extends TextOperand {
   readonly kind: 'text';
-  readonly column: ColumnRef;
   readonly condition: TextCondition;
 }
 
 export class ConditionReader {
   readonly #input: KernelInput;
   readonly #constants: Constants;
+  readonly #texts: TextReader;
 
   constructor(input: KernelInput, constants: Constants) {
     this.#input = input;
     this.#constants = constants;
+    this.#texts = new TextReader(input, constants);
   }
 
   /** Returns the time range in which the condition is true, if it depends only on the time. */
@@ -65,19 +76,27 @@ export class ConditionReader {
   /** Returns the condition as a conjunction of string filters, if it consists only of those. */
   textFilters(condition: Expression): readonly TextFilter[] | undefined {
     if (condition.kind === 'in-list') return this.#inList(condition);
+    if (condition.kind === 'call') return this.#regexp(condition);
     if (condition.kind === 'operation' && condition.operator === 'like') {
       return this.#like(condition);
     }
     const filters = this.compared(condition)?.flatMap(
       ({ operator, value, constant }): readonly TextFilter[] => {
-        const column = this.#textColumn(value);
         const text = foldToText(constant, this.#constants);
-        if (column === undefined || text === undefined) return [];
-        return [{ kind: 'text', column, condition: { kind: 'compare', operator, text } }];
+        if (text === undefined) return [];
+        return this.#filters(value, { kind: 'compare', operator, text }) ?? [];
       },
     );
     const isComplete = filters?.length === (condition.kind === 'between' ? 2 : 1);
     return isComplete ? filters : undefined;
+  }
+
+  /** Returns the filter for `value IS NULL`, if the value is a function of a string measure. */
+  derivedIsNull(value: Expression): RowFilter<ColumnRef> | undefined {
+    const operand = this.#texts.operand(value);
+    if (operand?.functions === undefined) return undefined;
+    const ofResult = { kind: 'text', ...operand, condition: { kind: 'is-null' } } as const;
+    return { kind: 'or', operands: [{ kind: 'is-null', column: operand.column }, ofResult] };
   }
 
   /** Returns the condition as a conjunction of comparisons with constants, if it is one. */
@@ -100,24 +119,32 @@ export class ConditionReader {
     return isTime ? timesWhere(operator, nanos) : undefined;
   }
 
-  #textColumn(value: Expression): ColumnRef | undefined {
-    const column = this.#input.sourceOf(value);
-    return column?.type.kind === 'varchar' ? column : undefined;
+  #filters(value: Expression, condition: TextCondition): readonly TextFilter[] | undefined {
+    const operand = this.#texts.tested(value, condition);
+    return operand && [{ kind: 'text', ...operand, condition }];
   }
 
   #inList({ value, options }: ExpressionOf<'in-list'>): readonly TextFilter[] | undefined {
-    const column = this.#textColumn(value);
     const texts = options.flatMap((option) => foldToText(option, this.#constants) ?? []);
-    if (column === undefined || texts.length !== options.length) return undefined;
-    return [{ kind: 'text', column, condition: { kind: 'in', texts } }];
+    return texts.length === options.length
+      ? this.#filters(value, { kind: 'in', texts })
+      : undefined;
+  }
+
+  /** A pattern that RE2 accepts is valid, and can be matched in linear time. */
+  #regexp({ overload, arguments: args }: ExpressionOf<'call'>): readonly TextFilter[] | undefined {
+    const [value, source] = overload.id === REGEXP_LIKE ? args : [];
+    const pattern = source && foldToText(source, this.#constants);
+    if (value === undefined || pattern === undefined || !translateToRe2(pattern)) return undefined;
+    const filters = this.#filters(value, { kind: 'regexp', pattern });
+    return filters?.every(({ column }) => isMeasure(column)) ? filters : undefined;
   }
 
   /** An invalid escape is left to SQL, which raises the error. */
   #like({ operands }: ExpressionOf<'operation'>): readonly TextFilter[] | undefined {
     const [value, ...others] = operands;
-    const column = value && this.#textColumn(value);
     const [pattern, escaping] = others.map((each) => foldToText(each, this.#constants));
-    if (column === undefined || pattern === undefined) return undefined;
+    if (value === undefined || pattern === undefined) return undefined;
     if (others.length > 1 && escaping === undefined) return undefined;
     const like = escaping === undefined ? { pattern } : { pattern, escape: escaping };
     try {
@@ -125,7 +152,7 @@ export class ConditionReader {
     } catch {
       return undefined;
     }
-    return [{ kind: 'text', column, condition: { kind: 'like', ...like } }];
+    return this.#filters(value, { kind: 'like', ...like });
   }
 }
 

@@ -251,7 +251,8 @@ function distinctOf(
   error: Expression | undefined,
 ): Aggregate | undefined {
   if (column === undefined || column.kind === 'time') return undefined;
-  const isCounted = column.kind === 'computed' || belongsToSeries(column) || isOrdered(column);
+  const isCounted =
+    column.kind === 'computed' || column.type.kind === 'varchar' || isOrdered(column);
   const errorMax = error === undefined ? STANDARD_ERROR : numberOf(error);
   const isEnough = errorMax !== undefined && errorMax >= STANDARD_ERROR && errorMax <= 0.26;
   return isCounted && isEnough ? { kind: 'distinct', column } : undefined;

@@ -9,6 +9,7 @@ import {
   type RowValue,
   type ScanKernel,
   type SeriesFilter,
+  textsParsed,
 } from '../../scan/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
@@ -38,8 +39,16 @@ export function readFilters(
  */
 export function earlyFilters(input: KernelInput, context: PlanContext): Filters | undefined {
   const { filters } = convertedFilters(input, context, false);
-  const { seriesFilters, rowFilters } = filters;
-  return seriesFilters.length + rowFilters.length === 0 ? undefined : filters;
+  const rowFilters = filters.rowFilters.filter((filter) => !isCostlyAndUnselective(filter));
+  if (filters.seriesFilters.length + rowFilters.length === 0) return undefined;
+  return { ...filters, rowFilters };
+}
+
+/** Such a filter would evaluate its functions for nearly all rows that SQL then evaluates them for. */
+function isCostlyAndUnselective(filter: RowFilter<ColumnRef>): boolean {
+  if (filter.kind === 'not') return textsParsed(filter.operand) > 0;
+  if (filter.kind !== 'text' || filter.functions === undefined) return false;
+  return filter.condition.kind === 'compare' && filter.condition.operator === '<>';
 }
 
 function convertedFilters(input: KernelInput, context: PlanContext, mayFail: boolean) {
@@ -104,7 +113,9 @@ export class RowReader extends ValueReader<ColumnRef> {
       }
       case 'is-null': {
         const column = this.operand(condition.value);
-        return column && { kind: 'is-null', column };
+        return column
+          ? { kind: 'is-null', column }
+          : this.conditions.derivedIsNull(condition.value);
       }
       case 'column': {
         const column = this.#input.sourceOf(condition);

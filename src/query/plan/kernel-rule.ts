@@ -29,6 +29,7 @@ import { RowReader, readFilters } from './kernel-filter.ts';
 import { belongsToSeries, complete, KernelInput } from './kernel-input.ts';
 import type { PlanContext } from './plan-context.ts';
 import { isMeasure } from './predicate.ts';
+import { TextReader } from './text-reader.ts';
 import { LAG } from './value-reader.ts';
 
 const BIN = 'bin(timestamp, interval day to second) -> timestamp';
@@ -76,7 +77,7 @@ export function kernelOf(
   const kernelKeys = complete(
     keys.map((key) => {
       const expression = source.column(key);
-      return keyOf(expression, source, context) ?? valueKeyOf(expression, source, rows);
+      return keyOf(expression, source, context) ?? valueKeyOf(expression, source, rows, context);
     }),
   );
   const reader = new AggregateReader(source, rows);
@@ -151,10 +152,13 @@ function valueKeyOf(
   key: Expression,
   input: KernelInput,
   rows: RowReader,
+  context: PlanContext,
 ): KernelKey<ColumnRef> | undefined {
   const source = input.sourceOf(key);
   if (source !== undefined)
     return isMeasure(source) ? { kind: 'value', column: source } : undefined;
+  const text = new TextReader(input, context).operand(key);
+  if (text !== undefined) return { kind: 'value', ...text };
   const column = key.type.kind === 'integer' ? undefined : rows.computed(key);
   return column && { kind: 'value', column };
 }

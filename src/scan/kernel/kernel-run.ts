@@ -25,6 +25,7 @@ import { edgeColumn, halvesColumn, type ResultColumn, textResults } from './resu
 import { type OpenTile, SliceRows } from './rows/open-tile.ts';
 import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
+import { SharedDerivedTexts } from './rows/text-functions.ts';
 import {
   type KernelAggregate,
   type KernelKey,
@@ -85,9 +86,10 @@ export class KernelRun implements GroupBlocks {
     this.#slotKeys = new Int32Array(BINNED_INTS + Number(hasValues));
     const expected = Math.min(this.groupsExpected, BLOCK_SLOTS);
     this.slots = new GroupTable(this.#slotKeys.length, expected);
-    if (hasValues) this.#values = new ValueGroups(kernel, this.slots, this.#slotKeys);
+    const derived = new SharedDerivedTexts();
+    if (hasValues) this.#values = new ValueGroups(kernel, this.slots, this.#slotKeys, derived);
     this.#groups = new SeriesGroups(kernel, tiles);
-    this.#filters = new RowFilters(kernel);
+    this.#filters = new RowFilters(kernel, derived);
     if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
     this.#states = new States(kernel.aggregates, tiles);
     const bin = kernel.keys.find((key) => key.kind === 'bin');

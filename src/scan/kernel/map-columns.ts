@@ -2,6 +2,7 @@
  * Maps or counts the columns that a kernel references. In all types of scan-kernel.ts, these are
  * the non-computed values of the properties `column`, `x` and `partition`.
  */
+import { sumOf } from '../../base/arithmetic.ts';
 import type { ScanKernel } from './scan-kernel.ts';
 
 const OF_COLUMNS: ReadonlySet<string> = new Set(['column', 'x', 'partition']);
@@ -24,6 +25,13 @@ export function columnsRead<C>({
   const aggregated = count;
   mapped(rowFilters, '', () => count++);
   return { aggregated, filtered: count - aggregated };
+}
+
+/** Counts the filters and keys within a part of a kernel that parse or search strings. */
+export function textsParsed(node: unknown): number {
+  if (typeof node !== 'object' || node === null) return 0;
+  if ('functions' in node || ('kind' in node && node.kind === 'regexp')) return 1;
+  return sumOf(Object.values(node), textsParsed);
 }
 
 /** Returns a mapped copy of the kernel property `name`. String conditions reference no columns. */

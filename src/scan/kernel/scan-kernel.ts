@@ -28,7 +28,18 @@ export type KernelComparison = '=' | '<>' | '<' | '<=' | '>' | '>=';
 export type TextCondition =
   | { readonly kind: 'compare'; readonly operator: KernelComparison; readonly text: string }
   | { readonly kind: 'in'; readonly texts: readonly string[] }
-  | { readonly kind: 'like'; readonly pattern: string; readonly escape?: string };
+  | { readonly kind: 'like'; readonly pattern: string; readonly escape?: string }
+  /** Whether functions return NULL. Like the others, it is NULL where the column itself is. */
+  | { readonly kind: 'is-null' }
+  /** Searches for a Java pattern that can be matched in linear time. Only for measures. */
+  | { readonly kind: 'regexp'; readonly pattern: string };
+
+/** A function of a string that never fails. It is evaluated once for each dictionary entry. */
+export type TextFunction =
+  | { readonly name: `url_extract_${'protocol' | 'host' | 'path' | 'query' | 'fragment'}` }
+  | { readonly name: 'url_extract_parameter' | 'json_extract_scalar'; readonly argument: string }
+  /** Equals lower() as far as a comparison with ASCII characters can tell. */
+  | { readonly name: 'ascii_lower' };
 
 /**
  * A filter that is decided once for each series, in SQL's three-valued logic. `column` is a
@@ -97,7 +108,13 @@ export type RowFilter<C = KernelColumn> =
       readonly operator: KernelComparison;
       readonly columns: readonly [Computed<C>, Computed<C>];
     }
-  | { readonly kind: 'text'; readonly column: C; readonly condition: TextCondition }
+  /** The condition tests the result of applying `functions` to the column, in order. */
+  | {
+      readonly kind: 'text';
+      readonly column: C;
+      readonly condition: TextCondition;
+      readonly functions?: readonly TextFunction[];
+    }
   /** A boolean is true. */
   | { readonly kind: 'flag'; readonly column: C }
   | { readonly kind: 'is-null'; readonly column: Operand<C> }
@@ -112,7 +129,12 @@ export type KernelKey<C = KernelColumn> =
   /** The key is the start of the bin that holds the time. A kernel has one such key at most. */
   | { readonly kind: 'bin'; readonly nanos: bigint }
   /** `column` is a measure, or computed of each row. SQL is quicker for several such keys. */
-  | { readonly kind: 'value'; readonly column: Operand<C> };
+  | {
+      readonly kind: 'value';
+      readonly column: Operand<C>;
+      /** They are applied to a varchar measure, in order. */
+      readonly functions?: readonly TextFunction[];
+    };
 
 export function valueKeyOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
   return keys.find((key) => key.kind === 'value');
@@ -149,7 +171,7 @@ export type KernelAggregate<C = KernelColumn> =
       readonly at: number | readonly number[];
     }
   /**
-   * The number of distinct values: approximate for a double, bigint or timestamp, and exact for
+   * The number of distinct values: approximate for a measure that is not a boolean, and exact for
    * dimensions and measure_name.
    */
   | { readonly kind: 'distinct'; readonly column: Operand<C> };

@@ -2,13 +2,14 @@
  * Describes an object to the thread that decodes it, and estimates the memory that it takes once it
  * is decoded. Pure.
  */
+import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { TableId } from '../../base/brand.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore, ReadableObject, StoredFile } from '../../magnetic/api.ts';
 import type { LentMemory, TileImage } from '../../memory/api.ts';
-import type { TileObject } from '../../tiles/api.ts';
+import { SERIES_KEYS, type TileObject } from '../../tiles/api.ts';
 
 /** An object to decode into the layout of a hot tile, with the requested columns. */
 export interface CachedObject extends ReadableObject {
@@ -18,7 +19,14 @@ export interface CachedObject extends ReadableObject {
   /** The dimensions that the object has, with their series keys. */
   readonly dimensions: readonly { readonly id: number; readonly name: string }[];
   /** The requested measure columns that exist in the object. */
-  readonly columns: readonly { readonly id: number; readonly type: StoredType }[];
+  readonly columns: readonly CachedColumn[];
+}
+
+interface CachedColumn {
+  readonly id: number;
+  readonly type: StoredType;
+  /** The size of its distinct strings, if the column is large (magnetic/large-columns.ts). */
+  readonly textBytes?: number;
 }
 
 /** An object (`resident`) with its file, so that the file can be fetched and pinned locally. */
@@ -82,23 +90,54 @@ export function measuresOf({ schema }: TableEntry): CachedObject['columns'] {
   );
 }
 
-/** Returns the subset of `columns` that exists in the object. */
+/** Returns the subset of `columns` that exists in the object, with the sizes of large ones. */
 export function columnsIn(
-  object: TileObject,
+  object: Pick<TileObject, 'columns' | 'largeColumns'>,
   columns: CachedObject['columns'],
 ): CachedObject['columns'] {
-  return columns.filter(({ id }) => object.columns.includes(id));
-}
-
-/** Returns how many values are decoded: the times and the requested columns. */
-export function cachedCells({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
-  return rows * (1 + columns.length);
+  const present = columns.filter(({ id }) => object.columns.includes(id));
+  if (object.largeColumns === undefined) return present;
+  const large = new Map(object.largeColumns.map(({ id, textMib }) => [id, textMib]));
+  return present.map(({ id, type }) => {
+    if (!large.has(id)) return { id, type };
+    return { id, type, textBytes: (large.get(id) ?? Number.POSITIVE_INFINITY) * 2 ** 20 };
+  });
 }
 
 /**
- * Estimates the size of the decoded object: 8 bytes for each time, version and value. Series and
- * strings are negligible in comparison.
+ * Whether these measure columns of an object may be decoded together. If not, only SQL reads them.
+ * `textBytesMax` limits the strings of large columns.
  */
-export function cachedBytes({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
+export function isDecodable(
+  object: Pick<TileObject, 'columns' | 'largeColumns'>,
+  columns: CachedObject['columns'],
+  textBytesMax = 0,
+): boolean {
+  if (object.largeColumns === undefined) return true;
+  if (object.largeColumns.some(({ id }) => id === SERIES_KEYS)) return false;
+  return textBytesOf(columnsIn(object, columns)) <= textBytesMax;
+}
+
+export function textBytesOf(columns: CachedObject['columns']): number {
+  return sumOf(columns, ({ textBytes = 0 }) => textBytes);
+}
+
+/** Decoding and interning this many bytes of distinct strings takes as long as decoding a value. */
+const TEXT_CELL_BYTES = 4;
+/** Strings take this many times their size in a dictionary, with its directory and hash table. */
+const DICTIONARY_GROWTH = 1.5;
+
+/** Estimates the work of decoding, in values: the times, the requested columns, and strings. */
+export function cachedCells({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return rows * (1 + columns.length) + textBytesOf(columns) / TEXT_CELL_BYTES;
+}
+
+/** Estimates the size of the decoded rows: 8 bytes for each time, version and value. */
+export function chunkBytes({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
   return rows * 8 * (2 + columns.length);
+}
+
+/** Estimates the size of the decoded object. Its series are negligible. */
+export function cachedBytes(object: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return chunkBytes(object) + textBytesOf(object.columns) * DICTIONARY_GROWTH;
 }

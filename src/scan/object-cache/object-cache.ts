@@ -40,8 +40,10 @@ import {
   type CachedObject,
   cachedBytes,
   cachedCells,
+  chunkBytes,
   type DecodableObject,
   type DecodedObject,
+  textBytesOf,
 } from './cached-object.ts';
 
 export interface ObjectCacheOptions {
@@ -55,6 +57,8 @@ export interface ObjectCacheOptions {
   readonly isIdle?: () => boolean;
   /** The cache's own budget in bytes, which it gives up only under critical memory pressure. */
   readonly bytesMax: number;
+  /** The strings of large columns that may be decoded for one object. Defaults to none. */
+  readonly textBytesMax?: number;
   /** Additional memory that the cache may use while nothing else needs it. */
   readonly spare?: { readonly bytes: () => number; readonly timers: Timers };
   /** Called if background decoding of an object fails. */
@@ -117,6 +121,10 @@ export class ObjectCache {
     return this.#pressure === 'high' ? bytesMax : 0;
   }
 
+  get textBytesMax(): number {
+    return this.#options.textBytesMax ?? 0;
+  }
+
   get bytes(): number {
     return this.#byPath.calculatedSize;
   }
@@ -168,9 +176,10 @@ export class ObjectCache {
       const { path } = object.resident;
       const whole = wholeOf(object);
       const isSmall =
-        cachedCells(whole) <= WHOLE_CELLS_MAX && this.#bytesOf(whole) <= this.objectBytesMax;
+        whole.rows * (1 + whole.columns.length) <= WHOLE_CELLS_MAX &&
+        this.#bytesOf(whole) <= this.objectBytesMax;
       const cached = allFit && isSmall ? whole : object.resident;
-      const columns = unionOf(cached.columns, this.#queued.get(path)?.resident.columns);
+      const columns = this.#unionOf(cached.columns, this.#queued.get(path)?.resident.columns);
       this.#queued.set(path, { ...object, resident: { ...cached, columns } });
     }
     this.#begin();
@@ -256,6 +265,16 @@ export class ObjectCache {
 
   #missing(objects: readonly DecodableObject[]): readonly DecodableObject[] {
     return objects.filter(({ resident }) => this.find(resident) === undefined);
+  }
+
+  /** Adds other columns, but no large ones if their strings would be too many to decode. */
+  #unionOf(columns: Columns, others: Columns = []): Columns {
+    const all = unionOf(columns, others);
+    if (textBytesOf(all) <= this.textBytesMax) return all;
+    return unionOf(
+      columns,
+      others.filter(({ textBytes }) => textBytes === undefined),
+    );
   }
 
   #bytesOfAll(objects: readonly CachedObject[]): number {
@@ -344,17 +363,20 @@ export class ObjectCache {
   ): Promise<void> {
     const { memory } = this.#options;
     const { path } = resident;
-    const columns = unionOf(resident.columns, this.#byPath.peek(path)?.columns);
+    const columns = this.#unionOf(resident.columns, this.#byPath.peek(path)?.columns);
     const requested = { ...resident, columns };
     const tile = await memory.adoptImage(await this.#decoded({ file, resident: requested }));
     onTile(tile);
-    this.#growth.set(path, tile.bytes / cachedBytes(requested));
+    const bytes = cachedBytes(requested);
+    if (Number.isFinite(bytes)) this.#growth.set(path, tile.bytes / bytes);
     this.#insert(path, { tile, columns: requested.columns });
   }
 
   async #decoded(object: DecodableObject): Promise<TileImage> {
     const { decode, memory } = this.#options;
-    const lent = memory.lend(this.#bytesOf(object.resident) * LENT_SHARE + MEMORY_SLAB_BYTES);
+    const { resident } = object;
+    const bytes = chunkBytes(resident) * (this.#growth.get(resident.path) ?? 1);
+    const lent = memory.lend(bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
     let image: TileImage | undefined;
     try {
       image = await decode(object, lent);

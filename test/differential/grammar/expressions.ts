@@ -205,6 +205,10 @@ export class Expressions {
         type === 'string' ? 4 : 0,
         () => `(${value} ${not()}LIKE '${this.#context.varying(['%s%', '_', 'b%', 'a_b'])}')`,
       ],
+      [
+        type === 'string' ? 2 : 0,
+        () => `(${not()}regexp_like(${value}, '${this.#context.varying(['^b', 'e$', '[0-9]'])}'))`,
+      ],
     ]);
   }
 
@@ -253,6 +257,8 @@ export class Expressions {
         return [
           [2, () => `${of('lower', 'reverse', 'trim')}(${inner()})`],
           [1, () => `concat(${inner()}, '-', ${inner()})`],
+          [1, () => `url_extract_${of('path', 'host', 'query')}(${inner()})`],
+          [1, () => `json_extract_scalar(${inner()}, '${of('$', '$.a', '$.n')}')`],
           [1, () => `substr(${inner()}, ${of('1, 1', '2', '-1')})`],
           [1, () => `CAST(${inner(of('int', 'boolean') as ScalarType)} AS varchar)`],
         ];

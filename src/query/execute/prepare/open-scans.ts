@@ -32,7 +32,6 @@ import {
   isQuickerBySql,
   isWorthSharing,
   knownGroups,
-  measuresOf,
   type ObjectCache,
   type ObjectSource,
   type Overlaps,
@@ -58,6 +57,7 @@ import type { TileObject } from '../../../tiles/api.ts';
 import { isLargeJoin } from '../../lower/api.ts';
 import type { DirectRows } from '../../plan/api.ts';
 import { columnName } from '../../plan/api.ts';
+import { requestCaching } from './cache-requests.ts';
 import { reportOf, type ScanReport } from './explain.ts';
 import { isCheapToOrder } from './ordering-cost.ts';
 import type { ScannedTable } from './scanned-table.ts';
@@ -163,7 +163,7 @@ export class OpenScans {
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
     const { sources: found } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
-      nearest === undefined &&
+      (nearest ?? scanned.plan.top) === undefined &&
       isQuickerAsFile(object, scanned.request, scanned.earlyFilters, this.#thresholds);
     // Cached objects that may overlap hot rows are deduplicated in memory.
     const files = found.hot.flatMap((source) => {
@@ -203,11 +203,11 @@ export class OpenScans {
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
     const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
-    if (!objectsOf(rest).every((object) => isDecodable(object, scanned.measures))) return undefined;
+    if (!objectsOf(rest).every((object) => this.#isDecodable(object, scanned))) return undefined;
     const remote = this.#snapshot.remoteGroups(scanId) ?? [];
     if (!answered && remote.length === 0 && this.#prefersFiles(kernel, rest)) return undefined;
     const described = this.#described(scanned);
-    const local = [...described.tiles(rest.hot), ...described.overlaps(rest.overlaps)];
+    const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(rest.overlaps)];
     const before =
       objectsOf(rest).length === 0
         ? []
@@ -352,7 +352,7 @@ export class OpenScans {
     if (!fits) return reading === 'decoded' ? extractingShares(objects) : undefined;
     const { objects: missing, hot } = scan.sources;
     const rowsInMemory = rowsOf(hot.map(({ statistics }) => statistics));
-    const compared = { missing, covered, rowsInMemory, request, measures: measures.length };
+    const compared = { missing, covered, rowsInMemory, request, measures, kernel };
     const cheapest =
       reading === 'by-sql'
         ? cheapestReading(compared, objectCache.isWorthWaiting(objects))
@@ -398,21 +398,14 @@ export class OpenScans {
 
   /** Requests that the objects be loaded into the cache, at most once per scan. */
   #requestCaching(scanned: ScannedTable, missing: readonly TileObject[]): void {
-    const { objectCache, sharing } = this.#deps;
-    const objects = missing.filter((object) => isDecodable(object, scanned.measures));
     if (this.#requestingScans.has(scanned.plan.scan)) return;
     this.#requestingScans.add(scanned.plan.scan);
-    // With more cells, other processes would share the reading.
-    const cellsMax = sharing?.readers().length ? sharing.cellsMax : undefined;
-    const requested = this.#described(scanned).objects(objects);
-    objectCache?.want(requested, cellsMax, (object) => {
-      const stored = assertDefined(
-        objects[requested.indexOf(object as ObjectSource)],
-        'a requested object',
-      );
-      const all = columnsIn(stored, measuresOf(scanned.table));
-      return { ...object.resident, columns: all.filter((each) => isDecodable(stored, [each])) };
-    });
+    const objects = missing.filter((object) => this.#isDecodable(object, scanned));
+    requestCaching(this.#deps, { scanned, described: this.#described(scanned), objects });
+  }
+
+  #isDecodable(object: TileObject, { measures }: ScannedTable): boolean {
+    return isDecodable(object, measures, this.#deps.objectCache?.textBytesMax);
   }
 
   #addRelation(scanned: ScannedTable, sources: TileSources, { isSorted, top }: ScanOrder): void {
@@ -468,7 +461,7 @@ export class OpenScans {
   ): RowsFragment {
     if (overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#described(scanned);
-    const sources = [...described.tiles(hot), ...described.overlaps(overlaps)];
+    const sources = [...described.tiles(hot, requested.filters), ...described.overlaps(overlaps)];
     return { kind: 'part', scanId: scanned.plan.scan, sources, ...requested };
   }
 

@@ -32,6 +32,7 @@ import {
   type TileSource,
   type TileSources,
   withinRetention,
+  withKnownCodes,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
@@ -226,8 +227,16 @@ export class DescribedSources {
     this.#magnetic = magnetic;
   }
 
-  tiles(hot: readonly MemorySource[]): readonly TileSource[] {
-    return hot.map(({ descriptor: tile }) => ({ kind: 'tile', tile, place: this.#ordinal++ }));
+  /** Pass the filters only for tiles whose rows need no deduplication. */
+  tiles(
+    hot: readonly MemorySource[],
+    filters?: Pick<ScanFilters, 'rowFilters'>,
+  ): readonly TileSource[] {
+    return withKnownCodes(hot, filters?.rowFilters).map(({ descriptor: tile }) => ({
+      kind: 'tile',
+      tile,
+      place: this.#ordinal++,
+    }));
   }
 
   overlaps(overlaps: readonly Overlap[]): readonly OverlapSource[] {

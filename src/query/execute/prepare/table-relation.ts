@@ -28,7 +28,7 @@ import {
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
 import type { Overlap, RowsColumn, RowsFragment, TileSources } from '../../../scan/api.ts';
-import { hotScan, scanRelation } from '../../../scan/api.ts';
+import { hotScan, scanRelation, withKnownCodes } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { TopScan } from './top-scan.ts';
 
@@ -150,7 +150,8 @@ class RelationBuilder {
     held: readonly ColumnContent[],
     narrowing?: RelationRequest['narrowing'],
   ): string {
-    const scan = hotScan(held, snapshots, this.#request.newScanId());
+    const read = withKnownCodes(snapshots, narrowing?.filters?.rowFilters);
+    const scan = hotScan(held, read, this.#request.newScanId());
     this.scans.push({ ...scan, ...narrowing });
     return scanRelation(scan, scanSlot(scan.scanId));
   }

@@ -97,6 +97,8 @@ function seriesBytes(filter: SeriesFilter): number {
 
 /** Returns the cost of a condition for one string. */
 function conditionBytes(condition: TextCondition): number {
+  // Statements with these conditions never run in the main thread.
+  if (condition.kind === 'regexp' || condition.kind === 'is-null') return 0;
   if (condition.kind === 'like') {
     // A segment with `_` between two `%` may be tried at every position.
     const { pattern } = condition;

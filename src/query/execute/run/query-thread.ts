@@ -9,6 +9,7 @@ import { setFlagsFromString } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
 import { UNLOAD_DISK_BYTES_MAX, UNLOAD_DISK_SHARE_MAX } from '../../../base/limits/unload.ts';
+import { REGEXP_V8_FLAGS } from '../../../base/text/java-regexp.ts';
 import { EngineError, openEngine } from '../../../engine/api.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import { systemMemory } from '../../../host/process-memory.ts';
@@ -16,9 +17,8 @@ import { joinMemoryBudget } from '../../../host/thread-memory.ts';
 import { post } from '../../../host/thread-messages.ts';
 import { giveWay } from '../../../host/thread-priority.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
-import { Slabs } from '../../../memory/api.ts';
+import { imageMemory, Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
-import { REGEXP_V8_FLAGS } from '../../functions/java-regexp.ts';
 import { registerFunctions } from '../../functions/register-functions.ts';
 import type { FilesLocation } from '../unload/files-task.ts';
 import { SparePages } from './page-buffer.ts';
@@ -104,7 +104,7 @@ async function makePage(
     return;
   }
   const { rows, read } = result.page;
-  const images = read?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
+  const images = read?.tiles.flatMap(({ image }) => (image ? imageMemory(image) : [])) ?? [];
   send({ kind: 'page', run, page: result.page }, [rows, ...(read?.groups ?? []), ...images]);
   if (result.page.last) await end(run);
 }

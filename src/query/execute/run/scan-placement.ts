@@ -37,6 +37,7 @@ import {
   rowsOf,
   splitFragment,
   summedCells,
+  textsParsed,
   timesOf,
 } from '../../../scan/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
@@ -59,6 +60,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
     case 'rows': {
       const { scan, result } = statement;
       const { columns, filters, sources } = scan;
+      if (textsParsed(filters?.rowFilters) > 0) return false;
       if (filters && filterBytes(filters, [], sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const { limit } = result;
       const read = rowsOf(extentsOf(sources));
@@ -74,6 +76,8 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       // Assumes that summaries cover all objects.
       if (!scan.sources.every((source) => isInMemory(source) || isSummed(source))) return false;
       const { kernel, sources } = scan;
+      // Only query workers switch to V8's linear engine when a pattern takes too long.
+      if (textsParsed(kernel) > 0) return false;
       if (filterBytes(kernel, kernel.keys, sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const merged = mergedColumns(scan);
       const groups = groupsIn(scan) * outputs.length + merged;
@@ -145,7 +149,9 @@ export function takeLocalFragments(
       return { statement: { ...statement, scans: statement.scans.map(rest) }, own };
     case 'rows':
       // With a LIMIT, one thread usually finds enough rows quickly.
-      if (statement.result.limit !== undefined) return { statement, own };
+      if (statement.result.limit !== undefined && !isLookup(statement.scan)) {
+        return { statement, own };
+      }
       return { statement: { ...statement, scan: rest(statement.scan) }, own };
     case 'groups': {
       const scan = rest(statement.scan);
@@ -156,6 +162,17 @@ export function takeLocalFragments(
   }
 }
 
+/** An integer of this size is taken for an identifier, which few rows have. */
+const IDENTIFIER_MIN = 100_000n;
+
+/** Whether the scan looks for an identifier, and so reads all rows despite a LIMIT. */
+function isLookup({ filters }: RowsFragment): boolean {
+  return (filters?.rowFilters ?? []).some(
+    (filter) =>
+      filter.kind === 'compare' && filter.operator === '=' && filter.value >= IDENTIFIER_MIN,
+  );
+}
+
 /** Splits a scan that filters on measures into fragments that query workers search in parallel. */
 export function searchFragments(
   part: RowsFragment,
@@ -164,7 +181,8 @@ export function searchFragments(
 ): readonly RowsFragment[] {
   const { filters, nearest, sources, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;
   noOtherFields(rest);
-  const isSearched = filters && filters.rowFilters.length > 0 && nearest === undefined;
+  const isSearched =
+    filters && filters.rowFilters.length > 0 && (nearest === undefined || isLookup(part));
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
   return splitFragment(part, threads, cellsMin);
 }

@@ -7,13 +7,14 @@
  *                                 runs      ├─ slot 0 ─┤├ 1 ──┤├ 0 ─┤
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { GroupTable, grownInts } from '../../../base/group-table.ts';
+import { GroupTable } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
 import { columnTypeOf, type ResultColumn } from '../results/results.ts';
 import { type ColumnView, NO_INTS } from '../rows/column-view.ts';
-import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
+import { IN_PLACE, type OpenTile, type SliceRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
+import type { DerivedTexts, SharedDerivedTexts } from '../rows/text-functions.ts';
 import { type Operand, type ScanKernel, valueKeyOf } from '../scan-kernel.ts';
 import type { Runs } from '../states/accumulator.ts';
 import type { PartialColumn } from './partial-groups.ts';
@@ -124,10 +125,12 @@ class ValueKey {
   readonly #view: ColumnView;
   /** The number of each small whole number, or 0 until it occurs. */
   readonly #small = new Int32Array(SMALL_MAX);
-  /** For each tile, the numbers of the codes in its dictionary, which are 0 until they occur. */
+  readonly #derived: DerivedTexts | undefined;
+  /** For each tile and code, one more than the number of its value, or 0 until it occurs. */
   readonly #ofCodes: Int32Array[] = [];
 
-  constructor(column: Operand) {
+  constructor(column: Operand, derived: DerivedTexts | undefined) {
+    this.#derived = derived;
     this.#type = columnTypeOf(column);
     this.values = new KeyValues(this.#type);
     this.#view = viewOf(column);
@@ -154,10 +157,13 @@ class ValueKey {
     if (this.#type === 'varchar') {
       const code = ints[base + order[at]!]!;
       let cached = this.#ofCodes[tile.index] ?? NO_INTS;
-      if (code >= cached.length) cached = grownInts(cached, (code + 32) * 2);
-      this.#ofCodes[tile.index] = cached;
-      cached[code] ||= this.values.ofText(tile.dictionary.text(code));
-      return cached[code];
+      if (code >= cached.length) {
+        // Pages of this array that no code falls into are never touched, and so take no memory.
+        cached = new Int32Array(tile.reader.dictionary.size);
+        this.#ofCodes[tile.index] = cached;
+      }
+      cached[code] ||= 1 + this.#numberOfText(tile, code);
+      return cached[code] - 1;
     }
     const isBoolean = this.#type === 'boolean';
     const low = isBoolean ? bytes[base + order[at]!]! : ints[(base + at) * 2]!;
@@ -166,6 +172,11 @@ class ValueKey {
     const value = this.#type === 'double' ? doubles[base + at]! : high === 0 ? low : -1;
     if ((value & (SMALL_MAX - 1)) === value) this.#small[value | 0] = number;
     return number;
+  }
+
+  #numberOfText({ reader: { dictionary } }: OpenTile, code: number): number {
+    const text = this.#derived ? this.#derived.of(dictionary, code) : dictionary.text(code);
+    return text === null ? NULL_NUMBER : this.values.ofText(text);
   }
 
   /** Numbers cached values from a position on. Returns the position of the first uncached one. */
@@ -177,9 +188,9 @@ class ValueKey {
       // A row without a value may hold any code.
       const has = valid === undefined ? 1 : valid[at]!;
       const code = ints[(base + (isInPlace ? at : order[at]!)) | 0]! & -has;
-      const number = code < cached.length ? cached[code]! & -has : 0;
-      if (number < has) return at;
-      numbers[at] = number;
+      const entry = code < cached.length ? cached[code]! & -has : 0;
+      if (entry < has) return at;
+      numbers[at] = entry - has;
     }
     return until;
   }
@@ -224,9 +235,15 @@ export class ValueGroups {
   /** Rows that are only counted need no order. */
   readonly #areRowsRead: boolean;
 
-  constructor(kernel: ScanKernel, slots: GroupTable, combination: Int32Array) {
+  constructor(
+    kernel: ScanKernel,
+    slots: GroupTable,
+    combination: Int32Array,
+    derived: SharedDerivedTexts,
+  ) {
     this.#areRowsRead = kernel.aggregates.some(({ kind }) => kind !== 'count-rows');
-    this.key = new ValueKey(assertDefined(valueKeyOf(kernel), 'a key with values').column);
+    const { column, functions } = assertDefined(valueKeyOf(kernel), 'a key with values');
+    this.key = new ValueKey(column, derived.of(functions));
     this.#slots = slots;
     this.#combination = combination;
   }

@@ -37,6 +37,9 @@ export function byteMatcher(condition: TextCondition): ByteMatcher | undefined {
       if (!isPlain || UNPAIRED_SURROGATE.test(pattern)) return undefined;
       return pattern.includes('%') ? new Wildcards(pattern) : new Equality(pattern, true);
     }
+    case 'is-null':
+    case 'regexp':
+      return undefined;
     default:
       return assertNever(condition, 'text condition');
   }
@@ -113,7 +116,7 @@ class Membership implements ByteMatcher {
   }
 }
 
-/** Longer strings are decoded, because the runtime's substring search then makes up for that. */
+/** In longer strings, the runtime's substring search is faster despite the cost of calling it. */
 const SEARCHED_BYTES_MAX = 128;
 
 /** Matches a pattern of LIKE that has at least one `%`, and no other special character. */
@@ -131,20 +134,30 @@ class Wildcards implements ByteMatcher {
     this.isCheap = this.#middle.length === 0;
   }
 
-  matches({ bytes, from, length }: Utf8Span): boolean | undefined {
+  matches({ bytes, from, length }: Utf8Span): boolean {
     let at = from + this.#prefix.length;
     const end = from + length - this.#suffix.length;
     if (at > end || !isAt(this.#prefix, bytes, from) || !isAt(this.#suffix, bytes, end)) {
       return false;
     }
     for (const literal of this.#middle) {
-      if (length > SEARCHED_BYTES_MAX) return undefined;
-      const first = literal[0];
-      const last = end - literal.length;
-      while (at <= last && (bytes[at] !== first || !isAt(literal, bytes, at))) at += 1;
-      if (at > last) return false;
-      at += literal.length;
+      const found = indexOf(literal, bytes, at, end);
+      if (found < 0) return false;
+      at = found + literal.length;
     }
     return true;
   }
+}
+
+/** Returns the first position of the literal within [from, until), or -1. */
+function indexOf(literal: Uint8Array, bytes: Uint8Array, from: number, until: number): number {
+  if (until - from > SEARCHED_BYTES_MAX) {
+    const found = Buffer.prototype.indexOf.call(bytes.subarray(from, until), literal);
+    return found < 0 ? -1 : from + found;
+  }
+  const first = literal[0];
+  for (let at = from; at <= until - literal.length; at++) {
+    if (bytes[at] === first && isAt(literal, bytes, at)) return at;
+  }
+  return -1;
 }

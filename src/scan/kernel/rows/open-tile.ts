@@ -9,8 +9,12 @@ import type { TileReader } from '../../../memory/api.ts';
 import type { KernelComparison, TimeRange } from '../scan-kernel.ts';
 
 export interface SourceDictionary extends ScanDictionary {
-  /** The number of strings, if all codes below it are valid. */
+  /** An upper bound on the codes. */
   readonly size?: number;
+  /** Returns the codes whose strings are stored together with that of a code. */
+  pageOf?(code: number): { readonly from: number; readonly until: number };
+  /** The codes of strings that were looked up; -1 for those that the dictionary lacks. */
+  readonly knownCodes?: ReadonlyMap<string, number> | undefined;
 }
 
 /** An open tile or the summary of an object, both of which have series. */

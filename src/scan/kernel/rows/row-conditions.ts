@@ -6,25 +6,25 @@
  */
 import { assert, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import type {
-  KernelComparison,
-  Operand,
-  RowFilter,
-  SeriesFilter,
-  TextCondition,
-} from '../scan-kernel.ts';
+import type { KernelComparison, Operand, RowFilter, SeriesFilter } from '../scan-kernel.ts';
 import { Constant } from './calculations.ts';
 import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
 import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, TimeClamp } from './open-tile.ts';
 import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
+import { SharedDerivedTexts } from './text-functions.ts';
 import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
 
 /** Makes the view of what is tested. */
 export type ViewOf = (operand: Operand, as?: 'stored' | 'double') => ColumnView;
 
-export function rowTest(filter: RowFilter, viewOf: ViewOf, isNegated = false): RowTest {
+export function rowTest(
+  filter: RowFilter,
+  viewOf: ViewOf,
+  derived = new SharedDerivedTexts(),
+  isNegated = false,
+): RowTest {
   switch (filter.kind) {
     case 'compare': {
       const { column, operator, value } = filter;
@@ -40,8 +40,10 @@ export function rowTest(filter: RowFilter, viewOf: ViewOf, isNegated = false): R
       const isDouble = columns[0].type === 'double';
       return new Comparison([left!, right!], { operator, isNegated, isDouble });
     }
-    case 'text':
-      return new OfText(viewOf(filter.column), filter.condition, !isNegated);
+    case 'text': {
+      const test = new TextTest(filter.condition, derived.of(filter.functions));
+      return new OfText(viewOf(filter.column), test, !isNegated);
+    }
     case 'flag':
       return new OfFlag(viewOf(filter.column), !isNegated);
     case 'is-null':
@@ -52,11 +54,11 @@ export function rowTest(filter: RowFilter, viewOf: ViewOf, isNegated = false): R
       return new OfSeriesTest(filter.filter, !isNegated);
     case 'and':
     case 'or': {
-      const tests = filter.operands.map((each) => rowTest(each, viewOf, isNegated));
+      const tests = filter.operands.map((each) => rowTest(each, viewOf, derived, isNegated));
       return (filter.kind === 'and') === isNegated ? new AnyTest(tests) : new AllTest(tests);
     }
     case 'not':
-      return rowTest(filter.operand, viewOf, !isNegated);
+      return rowTest(filter.operand, viewOf, derived, !isNegated);
     default:
       return assertNever(filter, 'row filter');
   }
@@ -93,9 +95,9 @@ class OfText extends ColumnTest {
   readonly #test: TextTest;
   readonly #passing: number;
 
-  constructor(view: ColumnView, condition: TextCondition, expected: boolean) {
+  constructor(view: ColumnView, test: TextTest, expected: boolean) {
     super(view);
-    this.#test = new TextTest(condition);
+    this.#test = test;
     this.#passing = expected ? MATCH : NO_MATCH;
   }
 

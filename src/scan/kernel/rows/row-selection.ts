@@ -10,6 +10,7 @@ import { type OpenTile, SliceRows, TimeClamp } from './open-tile.ts';
 import { AllTest, rowTest } from './row-conditions.ts';
 import { viewOf } from './row-values.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
+import type { SharedDerivedTexts } from './text-functions.ts';
 
 export type ScanFilters = Pick<ScanKernel, 'time' | 'seriesFilters' | 'rowFilters'>;
 
@@ -44,10 +45,13 @@ export class RowFilters {
   readonly #test: AllTest | undefined;
   #passing: Int32Array | undefined;
 
-  constructor({ time, rowFilters }: Pick<ScanFilters, 'time' | 'rowFilters'>) {
+  constructor(
+    { time, rowFilters }: Pick<ScanFilters, 'time' | 'rowFilters'>,
+    derived?: SharedDerivedTexts,
+  ) {
     if ((time.from ?? time.until) !== undefined) this.#times = new TimeClamp(time);
     if (rowFilters.length === 0) return;
-    this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf)));
+    this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf, derived)));
   }
 
   /** Narrows the rows, which stay valid until the next call. Returns false if none is left. */

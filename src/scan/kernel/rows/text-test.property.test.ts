@@ -27,10 +27,12 @@ function sourceOf(dictionary: SourceDictionary): SeriesSource {
 }
 
 /** The bytes have neighbours, which must not take part in a match. */
-function withBytes(texts: readonly string[]) {
+function withBytes(texts: readonly string[], knownCodes?: ReadonlyMap<string, number>) {
   const counts = { decoded: 0, located: 0 };
   const source = sourceOf({
     size: texts.length,
+    knownCodes,
+    pageOf: (code) => ({ from: code & ~255, until: Math.min(texts.length, (code | 255) + 1) }),
     text(code) {
       counts.decoded += 1;
       return texts[code]!;
@@ -77,6 +79,19 @@ test.each<[TextCondition, number]>([
 test('a few rows do not cause a test of the whole dictionary', () => {
   const { source, counts } = withBytes(IDS);
   const textTest = new TextTest({ kind: 'compare', operator: '=', text: 'request-77' });
-  for (let code = 0; code < 100; code++) textTest.matches(source, code);
-  expect(counts.located).toBe(100);
+  for (let code = 0; code < IDS.length; code += 256) textTest.matches(source, code);
+  expect(counts.located).toBe(20);
+});
+
+test('no string is read if the codes of the constants are known', () => {
+  const { source, counts } = withBytes(
+    IDS,
+    new Map([
+      ['request-77', 77],
+      ['absent', -1],
+    ]),
+  );
+  const textTest = new TextTest({ kind: 'in', texts: ['request-77', 'absent'] });
+  expect([...IDS.keys()].filter((code) => textTest.matches(source, code))).toEqual([77]);
+  expect(counts).toEqual({ decoded: 0, located: 0 });
 });

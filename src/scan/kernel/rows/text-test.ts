@@ -3,34 +3,46 @@
  * their bytes where possible (byte-matcher.ts).
  *
  * Strings are tested when a row first has them. Rows are grouped by series, so this visits a large
- * dictionary in random order. Once many strings have been tested that way, the bytes of all
- * are tested in the order in which they are stored, which avoids the cache misses.
+ * dictionary in random order. Once several strings of a page have been tested that way, the bytes
+ * of all its strings are tested in the order in which they are stored, which avoids cache misses.
+ *
+ * A test for equality reads no strings at all if the codes of its constants have been looked up
+ * (text-lookups.ts).
  */
 import { likeMatcher } from '../../../base/like-matcher.ts';
+import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
 import type { TextCondition } from '../scan-kernel.ts';
 import { type ByteMatcher, byteMatcher } from './byte-matcher.ts';
 import type { SeriesSource, SourceDictionary } from './open-tile.ts';
+import type { DerivedTexts } from './text-functions.ts';
 
 /** The cached result for a string: 0 if untested, or one of these. */
 export const NO_MATCH = 1;
 export const MATCH = 2;
+/** The functions have returned NULL. */
+const UNKNOWN = 3;
 
-/** The whole dictionary is tested after one in this many of its strings has been requested. */
-const SWEEP_RATIO = { cheap: 32, costly: 4 };
-/** Smaller dictionaries fit in the processor's cache. */
-const SWEEP_SIZE_MIN = 1024;
+/** A whole page is tested once this many of its strings have been requested. */
+const SWEEP_REQUESTS = { cheap: 2, costly: 8 };
 
 export class TextTest {
   readonly #matches: (text: string) => boolean;
   readonly #bytes: ByteMatcher | undefined;
+  readonly #derived: DerivedTexts | undefined;
+  /** The result if the functions return NULL. */
+  readonly #ofNull: number;
+  readonly #equality: Equality | undefined;
   /** The cached results for each tile, by dictionary code. */
   readonly #results: Uint8Array[] = [];
-  /** For each tile, the number of strings that were tested one by one. */
-  readonly #tested: number[] = [];
+  /** For each tile, how many strings of each page were tested one by one, by its first code. */
+  readonly #requests: Map<number, number>[] = [];
 
-  constructor(condition: TextCondition) {
+  constructor(condition: TextCondition, derived?: DerivedTexts) {
     this.#matches = matcherOf(condition);
-    this.#bytes = byteMatcher(condition);
+    this.#derived = derived;
+    this.#ofNull = condition.kind === 'is-null' ? MATCH : UNKNOWN;
+    this.#bytes = derived ? undefined : byteMatcher(condition);
+    this.#equality = derived ? undefined : equalityOf(condition);
   }
 
   matches(tile: SeriesSource, code: number): boolean {
@@ -45,23 +57,49 @@ export class TextTest {
 
   #evaluate(tile: SeriesSource, code: number): number {
     const { dictionary } = tile.reader;
-    const { size = 0 } = dictionary;
-    const tested = (this.#tested[tile.index] ?? 0) + 1;
-    this.#tested[tile.index] = tested;
-    const ratio = this.#bytes?.isCheap ? SWEEP_RATIO.cheap : SWEEP_RATIO.costly;
-    if (this.#bytes !== undefined && size >= SWEEP_SIZE_MIN && tested * ratio >= size) {
-      this.#sweep(dictionary, this.#reserve(tile, size), size);
+    if (this.#requests[tile.index] === undefined) {
+      this.#requests[tile.index] = new Map();
+      if (this.#fillFromCodes(tile)) return this.resultsOf(tile)[code]!;
     }
-    const result = this.#test(dictionary, code);
-    this.#reserve(tile, code + 1)[code] = result;
-    return result;
+    const results = this.#reserve(tile, dictionary.size ?? code + 1);
+    results[code] = this.#test(dictionary, code);
+    const page = this.#bytes && dictionary.pageOf?.(code);
+    if (page !== undefined && this.#isRequestedOften(tile, page.from)) {
+      for (let each = page.from; each < page.until; each++) {
+        results[each] ||= this.#test(dictionary, each);
+      }
+    }
+    return results[code]!;
   }
 
-  #sweep(dictionary: SourceDictionary, results: Uint8Array, size: number): void {
-    for (let code = 0; code < size; code++) results[code] ||= this.#test(dictionary, code);
+  #isRequestedOften({ index }: SeriesSource, page: number): boolean {
+    const requests = this.#requests[index]!;
+    const count = (requests.get(page) ?? 0) + 1;
+    requests.set(page, count);
+    return count >= (this.#bytes?.isCheap ? SWEEP_REQUESTS.cheap : SWEEP_REQUESTS.costly);
+  }
+
+  /** Returns false unless the codes of all constants are known. */
+  #fillFromCodes(tile: SeriesSource): boolean {
+    const { size, knownCodes } = tile.reader.dictionary;
+    if (this.#equality === undefined || size === undefined || knownCodes === undefined)
+      return false;
+    const { texts, isNegated } = this.#equality;
+    if (!texts.every((text) => knownCodes.has(text))) return false;
+    const results = this.#reserve(tile, size).fill(isNegated ? MATCH : NO_MATCH);
+    for (const text of texts) {
+      const code = knownCodes.get(text)!;
+      if (code >= 0 && code < size) results[code] = isNegated ? NO_MATCH : MATCH;
+    }
+    return true;
   }
 
   #test(dictionary: SourceDictionary, code: number): number {
+    if (this.#derived !== undefined) {
+      const text = this.#derived.of(dictionary, code);
+      if (text === null) return this.#ofNull;
+      return this.#matches(text) ? MATCH : NO_MATCH;
+    }
     const span = this.#bytes && dictionary.utf8?.(code);
     const isMatch = (span && this.#bytes?.matches(span)) ?? this.#matches(dictionary.text(code));
     return isMatch ? MATCH : NO_MATCH;
@@ -78,8 +116,25 @@ export class TextTest {
   }
 }
 
+interface Equality {
+  readonly texts: readonly string[];
+  readonly isNegated: boolean;
+}
+
+/** Returns the constants of a condition that only asks whether a string is one of them. */
+export function equalityOf(condition: TextCondition): Equality | undefined {
+  if (condition.kind === 'in') return { texts: condition.texts, isNegated: false };
+  if (condition.kind !== 'compare' || !['=', '<>'].includes(condition.operator)) return undefined;
+  return { texts: [condition.text], isNegated: condition.operator === '<>' };
+}
+
 function matcherOf(condition: TextCondition): (text: string) => boolean {
   if (condition.kind === 'like') return likeMatcher(condition);
+  if (condition.kind === 'is-null') return () => false;
+  if (condition.kind === 'regexp') {
+    const regexp = translateJavaRegexp(condition.pattern);
+    return (text) => expressionAtStart(regexp, text).test(text);
+  }
   if (condition.kind === 'in') {
     const texts = new Set(condition.texts);
     return (text) => texts.has(text);

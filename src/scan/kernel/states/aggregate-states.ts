@@ -19,8 +19,9 @@ import {
   momentColumn,
   type ResultColumn,
 } from '../results/results.ts';
-import type { ColumnView } from '../rows/column-view.ts';
+import { ColumnView } from '../rows/column-view.ts';
 import { viewOf } from '../rows/row-values.ts';
+import { TextHashes } from '../rows/text-hashes.ts';
 import type {
   KernelAggregate,
   KernelColumn,
@@ -113,7 +114,7 @@ export class AggregateStates {
         if (column.kind !== 'measure' && column.kind !== 'computed') {
           return this.#state(key, () => new DistinctTexts(column)).column;
         }
-        const view = this.#view(column);
+        const view = column.type === 'varchar' ? this.#hashes(column) : this.#view(column);
         return this.#state(key, () => new DistinctValues(view, cellsOf(column))).column;
       }
       case 'percentile': {
@@ -155,6 +156,13 @@ export class AggregateStates {
     this.#byKey.set(key, state);
     this.accumulators.push(state);
     return state;
+  }
+
+  #hashes(column: Operand): ColumnView {
+    const key = `${keyOf(column)} as hashes`;
+    const view = this.views.get(key) ?? new ColumnView(column, 'stored', new TextHashes(column));
+    this.views.set(key, view);
+    return view;
   }
 
   #view(column: Operand, as: 'stored' | 'double' = 'stored'): ColumnView {

@@ -60,6 +60,13 @@ export function translateJavaRegexp(pattern: string): JavaRegexp {
   };
 }
 
+/** Returns the expression for a text, set to search from its start. */
+export function expressionAtStart(regexp: JavaRegexp, text: string): RegExp {
+  const expression = regexp.expressionFor(text);
+  expression.lastIndex = 0;
+  return expression;
+}
+
 /** A group that is open, and the flags to restore when it closes. */
 interface OpenGroup {
   readonly start: number;

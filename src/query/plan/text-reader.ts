@@ -1,0 +1,100 @@
+/**
+ * Recognises functions of a varchar measure that a scan can evaluate once for each dictionary
+ * entry, instead of SQL once for each row:
+ *
+ *     url_extract_host(json_extract_scalar(body, '$.link'))    body ─► JSON ─► URL
+ */
+import { readPath } from '../../base/text/json-value.ts';
+import type { TextCondition, TextFunction } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
+import type { ColumnRef } from '../analyse/schema-lookup.ts';
+import type { Expression } from '../analyse/typed.ts';
+import { foldToText } from './fold.ts';
+import type { KernelInput } from './kernel-input.ts';
+import { isMeasure } from './predicate.ts';
+
+/** A string column, or the result of applying functions to a measure. */
+export interface TextOperand {
+  readonly column: ColumnRef;
+  readonly functions?: readonly TextFunction[];
+}
+
+const FUNCTIONS_MAX = 4;
+
+/** Takes the value of the second argument, which is undefined unless that is a constant. */
+type ReadFunction = (argument: string | undefined) => TextFunction | undefined;
+
+const FUNCTIONS: ReadonlyMap<string, ReadFunction> = new Map<string, ReadFunction>([
+  ...(['protocol', 'host', 'path', 'query', 'fragment'] as const).map((component) => {
+    const name = `url_extract_${component}` as const;
+    return [`${name}(varchar) -> varchar`, () => ({ name })] as const;
+  }),
+  [
+    'url_extract_parameter(varchar, varchar) -> varchar',
+    (argument) =>
+      argument === undefined ? undefined : { name: 'url_extract_parameter', argument },
+  ],
+  [
+    'json_extract_scalar(varchar, varchar) -> varchar',
+    (argument) => (isJsonPath(argument) ? { name: 'json_extract_scalar', argument } : undefined),
+  ],
+]);
+const LOWER = 'lower(varchar) -> varchar';
+
+export class TextReader {
+  readonly #input: KernelInput;
+  readonly #constants: Constants;
+
+  constructor(input: KernelInput, constants: Constants) {
+    this.#input = input;
+    this.#constants = constants;
+  }
+
+  operand(expression: Expression, depth = 0): TextOperand | undefined {
+    const value = this.#input.resolve(expression);
+    const column = this.#input.sourceOf(value);
+    if (column !== undefined) return column.type.kind === 'varchar' ? { column } : undefined;
+    if (value.kind !== 'call' || depth >= FUNCTIONS_MAX) return undefined;
+    const [subject, second] = value.arguments;
+    const applied = FUNCTIONS.get(value.overload.id)?.(
+      second && foldToText(second, this.#constants),
+    );
+    return applied && subject && withFunction(this.operand(subject, depth + 1), applied);
+  }
+
+  /** Returns the operand that a condition tests. This may also be the result of lower(). */
+  tested(expression: Expression, condition: TextCondition): TextOperand | undefined {
+    const value = this.#input.resolve(expression);
+    if (value.kind !== 'call' || value.overload.id !== LOWER) return this.operand(value);
+    const [subject] = value.arguments;
+    if (subject === undefined || !distinguishesOnlyAscii(condition)) return undefined;
+    return withFunction(this.operand(subject), { name: 'ascii_lower' });
+  }
+}
+
+/** Functions of dimensions are left to two-phase aggregation, which evaluates them per series. */
+function withFunction(
+  operand: TextOperand | undefined,
+  applied: TextFunction,
+): TextOperand | undefined {
+  if (operand === undefined || !isMeasure(operand.column)) return undefined;
+  return { column: operand.column, functions: [...(operand.functions ?? []), applied] };
+}
+
+/** Whether the result stays the same if one character outside of ASCII is replaced by another. */
+function distinguishesOnlyAscii(condition: TextCondition): boolean {
+  const isAscii = (text: string): boolean => !/\P{ASCII}/u.test(text);
+  if (condition.kind === 'in') return condition.texts.every(isAscii);
+  if (condition.kind === 'like') return isAscii(condition.pattern);
+  if (condition.kind !== 'compare') return false;
+  return ['=', '<>'].includes(condition.operator) && isAscii(condition.text);
+}
+
+/** An invalid path is left to SQL, which raises the error. */
+function isJsonPath(path: string | undefined): path is string {
+  try {
+    return path !== undefined && readPath(path) !== undefined;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,102 @@
+/** Evaluates functions of strings, with the same code as the SQL functions of these names. */
+import { assertNever } from '../../../base/assert.ts';
+import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
+import { readPath, scalarAt } from '../../../base/text/json-value.ts';
+import { urlComponent, urlParameter } from '../../../base/text/url.ts';
+import type { ScanDictionary } from '../../../engine/api.ts';
+import type { TextFunction } from '../scan-kernel.ts';
+
+type TextTransform = (text: string) => string | null;
+
+/** The number of results that are kept by code. It covers a slice, and is a power of two. */
+const RECENT = 2 * CHUNK_ROWS_MAX;
+/** The overhead of a result that is kept by its string, and the size of all, in characters. */
+const ENTRY_CHARS = 64;
+const MEMOIZED_CHARS_MAX = 4 * 1024 * 1024;
+
+/** The results of applying some functions to the strings of a scan. */
+export class DerivedTexts {
+  readonly #steps: readonly TextTransform[];
+  /** The results for the first strings, because the frequent ones occur in every tile. */
+  readonly #byText = new Map<string, string | null>();
+  #chars = 0;
+  /** A key often needs the results that a filter has just computed for the same rows. */
+  readonly #recentCodes = new Int32Array(RECENT).fill(-1);
+  readonly #recent = new Array<string | null>(RECENT).fill(null);
+  #dictionary: ScanDictionary | undefined;
+
+  constructor(functions: readonly TextFunction[]) {
+    this.#steps = functions.map(stepOf);
+  }
+
+  of(dictionary: ScanDictionary, code: number): string | null {
+    if (dictionary !== this.#dictionary) {
+      this.#dictionary = dictionary;
+      this.#recentCodes.fill(-1);
+    }
+    const at = code & (RECENT - 1);
+    if (this.#recentCodes[at] !== code) {
+      this.#recentCodes[at] = code;
+      this.#recent[at] = this.#ofText(dictionary.text(code));
+    }
+    return this.#recent[at]!;
+  }
+
+  #ofText(text: string): string | null {
+    let result = this.#byText.get(text);
+    if (result !== undefined) return result;
+    result = text;
+    for (const step of this.#steps) if (result !== null) result = step(result);
+    this.#chars += ENTRY_CHARS + text.length;
+    if (this.#chars <= MEMOIZED_CHARS_MAX) this.#byText.set(text, result);
+    return result;
+  }
+}
+
+/** Gives the filters and keys of a kernel the same DerivedTexts for the same functions. */
+export class SharedDerivedTexts {
+  #byFunctions: Map<string, DerivedTexts> | undefined;
+
+  of(functions: readonly TextFunction[] | undefined): DerivedTexts | undefined {
+    if (functions === undefined) return undefined;
+    const key = JSON.stringify(functions);
+    this.#byFunctions ??= new Map();
+    const texts = this.#byFunctions.get(key) ?? new DerivedTexts(functions);
+    this.#byFunctions.set(key, texts);
+    return texts;
+  }
+}
+
+function stepOf(each: TextFunction): TextTransform {
+  switch (each.name) {
+    case 'url_extract_protocol':
+      return urlComponent('protocol');
+    case 'url_extract_host':
+      return urlComponent('host');
+    case 'url_extract_path':
+      return urlComponent('path');
+    case 'url_extract_query':
+      return urlComponent('query');
+    case 'url_extract_fragment':
+      return urlComponent('fragment');
+    case 'url_extract_parameter':
+      return (text) => urlParameter(text, each.argument);
+    case 'json_extract_scalar': {
+      const steps = readPath(each.argument);
+      // An escape can produce a lone surrogate, which SQL receives as a replacement character.
+      return (text) => scalarAt(text, steps)?.toWellFormed() ?? null;
+    }
+    case 'ascii_lower':
+      return asciiLower;
+    default:
+      return assertNever(each, 'text function');
+  }
+}
+
+/**
+ * SQL maps each character on its own, whereas JavaScript turns U+0130 into two. No other character
+ * that they treat differently becomes ASCII.
+ */
+function asciiLower(text: string): string {
+  return text.replaceAll('\u0130', 'i').toLowerCase();
+}

@@ -1,0 +1,59 @@
+/**
+ * Presents a varchar measure as 64-bit hashes of its strings. They are the same in all tiles and
+ * processes, so that distinct strings can be counted like distinct integers.
+ */
+import { hash32Range } from '../../../base/hash.ts';
+import type { Operand } from '../scan-kernel.ts';
+import { ColumnView, type ComputedValues, RowCells } from './column-view.ts';
+import type { SliceRows } from './open-tile.ts';
+
+/** An entry of the direct-mapped cache has the code, one more than the tile's index, and the hash. */
+const ENTRY_INTS = 4;
+/** The cache has at most this many entries; a power of two. */
+const ENTRIES_MAX = 2 ** 17;
+
+export class TextHashes extends RowCells implements ComputedValues {
+  readonly #codes: ColumnView;
+  #cache = new Int32Array(ENTRY_INTS);
+
+  constructor(column: Operand) {
+    super();
+    this.#codes = new ColumnView(column);
+  }
+
+  bind(rows: SliceRows): void {
+    this.#codes.bind(rows);
+    const { isAbsent, valid, ints: codes, base } = this.#codes;
+    this.isAbsent = isAbsent;
+    this.valid = valid;
+    if (isAbsent) return;
+    const { tile, order, from, until } = rows;
+    const { dictionary } = tile.reader;
+    const cache = this.#cacheFor(dictionary.size);
+    const mask = cache.length / ENTRY_INTS - 1;
+    const tag = tile.index + 1;
+    const { ints } = this;
+    for (let at = from; at < until; at++) {
+      if (valid !== undefined && valid[at] === 0) continue;
+      const code = codes[base + order[at]!]!;
+      const entry = ((code + Math.imul(tag, 0x9e3779b1)) & mask) * ENTRY_INTS;
+      if (cache[entry] !== code || cache[entry + 1] !== tag) {
+        const { bytes, from: first, length } = dictionary.utf8(code);
+        cache[entry] = code;
+        cache[entry + 1] = tag;
+        cache[entry + 2] = hash32Range(bytes, first, first + length);
+        cache[entry + 3] = hash32Range(bytes, first, first + length, 1);
+      }
+      ints[2 * at] = cache[entry + 2]!;
+      ints[2 * at + 1] = cache[entry + 3]!;
+    }
+  }
+
+  /** The cache grows with the dictionaries, so that a small query allocates little. */
+  #cacheFor(strings: number): Int32Array {
+    const entries = Math.min(ENTRIES_MAX, 2 ** (32 - Math.clz32(strings)));
+    if (this.#cache.length < entries * ENTRY_INTS)
+      this.#cache = new Int32Array(entries * ENTRY_INTS);
+    return this.#cache;
+  }
+}
