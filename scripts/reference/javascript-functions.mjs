@@ -36,6 +36,9 @@ export function javascriptFunctionsPage(families, instantiate, nativeNames) {
       'The [fast path](../fast-paths.md) `native_strings` runs these calls in DuckDB, if the ' +
         'first argument is a column or a short expression and the others are literals:',
       table(['functions', 'run in DuckDB for'], NATIVE_CASES),
+      'For rows in the memory store or the object cache, conditions and grouping keys with ' +
+        '`regexp_like`, `json_extract_scalar` and `url_extract_*` are instead evaluated ' +
+        '[once per distinct string](../../internals/reading.md#strings) of a tile.',
     ],
   });
 }

@@ -37,6 +37,7 @@ import {
 import { type RowPositionRange, withoutDeletedRows } from './deletion-list.ts';
 import type { ObjectSource } from './fragment/fragment.ts';
 import { passingCells, requestedSeriesFilters } from './kernel/groups/summed-groups.ts';
+import type { SeriesFilter } from './kernel/scan-kernel.ts';
 import { type CachedObject, cachedBytes } from './object-cache/cached-object.ts';
 import { RunFailure } from './run-failure.ts';
 
@@ -163,6 +164,12 @@ async function fillTile(
   }
 }
 
+interface ExtractOptions extends RunOptions {
+  readonly hasVersions?: boolean;
+  /** Series that fail these filters may be left out. */
+  readonly seriesFilters?: readonly SeriesFilter[];
+}
+
 interface Extract {
   readonly stretches: readonly RowPositionRange[];
   /** The number of rows that each series has in the ranges, in file order. */
@@ -183,13 +190,13 @@ interface Extract {
 export async function extractRows(
   thread: { readonly engine: Engine | undefined; readonly summaries?: SummaryCache },
   { resident: object, rows: request }: Pick<ObjectSource, 'resident' | 'rows'>,
-  { hasVersions = false, ...options }: RunOptions & { readonly hasVersions?: boolean },
+  { hasVersions = false, seriesFilters = [], ...options }: ExtractOptions,
 ): Promise<ReturnType<SealedTile['open']>> {
   const kept = thread.summaries ?? new SummaryCache(nodeDisk, 0);
   const file = object.base ?? object;
   const found = await kept.read(file.path, { columns: [] }, (summary) => {
     if (summary === undefined) return undefined;
-    const { stretches, rows } = extractOf(summary, request);
+    const { stretches, rows } = extractOf(summary, request, seriesFilters);
     return { stretches, series: summedSeries(summary, object, rows) };
   });
   const { engine } = thread;
@@ -207,9 +214,13 @@ export async function extractRows(
 }
 
 /** Finds the summary cells of the requested series and spans, and their row ranges. */
-function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
+function extractOf(
+  summary: ObjectSummary,
+  request: SnapshotRequest,
+  seriesFilters: readonly SeriesFilter[],
+): Extract {
   const { series, spans, rows, spanNanos } = summary;
-  const passing = passingCells(requestedSeriesFilters(request), summary);
+  const passing = passingCells([...requestedSeriesFilters(request), ...seriesFilters], summary);
   let next = 0;
   const firstSpan = Number(floorDiv(request.fromTime, spanNanos));
   const lastSpan = Number(floorDiv(request.untilTime - 1n, spanNanos));

@@ -77,11 +77,11 @@ export interface Condition {
   readonly holds: (record: SimRecord) => boolean;
 }
 
-/** A random query of a table with the dimensions `host` and `region`. */
+/** A random query of a table with the dimensions `host` and `region`, and a string measure. */
 export function randomQuery(random: Random, table: string, nowNanos: bigint): ModelQuery {
-  const conditions = CONDITIONS.filter(() => random.integer(3) === 0).map((make) =>
-    make(random, nowNanos),
-  );
+  const conditions = [...CONDITIONS, stringCondition]
+    .filter(() => random.integer(3) === 0)
+    .map((make) => make(random, nowNanos));
   const where = conditions.length === 0 ? '' : ` WHERE ${texts(conditions).join(' AND ')}`;
   const from = ` FROM sim.${table}${where}`;
   const matching = (records: readonly SimRecord[]) =>
@@ -110,6 +110,19 @@ export function randomCondition(random: Random, nowNanos: bigint): Condition {
     sql: texts(conditions).join(' AND '),
     holds: (record) => conditions.every(({ holds }) => holds(record)),
   };
+}
+
+/** The strings are serial numbers, most of them with a prefix. */
+function stringCondition(random: Random): Condition {
+  const column = 'measure_value::varchar';
+  const numbers = Array.from({ length: 200 }, () => String(random.integer(2000)));
+  const choices: readonly (readonly [string, (text: string) => boolean])[] = [
+    [`${column} IN ('${numbers.join("', '")}')`, (text) => numbers.includes(text)],
+    [`regexp_like(${column}, '^long.*[0-4]$')`, (text) => /^long.*[0-4]$/.test(text)],
+    [`json_extract_scalar(${column}, '$') IS NOT NULL`, (text) => /^\d+$/.test(text)],
+  ];
+  const [sql, holds] = choices[random.integer(choices.length)]!;
+  return { sql, holds: ({ value }) => value.type === 'VARCHAR' && holds(`${value.read}`) };
 }
 
 function positiveCount(): Condition {

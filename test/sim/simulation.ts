@@ -507,7 +507,8 @@ class Simulation {
 
   #isWritten(table: TableName): boolean {
     const { schema } = this.#world.catalog.own.table({ database: 'sim', table });
-    return ['host', 'region', 'measure_value::bigint'].every((name) => schema.column(name));
+    const columns = ['host', 'region', 'measure_value::bigint', 'measure_value::varchar'];
+    return columns.every((name) => schema.column(name));
   }
 
   async #queryLater(): Promise<void> {

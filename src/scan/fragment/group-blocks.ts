@@ -138,6 +138,7 @@ class ObjectReader {
     const { signal } = this.#reading;
     const { slabs, drop, ...own } = await extractRows(this.#thread, object, {
       hasVersions,
+      seriesFilters: this.#kernel.seriesFilters,
       signal,
     });
     const extracted = openTile({ slabs, dictionaries: new TileDictionaries() }, { ...own, place });
