@@ -38,7 +38,7 @@ export function javascriptFunctionsPage(families, instantiate, nativeNames) {
       table(['functions', 'run in DuckDB for'], NATIVE_CASES),
       'For rows in the memory store or the object cache, conditions and grouping keys with ' +
         '`regexp_like`, `json_extract_scalar` and `url_extract_*` are instead evaluated ' +
-        '[once per distinct string](../../internals/reading.md#strings) of a tile.',
+        '[once per distinct string](../../internals/reading.md) of a tile.',
     ],
   });
 }

@@ -141,7 +141,8 @@ class IntegerCalculation<R extends RowRange> extends Calculation<R> {
     if (operator !== '*' && this.#addSmall(left, right, rows)) return;
     for (let row = rows.from; row < rows.until; row++) {
       if (valid !== undefined && valid[row] === 0) continue;
-      const [a, b] = [(left.base + row) * 2, (right.base + row) * 2];
+      const a = (left.base + row) * 2;
+      const b = (right.base + row) * 2;
       const x = left.ints[a + 1]! * HIGH + (left.ints[a]! >>> 0);
       const y = right.ints[b + 1]! * HIGH + (right.ints[b]! >>> 0);
       const found = operator === '+' ? x + y : operator === '-' ? x - y : x * y;
@@ -229,7 +230,8 @@ class AbsoluteInteger<R extends RowRange> extends OfOperand<R> {
     const { ints: result, valid } = this;
     for (let row = from; row < until; row++) {
       const at = (base + row) * 2;
-      const [low, high] = [ints[at]!, ints[at + 1]!];
+      const low = ints[at]!;
+      const high = ints[at + 1]!;
       const isNegative = high < 0;
       result[row * 2] = isNegative ? -low : low;
       result[row * 2 + 1] = isNegative ? ~high + (low === 0 ? 1 : 0) : high;

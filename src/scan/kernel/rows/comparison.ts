@@ -146,8 +146,10 @@ export class Comparison implements RowTest {
     const passes = this.#passes;
     let count = 0;
     for (let at = from; at < until; at++) {
-      const [first, second] = [(a + at) << 1, (b + at) << 1];
-      let [left, right] = [x[first | 1]!, y[second | 1]!];
+      const first = (a + at) << 1;
+      const second = (b + at) << 1;
+      let left = x[first | 1]!;
+      let right = y[second | 1]!;
       if (left === right) {
         left = x[first]! ^ SIGN;
         right = y[second]! ^ SIGN;

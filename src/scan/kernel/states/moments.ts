@@ -58,7 +58,12 @@ export class Moments extends ColumnAccumulator<MomentState> {
     while (row < until && (validY[row]! & validX[row]!) === 0) row++;
     if (row === until) return;
     const [firstY, firstX] = [ys[baseY + row]!, xs[baseX + row]!];
-    let [count, sumY, sumX, squaresY, squaresX, products] = [0, 0, 0, 0, 0, 0];
+    let count = 0;
+    let sumY = 0;
+    let sumX = 0;
+    let squaresY = 0;
+    let squaresX = 0;
+    let products = 0;
     for (; row < until; row++) {
       if ((validY[row]! & validX[row]!) === 0) continue;
       const y = ys[(baseY + row) | 0]! - firstY;
