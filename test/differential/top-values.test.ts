@@ -48,6 +48,9 @@ test.each(['d', 'huge', 'n', 'big', 'ts'].map((key, at) => [key, at] as const))(
 test.each([
   ['SELECT s FROM iot.hot WHERE b ORDER BY d DESC LIMIT 5', true],
   ["SELECT s FROM iot.hot WHERE regexp_like(s, 'a') ORDER BY d DESC LIMIT 5", true],
+  // JavaScript could backtrack for hours on these patterns, whereas RE2 does not.
+  ["SELECT s FROM iot.hot WHERE regexp_like(s, '^([a-z]{1,20}-?)+!') ORDER BY d LIMIT 5", false],
+  ["SELECT s FROM iot.hot WHERE regexp_like(s, '.*.*.*.*x{20}') ORDER BY d LIMIT 5", false],
   ['SELECT s FROM iot.hot WHERE length(s) > 1 ORDER BY d DESC LIMIT 5', false],
   ['SELECT DISTINCT d FROM iot.hot ORDER BY d DESC LIMIT 5', false],
   ['SELECT d FROM iot.hot ORDER BY s DESC LIMIT 5', false],

@@ -131,11 +131,10 @@ export class ConditionReader {
       : undefined;
   }
 
-  /** A pattern that RE2 accepts is valid, and can be matched in linear time. */
   #regexp({ overload, arguments: args }: ExpressionOf<'call'>): readonly TextFilter[] | undefined {
     const [value, source] = overload.id === REGEXP_LIKE ? args : [];
     const pattern = source && foldToText(source, this.#constants);
-    if (value === undefined || pattern === undefined || !translateToRe2(pattern)) return undefined;
+    if (value === undefined || pattern === undefined || !isLinearInV8(pattern)) return undefined;
     const filters = this.#filters(value, { kind: 'regexp', pattern });
     return filters?.every(({ column }) => isMeasure(column)) ? filters : undefined;
   }
@@ -154,6 +153,19 @@ export class ConditionReader {
     }
     return this.#filters(value, { kind: 'like', ...like });
   }
+}
+
+/** V8's linear engine, which takes over after excessive backtracking, rejects higher counts. */
+const REPETITIONS_MAX = 16;
+
+/**
+ * Whether the pattern is valid, and JavaScript matches it in linear time as RE2 does. The counts of
+ * nested repetitions multiply, so repeated groups are left to RE2.
+ */
+function isLinearInV8(pattern: string): boolean {
+  if (translateToRe2(pattern) === undefined || /\)[*+{]/.test(pattern)) return false;
+  const counts = [...pattern.matchAll(/[{,](\d+)/g)].map(([, digits]) => Number(digits));
+  return counts.every((count) => count < REPETITIONS_MAX);
 }
 
 export function isBoolean(

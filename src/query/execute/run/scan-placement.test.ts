@@ -5,11 +5,12 @@ import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import type { GenerationId, TileId } from '../../../base/brand.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import { openRows } from '../../../scan/fragment/open-tiles.ts';
+import { readFragment } from '../../../scan/fragment/read-fragment.ts';
 import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import { openFragmentTiles } from '../../../scan/nearest-rows.ts';
 import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
-import { fitsInPlace, nearBins } from './scan-placement.ts';
-import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
+import { fitsInPlace, nearBins, takeLocalFragments } from './scan-placement.ts';
+import { type GroupsStatement, type RowsStatement, type Statement, withRead } from './statement.ts';
 import { InPlaceRun } from './thread-run.ts';
 
 let world: IngestWorld;
@@ -181,6 +182,43 @@ describe('versions of the oldest rows are not compared', () => {
     const [near] = nearBins(scan, result);
     release();
     expect(near?.part.sources.map(({ kind }) => kind)).toEqual(expected);
+  });
+});
+
+describe('a search with a limit', () => {
+  it('is divided among threads for an identifier, and returns the same rows', async () => {
+    const ids = await newIngest();
+    for (let from = 0; from < 1000; from += 100) {
+      await ids.write(
+        Array.from({ length: 100 }, (_, i) => ({
+          Dimensions: [{ Name: 'host', Value: `h${i % 9}` }],
+          MeasureName: 'order',
+          MeasureValue: String(500_000 + ((from + i) % 70)),
+          Time: String(START_MS - 3_600_000 + from + i),
+        })),
+      );
+    }
+    const searchFor = (value: number) =>
+      prepared(`SELECT * FROM iot.sensors WHERE ${VALUE} = ${value} ORDER BY time LIMIT 5`, ids);
+    const readers = { threads: 2, groupsBytesMax: 2 ** 20, cellsMin: 100 };
+    expect(takeLocalFragments(searchFor(500).statement, readers).own).toHaveLength(0);
+
+    const whole = searchFor(500_003).statement;
+    const { statement, own } = takeLocalFragments(whole, readers);
+    expect(own).toHaveLength(2);
+    const dictionaries = new TileDictionaries();
+    const thread = { engine: undefined, slabs: ids.memory.slabs, dictionaries };
+    const reading = { turn: async () => {}, signal: new AbortController().signal };
+    const found = [];
+    for (const fragment of own) found.push((await readFragment(fragment, thread, reading))!);
+    const divided = withRead(statement, new Map([[own[0]!.scanId, found]]));
+    const pageOf = (each: Statement) => {
+      const run = new InPlaceRun(thread, each as RowsStatement, { release: () => {} });
+      return run.page({ rowsMax: 100, bytesMax: 100_000 });
+    };
+    const [actual, expected] = [await pageOf(divided), await pageOf(whole)];
+    expect(actual.rowCount).toBe(5);
+    expect(actual.rows).toEqual(expected.rows);
   });
 });
 
