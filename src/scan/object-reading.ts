@@ -58,6 +58,8 @@ import type { MemorySource } from './tile-sources.ts';
  * Reading this fraction of an object's rows from memory takes as long as reading its whole file.
  */
 const FILE_SHARE_MIN = 0.5;
+/** The same for large string columns, each value of which is a cache miss in memory. */
+const TEXT_FILE_SHARE_MIN = 0.2;
 /** The memory that SQL needs for each value that it keeps, including growth and merging. */
 const SQL_VALUE_BYTES = 32;
 /** DuckDB holds a page compressed and uncompressed, and its strings in a dictionary or a vector. */
@@ -88,15 +90,20 @@ const WAITING_FACTOR_MAX = 2;
  */
 export function isQuickerAsFile(
   object: TileObject,
-  { dimensions, measureNames, ...request }: SnapshotRequest,
-  filters: ScanFilters | undefined,
+  { request, measures, earlyFilters: filters }: FileScan,
   { fileRowsMin }: SizeThresholds,
 ): boolean {
-  const isFiltered =
-    (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0 ||
-    filters?.rowFilters.some(isSearchOfStrings) === true;
-  if (isFiltered || measureNames !== undefined || object.rows < fileRowsMin) return false;
-  return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
+  if (object.rows < fileRowsMin || filters?.rowFilters.some(isSearchOfStrings)) return false;
+  const share = requestedRows(object, request) / object.rows;
+  if (textBytesOf(columnsIn(object, measures)) > 0) return share >= TEXT_FILE_SHARE_MIN;
+  const isFiltered = (filters?.seriesFilters.length ?? 0) + (request.dimensions?.size ?? 0) > 0;
+  return !isFiltered && request.measureNames === undefined && share >= FILE_SHARE_MIN;
+}
+
+interface FileScan {
+  readonly request: SnapshotRequest;
+  readonly measures: CachedObject['columns'];
+  readonly earlyFilters: ScanFilters | undefined;
 }
 
 /** Few rows are expected to pass such a filter, and it tests each distinct string only once. */
@@ -124,18 +131,32 @@ export function isQuickerBySql(
 ): boolean {
   if (hot.length === 0 || kernel.window !== undefined) return false;
   if (hot.every(({ object }) => object && searchesLongTexts(kernel, object))) return true;
+  if (countsTextsInBins(kernel) && hot.every(({ object }) => object?.largeColumns)) return true;
   if (!kernel.aggregates.every(({ kind }) => SIMPLE_AGGREGATES.has(kind))) return false;
   const rowsIn = ({ statistics }: MemorySource): number => statistics.rows;
   const short = hot.filter((source) => hasShortSeries(source, kernel, thresholds));
   return sumOf(short, rowsIn) > sumOf(hot, rowsIn) * SHORT_SERIES_SHARE_MIN;
 }
 
-/** With this many bytes of distinct strings per row, RE2 on the file beats JavaScript in memory. */
+/** Bins have too few strings for a sketch to skip any, so the kernel would keep them all. */
+function countsTextsInBins({ keys, aggregates }: ScanKernel): boolean {
+  return keys.some(({ kind }) => kind === 'bin') && aggregates.some(countsTexts);
+}
+
+function countsTexts(aggregate: ScanKernel['aggregates'][number]): boolean {
+  if (aggregate.kind !== 'distinct') return false;
+  return aggregate.column.kind === 'measure' && aggregate.column.type === 'varchar';
+}
+
+/** With this many bytes of distinct strings per row, DuckDB searches the file faster than a kernel. */
 const LONG_TEXT_BYTES = 64;
 
 function searchesLongTexts({ rowFilters }: ScanKernel, object: TileObject): boolean {
   return rowFilters.some((filter) => {
-    if (filter.kind !== 'text' || filter.condition.kind !== 'regexp') return false;
+    if (filter.kind !== 'text') return false;
+    const { condition } = filter;
+    const isInfix = condition.kind === 'like' && condition.pattern.startsWith('%');
+    if (!isInfix && condition.kind !== 'regexp') return false;
     if (filter.column.kind !== 'measure' || filter.functions !== undefined) return false;
     const { columnId: id, type } = filter.column;
     return textBytesOf(columnsIn(object, [{ id, type }])) > object.rows * LONG_TEXT_BYTES;
@@ -166,10 +187,11 @@ export function readingOfObjects(
   { bytesMax, extractedRowsMax, engineBytesMax = Number.POSITIVE_INFINITY }: ReadingLimits,
 ): 'extracted' | 'decoded' | 'by-sql' {
   if (extractedRows(objects, request) <= extractedRowsMax) return 'extracted';
+  // SQL can spill the digests of distinct strings.
   const keepsValues = kernel.aggregates.some(
-    ({ kind, ...aggregate }) =>
-      kind === 'percentile' ||
-      (kind === 'distinct' && 'column' in aggregate && aggregate.column.kind === 'measure'),
+    (each) =>
+      each.kind === 'percentile' ||
+      (each.kind === 'distinct' && each.column.kind === 'measure' && !countsTexts(each)),
   );
   if (!keepsValues) return 'by-sql';
   const rows = sumOf(objects, (object) => object.rows);

@@ -4,7 +4,12 @@ import type { Nanos } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import { cheapestReading, isQuickerBySql, readingOfObjects } from './object-reading.ts';
+import {
+  cheapestReading,
+  isQuickerAsFile,
+  isQuickerBySql,
+  readingOfObjects,
+} from './object-reading.ts';
 import { SIZE_THRESHOLDS } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
 
@@ -78,4 +83,27 @@ test('SQL replaces only simple kernels over very many short series', () => {
   expect(bySql(kernelOf('avg'), 10_000)).toBe(false);
   expect(bySql(kernelOf('last'), 100_000)).toBe(false);
   expect(bySql(kernelOf('avg', [{ kind: 'flag' }]), 100_000)).toBe(false);
+});
+
+test('SQL reads a quarter of the series from the file only if it needs large strings', () => {
+  const dimensionValues = new Map([[0, ['a', 'b', 'c', 'd']]]);
+  const request = { ...ALL_TIMES, dimensions: new Map([[0, ['a']]]) };
+  const scan = { request, measures: SCAN.measures, earlyFilters: undefined };
+  const small = { ...EVENTS, dimensionValues };
+  const large = { ...small, largeColumns: [{ id: 4, textMib: 5 }] };
+  expect(isQuickerAsFile(small, scan, SIZE_THRESHOLDS)).toBe(false);
+  expect(isQuickerAsFile(large, scan, SIZE_THRESHOLDS)).toBe(true);
+});
+
+test('SQL counts the distinct strings of bins, but leaves those of whole tables to the sketch', () => {
+  const object = { ...EVENTS, largeColumns: [{ id: 4, textMib: 5 }] };
+  const cached = {
+    object,
+    statistics: { rows: EVENTS.rows, series: 1 },
+  } as unknown as MemorySource;
+  const column = { kind: 'measure', columnId: 4, type: 'varchar' } as const;
+  const kernel: ScanKernel = { ...kernelOf('avg'), aggregates: [{ kind: 'distinct', column }] };
+  const binned: ScanKernel = { ...kernel, keys: [{ kind: 'bin', nanos: 60n }] };
+  expect(isQuickerBySql(kernel, [cached], SIZE_THRESHOLDS)).toBe(false);
+  expect(isQuickerBySql(binned, [cached], SIZE_THRESHOLDS)).toBe(true);
 });

@@ -164,7 +164,7 @@ export class OpenScans {
     const { sources: found } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
       (nearest ?? scanned.plan.top) === undefined &&
-      isQuickerAsFile(object, scanned.request, scanned.earlyFilters, this.#thresholds);
+      isQuickerAsFile(object, scanned, this.#thresholds);
     // Cached objects that may overlap hot rows are deduplicated in memory.
     const files = found.hot.flatMap((source) => {
       const { object } = source;
