@@ -108,7 +108,7 @@ const SHAPES: readonly (readonly [string, number, number, (row: number) => Row])
   [
     'five of 1,000 fields',
     5000,
-    3000,
+    1500,
     (row) => ({ dimensions: device(row), columns: someOf(5, 1000, row) }),
   ],
 ];
