@@ -1,18 +1,21 @@
 /**
- * Measures the main-thread CPU time of a small signed request. Every request passes through that
- * thread, so this limits the request throughput of one process.
+ * Measures the cost of small signed requests, and how much of it stays on the main thread.
  *
  *   npm run bench -- small-requests [--rounds 9] [--requests 4000] [--json FILE]
  *                                   [--against PATH/bin/tessera.cjs]
  *
- * Two request types are sent over eight connections:
+ * Three request types are sent over eight connections:
  *
  *   query      the per-minute maximum for one host over an hour, with different literals each time
+ *   write      WriteRecords with one new record of ten measures
  *   describe   DescribeDatabase, which is little more than HTTP, signature verification and JSON
  *
- * A bare Node server that replays the same responses shows the cost of HTTP alone. With
- * `--against`, another build of the server also runs in every round. The figures are CPU time as
- * reported by Linux, which other load on the machine affects less than wall-clock time.
+ * Each is sent to a server with the default settings, to one without request threads, and to a bare
+ * Node server that replays the same responses and so shows the cost of HTTP alone. With `--against`,
+ * another build of the server also runs in every round.
+ *
+ * For the serial share, idle connections keep the main thread from getting any of the eight, so it
+ * does only what no other thread can. The projection assumes that all other work scales perfectly.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,8 +23,8 @@ import { join } from 'node:path';
 import { BareServer } from './lib/bare-server.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { writeResults } from './lib/json-file.ts';
-import { sendAll, sendOne } from './lib/load.ts';
-import { describeMachine, mainThreadMs, median } from './lib/machine.ts';
+import { Connection, sendAll, sendOne } from './lib/load.ts';
+import { cpuSeconds, describeMachine, mainThreadMs, median } from './lib/machine.ts';
 import { BenchServer } from './lib/server.ts';
 import { type PreparedRequest, sign } from './lib/signed-requests.ts';
 import { cpuRows, type DataScope } from './lib/tsbs/cpu-data.ts';
@@ -33,18 +36,37 @@ import { DIALECT } from './lib/tsbs/tessera.ts';
 const SCOPE: DataScope = { hosts: 10, hours: 3 };
 const ROUNDS = numberFlag('rounds', 9);
 const REQUESTS = numberFlag('requests', 4000);
+/** The first rounds warm up the JIT compiler and are not counted. */
+const WARM_ROUNDS = 2;
+/** The devices that send one record at a time, for as many rounds as there are. */
+const FLEET: DataScope = {
+  hosts: Math.ceil(((ROUNDS + WARM_ROUNDS + 1) * REQUESTS) / 360),
+  hours: 1,
+};
 const CONNECTIONS = 8;
+/** With this many connections, the main thread takes none of the next eight. */
+const IDLE_CONNECTIONS = 2;
 const RECORDS_PER_REQUEST = 100;
 /** Number of distinct responses that the bare server cycles through. */
 const RESPONSES = 50;
+const PROJECTED_CORES = [8, 32];
+const SERIAL = 'serial share';
 
 interface Variant {
-  readonly name: string;
+  readonly type: string;
+  readonly server: string;
   readonly port: number;
   readonly pid: number;
-  readonly requests: readonly PreparedRequest[];
-  /** Main-thread microseconds per request, one value per round. */
-  readonly cpuUs: number[];
+  /** Returns the requests of the next round. */
+  readonly requests: () => readonly PreparedRequest[];
+  readonly rounds: Round[];
+}
+
+interface Round {
+  readonly per_second: number;
+  /** CPU microseconds per request, of all threads and of the main thread. */
+  readonly cpu_us: number;
+  readonly main_thread_us: number;
 }
 
 const machine = describeMachine();
@@ -52,78 +74,121 @@ console.log(`machine   ${machine}`);
 const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const servers: BenchServer[] = [];
 const bareServers: BareServer[] = [];
+const idle: Connection[] = [];
 try {
   await benchmark();
 } finally {
+  for (const connection of idle) connection.close();
   for (const bare of bareServers) bare.stop();
   await Promise.all(servers.map((server) => server.stop('SIGTERM')));
   rmSync(directory, { recursive: true, force: true });
 }
 
 async function benchmark(): Promise<void> {
-  const variants = variantsOf('tessera', await start());
-  const other = textFlag('against');
-  if (other !== undefined) {
-    variants.push(...variantsOf('the other build', await start(other)));
+  const own = variantsOf('tessera', await start([]));
+  const variants = [...own, ...variantsOf('one thread', await start(['--request-threads', '0']))];
+  variants.push(...variantsOf(SERIAL, await start([], { isOccupied: true })));
+  const program = textFlag('against');
+  if (program !== undefined)
+    variants.push(...variantsOf('other build', await start([], { program })));
+  for (const variant of own) variants.push(await bareVariant(variant));
+  for (let round = 0; round < WARM_ROUNDS + ROUNDS; round++) {
+    for (const variant of variants) variant.rounds.push(await runRound(variant));
   }
-  variants.push(...(await Promise.all(variants.slice(0, 2).map(bareVariant))));
-  // The first round warms up the JIT compiler and is not counted.
-  for (let round = 0; round <= ROUNDS; round++) {
-    for (const variant of variants) await runRound(variant, round > 0);
+  const results = own.flatMap(({ type }) =>
+    variants.filter((each) => each.type === type).map(resultOf),
+  );
+  console.log(`${' '.repeat(24)}per second    CPU µs   main µs`);
+  for (const { type, server, per_second, cpu_us, main_thread_us } of results) {
+    const figures = [per_second, cpu_us, main_thread_us].map((each) => `${each}`.padStart(10));
+    console.log(`${type.padEnd(10)}${server.padEnd(14)}${figures.join('')}`);
   }
-  const results = variants.map(({ name, cpuUs }) => [name, Math.round(median(cpuUs))] as const);
-  for (const [name, us] of results) console.log(`${name.padEnd(28)} ${us} µs`);
-  writeResults({ small_requests: { machine, main_thread_us: Object.fromEntries(results) } });
+  for (const result of results) if (result.server === SERIAL) printProjection(result);
+  writeResults({ small_requests: { machine, results } });
 }
 
-async function start(program?: string): Promise<BenchServer> {
-  const server = await BenchServer.start(join(directory, String(servers.length)), [], program);
-  servers.push(server);
-  await server.call('CreateDatabase', { DatabaseName: 'bench' });
-  await server.call('CreateTable', { DatabaseName: 'bench', TableName: 'cpu' });
-  const format = { count: RECORDS_PER_REQUEST, write: recordOf, separator: ',' };
-  const writes = [...batches(cpuRows(SCOPE), format)].map((records) =>
-    sign(
-      server.target,
-      'WriteRecords',
-      `{"DatabaseName":"bench","TableName":"cpu","Records":[${records}]}`,
-    ),
+function resultOf({ type, server, rounds }: Variant) {
+  const of = (figure: keyof Round): number =>
+    Math.round(median(rounds.slice(WARM_ROUNDS).map((round) => round[figure])));
+  const [per_second, cpu_us, main_thread_us] = [
+    of('per_second'),
+    of('cpu_us'),
+    of('main_thread_us'),
+  ];
+  return { type, server, per_second, cpu_us, main_thread_us };
+}
+
+function printProjection({ type, cpu_us, main_thread_us }: ReturnType<typeof resultOf>): void {
+  const rates = PROJECTED_CORES.map((cores) => {
+    const perSecond = 1e6 / Math.max(main_thread_us, cpu_us / cores);
+    return `${Math.round(perSecond)} per second on ${cores} cores`;
+  });
+  const share = Math.round((100 * main_thread_us) / cpu_us);
+  console.log(
+    `${type.padEnd(10)}${share} % is serial; projected, not measured: ${rates.join(', ')}`,
   );
-  await sendAll(server.port, writes, 1);
+}
+
+async function start(
+  flags: readonly string[],
+  { program, isOccupied }: { readonly program?: string; readonly isOccupied?: boolean } = {},
+): Promise<BenchServer> {
+  const server = await BenchServer.start(join(directory, String(servers.length)), flags, program);
+  servers.push(server);
+  while (isOccupied && idle.length < IDLE_CONNECTIONS)
+    idle.push(await Connection.open(server.port));
+  await server.call('CreateDatabase', { DatabaseName: 'bench' });
+  for (const TableName of ['cpu', 'fleet']) {
+    await server.call('CreateTable', { DatabaseName: 'bench', TableName });
+  }
+  await sendAll(server.port, [...writesOf(server, 'cpu', SCOPE, RECORDS_PER_REQUEST)], 1);
   return server;
 }
 
-function variantsOf(name: string, { port, pid, target }: BenchServer): Variant[] {
+function* writesOf({ target }: BenchServer, table: string, scope: DataScope, count: number) {
+  for (const records of batches(cpuRows(scope), { count, write: recordOf, separator: ',' })) {
+    const body = `{"DatabaseName":"bench","TableName":"${table}","Records":[${records}]}`;
+    yield sign(target, 'WriteRecords', body);
+  }
+}
+
+function variantsOf(name: string, server: BenchServer): Variant[] {
+  const { port, pid, target } = server;
   const [kind] = queryTypes(SCOPE, REQUESTS);
-  const queryRequests = (kind?.queries ?? []).map((query) =>
+  const queries = (kind?.queries ?? []).map((query) =>
     sign(target, 'Query', { QueryString: sqlOf(query, DIALECT) }),
   );
+  const writes = writesOf(server, 'fleet', FLEET, 1);
   const describe = sign(target, 'DescribeDatabase', { DatabaseName: 'bench' });
-  return [
-    { name: `query, ${name}`, port, pid, requests: queryRequests, cpuUs: [] },
-    {
-      name: `describe, ${name}`,
-      port,
-      pid,
-      requests: Array.from({ length: REQUESTS }, () => describe),
-      cpuUs: [],
-    },
-  ];
+  const types = {
+    query: () => queries,
+    write: () => Array.from({ length: REQUESTS }, () => writes.next().value as PreparedRequest),
+    describe: () => Array.from({ length: REQUESTS }, () => describe),
+  };
+  return Object.entries(types).map(([type, requests]) => {
+    return { type, server: name, port, pid, requests, rounds: [] };
+  });
 }
 
 /** Starts a bare server that replays Tessera's responses to the same requests. */
-async function bareVariant({ name, port, requests }: Variant): Promise<Variant> {
+async function bareVariant({ type, port, requests: next }: Variant): Promise<Variant> {
+  const requests = next();
   const responses: string[] = [];
   for (const request of requests.slice(0, RESPONSES)) responses.push(await sendOne(port, request));
   const bare = await BareServer.start();
   bareServers.push(bare);
   await bare.respondWith(responses);
   const { pid } = bare;
-  return { name: `${name.split(',')[0]}, bare Node`, port: bare.port, pid, requests, cpuUs: [] };
+  return { type, server: 'bare Node', port: bare.port, pid, requests: () => requests, rounds: [] };
 }
 
-async function runRound({ pid, port, requests, cpuUs }: Variant, counts: boolean) {
-  const beforeMs = mainThreadMs(pid);
-  await sendAll(port, requests, CONNECTIONS);
-  if (counts) cpuUs.push(((mainThreadMs(pid) - beforeMs) * 1000) / requests.length);
+async function runRound({ pid, port, requests: next }: Variant): Promise<Round> {
+  const requests = next();
+  const before = { mainMs: mainThreadMs(pid), seconds: cpuSeconds(pid) };
+  const { seconds } = await sendAll(port, requests, CONNECTIONS);
+  return {
+    per_second: requests.length / seconds,
+    cpu_us: ((cpuSeconds(pid) - before.seconds) * 1e6) / requests.length,
+    main_thread_us: ((mainThreadMs(pid) - before.mainMs) * 1000) / requests.length,
+  };
 }

@@ -28,9 +28,9 @@ const { output } = await build({
     main: 'src/main.ts',
     'parse-thread': 'src/cli/transfer/parse-thread.ts',
     'query-thread': 'src/query/execute/run/query-thread.ts',
+    'request-thread': 'src/server/request-threads/request-thread.ts',
     'seal-thread': 'src/maintenance/seal-thread.ts',
     testing: 'src/testing.ts',
-    'write-thread': 'src/api/timestream/write-threads/write-thread.ts',
   },
   platform: 'node',
   // DuckDB is machine code of 70 MB, which npm chooses for each machine.

@@ -21,7 +21,7 @@ const LABELS: Readonly<Record<string, string>> = {
   query_engine: 'DuckDB of query workers',
   sealing_engine: 'DuckDB of the sealing thread',
   main_heap: 'Heap of the main thread',
-  write_heap: 'Heaps of write threads',
+  request_heap: 'Heaps of request threads',
   query_heap: 'Heaps of query workers',
   sealing_heap: 'Heap of the sealing thread',
 };

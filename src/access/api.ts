@@ -1,7 +1,7 @@
 /** Public interface of the access module: authentication, authorization and the audit log. */
 
 export { AuditLog } from './audit-log.ts';
-export { accountOwner, Callers } from './callers.ts';
+export { accountOwner, Callers, type SigningKey } from './callers.ts';
 export { IamError } from './iam-error.ts';
 export { type Claim, KeyGuard } from './key-guard.ts';
 export { refusalCounter } from './metrics.ts';

@@ -49,6 +49,12 @@ const SINGLE_SERVER: SharedCatalog = {
   untilCurrent: () => undefined,
 };
 
+/** What verifying a signature needs to know about its access key. */
+export interface SigningKey {
+  readonly secret: string;
+  readonly accountId: string;
+}
+
 /** A user's permissions, and the account's managed policies that they were computed from. */
 interface CachedPermissions {
   readonly permissions: Permissions;
@@ -83,6 +89,7 @@ export class Callers {
   #userKeys: ReadonlyMap<string, CachedKey> = new Map();
   #userKeysSource: object | undefined;
   #seen: readonly object[] = [];
+  #signingKeys: { readonly of: object; readonly keys: ReadonlyMap<string, SigningKey> } | undefined;
 
   constructor(options: CallersOptions) {
     const { keys, accountId, storeRule } = options;
@@ -131,6 +138,19 @@ export class Callers {
   get secretOf(): ((accessKeyId: string) => string | undefined) | undefined {
     if (!this.#options.areVerified) return undefined;
     return (id) => this.#keys.get(id)?.secretAccessKey ?? this.#users().get(id)?.secret;
+  }
+
+  /** Returns all usable keys by id. The map is the same object until a user changes. */
+  signingKeys(): ReadonlyMap<string, SigningKey> {
+    const users = this.#users();
+    if (this.#signingKeys?.of === users) return this.#signingKeys.keys;
+    const keys = new Map<string, SigningKey>();
+    for (const id of [...this.#keys.keys(), ...users.keys()]) {
+      const secret = this.secretOf?.(id);
+      if (secret !== undefined) keys.set(id, { secret, accountId: this.accountOf(id) });
+    }
+    this.#signingKeys = { of: users, keys };
+    return keys;
   }
 
   /** Returns the caller for a key whose signature has been verified. */

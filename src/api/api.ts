@@ -21,9 +21,12 @@ export { query } from './timestream/operations/query.ts';
 export { makeOperations } from './timestream/operations/table.ts';
 export { writeRecords } from './timestream/operations/write-records.ts';
 export { createTableRequest } from './timestream/shapes/table.ts';
+export type { CallToMain, CallToThread } from './timestream/threads/call-messages.ts';
+export { ThreadCalls, type ThreadCallsDeps } from './timestream/threads/thread-calls.ts';
+export { ThreadEndpoint } from './timestream/threads/thread-endpoint.ts';
+export { ThreadOperations } from './timestream/threads/thread-operations.ts';
 export {
   isSignedForTimestream,
   isTimestreamCall,
   TimestreamEndpoint,
 } from './timestream/timestream-endpoint.ts';
-export { WriteThreads } from './timestream/write-threads/write-threads.ts';

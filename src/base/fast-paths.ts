@@ -13,6 +13,7 @@
 /** The name of each fast path, as hints, EXPLAIN and metrics spell it, and what it does. */
 export const FAST_PATH_DESCRIPTIONS = [
   ['plan_cache', 'reuses the plan of an earlier statement that differs only in constants'],
+  ['request_threads', 'runs a small query in the request thread that has received it'],
   ['constant_row', 'answers a SELECT of constants without a query worker'],
   ['pruning', 'skips tiles, objects and series by predicates on time, measure name and dimensions'],
   ['scan_filters', 'evaluates other predicates in the scan, before SQL reads the rows'],

@@ -48,7 +48,12 @@ export type {
   UpdateTable,
 } from './catalog.ts';
 export { catalogModel } from './catalog-model.ts';
-export { type AccountState, type CatalogState, onlyTables } from './catalog-state.ts';
+export {
+  type AccountState,
+  type CatalogState,
+  onlyTables,
+  stateWithTable,
+} from './catalog-state.ts';
 export {
   attributeNameError,
   dimensionNameError,
@@ -96,6 +101,7 @@ export type {
 export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
 export { storedObjects } from './stored-objects.ts';
+export type { SchemaJson } from './table-schema.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,
   type Attribute,

@@ -112,6 +112,24 @@ export function accountState(state: CatalogState, account: AccountKey): AccountS
   return { ...entry, account, tables, tiles, shards, owners, next };
 }
 
+/** Returns a state that is just enough to plan statements on one table. */
+export function stateWithTable(table: TableEntry): AccountState {
+  const database: DatabaseEntry = {
+    id: EMPTY_CATALOG.next.database,
+    name: table.database,
+    kmsKeyArn: '',
+    createdMs: table.createdMs,
+    updatedMs: table.createdMs,
+    tags: new Map(),
+    tables: PersistentMap.of([[table.name, table.id]]),
+  };
+  return {
+    ...accountState(EMPTY_CATALOG, table.account),
+    databases: PersistentMap.of([[database.name, database]]),
+    tables: PersistentMap.of([[table.id, table]]),
+  };
+}
+
 /** Returns a catalog with these tables and their databases, and without users, jobs or erasures. */
 export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): CatalogState {
   const ids = new Set(tables.map(({ id }) => id));

@@ -40,7 +40,7 @@ const CONSUMERS = [
   'query_engine',
   'sealing_engine',
   'main_heap',
-  'write_heap',
+  'request_heap',
   'query_heap',
   'sealing_heap',
 ] as const;
@@ -148,12 +148,12 @@ export class MemoryBudget {
     for (const { kind, heapBytes, engineBytes, summaryBytes } of threads.usage()) {
       usage[`${kind}_heap`] += Math.max(0, heapBytes - summaryBytes);
       usage.summary_cache += summaryBytes;
-      if (kind !== 'write') usage[`${kind}_engine`] += engineBytes;
+      if (kind !== 'request') usage[`${kind}_engine`] += engineBytes;
     }
     return usage;
   }
 
-  /** Bytes of the threads that write and seal, for which no query is responsible. */
+  /** Bytes of the threads that serve requests and seal, for which no query is responsible. */
   backgroundBytes(): number {
     return sumOf(this.#options.threads.usage(), ({ kind, heapBytes, engineBytes }) =>
       kind === 'query' ? 0 : heapBytes + engineBytes,

@@ -11,6 +11,7 @@
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { systemClock } from './clock.ts';
 import { EventLoopDelay } from './event-loop-delay.ts';
+import { familiesOf, sumSamples } from './metric-samples.ts';
 import { systemTimers } from './timers.ts';
 
 export type { Registry } from 'prom-client';
@@ -54,13 +55,24 @@ export function eventLoopMetrics(registry: Registry, delay: Pick<EventLoopDelay,
   });
 }
 
+/** Returns the metrics of other threads, in the text format. */
+type SampleSource = () => Promise<readonly string[]>;
+
+const sampleSources = new WeakMap<Registry, SampleSource>();
+
+/** Makes every scrape add the source's samples to those of the same metrics in the registry. */
+export function addSampleSource(registry: Registry, source: SampleSource): void {
+  sampleSources.set(registry, source);
+}
+
 /**
  * Adds the aliases to the text of a scrape. Both names therefore always have the same values, and
  * an alias costs nothing when its metric is updated.
  */
 class AliasingRegistry extends Registry {
   override async metrics(): Promise<string> {
-    const families = (await super.metrics()).trimEnd().split('\n\n');
+    const others = (await sampleSources.get(this)?.()) ?? [];
+    const families = familiesOf(sumSamples(await super.metrics(), others));
     return `${families.flatMap(withAlias).join('\n\n')}\n`;
   }
 }

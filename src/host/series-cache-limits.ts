@@ -1,7 +1,7 @@
 /**
  * The budget of the decoders' caches: series, names and field lists of all write protocols and of
  * batch loads, with the state that ingest attaches to them. Each thread has its own budget, and
- * that of the main thread includes the caches of the write threads.
+ * that of the main thread includes the caches of the request threads.
  */
 import { getHeapStatistics } from 'node:v8';
 import { CacheBudget } from '../base/cache-budget.ts';

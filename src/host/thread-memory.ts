@@ -16,7 +16,7 @@ import {
 import { collectGarbageAfter } from './garbage-collection.ts';
 import { systemMemory } from './process-memory.ts';
 
-const KINDS = ['write', 'query', 'sealing'] as const;
+const KINDS = ['request', 'query', 'sealing'] as const;
 /** Ways to reclaim memory. Each includes the ones before it. */
 const RECLAIMS = ['trim', 'collect', 'evict'] as const;
 const TABLE_KEY = 'tessera.threadMemory';
@@ -70,7 +70,7 @@ export class ThreadMemoryTable {
       const [kind = 0, heapBytes = 0, engineBytes = 0, summaryBytes = 0] = slots.subarray(
         slot * SLOT_FIELDS,
       );
-      threads.push({ kind: KINDS[kind] ?? 'write', heapBytes, engineBytes, summaryBytes });
+      threads.push({ kind: KINDS[kind] ?? 'request', heapBytes, engineBytes, summaryBytes });
     }
     return threads;
   }

@@ -8,6 +8,7 @@
  * Constants and reused buffers are never marked movable, so they are not transferred even if a
  * message lists them. Shared memory is neither copied nor transferred.
  */
+import { Socket } from 'node:net';
 import * as threads from 'node:worker_threads';
 
 const made = new WeakSet<ArrayBufferLike>();
@@ -31,6 +32,10 @@ export function post<Message>(
   message: Message,
   memory: readonly ArrayBufferView[] = [],
 ): void {
+  if (memory.length === 0) {
+    to.postMessage(message);
+    return;
+  }
   const moved = memory.flatMap(({ buffer }) => (moves(buffer) ? buffer : []));
   to.postMessage(message, [...new Set(moved)]);
 }
@@ -39,4 +44,37 @@ export function post<Message>(
 function moves(buffer: ArrayBufferLike): buffer is ArrayBuffer {
   if (!(buffer instanceof ArrayBuffer) || buffer.byteLength === 0) return false;
   return made.has(buffer) && !isPooled(buffer);
+}
+
+/** Joins bytes in new memory of exactly their size, which a message can take with it. */
+export function movableCopy(parts: readonly Uint8Array[]): Uint8Array {
+  const copy = Buffer.allocUnsafeSlow(parts.reduce((bytes, { length }) => bytes + length, 0));
+  let at = 0;
+  for (const part of parts) {
+    copy.set(part, at);
+    at += part.length;
+  }
+  return movable(copy);
+}
+
+/** Posts a message together with its socket, which this thread can no longer use afterwards. */
+export function postSocket<Message extends { readonly socket: Socket }>(
+  to: threads.MessagePort | threads.Worker,
+  message: Message,
+): void {
+  to.postMessage(message, [message.socket as never]);
+}
+
+/** Whether this version of Node.js can move sockets to other threads. */
+export function canPostSockets(): boolean {
+  const { port1 } = new threads.MessageChannel();
+  try {
+    postSocket(port1, { socket: new Socket() });
+    return true;
+  } catch (error) {
+    // Only a version that moves sockets objects that this one is not connected.
+    return (error as NodeJS.ErrnoException).code === 'ERR_WORKER_HANDLE_NOT_TRANSFERABLE';
+  } finally {
+    port1.close();
+  }
 }

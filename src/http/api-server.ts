@@ -1,148 +1,54 @@
-/**
- * Serves a routing table on a port, and does what is common to all routes:
- *
- *   request ──► router ──► handler ──► reply or error ──► response ──► metrics
- *                  └─ no route for this method and path ──► 404
- *
- * Invariants: every request gets exactly one response; no client input can crash the process; a
- * draining server finishes in-flight requests and accepts no new ones.
- *
- * It knows no protocol other than the format of AWS errors, and authenticates no requests.
- */
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ServiceError } from '../base/errors.ts';
-import { STARTING_RETRY_AFTER_MS } from '../base/limits/requests.ts';
-import { systemClock } from '../host/clock.ts';
-import { hasTooManyFields, tooManyFields } from '../host/form.ts';
-import type { OwnCertificate } from '../host/tls/certificate.ts';
-import { BodyBuffers } from './body-buffers.ts';
-import { Exchange, type ServerState } from './exchange.ts';
-import { HttpServer, type HttpServerOptions } from './http-server.ts';
-import { discardBody } from './read-body.ts';
-import { pathOf } from './request-info.ts';
-import { CONTENT_TYPE, errorResponse, unknownOperation } from './respond.ts';
-import type { Route, RouteHandler } from './route.ts';
-import { Router } from './router.ts';
-import { type Reply, sendReply } from './send-reply.ts';
+/** Serves a routing table on a port, in the main thread and in any request threads. */
+import { expiryOf, type OwnCertificate } from '../host/tls/certificate.ts';
+import { Acceptor, type OtherThreads } from './acceptor.ts';
+import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 
-export interface ApiServerOptions extends HttpServerOptions {
-  /** The routing table, in order of precedence. */
-  readonly routes: readonly Route[];
-  /** While this returns true, every response tells AWS SDKs how long to wait before a retry. */
-  readonly isStarting?: (() => boolean) | undefined;
+/** The request threads of a server. */
+export interface ServingThreads extends OtherThreads {
+  /** Resolves when the threads have closed their connections, and have ended. */
+  drain(): Promise<void>;
+  /** Closes all connections of the threads. */
+  abort(): void;
 }
 
-/** A known path with another method gets 404 too, not 405. */
-const NOT_FOUND = rejectWith(unknownOperation);
-const TOO_MANY_FIELDS = rejectWith(tooManyFields);
-const LOGGED_PATH_CHARS_MAX = 40;
+export interface ApiServerOptions extends DispatcherOptions {
+  readonly certificate?: OwnCertificate | undefined;
+  readonly connectionsMax: number;
+  readonly threads?: ServingThreads | undefined;
+}
 
 export class ApiServer {
-  readonly #options: ApiServerOptions;
-  readonly #router: Router;
-  readonly #listener: HttpServer;
-  readonly #state: ServerState;
+  readonly dispatcher: Dispatcher;
+  /** Undefined for plain HTTP. */
+  readonly certificate: OwnCertificate | undefined;
+  readonly #acceptor: Acceptor;
+  readonly #threads: ServingThreads | undefined;
 
   constructor(options: ApiServerOptions) {
-    this.#options = options;
-    this.#router = new Router(options.routes);
-    this.#listener = new HttpServer(options, (request, response) =>
-      this.#accept(request, response),
-    );
-    this.#state = { listener: this.#listener, bodies: new BodyBuffers(), cancellable: new Set() };
-  }
-
-  /** Undefined for plain HTTP. */
-  get certificate(): OwnCertificate | undefined {
-    return this.#options.certificate;
+    const { certificate, metrics } = options;
+    this.dispatcher = new Dispatcher(options);
+    this.certificate = certificate;
+    this.#acceptor = new Acceptor(this.dispatcher.server, options);
+    this.#threads = options.threads;
+    if (certificate === undefined) return;
+    metrics.expiry.set(expiryOf(certificate.current()));
+    certificate.onRenewal((next) => metrics.expiry.set(expiryOf(next)));
   }
 
   /** Listens, and resolves with the actual port (useful when `port` is 0). */
   listen(port: number, host: string): Promise<number> {
-    return this.#listener.listen(port, host);
+    return this.#acceptor.listen(port, host);
   }
 
   /** Stops accepting connections and waits for in-flight requests, until `deadline` aborts them. */
   async drain(deadline: AbortSignal): Promise<void> {
     const abortAll = () => {
-      for (const running of this.#state.cancellable) running.cancel();
-      this.#listener.closeAllConnections();
+      this.dispatcher.abort();
+      this.#threads?.abort();
     };
     deadline.addEventListener('abort', abortAll, { once: true });
-    await this.#listener.close();
+    this.#acceptor.close();
+    await Promise.all([this.dispatcher.server.close(), this.#threads?.drain()]);
     deadline.removeEventListener('abort', abortAll);
   }
-
-  #accept(request: IncomingMessage, response: ServerResponse): void {
-    response.on('error', destroyResponse);
-    // A rejected SDK would otherwise retry immediately, three times, and then give up.
-    if (this.#options.isStarting?.()) {
-      response.setHeader('x-amz-retry-after', STARTING_RETRY_AFTER_MS);
-    }
-    // This check protects every parser of the query string, including the routes' predicates.
-    const handler = hasTooManyFields(request.url ?? '')
-      ? TOO_MANY_FIELDS
-      : (this.#router.find(request) ?? NOT_FOUND);
-    if (handler.allowsSlowRequests) response.once('close', this.#listener.waitFor(request));
-    void this.#serve(handler, new Exchange(request, response, this.#state));
-  }
-
-  async #serve(handler: RouteHandler, exchange: Exchange): Promise<void> {
-    const { metrics } = this.#options;
-    const startMs = systemClock.elapsedMs();
-    exchange.operation = handler.operation;
-    if (handler.operation !== undefined) metrics.inFlight.inc();
-    let status: number;
-    try {
-      const reply = await handler.serve(exchange);
-      status = reply === undefined ? exchange.response.statusCode : send(exchange, reply);
-    } catch (thrown) {
-      this.#logFailure(thrown, exchange);
-      // If the response has begun, only a broken connection can tell the client of the failure.
-      if (exchange.response.headersSent) exchange.response.destroy();
-      status = send(exchange, handler.formatError?.(thrown) ?? awsError(thrown));
-    }
-    if (handler.operation === undefined) return;
-    const { operation = handler.operation } = exchange;
-    metrics.inFlight.dec();
-    metrics.requests.inc({ operation, status });
-    metrics.duration.observe({ operation }, (systemClock.elapsedMs() - startMs) / 1000);
-  }
-
-  #logFailure(thrown: unknown, exchange: Exchange): void {
-    const { logger } = this.#options;
-    const { requestId, request } = exchange;
-    const operation = exchange.operation ?? pathOf(request).slice(0, LOGGED_PATH_CHARS_MAX);
-    if (thrown instanceof ServiceError && thrown.name !== 'InternalServerException') {
-      logger.debug({ requestId, operation, error: thrown.name }, 'request refused');
-    } else {
-      logger.error({ requestId, operation, err: thrown }, 'request failed');
-    }
-  }
-}
-
-/** Returns the status of the reply, even if the client is no longer there to receive it. */
-function send(exchange: Exchange, reply: Reply): number {
-  exchange.closeIfDraining();
-  sendReply(exchange.response, reply, exchange.requestId);
-  return reply.status;
-}
-
-/** The handler discards the body first, so that the client can read the response. */
-function rejectWith(newError: () => ServiceError): RouteHandler {
-  return {
-    async serve({ request }) {
-      await discardBody(request);
-      throw newError();
-    },
-  };
-}
-
-function awsError(thrown: unknown): Reply {
-  const { status, body } = errorResponse(thrown);
-  return { status, contentType: CONTENT_TYPE, body };
-}
-
-function destroyResponse(this: ServerResponse): void {
-  this.destroy();
 }

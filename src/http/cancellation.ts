@@ -5,15 +5,15 @@
  * The AbortController is created lazily. Most operations never use the signal, and creating it with
  * its listeners takes longer than verifying the request's signature.
  */
-import type { ServerResponse } from 'node:http';
+import type { HttpResponse } from './messages.ts';
 
 export class Cancellation {
-  readonly #response: ServerResponse;
+  readonly #response: HttpResponse;
   /** The server's requests that can be cancelled. */
   readonly #running: Set<Cancellation>;
   #controller: AbortController | undefined;
 
-  constructor(response: ServerResponse, running: Set<Cancellation>) {
+  constructor(response: HttpResponse, running: Set<Cancellation>) {
     this.#response = response;
     this.#running = running;
   }

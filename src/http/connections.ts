@@ -1,26 +1,20 @@
 /**
- * Tracks and limits an HTTP server's connections, so that clients cannot exhaust the file
- * descriptors needed for the WAL, objects and the engine's files.
- *
- *   one too many ──► is any idle? ──┬─ yes ──► the one that has been idle longest is closed
- *                                   └─ no ───► the new one is closed
- *
- * Keep-alive clients expect this, and reconnect.
+ * Tracks the connections of one thread's HTTP server, so that idle ones can be closed at the
+ * connection limit (acceptor.ts) and at shutdown. Keep-alive clients expect this, and reconnect.
  *
  * With TLS, requests arrive on a TLS socket that wraps the TCP socket. The two are matched by their
  * remote address.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Logger } from '../host/logger.ts';
 import type { WireMetrics } from './metrics.ts';
 
 export interface ConnectionsOptions {
   /** Whether the connections have TLS. */
   readonly isSecure: boolean;
-  readonly connectionsMax: number;
-  readonly logger: Pick<Logger, 'warn'>;
-  readonly metrics: Pick<WireMetrics, 'connections' | 'connectionsClosed'>;
+  readonly metrics: Pick<WireMetrics, 'connections'>;
+  /** Called whenever a connection has been closed. */
+  readonly onClosed: () => void;
 }
 
 interface ConnectionState {
@@ -37,7 +31,6 @@ export class Connections {
   /** TLS connections by client address. */
   readonly #byClient = new Map<string, Socket>();
   readonly #underTls = new WeakMap<Socket, Socket>();
-  #isFull = false;
 
   constructor(server: Server, options: ConnectionsOptions) {
     this.#options = options;
@@ -52,6 +45,10 @@ export class Connections {
     });
   }
 
+  get size(): number {
+    return this.#open.size;
+  }
+
   /** Returns the TCP socket underneath a TLS socket, before or after the handshake. */
   under(secure: Socket): Socket | undefined {
     return this.#byClient.get(clientOf(secure));
@@ -60,6 +57,16 @@ export class Connections {
   /** Closes all connections, including those still in the TLS handshake. */
   closeAll(): void {
     for (const socket of this.#open.keys()) socket.destroy();
+  }
+
+  /** Closes the connection that has been idle longest. A new one is idle, too. */
+  closeOne(): void {
+    for (const [socket, { requests }] of this.#open) {
+      if (requests > 0) continue;
+      this.#remove(socket);
+      socket.destroy();
+      return;
+    }
   }
 
   /** Closes connections that have never received any part of a request. */
@@ -87,38 +94,21 @@ export class Connections {
   }
 
   #add(socket: Socket): void {
-    const { connectionsMax, metrics } = this.#options;
     this.#open.set(socket, { requests: 0, requestSocket: socket });
-    metrics.connections.set(this.#open.size);
+    this.#options.metrics.connections.set(this.#open.size);
     socket.once('close', () => this.#remove(socket));
-    if (this.#open.size > connectionsMax) this.#closeOne();
   }
 
   #remove(socket: Socket): void {
-    const { connectionsMax, metrics } = this.#options;
-    this.#open.delete(socket);
-    metrics.connections.set(this.#open.size);
-    if (this.#open.size < connectionsMax / 2) this.#isFull = false;
+    if (!this.#open.delete(socket)) return;
+    this.#options.metrics.connections.set(this.#open.size);
+    this.#options.onClosed();
   }
 
   #end(socket: Socket, state: ConnectionState): void {
     state.requests--;
     // Move it to the end of the LRU order, unless it has been removed.
     if (this.#open.delete(socket)) this.#open.set(socket, state);
-  }
-
-  /** Closes an idle connection. The newest is idle, too, so there always is one. */
-  #closeOne(): void {
-    const { connectionsMax, logger, metrics } = this.#options;
-    for (const [socket, { requests }] of this.#open) {
-      if (requests > 0) continue;
-      this.#remove(socket);
-      socket.destroy();
-      break;
-    }
-    metrics.connectionsClosed.inc();
-    if (!this.#isFull) logger.warn({ connectionsMax }, 'too many connections; closing idle ones');
-    this.#isFull = true;
   }
 }
 

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { newAuthority } from '../../test/support/certificates.ts';
 import { createRegistry } from '../host/metrics.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
-import { HttpServer } from './http-server.ts';
+import { ApiServer } from './api-server.ts';
 import { wireMetrics } from './metrics.ts';
 
 async function newCertificate(): Promise<OwnCertificate> {
@@ -28,21 +28,19 @@ test.each([
 ] as const)(
   'connections without any request do not hold up the end of a server with %s',
   async (_, certificate, open: (port: number) => Socket, event) => {
-    const server = new HttpServer(
-      {
-        certificate: await certificate?.(),
-        connectionsMax: 10,
-        logger: pino({ level: 'silent' }),
-        metrics: wireMetrics(createRegistry()),
-      },
-      (_request, response) => response.end(),
-    );
+    const server = new ApiServer({
+      routes: [],
+      certificate: await certificate?.(),
+      connectionsMax: 10,
+      logger: pino({ level: 'silent' }),
+      metrics: wireMetrics(createRegistry()),
+    });
     const socket = open(await server.listen(0, '127.0.0.1')).on('error', () => {});
     await once(socket, event);
     const closed = once(socket, 'close');
-    await server.close();
+    await server.drain(new AbortController().signal);
     await closed;
-    expect(server.isListening).toBe(false);
+    expect(server.dispatcher.server.connections).toBe(0);
   },
   // Without this, Node.js waits for the headers of a request, which takes 20 seconds.
   15_000,

@@ -1,23 +1,16 @@
 /**
- * The listener shared by all endpoints: HTTP, or HTTPS if a certificate is given. It limits
- * connections and the time to receive a request, and rejects malformed HTTP.
+ * Speaks HTTP, or HTTPS if a certificate is given, on the connections of one thread. It limits the
+ * time to receive a request, and rejects malformed HTTP. acceptor.ts listens on the port.
  *
  * A client that sends plain HTTP to a TLS port, or the reverse, gets an explanation where possible.
  * The mismatch is also logged, since the operator may have reconfigured only one side.
  */
-import {
-  createServer,
-  type IncomingMessage,
-  type RequestListener,
-  type Server,
-  type ServerOptions,
-} from 'node:http';
+import { createServer, type RequestListener, type Server, type ServerOptions } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { ServiceError } from '../base/errors.ts';
 import {
   CONNECTION_IDLE_MS_MAX,
-  CONNECTIONS_PENDING_MAX,
   REQUEST_HEADER_BYTES_MAX,
   REQUEST_HEADERS_MS_MAX,
   REQUEST_RECEIVE_MS_MAX,
@@ -27,17 +20,19 @@ import type { Logger } from '../host/logger.ts';
 import { randomId } from '../host/random-id.ts';
 import { seldom } from '../host/seldom.ts';
 import { systemTimers } from '../host/timers.ts';
-import { expiryOf, type OwnCertificate } from '../host/tls/certificate.ts';
+import type { RenewedKeyPair } from '../host/tls/certificate.ts';
 import { Connections } from './connections.ts';
+import type { ClientSocket, HttpRequest } from './messages.ts';
 import type { WireMetrics } from './metrics.ts';
 import { CONTENT_TYPE, errorResponse, REQUEST_ID_LENGTH } from './respond.ts';
 
 export interface HttpServerOptions {
   /** Absent for plain HTTP. */
-  readonly certificate?: OwnCertificate | undefined;
-  readonly connectionsMax: number;
-  readonly logger: Logger;
+  readonly certificate?: RenewedKeyPair | undefined;
+  readonly logger: Pick<Logger, 'warn'>;
   readonly metrics: WireMetrics;
+  /** Called whenever a connection has been closed. */
+  readonly onConnectionClosed?: () => void;
 }
 
 /** Grace period for a new connection's first request once shutdown has begun. */
@@ -63,56 +58,66 @@ const LIMITS: ServerOptions = {
   keepAliveTimeout: CONNECTION_IDLE_MS_MAX,
   headersTimeout: REQUEST_HEADERS_MS_MAX,
   requestTimeout: REQUEST_RECEIVE_MS_MAX,
-  noDelay: true,
 };
 
 export class HttpServer {
   readonly #server: Server;
   readonly #connections: Connections;
   /** Connections that are exempt from the request timeout, for large uploads. */
-  readonly #timeoutExempt = new WeakSet<Socket>();
+  readonly #timeoutExempt = new WeakSet<ClientSocket>();
   readonly #logHint: (hint: string, client: string | undefined) => void;
+  readonly #isSecure: boolean;
+  /** Ends the wait of close(); undefined until the server is drained. */
+  #onDrained: (() => void) | undefined;
 
   constructor(options: HttpServerOptions, serve: RequestListener) {
-    const { certificate, logger } = options;
+    const { certificate, logger, metrics, onConnectionClosed } = options;
+    this.#isSecure = certificate !== undefined;
     this.#server =
       certificate === undefined ? createServer(LIMITS, serve) : secureServer(certificate, serve);
     this.#server.on('clientError', (error, socket) => this.#reject(error, socket as Socket));
-    if (certificate !== undefined) {
-      options.metrics.expiry.set(expiryOf(certificate.current()));
-      certificate.onRenewal((next) => options.metrics.expiry.set(expiryOf(next)));
-    }
-    this.#connections = new Connections(this.#server, {
-      ...options,
-      isSecure: certificate !== undefined,
-    });
+    const onClosed = (): void => {
+      onConnectionClosed?.();
+      if (this.connections === 0) this.#onDrained?.();
+    };
+    const isSecure = this.#isSecure;
+    this.#connections = new Connections(this.#server, { isSecure, metrics, onClosed });
     this.#logHint = seldom(systemClock, (hint, client) => logger.warn({ client }, hint));
+    // Node.js enforces the timeouts of requests only after this event.
+    this.#server.emit('listening');
   }
 
-  /** False once the server is being drained. */
-  get isListening(): boolean {
-    return this.#server.listening;
+  get isDraining(): boolean {
+    return this.#onDrained !== undefined;
   }
 
-  /** Listens, and resolves with the actual port (useful when `port` is 0). */
-  async listen(port: number, host: string): Promise<number> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ port, host, backlog: CONNECTIONS_PENDING_MAX }, () => resolve());
-    });
-    return (this.#server.address() as AddressInfo).port;
+  get connections(): number {
+    return this.#connections.size;
+  }
+
+  /** Serves a connection from which nothing has been read. Over the limit, closes an idle one. */
+  adopt(socket: Socket, { isOverLimit }: { readonly isOverLimit: boolean }): void {
+    // As in Node's own servers, only a plain client may end its side and still get the response.
+    socket.allowHalfOpen = !this.#isSecure;
+    this.#server.emit('connection', socket);
+    if (!this.#isSecure) socket.resume();
+    if (isOverLimit) this.#connections.closeOne();
   }
 
   /**
-   * Stops accepting connections, and resolves when all are closed. Idle connections close
-   * immediately. New ones get a short grace period for their first request; browsers and load
-   * balancers open some that they never use.
+   * Resolves when all connections are closed. Idle connections close immediately. New ones get a
+   * short grace period for their first request; browsers and load balancers open some that they
+   * never use.
    */
   async close(): Promise<void> {
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    const drained = new Promise<void>((resolve) => {
+      this.#onDrained = resolve;
+    });
+    this.#server.close();
     this.#server.closeIdleConnections();
+    if (this.connections === 0) return;
     const cancel = systemTimers.after(FIRST_REQUEST_MS, () => this.#connections.closeUnused());
-    await closed;
+    await drained;
     cancel();
   }
 
@@ -121,7 +126,7 @@ export class HttpServer {
   }
 
   /** Exempts the request from the receive timeout until the returned function is called. */
-  waitFor({ socket }: IncomingMessage): () => void {
+  waitFor({ socket }: HttpRequest): () => void {
     this.#timeoutExempt.add(socket);
     return () => this.#timeoutExempt.delete(socket);
   }
@@ -146,7 +151,7 @@ export class HttpServer {
   }
 }
 
-function secureServer(certificate: OwnCertificate, serve: RequestListener): Server {
+function secureServer(certificate: RenewedKeyPair, serve: RequestListener): Server {
   const { cert, key } = certificate.current();
   const handshakeTimeout = REQUEST_HEADERS_MS_MAX;
   const server = createSecureServer({ ...LIMITS, handshakeTimeout, cert, key }, serve);

@@ -29,14 +29,14 @@ export function gatewayMetrics(registry: Registry): GatewayMetrics {
   };
 }
 
-export type WriteThreadCounter = Counter<'by'>;
+export type DecodedWritesCounter = Counter<'by'>;
 
-export function writeThreadCounter(registry: Registry): WriteThreadCounter {
+export function decodedWritesCounter(registry: Registry): DecodedWritesCounter {
   return new Counter({
     name: 'tessera_write_requests_decoded_total',
     help:
-      'WriteRecords requests eligible for a write thread, by where they were verified and decoded: ' +
-      'main, when all threads were busy, or thread',
+      'WriteRecords requests that request threads received, by where they were decoded: thread, ' +
+      'or main if they had an unusual form',
     labelNames: ['by'],
     registers: [registry],
   });

@@ -6,6 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
 import type { Outgoing } from '../host/outgoing.ts';
+import type { HttpRequest } from './messages.ts';
 import { FORWARDED_SCHEME, schemeOf } from './request-info.ts';
 
 export interface MemberResponse {
@@ -47,7 +48,7 @@ const HOP_BY_HOP_HEADERS = new Set([
 
 export function proxyToMember(
   url: string,
-  incoming: IncomingMessage,
+  incoming: HttpRequest,
   { body, outgoing, use }: MemberCall,
 ): ProxiedRequest {
   const { method, url: path, rawHeaders, headers: byName } = incoming;

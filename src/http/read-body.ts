@@ -4,12 +4,13 @@
  * The signature covers the bytes as sent, so both raw and decoded bytes are returned. They may be
  * in a pooled buffer, and must not be read after release.
  */
-import type { IncomingMessage } from 'node:http';
+
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { ServiceError } from '../base/errors.ts';
 import { REQUEST_BODY_BYTES_MAX, REQUEST_DISCARD_BYTES_MAX } from '../base/limits/requests.ts';
 import { type BodyBuffers, freeChunk } from './body-buffers.ts';
+import type { HttpRequest } from './messages.ts';
 
 export interface RequestBody {
   /** The bytes as sent, which the signature covers. */
@@ -39,7 +40,7 @@ const NO_RULES: BodyRules = {};
  * MalformedHttpRequestException or RequestAbortedException.
  */
 export function readBody(
-  request: IncomingMessage,
+  request: HttpRequest,
   buffers: BodyBuffers,
   { bytesMax = REQUEST_BODY_BYTES_MAX, ownEncoding }: BodyRules = NO_RULES,
 ): Promise<RequestBody> {
@@ -55,15 +56,21 @@ export function readBody(
  * decompressed before the signature has been verified.
  */
 export function readRawBody(
-  request: IncomingMessage,
+  request: HttpRequest,
   buffers: BodyBuffers,
   bytesMax = REQUEST_BODY_BYTES_MAX,
 ): Promise<RequestBody> {
   return new BodyReader(request, buffers, bytesMax).read();
 }
 
+/** The size of the body according to the headers. It is infinite for a chunked body. */
+export function declaredBytes({ headers }: HttpRequest): number {
+  if (headers['transfer-encoding'] !== undefined) return Number.POSITIVE_INFINITY;
+  return Number(headers['content-length'] ?? 0);
+}
+
 /** The Content-Encoding in lower case, or undefined if the body is not encoded. */
-export function encodingOf({ headers }: IncomingMessage): string | undefined {
+export function encodingOf({ headers }: HttpRequest): string | undefined {
   const encoding = headers['content-encoding']?.toLowerCase();
   return encoding === 'identity' ? undefined : encoding;
 }
@@ -98,7 +105,7 @@ async function decoded(
 }
 
 /** Drains an unneeded body, up to a limit, so that the client can read the response. */
-export async function discardBody(request: IncomingMessage): Promise<void> {
+export async function discardBody(request: HttpRequest): Promise<void> {
   const declared = Number(request.headers['content-length'] ?? 0);
   if (declared > REQUEST_DISCARD_BYTES_MAX || request.destroyed || request.readableEnded) return;
   let length = 0;
@@ -120,7 +127,7 @@ export async function discardBody(request: IncomingMessage): Promise<void> {
  * Uses event listeners, because an async iterator would double the cost of reading.
  */
 class BodyReader implements RequestBody {
-  readonly #request: IncomingMessage;
+  readonly #request: HttpRequest;
   readonly #buffers: BodyBuffers;
   readonly #bytesMax: number;
   /** The length that the client declares; 0 when it does not. */
@@ -131,7 +138,7 @@ class BodyReader implements RequestBody {
   #pooled: Buffer | undefined;
   #length = 0;
 
-  constructor(request: IncomingMessage, buffers: BodyBuffers, bytesMax: number) {
+  constructor(request: HttpRequest, buffers: BodyBuffers, bytesMax: number) {
     this.#request = request;
     this.#buffers = buffers;
     this.#bytesMax = bytesMax;

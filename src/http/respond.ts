@@ -26,12 +26,15 @@ const SCOPES = {
 const INTERNAL_MESSAGE =
   'An internal server error occurred. The server has logged the reason with the id of the request.';
 
+/** The error that a client gets for a thrown value. */
+export function clientError(thrown: unknown): ServiceError {
+  if (thrown instanceof ServiceError) return thrown;
+  return new ServiceError('InternalServerException', INTERNAL_MESSAGE);
+}
+
 /** Builds the error response for a thrown value. */
 export function errorResponse(thrown: unknown): ErrorResponse {
-  const error =
-    thrown instanceof ServiceError
-      ? thrown
-      : new ServiceError('InternalServerException', INTERNAL_MESSAGE);
+  const error = clientError(thrown);
   const { status, scope } = SERVICE_ERRORS[error.name];
   const type = `${SCOPES[scope]}#${error.name}`;
   const members =

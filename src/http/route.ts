@@ -2,8 +2,9 @@
  * A route is one entry of a routing table: the requests that it matches, and the handler that gets
  * them. The tables of all kinds of process are in server/routes.ts.
  */
-import type { IncomingMessage } from 'node:http';
+
 import type { Exchange } from './exchange.ts';
+import type { HttpRequest } from './messages.ts';
 import type { Reply } from './send-reply.ts';
 
 export type Method = 'GET' | 'POST' | 'DELETE';
@@ -15,7 +16,7 @@ export interface Route {
   /** The whole path. A segment such as `{table}` matches any one segment that is not empty. */
   readonly path?: string;
   /** A predicate on the request line and the headers. */
-  readonly when?: (request: IncomingMessage) => boolean;
+  readonly when?: (request: HttpRequest) => boolean;
   /** Excludes the paths of earlier routes, even if those routes are for other methods. */
   readonly unknownPathsOnly?: true;
   readonly handler: RouteHandler;

@@ -4,8 +4,9 @@
  * Paths are compared as received. They are neither decoded nor normalised, and a prefix or a suffix
  * of a path never matches.
  */
-import type { IncomingMessage } from 'node:http';
+
 import { assert } from '../base/assert.ts';
+import type { HttpRequest } from './messages.ts';
 import { pathOf } from './request-info.ts';
 import type { Method, Route, RouteHandler } from './route.ts';
 
@@ -36,7 +37,7 @@ export class Router {
   }
 
   /** Returns undefined if no route matches. */
-  find(request: IncomingMessage): RouteHandler | undefined {
+  find(request: HttpRequest): RouteHandler | undefined {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     let path: string | undefined;
     let isKnownPath = false;
@@ -53,7 +54,7 @@ export class Router {
   }
 }
 
-function meetsConditions(entry: Entry, method: string | undefined, request: IncomingMessage) {
+function meetsConditions(entry: Entry, method: string | undefined, request: HttpRequest) {
   if (entry.method !== undefined && entry.method !== method) return false;
   return entry.when === undefined || entry.when(request);
 }

@@ -1,5 +1,5 @@
 /** Writes a handler's reply, with its request id and its length. */
-import type { ServerResponse } from 'node:http';
+import type { HttpResponse } from './messages.ts';
 
 /** A body too large to concatenate. Its chunks are sent in sequence. */
 export interface ChunkedBody {
@@ -19,7 +19,7 @@ export interface Reply {
 
 const NO_CONTENT = 204;
 
-export function sendReply(response: ServerResponse, reply: Reply, requestId: string): void {
+export function sendReply(response: HttpResponse, reply: Reply, requestId: string): void {
   if (response.destroyed || response.headersSent) return;
   const { status, contentType, body, headers } = reply;
   // The unread rest of a rejected body must not be parsed as the next request.

@@ -117,6 +117,7 @@ export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export {
   type ClusterSnapshotDeps,
+  hasLocalRows,
   isOutdated,
   type SnapshotReader,
   type TableRead,

@@ -237,6 +237,21 @@ export async function takeClusterSnapshot<T>(
   throw new ServiceError('ServiceUnavailableException', text);
 }
 
+/** Whether this member holds all hot rows of a scan, up to the read barrier `due`. */
+export function hasLocalRows(
+  deps: Pick<ClusterSnapshotDeps & SendingOptions, 'catalog' | 'memory' | 'others' | 'due'>,
+  scan: ScanOfTable,
+): boolean {
+  const read = { ...scan, columns: [], kernel: undefined };
+  return new RemoteRows(deps.memory).missing(read, placementOf(deps)).length === 0;
+}
+
+function placementOf({ catalog, memory, others, due }: Parameters<typeof hasLocalRows>[0]) {
+  const isLocal = (shard: ShardId) =>
+    others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0);
+  return { tiles: catalog.state.tiles, shards: others.shards, isLocal };
+}
+
 /** Whether a scan must be planned again, because its table has changed in a way that affects it. */
 export function isOutdated(
   { table, columns, needsAllColumns = false }: TableRead,
@@ -257,9 +272,7 @@ async function fetchAndOpen<T>(
   reader: SnapshotReader<T>,
   reads: readonly TableRead[],
 ): Promise<Attempt<T>> {
-  const { catalog, memory, others, due } = deps;
-  const isLocal = (shard: ShardId) =>
-    others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0);
+  const { catalog, memory } = deps;
   const remoteRows = new RemoteRows(memory);
   let snapshot: TableSnapshot | undefined;
   let result: T | undefined;
@@ -267,8 +280,7 @@ async function fetchAndOpen<T>(
     // Generations can start and shards can move during a fetch, so it repeats until none is missing.
     for (;;) {
       if (reads.some((read) => isOutdated(read, catalog.state))) return { kind: 'outdated' };
-      const placement = { tiles: catalog.state.tiles, shards: others.shards, isLocal };
-      const missing = reads.flatMap((read) => remoteRows.missing(read, placement));
+      const missing = reads.flatMap((read) => remoteRows.missing(read, placementOf(deps)));
       if (missing.length === 0) break;
       const sent = await sendFragments(missing, deps, deps.signal ?? new AbortController().signal);
       if (sent.kind === 'too-many') throw reader.tooManyRows();

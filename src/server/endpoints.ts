@@ -15,7 +15,6 @@ import {
   STS,
   TableKeys,
   TimestreamEndpoint,
-  WriteThreads,
 } from '../api/api.ts';
 import { CONNECTIONS_MAX, CONNECTIONS_SHARE_MAX } from '../base/limits/requests.ts';
 import { systemClock } from '../host/clock.ts';
@@ -30,10 +29,9 @@ import { descriptorsMax } from '../host/descriptors.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { isFor } from '../host/tls/certificate.ts';
-import { ApiServer } from '../http/api-server.ts';
-import { wireMetrics, writeThreadCounter } from '../http/metrics.ts';
+import { ApiServer, type ServingThreads } from '../http/api-server.ts';
+import { wireMetrics } from '../http/metrics.ts';
 import type { Route } from '../http/route.ts';
 import { authorizationInHeader } from '../http/sigv4/authorization.ts';
 import { SignatureVerifier } from '../http/sigv4/sigv4.ts';
@@ -62,16 +60,6 @@ export function callersOf(
   const storeRule =
     store && new StoreRule({ keys, accountId, grants, objectBucket: cluster?.bucket });
   return new Callers({ keys, accountId, areVerified: auth !== 'none', storeRule, logger });
-}
-
-/** Threads that check and decode writes. Also sizes the caches of all decoders. */
-export function newWriteThreads(
-  { config, logger, registry }: Pick<EndpointOptions, 'config' | 'logger' | 'registry'>,
-  { secretOf }: Callers,
-): WriteThreads {
-  limitSeriesCaches();
-  const requests = writeThreadCounter(registry);
-  return new WriteThreads({ threads: config.writeThreads, secretOf, logger, requests });
 }
 
 /** Throttles clients that send many invalid signatures, across all endpoints of the process. */
@@ -110,9 +98,11 @@ export function newHttpServer(
   deps: Omit<EndpointOptions, 'config'>,
   routes: readonly Route[],
   timestream?: TimestreamEndpoint,
+  threads?: ServingThreads,
 ): ApiServer {
   return new ApiServer({
     routes,
+    threads,
     isStarting: timestream && (() => !timestream.isOpen),
     certificate: deps.certificates.own,
     connectionsMax: Math.min(CONNECTIONS_MAX, descriptorsMax() * CONNECTIONS_SHARE_MAX),

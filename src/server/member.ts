@@ -19,7 +19,7 @@ import { memberToken } from '../cluster/api.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
 import type { BufferedRoute } from '../http/buffered-route.ts';
 import type { RecoverySummary } from '../memory/api.ts';
-import type { QueryService } from '../query/execute/api.ts';
+import type { QueryService, SnapshotLender } from '../query/execute/api.ts';
 import { ServerBackup } from './backup.ts';
 import { watchClock } from './clock-watch.ts';
 import type { ServerDeps } from './deps.ts';
@@ -38,6 +38,7 @@ import { startWriting, type Writing } from './writing.ts';
 /** What a listener needs before the member can serve. */
 export interface ListenerDeps {
   readonly callers: Callers;
+  readonly cells: CellDirectory;
   /** Whether the account of this access key belongs to this cell. */
   readonly serves: (accessKeyId?: string) => boolean;
   /** Routes for other members, which are served even during recovery. */
@@ -65,6 +66,8 @@ export interface MemberOptions<L extends Listener> {
 export interface MemberServices {
   readonly stores: Stores;
   readonly queries: QueryService;
+  /** Takes the snapshots for the queries of request threads. */
+  readonly lender: SnapshotLender;
   readonly writing: Writing;
   readonly snapshots: TableSnapshots;
   readonly operations: ReturnType<typeof makeOperations>;
@@ -95,7 +98,7 @@ export async function startMember<L extends Listener>(
   const forMembers: MemberHandlers = { callerOf: callers.callerOf };
   const token = memberToken(credentials.keys);
   const routes = storage.cluster ? memberRoutes(forMembers, token) : [];
-  const listener = await options.listen({ callers, serves, memberRoutes: routes });
+  const listener = await options.listen({ callers, cells, serves, memberRoutes: routes });
   const { url, auditLog } = listener;
 
   const backup = new ServerBackup(context, storage);
@@ -112,7 +115,10 @@ export async function startMember<L extends Listener>(
   const reading = openReading(context, stores, storage, disk);
   const { workerPool, objectCache, overlapFinder } = reading;
   const warm = platform.warmUp({ workerPool, magnetic });
-  const queries = newQueries(context, stores, { ...reading, later: () => ({ backup, writing }) });
+  const { queries, lender } = newQueries(context, stores, {
+    ...reading,
+    later: () => ({ backup, writing }),
+  });
   const deps = {
     queries,
     objectCache,
@@ -132,7 +138,7 @@ export async function startMember<L extends Listener>(
   const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
   forMembers.operations = operations;
   const snapshots = newTableSnapshots(context, { ...stores, ...writing, ...reading, disk });
-  const services = { stores, queries, writing, snapshots, operations };
+  const services = { stores, queries, lender, writing, snapshots, operations };
   listener.serve(services);
   readiness.ready();
   const unwatchClock = watchClock(context, rows);

@@ -10,17 +10,18 @@ import { systemTimers } from '../host/timers.ts';
 import { bodyBufferBytes } from '../http/body-buffers.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { ObjectCache } from '../scan/api.ts';
+import { requestThreadsOf } from './request-threads/request-threads.ts';
 
 const SEALING_THREADS = 1;
 
 /** Call it before any thread is started. The budget is watched for as long as the process runs. */
 export function openMemoryBudget(config: Config): MemoryBudget {
-  const { processBytesMax: limitBytes, queryWorkers, writeThreads } = config;
+  const { processBytesMax: limitBytes, queryWorkers } = config;
   const budget = new MemoryBudget({
     limitBytes,
     process: systemMemory,
     threads: new ThreadMemoryTable(limitBytes),
-    heap: new HeapTuner(limitBytes, queryWorkers + writeThreads + SEALING_THREADS),
+    heap: new HeapTuner(limitBytes, queryWorkers + requestThreadsOf(config) + SEALING_THREADS),
     timers: systemTimers,
   });
   budget.add({ name: 'request_bodies', bytes: bodyBufferBytes, isInHeap: true });

@@ -12,6 +12,7 @@ import {
   createQueryService,
   type QueryService,
   queryMetrics,
+  type SnapshotLender,
 } from '../query/execute/api.ts';
 import {
   type ObjectCache,
@@ -90,7 +91,7 @@ export function newQueries(
   }: Reading & {
     readonly later: () => LateBoundDeps;
   },
-): QueryService {
+): { readonly queries: QueryService; readonly lender: SnapshotLender } {
   const { memory, others, idPrefix, members } = rows;
   const queries = createQueryService({
     overlapFinder,
@@ -126,5 +127,6 @@ export function newQueries(
         },
       }),
   });
-  return forwardingQueryService(queries, rows.peers, config.region);
+  const { lender } = queries;
+  return { queries: forwardingQueryService(queries, rows.peers, config.region), lender };
 }

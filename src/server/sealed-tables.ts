@@ -88,7 +88,7 @@ async function sealInMember(
     auth: 'none',
     'keep-deleted': KEEP_DELETED_HOURS,
     'query-workers': '1',
-    'write-threads': '0',
+    'request-threads': '0',
   };
   const config = readConfig({
     flags,

@@ -43,6 +43,7 @@ import {
   startMember,
 } from './member.ts';
 import { nodeDeps } from './node-platform.ts';
+import { RequestThreads } from './request-threads/request-threads.ts';
 import { memberRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 import type { Storage } from './storage.ts';
@@ -107,9 +108,9 @@ interface HttpListener extends Listener {
 /** Opens the port. Until the member serves, only the routes for operators and members work. */
 async function listenOnHttp(
   context: ServerDeps,
-  { callers, serves, memberRoutes }: ListenerDeps,
+  { callers, cells, serves, memberRoutes }: ListenerDeps,
 ): Promise<HttpListener> {
-  const { config, clock, readiness, registry } = context;
+  const { config, clock, readiness, registry, logger } = context;
   const { region, cluster, inMemory } = config;
   let resettable: ResettableServer | undefined;
   const guard = newGuard(context, callers);
@@ -132,7 +133,8 @@ async function listenOnHttp(
     manualClock: clock instanceof ManualClock ? clockRoutes({ clock, inMemory, server }) : [],
   };
   const routes = memberRouteTable(endpoints, { isAuthenticated: callers.secretOf !== undefined });
-  const api = newHttpServer(context, routes, timestream);
+  const threads = new RequestThreads(context);
+  const api = newHttpServer(context, routes, timestream, threads);
   const { port, url } = await listenAt(api, config);
   return {
     url,
@@ -140,7 +142,7 @@ async function listenOnHttp(
     auditLog,
     certificate: api.certificate,
     serve(services) {
-      const { stores, queries, writing, snapshots, operations } = services;
+      const { stores, queries, lender, writing, snapshots, operations } = services;
       const { catalog } = stores;
       resettable = resettableBy(services);
       timestream.open(operations);
@@ -148,6 +150,8 @@ async function listenOnHttp(
       tables.files.open(snapshots);
       tables.catalog.open({ catalog, snapshots, memberUrl: cluster && memberOf(cluster, url).url });
       protocols.open({ catalog, ingest: writing.ingest, queries, clock, region, auditLog });
+      const [{ dispatcher }, { turns }] = [api, timestream];
+      threads.open({ dispatcher, turns, callers, guard, cells, operations, lender, logger });
     },
     drain: () => api.drain(AbortSignal.timeout(DRAIN_MS_MAX)),
   };

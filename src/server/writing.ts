@@ -3,10 +3,10 @@
  * erasures.
  */
 import { AuditLog, type Callers } from '../access/api.ts';
-import type { WriteThreads } from '../api/api.ts';
 import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
+import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
 import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from '../jobs/api.ts';
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
@@ -31,7 +31,6 @@ import {
 import { EarlierRows, type ObjectCache, type Overlaps } from '../scan/api.ts';
 import { shardOf } from '../tiles/api.ts';
 import type { ServerDeps } from './deps.ts';
-import { newWriteThreads } from './endpoints.ts';
 import type { Notifying } from './notifications.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
 import { isFirst } from './rows.ts';
@@ -41,7 +40,6 @@ import type { Stores } from './stores.ts';
 
 export interface Writing {
   readonly ingest: Ingest;
-  readonly writeThreads: WriteThreads;
   readonly sealer: ObjectWriter;
   readonly tileScheduler: TileScheduler;
   readonly schedules: QueryScheduler;
@@ -82,7 +80,7 @@ export function startWriting(
   const ingest = newIngest(context, storage, { ...stores, losses });
   const sealer = newSealer(context, storage, stores);
   const scheduler = newTileScheduler(context, { ...stores, memory, ingest, reports, sealer });
-  const writeThreads = newWriteThreads(context, callers);
+  limitSeriesCaches();
   const isOurs = (): boolean => isFirst(memory);
   const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
   const schedules = newSchedules({ ...deps, queries, notifications, reports: sink });
@@ -96,7 +94,6 @@ export function startWriting(
   });
   return {
     ingest,
-    writeThreads,
     sealer,
     tileScheduler: scheduler,
     schedules,
@@ -124,7 +121,6 @@ export function startWriting(
         loads,
         schedules,
         notifying,
-        writeThreads,
         losses,
         purges: erasures,
         scheduler,
@@ -136,7 +132,6 @@ interface WritingComponents {
   readonly loads: BatchLoadScheduler;
   readonly schedules: QueryScheduler;
   readonly notifying: Notifying;
-  readonly writeThreads: WriteThreads;
   readonly losses: ReportQueue;
   readonly purges: Erasures;
   readonly scheduler: TileScheduler;
@@ -146,7 +141,6 @@ async function stopWriting(all: WritingComponents): Promise<void> {
   await all.loads.stop();
   await all.schedules.stop();
   const notified = all.notifying.stop();
-  await all.writeThreads.stop();
   // Flush reports first: a seal in progress may outlast the shutdown timeout.
   await all.losses.flush();
   await notified;

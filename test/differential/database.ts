@@ -24,8 +24,8 @@ import {
 import {
   columnInfoJson,
   createQueryService,
-  type QueryService,
   queryMetrics,
+  SmallQueries,
 } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
@@ -60,6 +60,8 @@ interface ExecutorSettings {
   readonly cacheBytes: number;
   /** Whether another member holds the hot rows, and other processes read the objects. */
   readonly isRemote?: true;
+  /** Whether a request thread gets the statement first. */
+  readonly hasThread?: true;
 }
 
 const EXECUTOR_SETTINGS = {
@@ -68,7 +70,10 @@ const EXECUTOR_SETTINGS = {
   cold: { thresholds: LOWERED, cacheBytes: 1 },
   'cold-default': { thresholds: SIZE_THRESHOLDS, cacheBytes: 1 },
   remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
+  thread: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
 } satisfies Record<string, ExecutorSettings>;
+
+type QueryService = ReturnType<typeof createQueryService>;
 
 export type Executor = keyof typeof EXECUTOR_SETTINGS;
 export const EXECUTORS = Object.keys(EXECUTOR_SETTINGS) as readonly Executor[];
@@ -98,6 +103,7 @@ export class Database {
   readonly #metrics = queryMetrics(createRegistry());
   readonly #executors = new Map<Executor, QueryService>();
   readonly #caches: ObjectCache[] = [];
+  readonly #thread: SmallQueries;
 
   static async open(): Promise<Database> {
     const magnetic = await newMagnetic();
@@ -116,6 +122,7 @@ export class Database {
     this.world = world;
     this.#engine = engine;
     this.#magnetic = magnetic;
+    this.#thread = new SmallQueries({ slabs: memory.slabs, clock, metrics: this.#metrics });
     this.#overlaps = new Overlaps({ catalog, memory, magnetic, disk: nodeDisk });
     this.#maintenance = new TileScheduler({
       catalog,
@@ -160,6 +167,25 @@ export class Database {
 
   async query(sql: string, executor: Executor = 'default'): Promise<Result> {
     const service = this.#executors.get(executor) as QueryService;
+    const result = await this.#inMainThread(sql, service);
+    if (!('hasThread' in EXECUTOR_SETTINGS[executor])) return result;
+    // A thread attempts only statements that it has seen before, and whose plan is cached by now.
+    return (await this.#inThread(sql, service)) ?? (await this.#inThread(sql, service)) ?? result;
+  }
+
+  async #inThread(sql: string, { lender }: QueryService): Promise<Result | undefined> {
+    const page = await this.#thread.run(
+      { sql, clientToken: undefined, maxRows: undefined, account: '' },
+      {
+        tableOf: async () => structuredClone(lender.tableOf(sql, OWNER)),
+        lend: async (loan) => structuredClone(await lender.lend(structuredClone(loan), OWNER)),
+        release: (queryId, kept) => lender.release(queryId, kept),
+      },
+    );
+    return page && resultOfPages(columnInfoJson(page.columns), [Buffer.from(page.rows).toString()]);
+  }
+
+  async #inMainThread(sql: string, service: QueryService): Promise<Result> {
     const { signal } = new AbortController();
     const request = { sql, caller: OWNER, maxRows: undefined, clientToken: undefined };
     const pages: string[] = [];

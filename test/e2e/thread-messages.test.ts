@@ -7,16 +7,11 @@ import { EventEmitter } from 'node:events';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { Registry } from 'prom-client';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { DecodeResult } from '../../src/api/timestream/write-threads/protocol.ts';
-import { WriteThreads } from '../../src/api/timestream/write-threads/write-threads.ts';
 import type { Nanos, TileId } from '../../src/base/brand.ts';
 import { QUERY_PAGE_BYTES_MAX } from '../../src/base/limits/query.ts';
-import { createLogger } from '../../src/host/logger.ts';
 import type { Timers } from '../../src/host/timers.ts';
 import { nextTurn } from '../../src/host/timers.ts';
-import { writeThreadCounter } from '../../src/http/metrics.ts';
 import { planSeal } from '../../src/maintenance/plan-seal.ts';
 import {
   type FromSealThread,
@@ -33,7 +28,6 @@ import type { Fragment, GroupsFragment } from '../../src/scan/api.ts';
 import { generationsOf, WHOLE_PLANE } from '../../src/tiles/api.ts';
 import { newIngest } from '../support/new-ingest.ts';
 import { newMagnetic } from '../support/new-magnetic.ts';
-import { signedHeaders } from '../support/sign.ts';
 
 /** How often each message is sent. Some bugs appear only the second time. */
 const ROUNDS = 3;
@@ -43,7 +37,7 @@ const PAGE = { rowsMax: 10_000, bytesMax: QUERY_PAGE_BYTES_MAX };
 /** How often each kind of message was sent or received, to check that none is missing. */
 const counts = new Map<unknown, number>();
 const count = (message: unknown): void => {
-  const { kind = 'order' } = message as { readonly kind?: string };
+  const { kind } = message as { readonly kind: string };
   counts.set(kind, (counts.get(kind) ?? 0) + 1);
 };
 
@@ -251,50 +245,4 @@ test('the sealing thread exchanges every kind of message', async () => {
     done: 'often',
     failed: 'often',
   } satisfies Record<(ToSealThread | FromSealThread)['kind'], 'once' | 'often'>);
-});
-
-test('a write-decoding thread exchanges every kind of message', async () => {
-  const signer = { url: 'http://localhost', accessKeyId: 'AK', secretAccessKey: 'secret' };
-  const threads = new WriteThreads({
-    threads: 1,
-    secretOf: () => signer.secretAccessKey,
-    logger: createLogger({ level: 'silent', format: 'json' }),
-    requests: writeThreadCounter(new Registry()),
-    module: module('write-thread'),
-  });
-  const check = (measures: number, more: object = {}, key = signer) => {
-    const MeasureValues = Array.from({ length: measures }, (_, at) => {
-      return { Name: `m${at}`, Value: `${at}.5`, Type: 'DOUBLE' };
-    });
-    const Records = Array.from({ length: 100 }, (_, at) => {
-      const { MeasureValue, ...rest } = record(at);
-      return { ...rest, MeasureValueType: 'MULTI', MeasureValues };
-    });
-    const body = Buffer.from(
-      JSON.stringify({ DatabaseName: 'd', TableName: 't', Records, ...more }),
-    );
-    const headers = signedHeaders(key, 'Timestream_20181101.WriteRecords', body);
-    return threads.check({ method: 'POST', url: '/', headers, body }, 'account');
-  };
-  await expect.poll(() => check(1)).toBeDefined();
-  for (let round = 0; round < ROUNDS; round++) {
-    // The memory for a request grows with the larger ones, and is used again.
-    for (const measures of [1, 50 * (round + 1)]) {
-      const checked = await check(measures);
-      expect(checked?.decoded?.cellCount).toBe(100 * measures);
-      checked?.release();
-    }
-    const odd = await check(1, { Odd: 1 });
-    expect(odd).toMatchObject({ principal: { accessKeyId: 'AK' }, decoded: undefined });
-    odd?.release();
-    const refused = check(1, {}, { ...signer, secretAccessKey: 'other' });
-    await expect(refused).rejects.toMatchObject({ name: 'InvalidSignatureException' });
-  }
-  await threads.stop();
-  expectAll({
-    order: 'often',
-    decoded: 'often',
-    unread: 'often',
-    refused: 'often',
-  } satisfies Record<DecodeResult['kind'] | 'order', 'once' | 'often'>);
 });

@@ -7,7 +7,7 @@
  * Each service is a table of operations (sts.ts, iam.ts). Requests are recognized by the service
  * name in their signature, so they can share the API port.
  */
-import type { IncomingMessage } from 'node:http';
+
 import { type CallerOf, type Claim, IamError, type KeyGuard } from '../../access/api.ts';
 import type { Caller } from '../../base/caller.ts';
 import { SERVICE_ERRORS, ServiceError } from '../../base/errors.ts';
@@ -17,6 +17,7 @@ import type { Logger } from '../../host/logger.ts';
 import { randomUuid } from '../../host/random-id.ts';
 import { BodyBuffers } from '../../http/body-buffers.ts';
 import type { Exchange } from '../../http/exchange.ts';
+import type { HttpRequest } from '../../http/messages.ts';
 import { decode, encodingOf, readRawBody } from '../../http/read-body.ts';
 import { claimOf, isForRoot, originOf } from '../../http/request-info.ts';
 import type { RouteHandler } from '../../http/route.ts';
@@ -70,7 +71,7 @@ interface QueryResponse {
 }
 
 /** Returns a predicate for requests to the root that are signed for a service, by header or URL. */
-export function isQueryApiCall(service: SignedService): (request: IncomingMessage) => boolean {
+export function isQueryApiCall(service: SignedService): (request: HttpRequest) => boolean {
   const scope = `/${service}/aws4_request`;
   return (request) => {
     const { method, headers, url = '' } = request;
@@ -108,7 +109,7 @@ export class QueryApiEndpoint implements RouteHandler {
     response.writeHead(status, { ...headers, 'x-amzn-requestid': requestId }).end(body);
   }
 
-  async #respond(request: IncomingMessage, RequestId: string): Promise<QueryResponse> {
+  async #respond(request: HttpRequest, RequestId: string): Promise<QueryResponse> {
     const { service, space } = this.#api;
     try {
       const claim = claimOf(request, RequestId, service);
@@ -165,7 +166,7 @@ export class QueryApiEndpoint implements RouteHandler {
   }
 
   /** Reads and verifies the request, and finds its operation. */
-  async #read(request: IncomingMessage, claim: Claim) {
+  async #read(request: HttpRequest, claim: Claim) {
     const { method = 'POST', url = '/' } = request;
     const body = await readRawBody(request, this.#bodies, IAM_BODY_BYTES_MAX);
     try {

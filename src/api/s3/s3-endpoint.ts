@@ -10,7 +10,7 @@
  * Uploaded content must not run in the server's origin when a browser displays it, so every
  * response disables scripts.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
@@ -23,6 +23,7 @@ import { type BegunRequest, RequestOrder } from '../../host/request-order.ts';
 import { closeWhenSilent } from '../../host/silent-socket.ts';
 import { nextTurn, systemTimers } from '../../host/timers.ts';
 import type { Exchange } from '../../http/exchange.ts';
+import type { HttpRequest, HttpResponse } from '../../http/messages.ts';
 import { discardBody } from '../../http/read-body.ts';
 import { claimOf, originOf } from '../../http/request-info.ts';
 import type { RouteHandler } from '../../http/route.ts';
@@ -215,7 +216,7 @@ export class S3Endpoint implements RouteHandler {
    * An unsigned request gets here only because no route matches its path, so it may not be meant
    * for S3. Return 404 unless it creates a bucket or names an existing one.
    */
-  async #requireBucketIfUnsigned(request: IncomingMessage): Promise<void> {
+  async #requireBucketIfUnsigned(request: HttpRequest): Promise<void> {
     if (isS3Request(request)) return;
     if (this.#buckets === 'external') throw new S3Error('NoSuchBucket', EXTERNAL_MESSAGE);
     const { region, hosts, callerOf } = this.#options;
@@ -246,7 +247,7 @@ export class S3Endpoint implements RouteHandler {
     about: {
       readonly requestId: string;
       readonly operation: string | undefined;
-      readonly request: IncomingMessage;
+      readonly request: HttpRequest;
     },
   ): S3Response {
     const { requestId, operation, request } = about;
@@ -262,8 +263,8 @@ export class S3Endpoint implements RouteHandler {
 }
 
 async function send(
-  request: IncomingMessage,
-  response: ServerResponse,
+  request: HttpRequest,
+  response: HttpResponse,
   { status = 200, headers, body = '', release }: S3Response,
 ): Promise<void> {
   try {
@@ -300,7 +301,7 @@ function isHangUp(error: unknown): boolean {
 }
 
 /** A header that came twice has its values joined by a comma. */
-function headersOf(request: IncomingMessage): Readonly<Record<string, string | undefined>> {
+function headersOf(request: HttpRequest): Readonly<Record<string, string | undefined>> {
   const joined = Object.entries(request.headersDistinct).map(
     ([name, values = []]) => [name, values.join(',')] as const,
   );

@@ -11,7 +11,7 @@
  * A gateway does no authentication or authorization. It has neither keys nor policies; members
  * verify signatures.
  */
-import type { IncomingMessage } from 'node:http';
+
 import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../../base/errors.ts';
 import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
@@ -23,6 +23,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { Exchange } from '../../http/exchange.ts';
+import type { HttpRequest } from '../../http/messages.ts';
 import type { GatewayMetrics } from '../../http/metrics.ts';
 import { type MemberResponse, type Outcome, proxyToMember } from '../../http/proxy-to-member.ts';
 import { readBody } from '../../http/read-body.ts';
@@ -39,7 +40,7 @@ export interface GatewayOptions {
 }
 
 interface Call {
-  readonly request: IncomingMessage;
+  readonly request: HttpRequest;
   readonly body: Uint8Array;
   /** Aborted when the response is no longer needed. */
   readonly signal: AbortSignal;

@@ -7,7 +7,7 @@
  * An UPDATE may increment a value. Members execute it once per ClientToken, which all SDKs send, so
  * only an UPDATE without a token is not retried.
  */
-import type { IncomingMessage } from 'node:http';
+import type { HttpRequest } from '../../http/messages.ts';
 import { OPERATIONS } from './operations/table.ts';
 
 const NO_BODY = new Uint8Array();
@@ -23,7 +23,7 @@ const UPDATE = /\bUPDATE\b/i;
 const CLIENT_TOKEN = /"ClientToken"/;
 
 export function isIdempotent(
-  { method, url = '', headers }: Pick<IncomingMessage, 'method' | 'url' | 'headers'>,
+  { method, url = '', headers }: Pick<HttpRequest, 'method' | 'url' | 'headers'>,
   body: Uint8Array = NO_BODY,
 ): boolean {
   if (method !== 'POST') return method === 'GET' || method === 'HEAD';

@@ -15,14 +15,13 @@ import type { QueryNotifications, QueryScheduler } from '../../jobs/api.ts';
 import type { TableRestores } from '../../maintenance/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
-import type { WriteThreads } from './write-threads/write-threads.ts';
+import type { RequestQueue } from './request-turns.ts';
 
 /** The dependencies of operations. */
 export interface OperationDeps {
   readonly auditLog: AuditLog;
   readonly catalog: Catalog;
   readonly ingest: Ingest;
-  readonly writeThreads: WriteThreads;
   readonly queries: QueryService;
   readonly tableRestores: TableRestores;
   readonly schedules: QueryScheduler;
@@ -66,7 +65,7 @@ export interface RequestContext extends Origin {
   readonly reportRepeated?: ((records: number) => void) | undefined;
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain?: boolean;
-  /** The body as decoded by a write thread, if any; valid until the response is sent. */
+  /** The body as decoded by a request thread, if any; valid until the response is sent. */
   readonly decoded?: DecodedWrite | undefined;
 }
 
@@ -77,6 +76,6 @@ export interface Operation {
   readonly run: Handler;
   /** After this timeout the client gets a retryable error. If absent, there is no timeout. */
   readonly responseMsMax?: number | undefined;
-  /** Threads that may check the signature and read the body. */
-  readonly threads?: WriteThreads | undefined;
+  /** The queue in which it waits when the server is busy. The default is `others`. */
+  readonly queue?: RequestQueue | undefined;
 }

@@ -6,20 +6,15 @@
  * The operations are supplied by the caller (operations/table.ts).
  */
 
-import type { IncomingMessage } from 'node:http';
 import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
 import { ServiceError } from '../../base/errors.ts';
-import {
-  BYTES_WITHOUT_TURNS,
-  REQUESTS_WITHOUT_TURNS,
-  WRITES_BEGUN_MAX,
-} from '../../base/limits/requests.ts';
+import { WRITES_BEGUN_MAX } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
-import { type BegunRequest, RequestOrder } from '../../host/request-order.ts';
+import type { BegunRequest } from '../../host/request-order.ts';
 import { isSentAgain } from '../../host/sent-again.ts';
-import { nextTurn, systemTimers } from '../../host/timers.ts';
 import type { Cancellation } from '../../http/cancellation.ts';
 import type { Exchange } from '../../http/exchange.ts';
+import type { HttpRequest } from '../../http/messages.ts';
 import { decode, discardBody, encodingOf, readRawBody } from '../../http/read-body.ts';
 import { claimOf, isForRoot, originOf, signedRequest, targetOf } from '../../http/request-info.ts';
 import { CONTENT_TYPE, unknownOperation } from '../../http/respond.ts';
@@ -28,7 +23,7 @@ import type { RouteHandler } from '../../http/route.ts';
 import type { Reply, ReplyBody } from '../../http/send-reply.ts';
 import type { Principal, SignatureVerifier, SignedRequest } from '../../http/sigv4/sigv4.ts';
 import type { Operation, RequestContext } from './operation.ts';
-import type { CheckedWrite } from './write-threads/write-threads.ts';
+import { RequestTurns } from './request-turns.ts';
 
 export interface TimestreamEndpointOptions {
   /** Verifies signatures; undefined if authentication is off (`--auth none`). */
@@ -41,34 +36,29 @@ export interface TimestreamEndpointOptions {
   readonly defaultRegion: string;
 }
 
-const TARGET_PREFIX = 'Timestream_20181101.';
+export const TARGET_PREFIX = 'Timestream_20181101.';
 const SIGNATURE_SCOPE = '/timestream/aws4_request';
 /** A WriteRecords client that sends the first header gets the second in the response. */
-const OUTCOMES_REQUESTED = 'x-tessera-outcomes';
-const REPEATED_RECORDS = 'x-tessera-repeated-records';
+export const OUTCOMES_REQUESTED = 'x-tessera-outcomes';
+export const REPEATED_RECORDS = 'x-tessera-repeated-records';
 
 /** Whether a request is a POST to the root that names an operation, however it is signed. */
-export function isTimestreamCall(request: IncomingMessage): boolean {
+export function isTimestreamCall(request: HttpRequest): boolean {
   return request.method === 'POST' && isForRoot(request) && targetOf(request) !== undefined;
 }
 
 /** Whether the headers name an operation and have a signature for Timestream, as those of SDKs do. */
-export function isSignedForTimestream({ headers }: IncomingMessage): boolean {
+export function isSignedForTimestream({ headers }: HttpRequest): boolean {
   return !!headers['x-amz-target'] && headers.authorization?.includes(SIGNATURE_SCOPE) === true;
 }
 
 export class TimestreamEndpoint implements RouteHandler {
   readonly operation = 'unknown';
+  /** The writes that request threads pass on take the same turns. */
+  readonly turns = new RequestTurns(WRITES_BEGUN_MAX);
   readonly #options: TimestreamEndpointOptions;
   /** The operations by their X-Amz-Target; undefined until the server can serve. */
   #operations: ReadonlyMap<string | undefined, Operation> | undefined;
-  /** Keep WriteRecords requests from delaying all others. */
-  readonly #writes = newOrder(WRITES_BEGUN_MAX);
-  readonly #others = newOrder();
-  /** Operations in flight. */
-  #running = 0;
-  /** Operations that arrived in this event-loop turn. Short ones may have finished already. */
-  #arrivedThisTurn = 0;
 
   constructor(options: TimestreamEndpointOptions) {
     this.#options = options;
@@ -86,15 +76,14 @@ export class TimestreamEndpoint implements RouteHandler {
   async serve(exchange: Exchange): Promise<Reply> {
     const operation = this.#operations?.get(targetOf(exchange.request));
     if (operation !== undefined) exchange.operation = operation.name;
-    this.#running++;
-    if (this.#arrivedThisTurn++ === 0) void nextTurn().then(this.#onTurn);
+    this.turns.arrive();
     try {
       const running = this.#run(operation, exchange);
       const limitMs = operation?.responseMsMax;
       const body = await (limitMs === undefined ? running : withResponseTimeout(running, limitMs));
       return { status: 200, contentType: CONTENT_TYPE, body };
     } finally {
-      this.#running--;
+      this.turns.depart();
     }
   }
 
@@ -102,29 +91,19 @@ export class TimestreamEndpoint implements RouteHandler {
     const { request, response, requestId } = exchange;
     const claim = claimOf(request, requestId, 'unknown');
     const account = this.#options.accountOf(claim.accessKeyId);
-    const order = operation?.threads === undefined ? this.#others : this.#writes;
-    const admission = this.#admit({ claim, account, order }, request);
+    const queue = operation?.queue ?? 'others';
+    const admission = this.#checkKey(request, claim) ?? this.turns.admit(queue, account, request);
     if (admission !== undefined) await admission;
     const body = await readRawBody(request, exchange.bodies);
     let cancellation: Cancellation | undefined;
-    let checked: CheckedWrite | undefined;
     let begun: BegunRequest | undefined;
     try {
       if (!this.#operations) throw notReady();
-      if (this.#isBusy || (this.#running > 1 && body.raw.length > BYTES_WITHOUT_TURNS)) {
-        const isGone = () => response.destroyed || response.writableEnded;
-        begun = await order.enter({ account, bytes: body.raw.length, isGone });
-        // Start one request per event-loop turn, so that responses are sent in between.
-        void nextTurn().then(begun.next);
-      }
-      const signed = signedRequest(request, body.raw);
+      const isGone = () => response.destroyed || response.writableEnded;
+      const turn = this.turns.enter(queue, { account, bytes: body.raw.length, isGone });
+      begun = turn && (await turn);
+      const principal = this.#verify(signedRequest(request, body.raw), claim);
       const encoding = encodingOf(request);
-      // A lone request has lower latency on this thread.
-      const mayHelp = this.#running > 1 && encoding === undefined;
-      const checking = mayHelp ? operation?.threads?.check(signed, account) : undefined;
-      // A request that a thread rejects is verified again here, where failures are counted.
-      checked = checking && (await checking.catch(() => undefined));
-      const principal = checked === undefined ? this.#verify(signed, claim) : checked.principal;
       if (!operation) throw unknownOperation();
       const content = encoding === undefined ? body.raw : await decode(body.raw, encoding);
       const origin = originOf(request, principal?.region ?? this.#options.defaultRegion);
@@ -144,61 +123,31 @@ export class TimestreamEndpoint implements RouteHandler {
         },
         reportRepeated: repeatedReporter(exchange),
         isSentAgain: isSentAgain(request.headers),
-        decoded: checked?.decoded,
       } satisfies RequestContext);
     } finally {
-      checked?.release();
       cancellation?.end();
       // Queued bodies have reached the old generation, where only a full GC would free them.
-      body.release({ isFreed: begun !== undefined && order === this.#writes });
+      body.release({ isFreed: begun !== undefined && queue === 'writes' });
       begun?.leave();
     }
   }
 
-  /** Whether requests take turns. */
-  get #isBusy(): boolean {
-    return Math.max(this.#running, this.#arrivedThisTurn) > REQUESTS_WITHOUT_TURNS;
-  }
-
-  readonly #onTurn = (): void => {
-    this.#arrivedThisTurn = 0;
-  };
-
   /**
-   * Rejects a request before its body is read: if it names no valid access key, if its client has
-   * sent many wrong signatures, or if the server is overloaded. Returns undefined if the request is
-   * admitted immediately.
+   * Rejects a request before its body is read, if it names no valid access key or if its client has
+   * sent many wrong signatures. Returns undefined for any other request.
    */
-  #admit(
-    { claim, account, order }: { claim: Claim; account: string; order: RequestOrder },
-    request: IncomingMessage,
-  ): Promise<void> | undefined {
-    let discarded: Promise<void> | undefined;
-    const discard = () => {
-      discarded ??= discardBody(request);
-      return discarded;
-    };
-    const reject = async (error: unknown): Promise<never> => {
-      await discard();
-      throw error;
-    };
-    try {
-      this.#checkKey(request, claim);
-      if (!this.#isBusy) return undefined;
-      return order
-        .admit(account, { drop: discard, isGone: () => request.destroyed })
-        ?.catch(reject);
-    } catch (error) {
-      return reject(error);
-    }
-  }
-
-  #checkKey({ url = '/', headers }: IncomingMessage, claim: Claim): void {
+  #checkKey(request: HttpRequest, claim: Claim): Promise<never> | undefined {
+    const { url = '/', headers } = request;
     const { verifier, guard } = this.#options;
     // The keys of users are not known until the server is ready.
     const check = () => this.#operations && verifier?.checkKey(url, headers.authorization);
-    if (guard === undefined) check();
-    else guard.watch(claim, check);
+    try {
+      if (guard === undefined) check();
+      else guard.watch(claim, check);
+      return undefined;
+    } catch (error) {
+      return discardBody(request).then(() => Promise.reject(error));
+    }
   }
 
   /** Signatures are checked against the system clock. A manual clock only affects data. */
@@ -207,11 +156,6 @@ export class TimestreamEndpoint implements RouteHandler {
     const verify = () => verifier?.verify(signed, systemClock.nowMs());
     return guard === undefined ? verify() : guard.watch(claim, verify);
   }
-}
-
-function newOrder(underWayMax?: number): RequestOrder {
-  const machine = { clock: systemClock, timers: systemTimers };
-  return new RequestOrder({ ...machine, ...(underWayMax !== undefined && { underWayMax }) });
 }
 
 /** Undefined unless the client requested the number of records that were already stored. */

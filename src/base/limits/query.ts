@@ -22,6 +22,10 @@ export const QUERY_DURATION_MS_MAX = 3_600_000;
  * repeat.
  */
 export const PLAN_CACHE_ENTRIES_MAX = 500;
+/** Statements like one that a request thread could not run, which it forwards without trying. */
+export const THREAD_QUERY_SKIPS_MAX = 256;
+/** Columns and measure names of all tables whose schemas a request thread keeps. */
+export const THREAD_TABLE_NAMES_MAX = 50_000;
 /** Maximum characters of a statement in the plan cache. */
 export const PLAN_CACHE_CHARS_MAX = 8192;
 /** Maximum constants of a statement in the plan cache. */

@@ -37,7 +37,7 @@ export const SIGNATURE_SKEW_MS = 15 * 60_000;
 /**
  * In-flight requests up to which fair queueing is skipped. It adds 10% to the smallest requests.
  */
-export const REQUESTS_WITHOUT_TURNS = 4;
+export const REQUESTS_WITHOUT_TURNS = 16;
 /** A larger body takes milliseconds, so it is queued whenever another request is running. */
 export const BYTES_WITHOUT_TURNS = 128 * 1024;
 
@@ -124,6 +124,37 @@ export const CONNECTION_IDLE_MS_MAX = 330_000;
 export const REQUEST_HEADERS_MS_MAX = 20_000;
 /** Time that a client has to send a whole request. @public */
 export const REQUEST_RECEIVE_MS_MAX = 60_000;
+
+// --- request threads ---
+
+/** Request threads that can be configured. */
+export const REQUEST_THREADS_MAX = 64;
+/** Request threads by default, however many CPUs there are. */
+export const REQUEST_THREADS_DEFAULT_MAX = 16;
+/** By default, there is at most one request thread for this much of the memory limit. */
+export const MEMORY_BYTES_PER_REQUEST_THREAD = 512 * 1024 * 1024;
+/** Connections that the main thread serves before the first request thread is started. */
+export const CONNECTIONS_WITHOUT_THREADS = 2;
+/** A request thread gets this many times as many connections as the main thread. */
+export const REQUEST_THREAD_WEIGHT = 4;
+/** Connections on their way to one request thread. Further ones stay in the main thread. */
+export const CONNECTIONS_IN_TRANSIT_MAX = 256;
+/** Time after the crash of a request thread for which it is not started again. */
+export const REQUEST_THREAD_RESTART_MS = 10_000;
+/** Time for which a scrape waits for a request thread, before it takes its previous metrics. */
+export const THREAD_METRICS_WAIT_MS_MAX = 1000;
+/** Body of a Query or WriteRecords request that a request thread verifies and decodes. */
+export const THREAD_BODY_BYTES_MAX = 1024 * 1024;
+/** WriteRecords requests of one request thread that the main thread is working on. */
+export const THREAD_WRITES_BEGUN_MAX = 128;
+/** Shared memory for the bodies of those requests. Further ones are forwarded undecoded. */
+export const THREAD_WRITE_BODIES_BYTES_MAX = 24 * 1024 * 1024;
+/** Time for which a request thread leaves a client to the main thread after a wrong signature. */
+export const WRONG_SIGNER_FORWARDED_MS = 60_000;
+/** Body that is forwarded together with its request's head. A larger one is streamed. */
+export const FORWARDED_WHOLE_BYTES_MAX = 64 * 1024;
+/** Bytes of a streamed body that may be on their way between two threads. */
+export const FORWARDED_WINDOW_BYTES = 512 * 1024;
 
 // --- other write protocols ---
 

@@ -84,23 +84,6 @@ export const RECORD_TEMPLATES_MAX = 8;
 /** Characters of a record's series that an error message repeats, and as many of its values. */
 export const RECORD_QUOTED_CHARS_MAX = 200;
 
-// --- decoding in threads ---
-
-/**
- * Smallest body that is decoded in a thread. Passing it there and back takes as long as decoding
- * ten small records.
- */
-export const WRITE_THREAD_BODY_BYTES_MIN = 8 * 1024;
-/** Largest body that is decoded in a thread, which reserves this much memory per slot. */
-export const WRITE_THREAD_BODY_BYTES_MAX = 1024 * 1024;
-/**
- * Requests that wait for a thread, about ten milliseconds' work. The main thread decodes any
- * others.
- */
-export const WRITE_THREAD_WAITING_MAX = 12;
-/** Requests of one thread that are being decoded or written, at about 200 KB each. */
-export const WRITE_THREAD_SLOTS_MAX = 64;
-
 // --- writes under way ---
 
 /** Share of the memory store's limit above which responses to writes are delayed. @public */

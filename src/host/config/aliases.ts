@@ -9,6 +9,7 @@ export const FLAG_ALIASES: ReadonlyMap<string, string> = new Map([
   ['disk-cache-limit', 'object-files-limit'],
   ['fragment-values', 'fragment-cells'],
   ['iceberg-snapshot-ttl', 'snapshot-age'],
+  ['request-threads', 'write-threads'],
   // Flags of `tessera import`.
   ['time-of-day-format', 'clock-format'],
   ['timezone', 'zone'],

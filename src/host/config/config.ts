@@ -2,7 +2,9 @@
  * Turns flags and environment variables into a validated Config. It rejects invalid or unsafe
  * settings: an unknown choice, a port out of range, or `--auth none` on a non-loopback address.
  */
+
 import { readFileSync } from 'node:fs';
+import { REQUEST_THREADS_MAX } from '../../base/limits/requests.ts';
 import type { AccessKey } from '../credentials.ts';
 import type { CertificateFiles } from '../tls/certificate.ts';
 import { type BackupConfig, backupConfig, checkLocation } from './backup-config.ts';
@@ -60,7 +62,7 @@ export interface Config extends MemoryPlan {
   readonly objectFilesBytesMax: number;
   readonly spillBytesMax: number;
   readonly keepDeletedMs: number;
-  readonly writeThreads: number;
+  readonly requestThreads: number | 'auto';
   readonly queryWorkers: number;
   readonly snapshotAgeMs: number;
   readonly tileRows: number;
@@ -150,7 +152,7 @@ export function readConfig(sources: ConfigSources): Config {
     objectFilesBytesMax: bytes('disk-cache-limit', value('disk-cache-limit'), machineBytes),
     spillBytesMax: bytes('spill-limit', value('spill-limit'), machineBytes),
     keepDeletedMs: integer('keep-deleted', value('keep-deleted')) * 3_600_000,
-    writeThreads: integer('write-threads', value('write-threads')),
+    requestThreads: requestThreads(value('request-threads')),
     queryWorkers: integer('query-workers', value('query-workers')),
     snapshotAgeMs: integer('iceberg-snapshot-ttl', value('iceberg-snapshot-ttl')) * 1000,
     tileRows: integer('tile-rows', value('tile-rows')),
@@ -424,6 +426,14 @@ function integer(name: OptionName, text: string): number {
     );
   }
   return number;
+}
+
+function requestThreads(text: string): Config['requestThreads'] {
+  if (text === 'auto') return text;
+  if (/^\d+$/.test(text) && Number(text) <= REQUEST_THREADS_MAX) return Number(text);
+  throw new ConfigError(
+    `request-threads is '${text}'; expected auto, or a whole number from 0 to ${REQUEST_THREADS_MAX}`,
+  );
 }
 
 function switchValue(name: OptionName, text: string): boolean {

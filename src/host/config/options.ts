@@ -239,12 +239,12 @@ export const OPTIONS = [
     description: 'hours for which UNDELETE can restore deleted rows and tables',
   },
   {
-    name: 'write-threads',
-    type: 'integer',
-    min: 0,
-    max: 16,
-    default: 1,
-    description: 'threads that validate and decode writes before the main thread stores them',
+    name: 'request-threads',
+    type: 'text',
+    default: 'auto',
+    description:
+      'threads that serve connections beside the main thread, from 0 to 64; auto is one less than ' +
+      'the CPUs, but at most 16, and at most one per 512 MB of memory-limit',
   },
   {
     name: 'query-workers',

@@ -15,19 +15,25 @@ export interface CertificateFiles {
   readonly keyFile: string;
 }
 
-/** The texts of both files, as `node:tls` takes them, and what the certificate says. */
-export interface Certificate {
+/** The texts of both files, as `node:tls` takes them. */
+export interface KeyPair {
   readonly cert: string;
   readonly key: string;
+}
+
+export interface Certificate extends KeyPair {
   readonly own: X509Certificate;
 }
 
-/** The certificate of a server, which may be renewed while it runs. */
-export interface OwnCertificate {
-  current(): Certificate;
-  /** Calls back with each renewed certificate. */
-  onRenewal(callback: (certificate: Certificate) => void): void;
+/** A key pair that may be renewed while the server runs. */
+export interface RenewedKeyPair<Pair extends KeyPair = KeyPair> {
+  current(): Pair;
+  /** Calls back with each renewed pair. */
+  onRenewal(callback: (pair: Pair) => void): void;
 }
+
+/** The certificate of a server. */
+export type OwnCertificate = RenewedKeyPair<Certificate>;
 
 /** Thrown when a file cannot be used. */
 export class InvalidCertificate extends Error {

@@ -24,3 +24,6 @@ export {
   type QueryResult,
   type QueryService,
 } from './service/query-service.ts';
+export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
+export type { SnapshotLender } from './threads/snapshot-lender.ts';
+export type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './threads/snapshot-loan.ts';

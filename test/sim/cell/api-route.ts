@@ -10,6 +10,7 @@ import type { BufferedRoute } from '../../../src/http/buffered-route.ts';
 import { errorResponse } from '../../../src/http/respond.ts';
 import type { ReplyBody } from '../../../src/http/send-reply.ts';
 import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
+import type { SimRequestThread } from './sim-request-thread.ts';
 
 const TARGET = 'x-amz-target';
 export const CONTEXT = {
@@ -23,7 +24,9 @@ export const CONTEXT = {
   userAgent: '',
 };
 
-export function apiRoute(handlers: MemberHandlers): BufferedRoute {
+/** Once the member has a request thread, every other request arrives there. */
+export function apiRoute(handlers: MemberHandlers & { thread?: SimRequestThread }): BufferedRoute {
+  let requests = 0;
   return {
     method: 'POST',
     path: '/',
@@ -33,7 +36,10 @@ export function apiRoute(handlers: MemberHandlers): BufferedRoute {
       if (operation === undefined) {
         throw new ServiceError('ServiceUnavailableException', 'The server is starting.');
       }
-      const answer = await operation.run(body, { ...CONTEXT, signal } satisfies RequestContext);
+      const inThread =
+        ++requests % 2 === 0 ? await handlers.thread?.(operation.name, body) : undefined;
+      const answer =
+        inThread ?? (await operation.run(body, { ...CONTEXT, signal } satisfies RequestContext));
       return { status: 200, contentType: '', body: bytesOf(answer) };
     },
     formatError: (thrown) => ({ contentType: '', ...errorResponse(thrown) }),

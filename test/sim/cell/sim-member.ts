@@ -7,7 +7,6 @@
 import { Registry } from 'prom-client';
 import { AuditLog } from '../../../src/access/api.ts';
 import { Readiness } from '../../../src/api/admin/api.ts';
-import type { MemberHandlers } from '../../../src/api/api.ts';
 import { BackupWatermark } from '../../../src/backup/api.ts';
 import { singleCell } from '../../../src/cells/api.ts';
 import { type Config, readConfig } from '../../../src/host/config/config.ts';
@@ -29,6 +28,7 @@ import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import type { SimPlace } from './sim-network.ts';
 import { type MemberContext, simPlatform } from './sim-platform.ts';
+import { simRequestThread } from './sim-request-thread.ts';
 import { StoreClient } from './sim-store.ts';
 
 const SHARDS = 4;
@@ -85,7 +85,6 @@ function configOf({ ground, name, zone }: MemberContext): Config {
     'backup-keep': '30d',
     'memory-store-limit': '64M',
     'object-cache-limit': '1M',
-    'write-threads': '0',
     'query-workers': '1',
     'tile-rows': `${TILE_ROWS}`,
     // Half of the processes distribute even small queries over the members.
@@ -137,13 +136,14 @@ function listenAt(
   member: { readonly name: string; readonly parts: ServerDeps; readonly deps: ListenerDeps },
 ): Listener {
   const { name, parts, deps } = member;
-  const api: MemberHandlers = { callerOf: deps.callers.callerOf };
+  const api: Parameters<typeof apiRoute>[0] = { callerOf: deps.callers.callerOf };
   place.open([...deps.memberRoutes, apiRoute(api)]);
   return {
     url: `http://${name}`,
     auditLog: new AuditLog({ clock: parts.platform.clock, logger: parts.logger }),
-    serve({ operations }) {
+    serve({ operations, lender }) {
       api.operations = operations;
+      api.thread = simRequestThread(parts, { ...deps, operations, lender, logger: parts.logger });
     },
     drain: async () => {},
   };

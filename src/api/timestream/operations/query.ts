@@ -11,8 +11,9 @@ import {
   QUERY_STRING_BYTES_MAX,
 } from '../../../base/limits/query.ts';
 import type { ArnScope } from '../../../catalog/api.ts';
-import { stringifyExact } from '../../../http/json.ts';
-import { columnInfoJson, WIRE_ENCODINGS } from '../../../query/execute/api.ts';
+import { type JsonObject, stringifyExact } from '../../../http/json.ts';
+import type { ReplyBody } from '../../../http/send-reply.ts';
+import { columnInfoJson, type QueryResult, WIRE_ENCODINGS } from '../../../query/execute/api.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { QUERY_INSIGHTS, renderQueryInsights } from '../shapes/query-insights.ts';
 import { choice, integer, readRequest, required, text } from '../shapes/shape.ts';
@@ -39,7 +40,7 @@ export function query({ queries }: Needs<'queries'>): Handler {
   const admitInsights = insightsRate();
   return async (body, context) => {
     const forwarded = context.isForwarded && readRequest(body, FORWARDED);
-    const request = forwarded ?? readRequest(body, REQUEST);
+    const request = forwarded ?? readQueryRequest(body);
     const insights = request.QueryInsights?.Mode === 'ENABLED_WITH_RATE_CONTROL';
     // SDKs resend the mode when they request further pages.
     if (insights && request.NextToken === undefined) admitInsights(context);
@@ -54,22 +55,34 @@ export function query({ queries }: Needs<'queries'>): Handler {
       encoding: forwarded?.RowEncoding,
       signal: context.signal,
     });
-    const members = {
-      QueryId: page.queryId,
-      ...(page.nextToken === undefined ? {} : { NextToken: page.nextToken }),
+    return queryResponse(page, {
       RowEncoding: forwarded?.RowEncoding,
-      QueryStatus: {
-        ProgressPercentage: page.progressPercentage,
-        CumulativeBytesScanned: page.bytesScanned,
-        CumulativeBytesMetered: 0,
-      },
       QueryInsightsResponse: page.insights && renderQueryInsights(page.insights, context),
-    };
-    const head = `${stringifyExact(members).slice(0, -1)},"ColumnInfo":${columnInfoJson(page.columns)}`;
-    return {
-      parts: [`${head},"Rows":[`, page.rows, ']}'],
-      ...(page.release && { release: page.release }),
-    };
+    });
+  };
+}
+
+/** Throws SerializationException or ValidationException. */
+export function readQueryRequest(body: Uint8Array) {
+  return readRequest(body, REQUEST);
+}
+
+/** `others` are the members of the response that only some requests ask for. */
+export function queryResponse(page: QueryResult, others: JsonObject = {}): ReplyBody {
+  const members = {
+    QueryId: page.queryId,
+    NextToken: page.nextToken,
+    QueryStatus: {
+      ProgressPercentage: page.progressPercentage,
+      CumulativeBytesScanned: page.bytesScanned,
+      CumulativeBytesMetered: 0,
+    },
+    ...others,
+  };
+  const head = `${stringifyExact(members).slice(0, -1)},"ColumnInfo":${columnInfoJson(page.columns)}`;
+  return {
+    parts: [`${head},"Rows":[`, page.rows, ']}'],
+    ...(page.release && { release: page.release }),
   };
 }
 

@@ -70,8 +70,7 @@ interface OperationEntry {
   readonly asksAllMembers?: true;
   /** The response waits until all cluster members have applied the change. */
   readonly knownToMembers?: true;
-  /** Write threads may verify the signature and decode the body. */
-  readonly inWriteThreads?: true;
+  readonly queue?: Operation['queue'];
   /** After this timeout the client gets a retryable error. */
   readonly responseMsMax?: number;
 }
@@ -111,7 +110,7 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   WriteRecords: {
     make: writeRecords,
     isIdempotent: true,
-    inWriteThreads: true,
+    queue: 'writes',
     responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
   LoadColumns: { make: loadColumns, isIdempotent: true, responseMsMax: WRITE_RESPONSE_MS_MAX },
@@ -146,7 +145,7 @@ export function makeOperations(deps: OperationDeps): readonly Operation[] {
     name,
     run: withAuditLog(name, handlerOf(name, entry, deps), deps.auditLog),
     responseMsMax: responseMsMaxOf(entry, deps),
-    threads: entry.inWriteThreads && deps.writeThreads,
+    queue: entry.queue,
   }));
 }
 

@@ -10,7 +10,6 @@
 
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
@@ -18,7 +17,6 @@ import type { MemoryStore } from '../../../memory/api.ts';
 import {
   cachedBytes,
   cheapestReading,
-  columnsIn,
   extentsOf,
   extractingShares,
   type Fragment,
@@ -70,6 +68,7 @@ import {
   summable,
   without,
 } from './scanned-table.ts';
+import { sourceFinders } from './source-finders.ts';
 import { tableRelation } from './table-relation.ts';
 import { type ScanOrder, topScanOf } from './top-scan.ts';
 
@@ -275,12 +274,12 @@ export class OpenScans {
    * Returns the fragment for a statement that returns stored rows directly, or undefined if some of
    * the rows are not in memory.
    */
-  rows(scanned: ScannedTable, { columns, filters }: DirectRows): RowsFragment | undefined {
+  rows(scanned: ScannedTable, direct: DirectRows): RowsFragment | undefined {
     const scan = this.#open(scanned);
     if (!this.#mayRead(scan.sources) || !this.#isInMemory(scan)) return undefined;
     return this.#rowsFragment(scanned, scan.sources, {
-      columns: columns.map((column, at) => ({ name: `r${at}`, source: scanned.sourceOf(column) })),
-      filters: scanned.filtersOf(filters),
+      columns: scanned.directColumns(direct),
+      filters: scanned.filtersOf(direct.filters),
       nearest: scanned.plan.nearest,
     });
   }
@@ -297,21 +296,10 @@ export class OpenScans {
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const { objectCache, magnetic, overlapFinder } = this.#deps;
-    const { plan, table, request } = scanned;
-    const cachedObjectOf = (object: TileObject) => {
-      const columns = columnsIn(object, scanned.measures);
-      return objectCache?.find({ path: magnetic.path(object.key), columns });
-    };
-    const mayOverlap =
-      overlapFinder &&
-      ((generation: GenerationId, object: TileObject) => {
-        if (overlapFinder.mayOverlap(generation, object)) return true;
-        this.#fastPaths.recordUse('overlap_check');
-        return false;
-      });
-    const read = { scanId: plan.scan, table, request };
-    const sources = this.#snapshot.sources(read, { cachedObjectOf, mayOverlap });
+    const { plan, table, request, measures } = scanned;
+    const onNoOverlap = () => this.#fastPaths.recordUse('overlap_check');
+    const finders = sourceFinders(this.#deps, measures, onNoOverlap);
+    const sources = this.#snapshot.sources({ scanId: plan.scan, table, request }, finders);
     const scan = { scanned, sources };
     this.#scans.set(plan.scan, scan);
     if (hotOf(sources).some(({ object }) => object)) this.#fastPaths.recordUse('object_cache');

@@ -104,6 +104,12 @@ export class PlanCache {
     return plan ? { form, known: { query, plan, uses } } : { form: undefined };
   }
 
+  /** Returns the table of the cached plans for statements like this one, if there are any. */
+  tableOf(sql: string): KernelInput['scan']['table'] | undefined {
+    const form = fingerprintOf(sql);
+    return form && this.#templates.peek(form.text)?.[0]?.input.scan.table;
+  }
+
   /** Caches the plan if it is reusable. */
   keep(sql: string, form: Fingerprint, { query, plan }: CachedPlan, lookup: CatalogLookup): void {
     const input = rebindableInput(plan);

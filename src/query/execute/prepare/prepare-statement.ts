@@ -225,7 +225,11 @@ function passesOf(
 }
 
 /** Records the fast paths that the plan has chosen and that the statement does take. */
-function recordFastPaths(statement: Statement, { scans }: QueryPlan, fastPaths: FastPaths): void {
+export function recordFastPaths(
+  statement: Statement,
+  { scans }: QueryPlan,
+  fastPaths: FastPaths,
+): void {
   for (const { time, measureNames, dimensionEquals, kernel } of scans) {
     const predicate = time.from ?? time.until ?? measureNames ?? dimensionEquals[0];
     if (predicate !== undefined) fastPaths.recordUse('pruning');

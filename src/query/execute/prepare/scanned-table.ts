@@ -101,6 +101,11 @@ export class ScannedTable {
     return { filters, nearest, top: top && { ...top, column: this.sourceOf(top.column) } };
   }
 
+  /** The columns of a statement that returns stored rows without SQL. */
+  directColumns({ columns }: DirectRows): readonly RowsColumn[] {
+    return columns.map((column, at) => ({ name: `r${at}`, source: this.sourceOf(column) }));
+  }
+
   filtersOf(filters: DirectRows['filters']): ScanFilters {
     return mapColumns({ ...filters, keys: [], aggregates: [] }, (column) => this.sourceOf(column));
   }

@@ -30,6 +30,7 @@ import {
   withPresentRows,
 } from '../prepare/present-rows.ts';
 import type { PageEncoding } from '../run/encoding/encodings.ts';
+import { SnapshotLender } from '../threads/snapshot-lender.ts';
 import type { ChangeRows, ChangeTable } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
@@ -103,11 +104,17 @@ export interface QueryServiceOptions extends PreparerOptions {
   readonly idPrefix?: string;
 }
 
-export function createQueryService(options: QueryServiceOptions): QueryService {
+/** The query service of this process, as opposed to one that forwards calls to others. */
+export interface LocalQueryService extends QueryService {
+  readonly lender: SnapshotLender;
+}
+
+export function createQueryService(options: QueryServiceOptions): LocalQueryService {
   return new Queries(options);
 }
 
-class Queries implements QueryService {
+class Queries implements LocalQueryService {
+  readonly lender: SnapshotLender;
   readonly #options: QueryServiceOptions;
   readonly #tokens = new PageTokens();
   readonly #clientTokens: ClientTokens;
@@ -122,9 +129,23 @@ class Queries implements QueryService {
     const { slabs } = options.memory;
     this.#pages = new StatementPages({ ...options, slabs, preparer: this.#preparer });
     this.#clientTokens = new ClientTokens(options.clock);
+    this.lender = new SnapshotLender({
+      ...options,
+      clientTokens: this.#clientTokens,
+      cachedTableOf: (sql) => this.#preparer.planCache.tableOf(sql),
+      newQueryId: () => this.#newQueryId(),
+    });
   }
 
   async query(request: QueryRequest): Promise<QueryResult> {
+    const { clientToken, nextToken, caller } = request;
+    // A request thread may have run the query that the call repeats, or may still be running it.
+    const repeated = clientToken && !nextToken && this.#clientTokens.earlier(request);
+    if (repeated) {
+      await this.lender.untilReleased(repeated);
+      const result = this.lender.resultOf(repeated, caller);
+      if (result !== undefined) return result;
+    }
     const { run, page } = this.#earlier(request) ?? (await this.#begin(request));
     if (request.waitMs === 0) return this.#result(run, run.notYet(page));
     const wait = run.isImmediate
@@ -244,7 +265,7 @@ class Queries implements QueryService {
   }
 
   #start(request: QueryRequest, ready: PreparedStatement | undefined, startMs: number): QueryRun {
-    const { metrics, clock, idPrefix = '' } = this.#options;
+    const { metrics, clock } = this.#options;
     const { sql, caller } = request;
     const { accessKeyId: principal, accountId } = caller;
     try {
@@ -253,7 +274,7 @@ class Queries implements QueryService {
       const prepared = found.kind === 'fixed' ? this.#present(found, caller) : found;
       const isFixed = prepared.kind === 'fixed';
       const read = prepared.kind === 'query' ? prepared : undefined;
-      const queryId = idPrefix + randomId(QUERY_ID_LENGTH - idPrefix.length);
+      const queryId = this.#newQueryId();
       const source = this.#pages.of(prepared, { queryId, request });
       const run = new QueryRun({
         queryId,
@@ -277,6 +298,11 @@ class Queries implements QueryService {
     } finally {
       metrics.duration.observe({ stage: 'plan' }, (clock.elapsedMs() - startMs) / 1000);
     }
+  }
+
+  #newQueryId(): string {
+    const { idPrefix = '' } = this.#options;
+    return idPrefix + randomId(QUERY_ID_LENGTH - idPrefix.length);
   }
 
   /** Releases the statement's snapshot if the query is throttled. */

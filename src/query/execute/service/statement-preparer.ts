@@ -94,6 +94,7 @@ export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;
 type FragmentResults = readonly FragmentResult[] | undefined;
 
 export class StatementPreparer {
+  readonly planCache = new PlanCache();
   readonly #options: PreparerOptions;
   readonly #deps: Omit<StatementDeps, 'catalog' | 'caller'>;
   readonly #long = new LongStatements();
@@ -102,7 +103,7 @@ export class StatementPreparer {
     this.#options = options;
     const { shared, workerPool, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
     const cellsMin = thresholds.parallelCellsMin;
-    const planCache = new PlanCache();
+    const { planCache } = this;
     options.memoryBudget?.add(cacheInHeap('plan_cache', planCache));
     this.#deps = {
       ...options,

@@ -2,7 +2,7 @@
  * Dictionary encoding between threads. A word is a dimension set, a measure name or a MeasureValues
  * shape. Words recur across requests, so each is sent once and then referred to by number.
  *
- *   decoding thread   WordWriter   rows ──► numbers, and the words that are new
+ *   request thread    WordWriter   rows ──► numbers, and the words that are new
  *   main thread       WordReader   numbers, and the words that are new ──► rows
  *
  * Both sides number words identically: the nth word of a kind has number n. The main thread

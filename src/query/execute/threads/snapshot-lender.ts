@@ -1,0 +1,150 @@
+/**
+ * The main thread's part of the small queries that request threads run (small-queries.ts): it
+ * checks permissions and client tokens, and takes the snapshots. It also keeps the results that a
+ * client may ask for again, because the repeated call can arrive in any thread.
+ */
+import { LRUCache } from 'lru-cache';
+import { sumOf } from '../../../base/arithmetic.ts';
+import type { Caller } from '../../../base/caller.ts';
+import {
+  IN_PLACE_CELLS_MAX,
+  QUERIES_ENDED_BYTES_MAX,
+  QUERY_IDLE_MS_MAX,
+} from '../../../base/limits/query.ts';
+import type { TableEntry } from '../../../catalog/api.ts';
+import type { SlabFeed } from '../../../memory/api.ts';
+import { hasLocalRows, TableSnapshot } from '../../../scan/api.ts';
+import type { TableRef } from '../../analyse/schema-lookup.ts';
+import { CatalogLookup, type Use } from '../prepare/catalog-lookup.ts';
+import { sourceFinders } from '../prepare/source-finders.ts';
+import { type ColumnInfo, columnsOfInfo } from '../run/encoding/column-info.ts';
+import type { ClientTokens } from '../service/client-tokens.ts';
+import type { QueryResult } from '../service/query-service.ts';
+import type { PreparerOptions } from '../service/statement-preparer.ts';
+import type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './snapshot-loan.ts';
+
+export interface LenderOptions extends PreparerOptions {
+  readonly clientTokens: ClientTokens;
+  /** Returns the table that a statement reads, if its plan is cached. */
+  readonly cachedTableOf: (sql: string) => TableRef | undefined;
+  readonly newQueryId: () => string;
+}
+
+interface QueryFacts {
+  readonly uses: readonly Use[];
+  readonly bytesScanned: number;
+}
+
+interface Loan extends QueryFacts {
+  readonly snapshot: TableSnapshot;
+  /** Repeated calls that wait for the release. */
+  readonly waiting: (() => void)[];
+}
+
+/** Bytes that a kept result takes besides its rows and columns, approximately. */
+const RESULT_BYTES = 512;
+
+export class SnapshotLender {
+  readonly #options: LenderOptions;
+  /** Entries are immutable, so each state of a table is another object. */
+  readonly #versions = new WeakMap<TableEntry, number>();
+  #lastVersion = 0;
+  readonly #loans = new Map<string, Loan>();
+  readonly #results = new LRUCache<string, KeptResult & QueryFacts>({
+    maxSize: QUERIES_ENDED_BYTES_MAX,
+    sizeCalculation: ({ rows, columnInfo }) => RESULT_BYTES + rows.length + columnInfo.length,
+    ttl: QUERY_IDLE_MS_MAX,
+    updateAgeOnGet: true,
+  });
+
+  constructor(options: LenderOptions) {
+    this.#options = options;
+    const bytes = () => this.#results.calculatedSize;
+    options.memoryBudget?.add({ name: 'open_results', bytes, isInHeap: true });
+  }
+
+  /** A thread needs the slabs that its snapshots refer to. */
+  newSlabFeed(): SlabFeed {
+    return this.#options.memory.createSlabFeed();
+  }
+
+  /** Returns undefined if the statement's plan is not cached. */
+  tableOf(sql: string, caller: Caller): TableCopy | undefined {
+    const ref = this.#options.cachedTableOf(sql);
+    const table = ref && this.#entryOf(ref, caller);
+    if (table === undefined) return undefined;
+    const version = this.#versions.get(table) ?? ++this.#lastVersion;
+    this.#versions.set(table, version);
+    const { schema, ...entry } = table;
+    return { version, entry, schema: schema.toJson() };
+  }
+
+  /**
+   * Resolves with undefined if the table has changed, if the client token has been used before, or
+   * if the rows are many, overlap, or are not all in the memory of this process. Throws ServiceError.
+   */
+  async lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {
+    const { shared, clientTokens, newQueryId } = this.#options;
+    const due = shared && (await shared.others.pass());
+    const { uses, rows: request } = loan;
+    for (const [action, resource] of uses) caller.require(action, resource);
+    const table = this.#entryOf(loan, caller);
+    if (table === undefined || this.#versions.get(table) !== loan.version) return undefined;
+    const token = loan.token && { ...loan.token, caller, insights: false };
+    if (token !== undefined && clientTokens.earlier(token) !== undefined) return undefined;
+    const scan = { scanId: 0, table, request };
+    if (shared && due && !hasLocalRows({ ...this.#options, ...shared, due }, scan))
+      return undefined;
+    const snapshot = new TableSnapshot(this.#options);
+    let isLent = false;
+    try {
+      const finders = sourceFinders(this.#options, loan.measures);
+      const { hot, objects, overlaps } = snapshot.sources(scan, finders);
+      if (objects.length + overlaps.length > 0) return undefined;
+      if (sumOf(hot, ({ statistics }) => statistics.rows) > IN_PLACE_CELLS_MAX) return undefined;
+      const queryId = newQueryId();
+      const bytesScanned = sumOf(hot, ({ object, statistics }) => (object ?? statistics).bytes);
+      if (token !== undefined) clientTokens.remember(token, queryId);
+      this.#loans.set(queryId, { snapshot, uses, bytesScanned, waiting: [] });
+      isLent = true;
+      return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned };
+    } finally {
+      if (!isLent) snapshot.release();
+    }
+  }
+
+  /** Ends a loan. `result` is present if the query has succeeded and has a client token. */
+  release(queryId: string, result: KeptResult | undefined): void {
+    const loan = this.#loans.get(queryId);
+    if (loan === undefined) return;
+    this.#loans.delete(queryId);
+    const { snapshot, uses, bytesScanned, waiting } = loan;
+    snapshot.release();
+    if (result !== undefined) {
+      const { rows, columnInfo } = result;
+      this.#results.set(queryId, { rows, columnInfo, uses, bytesScanned });
+    }
+    for (const wake of waiting) wake();
+  }
+
+  /** Resolves when the query's snapshot is released. Returns undefined if it is not lent. */
+  untilReleased(queryId: string): Promise<void> | undefined {
+    const loan = this.#loans.get(queryId);
+    return loan && new Promise((wake) => loan.waiting.push(wake));
+  }
+
+  /** Checks the permissions again, because the caller may have lost one since. */
+  resultOf(queryId: string, caller: Caller): QueryResult | undefined {
+    const kept = this.#results.get(queryId);
+    if (kept === undefined) return undefined;
+    const { rows, columnInfo, uses, bytesScanned } = kept;
+    for (const [action, resource] of uses) caller.require(action, resource);
+    const columns = columnsOfInfo(JSON.parse(columnInfo) as ColumnInfo);
+    return { queryId, columns, rows, nextToken: undefined, progressPercentage: 100, bytesScanned };
+  }
+
+  #entryOf(ref: TableRef, caller: Caller): TableEntry | undefined {
+    const { state } = this.#options.catalog.forAccount(caller.accountId);
+    return new CatalogLookup(state, caller).entry(ref);
+  }
+}

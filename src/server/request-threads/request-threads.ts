@@ -1,0 +1,149 @@
+/**
+ * The pool of request threads. The main thread accepts every connection, and gives most of them to
+ * the thread that has the fewest. A connection stays in its thread until it is closed.
+ *
+ * Threads start when they get their first connection, so a server with few clients has none. A
+ * thread that crashes takes only its own connections with it, and is started again later.
+ */
+import type { Socket } from 'node:net';
+import { availableParallelism } from 'node:os';
+import { sumOf } from '../../base/arithmetic.ts';
+import {
+  CONNECTIONS_IN_TRANSIT_MAX,
+  CONNECTIONS_WITHOUT_THREADS,
+  MEMORY_BYTES_PER_REQUEST_THREAD,
+  REQUEST_THREAD_RESTART_MS,
+  REQUEST_THREAD_WEIGHT,
+  REQUEST_THREADS_DEFAULT_MAX,
+} from '../../base/limits/requests.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { Config } from '../../host/config/config.ts';
+import { sumSamples, withoutGauges } from '../../host/metric-samples.ts';
+import { addSampleSource } from '../../host/metrics.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { canPostSockets } from '../../host/thread-messages.ts';
+import type { KeyPair } from '../../host/tls/certificate.ts';
+import type { ServingThreads } from '../../http/api-server.ts';
+import { decodedWritesCounter } from '../../http/metrics.ts';
+import type { ServerDeps } from '../deps.ts';
+import { RunningThread, type ThreadDeps } from './running-thread.ts';
+
+/** The most request threads that a server with these settings starts. */
+export function requestThreadsOf({ requestThreads, processBytesMax }: Config): number {
+  if (!canPostSockets()) return 0;
+  if (requestThreads !== 'auto') return requestThreads;
+  const affordable = Math.floor(processBytesMax / MEMORY_BYTES_PER_REQUEST_THREAD);
+  return Math.min(availableParallelism() - 1, affordable, REQUEST_THREADS_DEFAULT_MAX);
+}
+
+type PoolDeps = Pick<ServerDeps, 'config' | 'certificates' | 'registry' | 'logger'>;
+
+export class RequestThreads implements ServingThreads {
+  readonly #context: PoolDeps;
+  readonly #module: URL;
+  readonly #threadsMax: number;
+  readonly #threads = new Set<RunningThread>();
+  /** Undefined until the server is ready. */
+  #deps: ThreadDeps | undefined;
+  /** No thread is started before this time. */
+  #startsFromMs = 0;
+  /** The counters of threads that have ended. */
+  #pastMetrics = '';
+
+  /** `module` is the entry point of a thread. */
+  constructor(context: PoolDeps, module = new URL('./request-thread.js', import.meta.url)) {
+    const { config, certificates, registry, logger } = context;
+    this.#context = context;
+    this.#module = module;
+    this.#threadsMax = requestThreadsOf(config);
+    if (config.requestThreads !== 0 && !canPostSockets()) {
+      logger.info(
+        'this version of Node.js cannot run request threads; one thread serves all requests',
+      );
+    }
+    decodedWritesCounter(registry);
+    addSampleSource(registry, () => this.#metrics());
+    certificates.own?.onRenewal((renewed) => {
+      const keyPair = keyPairOf(renewed);
+      for (const thread of this.#threads) thread.send({ kind: 'key-pair', keyPair });
+    });
+  }
+
+  get connections(): number {
+    return sumOf([...this.#threads], ({ connections }) => connections);
+  }
+
+  /** Until this is called, the main thread keeps all connections. */
+  open(deps: ThreadDeps): void {
+    this.#deps = deps;
+  }
+
+  offer(socket: Socket, { own, isOverLimit }: { own: number; isOverLimit: boolean }): boolean {
+    const thread = isOverLimit ? this.#fullest(own) : this.#emptiest(own);
+    if (thread === undefined || thread.connectionsInTransit >= CONNECTIONS_IN_TRANSIT_MAX)
+      return false;
+    try {
+      thread.give(socket, isOverLimit);
+      return true;
+    } catch (err) {
+      this.#context.logger.debug({ err }, 'a connection stays in the main thread');
+      return false;
+    }
+  }
+
+  async drain(): Promise<void> {
+    await Promise.all([...this.#threads].map((thread) => thread.drain()));
+  }
+
+  abort(): void {
+    for (const thread of this.#threads) thread.send({ kind: 'abort' });
+  }
+
+  /** Returns undefined if the main thread has the most connections. */
+  #fullest(own: number): RunningThread | undefined {
+    const [most] = [...this.#threads].sort((a, b) => b.connections - a.connections);
+    return most !== undefined && most.connections > own ? most : undefined;
+  }
+
+  /** Returns undefined if it is the main thread's turn. It answers a lone client fastest. */
+  #emptiest(own: number): RunningThread | undefined {
+    if (own < (this.#threads.size === 0 ? CONNECTIONS_WITHOUT_THREADS : 1)) return undefined;
+    const [least] = [...this.#threads].sort((a, b) => a.connections - b.connections);
+    const thread = least?.connections === 0 ? least : (this.#start() ?? least);
+    const isMainEmptier = (own + 1) * REQUEST_THREAD_WEIGHT <= (thread?.connections ?? 0);
+    return isMainEmptier ? undefined : thread;
+  }
+
+  /** Returns undefined if no further thread may be started now. */
+  #start(): RunningThread | undefined {
+    const { config, certificates, logger } = this.#context;
+    if (this.#deps === undefined || this.#threads.size >= this.#threadsMax) return undefined;
+    if (systemClock.elapsedMs() < this.#startsFromMs) return undefined;
+    const settings = {
+      verifies: config.auth !== 'none',
+      defaultRegion: config.region,
+      keyPair: certificates.own && keyPairOf(certificates.own.current()),
+      cacheBytesMax: seriesCaches.limitBytes,
+      hasSystemClock: config.clock !== 'manual',
+      logsDebug: logger.isLevelEnabled('debug'),
+    };
+    const thread = new RunningThread(this.#deps, settings, this.#module);
+    this.#threads.add(thread);
+    void thread.ended.then(() => {
+      this.#threads.delete(thread);
+      this.#startsFromMs = systemClock.elapsedMs() + REQUEST_THREAD_RESTART_MS;
+      if (thread.metrics === '') return;
+      this.#pastMetrics = sumSamples(withoutGauges(thread.metrics), [this.#pastMetrics]);
+    });
+    return thread;
+  }
+
+  async #metrics(): Promise<readonly string[]> {
+    await Promise.all([...this.#threads].map((thread) => thread.scrape()));
+    return [this.#pastMetrics, ...[...this.#threads].map(({ metrics }) => metrics)];
+  }
+}
+
+function keyPairOf({ cert, key }: KeyPair): KeyPair {
+  return { cert, key };
+}

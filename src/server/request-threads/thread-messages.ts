@@ -1,0 +1,44 @@
+/** The messages between the main thread and a request thread. */
+import type { Socket } from 'node:net';
+import type { CallToMain, CallToThread } from '../../api/api.ts';
+import type { KeyPair } from '../../host/tls/certificate.ts';
+import type { ExchangeToMain, ExchangeToThread } from '../../http/threads/exchange-messages.ts';
+
+export interface RequestThreadSettings {
+  /** Whether requests need a signature. */
+  readonly verifies: boolean;
+  readonly defaultRegion: string;
+  /** Undefined for plain HTTP. */
+  readonly keyPair: KeyPair | undefined;
+  /** The limit of the main thread's series caches, which the thread's own must not exceed. */
+  readonly cacheBytesMax: number;
+  /** A manual clock exists only in the main thread. */
+  readonly hasSystemClock: boolean;
+  readonly logsDebug: boolean;
+}
+
+export type LogLevel = 'debug' | 'warn' | 'error';
+
+export type ToMain =
+  | ExchangeToMain
+  | CallToMain
+  /** The number of connections that the thread has received, and that it has closed, so far. */
+  | { readonly kind: 'connections'; readonly received: number; readonly closed: number }
+  | {
+      readonly kind: 'log';
+      readonly level: LogLevel;
+      readonly fields: object;
+      readonly text: string;
+    }
+  /** The thread's metrics, in the text format of Prometheus. */
+  | { readonly kind: 'metrics'; readonly text: string }
+  | { readonly kind: 'drained' };
+
+export type ToThread =
+  | ExchangeToThread
+  | CallToThread
+  | { readonly kind: 'connection'; readonly socket: Socket; readonly isOverLimit: boolean }
+  | { readonly kind: 'key-pair'; readonly keyPair: KeyPair }
+  | { readonly kind: 'scrape' }
+  | { readonly kind: 'drain' }
+  | { readonly kind: 'abort' };
