@@ -84,7 +84,11 @@ const countOf = (table: string) => `SELECT count(*) FROM iot.${table} WHERE host
 
 describe.runIf(canPostSockets())('a server with request threads', () => {
   let server: Tessera;
-  let settings: ConstructorParameters<typeof IAMClient>[0] & {};
+  let settings: {
+    readonly endpoint: string;
+    readonly region: string;
+    readonly credentials: Pick<Tessera, 'accessKeyId' | 'secretAccessKey'>;
+  };
   beforeAll(async () => {
     server = await startTessera({ args: THREADS });
     const { url: endpoint, accessKeyId, secretAccessKey } = server;

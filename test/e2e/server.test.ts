@@ -12,6 +12,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { canPostSockets } from '../../src/host/thread-messages.ts';
 import { metric } from '../support/metric.ts';
 import { rowsOf } from '../support/rows.ts';
 import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
@@ -66,7 +67,7 @@ describe('tessera serve', () => {
     },
   );
 
-  test('validates and decodes writes on worker threads, and loses none', async () => {
+  test.runIf(canPostSockets())('decodes writes in request threads, and loses none', async () => {
     await writeOne(server, 'fast');
     const names = { DatabaseName: 'fast', TableName: 'table' };
     const nowMs = Date.now();

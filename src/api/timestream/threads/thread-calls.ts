@@ -49,7 +49,7 @@ export class ThreadCalls {
     const writeRecords = deps.operations.find(({ name }) => name === 'WriteRecords');
     this.#writeRecords = assertDefined(writeRecords, 'WriteRecords');
     this.#slots = new SlotReader(() => send({ kind: 'clear-caches' }));
-    this.#slabs = deps.lender.newSlabFeed();
+    this.#slabs = deps.lender.createSlabFeed();
     this.updateKeys();
   }
 

@@ -64,7 +64,7 @@ export class SnapshotLender {
   }
 
   /** A thread needs the slabs that its snapshots refer to. */
-  newSlabFeed(): SlabFeed {
+  createSlabFeed(): SlabFeed {
     return this.#options.memory.createSlabFeed();
   }
 
