@@ -11,6 +11,7 @@ const LABELS: Readonly<Record<string, string>> = {
   runtime: 'Code and runtime',
   memory_store: 'Rows in the memory store',
   object_cache: 'Object cache',
+  last_value_cache: 'Last-value cache',
   remote_rows: 'Rows from other members',
   free_slabs: 'Free space for rows',
   summary_cache: 'Summary caches',

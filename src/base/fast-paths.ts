@@ -27,6 +27,8 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['top_in_memory', 'passes SQL only the first rows of tiles for ORDER BY a measure with LIMIT'],
   ['top_bins', 'reads only the newest or oldest bins for ORDER BY a bin of time with LIMIT'],
   ['top_values', 'skips row groups of objects for ORDER BY a numeric measure with LIMIT'],
+  ['last_rows', 'reads only the last row of each series for max_by(x, time) and similar queries'],
+  ['last_value_cache', 'takes the last rows of sealed series from a cache instead of from objects'],
   ['tile_index', 'takes count(*), min(time) and max(time) of objects from the tile index'],
   ['summaries', 'aggregates the stored summaries of objects instead of their rows'],
   ['object_cache', 'reads objects as decoded columns in memory instead of as Parquet files'],

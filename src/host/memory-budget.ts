@@ -30,6 +30,7 @@ const CONSUMERS = [
   'runtime',
   'memory_store',
   'object_cache',
+  'last_value_cache',
   'remote_rows',
   'free_slabs',
   'summary_cache',

@@ -27,6 +27,7 @@ export type {
   RemoteTile,
   RowOfBatch,
   RowOutcome,
+  RowsPerSeries,
   SeriesDefinition,
   SeriesTimes,
   SnapshotDescriptor,
@@ -60,6 +61,7 @@ export {
   selectedSnapshot,
   trimmedSnapshot,
 } from './snapshot/cut-snapshot.ts';
+export { LastRows, type SkippedRow } from './snapshot/last-rows.ts';
 export { newestVersions, rowsApart } from './snapshot/newest-versions.ts';
 export { type NullSink, type SliceFilter, TileCursor } from './snapshot/tile-cursor.ts';
 export { TileReader } from './snapshot/tile-reader.ts';

@@ -93,6 +93,9 @@ export interface SnapshotRequest {
   readonly measureNames?: readonly string[];
 }
 
+/** Which of the requested rows a snapshot has: all, or only the last one of each series. */
+export type RowsPerSeries = 'all' | 'last';
+
 export interface SnapshotStatistics {
   readonly rows: number;
   /** Bytes of the rows with all their columns, for estimates of cost. */
@@ -324,7 +327,7 @@ export interface MemoryStore {
    */
   waitApplied(shard: ShardId, index: LogIndex, signal: AbortSignal): Promise<boolean>;
   /** Takes a snapshot of the matching rows. Release it, or replaced memory is never reused. */
-  snapshot(generation: GenerationId, request: SnapshotRequest): TileSnapshot;
+  snapshot(generation: GenerationId, request: SnapshotRequest, rows?: RowsPerSeries): TileSnapshot;
   /** Takes a snapshot of the generation's rows within the rectangle. */
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot;
   /**

@@ -28,6 +28,7 @@ import type {
   RemoteTile,
   RowOfBatch,
   RowOutcome,
+  RowsPerSeries,
   SeriesDefinition,
   SeriesTimes,
   SnapshotRequest,
@@ -41,7 +42,7 @@ import { EntryEncoder } from './log/entry-encoder.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 import { createMemoryMetrics, type MemoryMetrics } from './metrics.ts';
 import { Shard, type ShardOptions } from './shard.ts';
-import { snapshotsOf, takeSnapshot } from './snapshot/snapshot.ts';
+import { snapshotsOf, takeLastRows, takeSnapshot } from './snapshot/snapshot.ts';
 import { HotTile } from './tile/hot-tile.ts';
 import { extentOf, seriesWithin, spaceCutsOf } from './tile/tile-extent.ts';
 import { tileOf } from './tile/tile-image.ts';
@@ -193,8 +194,9 @@ class HotTiles implements MemoryStore {
     return this.#shard(shard).waitApplied(index, signal);
   }
 
-  snapshot(generation: GenerationId, request: SnapshotRequest): TileSnapshot {
-    return takeSnapshot(this.#arena, this.#getComplete(generation).writer.tile, request);
+  snapshot(generation: GenerationId, request: SnapshotRequest, rows?: RowsPerSeries): TileSnapshot {
+    const { tile } = this.#getComplete(generation).writer;
+    return (rows === 'last' ? takeLastRows : takeSnapshot)(this.#arena, tile, request);
   }
 
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot {

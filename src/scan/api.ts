@@ -77,6 +77,9 @@ export {
   timesOf,
 } from './kernel-extents.ts';
 export { coversObject, knownGroups } from './known-groups.ts';
+export { keepsLastRows, needsLastRowsOnly } from './last-values/last-rows-rule.ts';
+export { LastValueCache } from './last-values/last-value-cache.ts';
+export type { LastRowsRequest } from './last-values/read-last-rows.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,

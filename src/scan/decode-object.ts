@@ -1,6 +1,6 @@
 /**
- * Decodes objects of the magnetic store into tiles: either a whole object for the object cache, or
- * only the rows that one statement requests.
+ * Decodes objects of the magnetic store into tiles: a whole object for the object cache, the rows
+ * that one statement requests, or the last row of each series for the last-value cache.
  *
  *     object ──► its series, in order ─────────────────┐
  *            └─► its rows, in order, projected columns ┴──► SealedTile ──► image
@@ -10,7 +10,7 @@
  */
 
 import { floorDiv, sumOf } from '../base/arithmetic.ts';
-import { assertDefined } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { AbortSignalLike, Engine, RunOptions } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
@@ -34,7 +34,7 @@ import {
   sealedBytes,
   type TileImage,
 } from '../memory/api.ts';
-import { type RowPositionRange, withoutDeletedRows } from './deletion-list.ts';
+import { type RowPositionRange, type SeriesRanges, withoutDeletedRows } from './deletion-list.ts';
 import type { ObjectSource } from './fragment/fragment.ts';
 import { passingCells, requestedSeriesFilters } from './kernel/groups/summed-groups.ts';
 import type { SeriesFilter } from './kernel/scan-kernel.ts';
@@ -211,6 +211,65 @@ export async function extractRows(
   tile.begin(series);
   await fillTile(tile, object, { stretches, hasVersions, signal: options.signal, footers: kept });
   return tile.open(request);
+}
+
+/**
+ * Decodes the last row of the series that `isNeeded` selects. It is given an upper bound on the
+ * time of that row. Returns undefined, without reading a measure, if it selects none.
+ */
+export async function extractLastRows(
+  engine: Engine | undefined,
+  object: CachedObject,
+  isNeeded: (series: SealedSeries['definition'], timeMax: bigint) => boolean,
+  options: RunOptions,
+): Promise<ReturnType<SealedTile['open']> | undefined> {
+  const { path, rows } = object.base ?? object;
+  const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
+  const all = summary
+    ? summedSeries(summary, object, rowsBySeries(summary))
+    : await seriesOf(object);
+  const lastTimes = summary ? lastTimesOf(summary) : [];
+  const needed: SealedSeries[] = [];
+  const ranges: RowPositionRange[] = [];
+  let from = 0;
+  for (const [at, each] of all.entries()) {
+    if (isNeeded(each.definition, lastTimes[at] ?? object.maxTime)) {
+      needed.push(each);
+      ranges.push({ from, until: from + each.rows });
+    }
+    from += each.rows;
+  }
+  assert(from === rows, 'the series of an object have all its rows');
+  if (needed.length === 0) return undefined;
+  const extract = { series: needed, stretches: ranges };
+  const { series, stretches } = lastRowsOf(
+    await withoutDeletedRows(extract, { engine, object, options }),
+  );
+  const bytes = cachedBytes({ rows: series.length, columns: object.columns });
+  const tile = new SealedTile(object.table, object.columns, { bytes });
+  tile.begin(series);
+  await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
+  return tile.open(ALL_TIMES);
+}
+
+/** Returns the last time of each series, in file order. */
+function lastTimesOf({ series, lastTimes }: ObjectSummary): readonly bigint[] {
+  const times: bigint[] = [];
+  for (let cell = 0; cell < series.length; cell++) {
+    if (series[cell] !== series[cell + 1]) times.push(lastTimes[cell]!);
+  }
+  return times;
+}
+
+/** Narrows each series to its last row. No range may span two series. */
+function lastRowsOf({ series, stretches }: SeriesRanges): SeriesRanges {
+  let next = 0;
+  const lastRows = series.map(({ rows }) => {
+    for (let left = rows; left > 0; next++) left -= stretches[next]!.until - stretches[next]!.from;
+    const { until } = stretches[next - 1]!;
+    return { from: until - 1, until };
+  });
+  return { series: series.map(({ definition }) => ({ definition, rows: 1 })), stretches: lastRows };
 }
 
 /** Finds the summary cells of the requested series and spans, and their row ranges. */

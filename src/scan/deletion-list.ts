@@ -17,15 +17,15 @@ export interface RowPositionRange {
 }
 
 /** Rows of an object. The series are consecutive and cover the ranges exactly. */
-interface Extract {
+export interface SeriesRanges {
   readonly series: readonly SealedSeries[];
   readonly stretches: readonly RowPositionRange[];
 }
 
 export async function withoutDeletedRows(
-  extract: Extract,
+  extract: SeriesRanges,
   from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
-): Promise<Extract> {
+): Promise<SeriesRanges> {
   if (from.object.base === undefined) return extract;
   const runs = await readRows(
     assertDefined(from.engine, 'an engine'),
@@ -40,7 +40,7 @@ export async function withoutDeletedRows(
 }
 
 /** `gaps` must be in ascending order. */
-function without({ series, stretches }: Extract, gaps: readonly RowPositionRange[]): Extract {
+function without({ series, stretches }: SeriesRanges, gaps: readonly RowPositionRange[]): SeriesRanges {
   const kept: RowPositionRange[] = [];
   const counts = series.map(() => 0);
   let [gap, current, left] = [0, -1, 0];

@@ -55,7 +55,8 @@ export function coversObject(
   return fromTime <= minTime && from <= minTime && maxTime < untilTime && maxTime < until;
 }
 
-function isMetadataOnly(kernel: ScanKernel, request: SnapshotRequest): boolean {
+/** Whether the tile index has all that the kernel needs of the objects that it covers fully. */
+export function isMetadataOnly(kernel: ScanKernel, request: SnapshotRequest): boolean {
   // coversObject() decides about the times.
   const { keys, aggregates, seriesFilters, rowFilters, window, time: _time, ...rest } = kernel;
   noOtherFields(rest);

@@ -25,7 +25,7 @@ import {
   type TableEntry,
 } from '../catalog/api.ts';
 import type { MagneticStore, ObjectPin } from '../magnetic/api.ts';
-import type { MemoryStore, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
+import type { MemoryStore, RowsPerSeries, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
 import {
   canHold,
   generationsOf,
@@ -125,13 +125,16 @@ export class TableSnapshot {
   /** Takes the sources of a scan, grouped by whether they need deduplication. */
   sources(
     { scanId, table, request }: ScanOfTable,
-    { cachedObjectOf, mayOverlap }: Pick<SourcesDeps, 'cachedObjectOf' | 'mayOverlap'>,
+    options: Pick<SourcesDeps, 'cachedObjectOf' | 'mayOverlap' | 'lastRows'>,
   ): TileSources {
+    const { cachedObjectOf, mayOverlap, lastRows } = options;
+    const perSeries = lastRows === undefined ? 'all' : 'last';
     const deps: SourcesDeps = {
       tiles: this.tiles,
       table,
-      hotRows: (generation, rows) => this.#hotRows(scanId, generation, rows),
+      hotRows: (generation, rows) => this.#hotRows(scanId, generation, rows, perSeries),
       cachedObjectOf,
+      lastRows,
       // The overlap check knows only the local rows of a generation.
       mayOverlap:
         mayOverlap &&
@@ -157,6 +160,12 @@ export class TableSnapshot {
       rows.release();
       return rows.statistics.rows > 0;
     });
+  }
+
+  /** Whether an object of the table has rows at or after this time. */
+  hasSealedRowsFrom(table: TableId, time: Nanos): boolean {
+    const tiles = this.tiles.within(table, { timeLo: time });
+    return tiles.some(({ objects }) => objects.some(({ maxTime }) => maxTime >= time));
   }
 
   /** Whether the generation's rows, or groups of them, came from another member. */
@@ -190,10 +199,11 @@ export class TableSnapshot {
     this.#remoteRows?.drop();
   }
 
-  #hotRows(scanId: number, generation: GenerationId, request: SnapshotRequest): TileSnapshot {
+  /** Remote rows have been fetched already, so all of them are returned. */
+  #hotRows(scanId: number, generation: GenerationId, request: SnapshotRequest, rows?: RowsPerSeries): TileSnapshot {
     return (
       this.#remoteRows?.snapshot(scanId, generation, request) ??
-      this.#deps.memory.snapshot(generation, request)
+      this.#deps.memory.snapshot(generation, request, rows)
     );
   }
 

@@ -6,7 +6,7 @@ import type { PartitionKey, TableEntry } from '../catalog/api.ts';
 import { TableSchema } from '../catalog/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../memory/api.ts';
 import { TileIndex, type TileObject } from '../tiles/api.ts';
-import { type TileSources, tileSources } from './tile-sources.ts';
+import { prunedTiles, type TileSources, tileSources } from './tile-sources.ts';
 
 const TABLE = 1 as TableId;
 const TILE = 1 as TileId;
@@ -61,7 +61,8 @@ function sourcesOf(
   const table = { id: TABLE, schema, partitionKey } as unknown as TableEntry;
   const deps = { tiles, hotRows, table };
   const sources = tileSources(deps, request(options.request), (one) => snapshots.push(one));
-  return { ...named(sources), tiles: sources.tiles, snapshots: snapshots.map(generationOf) };
+  const unpruned = prunedTiles(tiles, table, request(options.request)).tiles.length;
+  return { ...named(sources), tiles: unpruned, snapshots: snapshots.map(generationOf) };
 }
 
 const generationOf = ({ descriptor }: TileSnapshot): number => descriptor.generation;

@@ -12,6 +12,11 @@
  * object that are known to share a time range but no row are read separately (overlaps.ts).
  *
  * Cached objects are read as tiles in memory, like generations.
+ *
+ * If a scan needs only the last row of each series, one tile of the last-value cache may replace
+ * objects of many tiles. It is then deduplicated together with all tiles whose hot rows overlap one
+ * of these objects. That is exact: every source that has a version of the newest row of a series
+ * has it as its own last row.
  */
 
 import { larger, smaller } from '../base/arithmetic.ts';
@@ -23,11 +28,13 @@ import type { RemoteTile, SnapshotRequest, TileSnapshot } from '../memory/api.ts
 import {
   canHold,
   generationsOf,
+  overlap,
   type SpaceRange,
   spaceRangesOf,
   type Tile,
   type TileIndex,
   type TileObject,
+  WHOLE_PLANE,
 } from '../tiles/api.ts';
 import type { TimeSpan } from './fragment/fragment.ts';
 
@@ -44,14 +51,21 @@ export interface Overlap {
 }
 
 export interface TileSources {
-  /** How many tiles were not pruned, whether or not they have rows for the scan. */
-  readonly tiles: number;
   /** The hash ranges of the requested partition key values; undefined if unrestricted. */
   readonly space: readonly SpaceRange[] | undefined;
   readonly hot: readonly MemorySource[];
   /** Objects that are not cached. */
   readonly objects: readonly TileObject[];
   readonly overlaps: readonly Overlap[];
+}
+
+/** The newest row of each series in some objects of a table (last-values/last-value-cache.ts). */
+export interface LastValues {
+  readonly tile: Pick<RemoteTile, 'snapshot'>;
+  /** Whether the rows replace this object. */
+  readonly covers: (object: TileObject) => boolean;
+  /** Present if no other object has requested rows: the tiles that have generations. */
+  readonly tiles: readonly Tile[] | undefined;
 }
 
 export interface SourcesDeps {
@@ -64,6 +78,8 @@ export interface SourcesDeps {
   readonly cachedObjectOf?: ((object: TileObject) => RemoteTile | undefined) | undefined;
   /** Returns false only if the generation and the object certainly have no row in common. */
   readonly mayOverlap?: ((generation: GenerationId, object: TileObject) => boolean) | undefined;
+  /** Present if the scan needs only the last requested row of each series. */
+  readonly lastRows?: { readonly cached: LastValues | undefined } | undefined;
 }
 
 /**
@@ -74,24 +90,31 @@ export function tileSources(
   request: SnapshotRequest,
   onSnapshot: (snapshot: TileSnapshot) => void,
 ): TileSources {
-  const { tiles, space } = prunedTiles(deps.tiles, deps.table, request);
-  const plain: { hot: MemorySource[]; objects: TileObject[] } = { hot: [], objects: [] };
+  const cached = deps.lastRows?.cached;
+  const { tiles, space } = prunedTiles(deps.tiles, deps.table, request, cached?.tiles);
+  const plain: SourceLists = { hot: [], objects: [] };
   const overlaps: Overlap[] = [];
   const taken = <S extends TileSnapshot>(snapshot: S): S => {
     onSnapshot(snapshot);
     return snapshot;
   };
+  const [lastValues] = cached ? inMemory(taken(cached.tile.snapshot(request))) : [];
+  /** The sources that are deduplicated together with the last values. */
+  const joint: SourceLists = { hot: [], objects: [] };
   for (const tile of tiles) {
     const sources: Source[] = [];
     for (const object of tile.objects) {
-      if (!canHold(object, request)) continue;
-      const cached = deps.cachedObjectOf?.(object)?.snapshot(request);
-      if (cached === undefined)
-        sources.push({ object, span: { from: object.minTime, to: object.maxTime } });
-      else sources.push(...inMemory(taken({ ...cached, object })));
+      if (cached?.covers(object) || !canHold(object, request)) continue;
+      const rows = deps.cachedObjectOf?.(object)?.snapshot(request);
+      if (rows === undefined) sources.push({ object, span: spanOf(object) });
+      else sources.push(...inMemory(taken({ ...rows, object })));
     }
     for (const generation of generationsOf(tile)) {
       sources.push(...inMemory(taken(deps.hotRows(generation, request))));
+    }
+    if (lastValues && sources.some((one) => overlapsLastValues(one, lastValues, tile, deps))) {
+      for (const source of sources) addSource(joint, source);
+      continue;
     }
     const [only] = sources;
     if (sources.length === 1 && only?.snapshot !== undefined) {
@@ -104,18 +127,42 @@ export function tileSources(
     };
     partitionByOverlap(sources, { plain, overlaps, mayOverlap: deps.mayOverlap, cut });
   }
-  return { tiles: tiles.length, space, ...plain, overlaps };
+  if (lastValues?.snapshot !== undefined) {
+    if (joint.hot.length > 0) overlaps.push(joint);
+    (joint.hot.length > 0 ? joint : plain).hot.unshift(lastValues.snapshot);
+  }
+  return { space, hot: plain.hot, objects: plain.objects, overlaps };
 }
 
-/** Returns the tiles that can have rows for a scan, and the space that it reads. */
+/** Whether the source is a generation that may have another version of a cached last value. */
+function overlapsLastValues(
+  { object, span }: Source,
+  lastValues: Source,
+  { objects }: Tile,
+  { lastRows }: SourcesDeps,
+): boolean {
+  if (object !== undefined || !intersects(span, lastValues.span)) return false;
+  return objects.some((each) => lastRows?.cached?.covers(each) && intersects(span, spanOf(each)));
+}
+
+/**
+ * Returns the tiles that can have rows for a scan, and the space that it reads. If `candidates` are
+ * given, no other tiles are considered.
+ */
 export function prunedTiles(
   index: TileIndex,
   table: TableEntry,
   request: SnapshotRequest,
+  candidates?: readonly Tile[],
 ): { readonly tiles: readonly Tile[]; readonly space: TileSources['space'] } {
   const keys = partitionKeys(table, request);
   const space = keys && keys.length <= PARTITION_KEYS_PRUNED_MAX ? spaceRangesOf(keys) : undefined;
   const times = { timeLo: request.fromTime, timeHi: request.untilTime };
+  if (candidates !== undefined) {
+    const ranges = (space ?? [WHOLE_PLANE]).map((range) => ({ ...range, ...times }));
+    const isRequested = ({ rectangle }: Tile) => ranges.some((range) => overlap(range, rectangle));
+    return { tiles: times.timeLo < times.timeHi ? candidates.filter(isRequested) : [], space };
+  }
   if (space === undefined) return { tiles: index.within(table.id, times), space };
   const found = new Map<number, Tile>();
   for (const range of space) {
@@ -149,8 +196,22 @@ function inMemory(snapshot: MemorySource): readonly Source[] {
   return [{ snapshot, span: { from: minTime, to: maxTime }, ...(object && { object }) }];
 }
 
+function spanOf({ minTime, maxTime }: TileObject): TimeSpan {
+  return { from: minTime, to: maxTime };
+}
+
+interface SourceLists {
+  readonly hot: MemorySource[];
+  readonly objects: TileObject[];
+}
+
+function addSource({ hot, objects }: SourceLists, { snapshot, object }: Source): void {
+  if (snapshot !== undefined) hot.push(snapshot);
+  else if (object !== undefined) objects.push(object);
+}
+
 interface Partitioning {
-  readonly plain: { readonly hot: MemorySource[]; readonly objects: TileObject[] };
+  readonly plain: SourceLists;
   readonly overlaps: Overlap[];
   readonly mayOverlap: SourcesDeps['mayOverlap'];
   /** Takes a snapshot of the requested rows of a generation within a time range. */
@@ -185,11 +246,11 @@ function partitionByOverlap(
       addOverlap(other, generation);
     }
   }
-  const overlap = { hot: [] as MemorySource[], objects: [] as TileObject[] };
+  const overlapping: SourceLists = { hot: [], objects: [] };
   for (const source of sources) {
     const { snapshot, object, span } = source;
     const overlapSpan = overlapSpans.get(source);
-    const { hot, objects } = overlapSpan === undefined ? plain : overlap;
+    const { hot, objects } = overlapSpan === undefined ? plain : overlapping;
     if (snapshot === undefined) {
       if (object !== undefined) objects.push(object);
     } else if (overlapSpan === undefined || object !== undefined || isWithin(span, overlapSpan)) {
@@ -210,7 +271,7 @@ function partitionByOverlap(
       );
     }
   }
-  if (overlap.hot.length > 0) overlaps.push(overlap);
+  if (overlapping.hot.length > 0) overlaps.push(overlapping);
 }
 
 function isWithin(inner: TimeSpan, outer: TimeSpan): boolean {

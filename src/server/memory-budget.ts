@@ -9,7 +9,7 @@ import { ThreadMemoryTable } from '../host/thread-memory.ts';
 import { systemTimers } from '../host/timers.ts';
 import { bodyBufferBytes } from '../http/body-buffers.ts';
 import type { MemoryStore } from '../memory/api.ts';
-import type { ObjectCache } from '../scan/api.ts';
+import type { LastValueCache, ObjectCache } from '../scan/api.ts';
 import { requestThreadsOf } from './request-threads/request-threads.ts';
 
 const SEALING_THREADS = 1;
@@ -35,11 +35,12 @@ export function openMemoryBudget(config: Config): MemoryBudget {
   return budget;
 }
 
-/** The memory store, the object cache and remote rows take their blocks from the same slabs. */
+/** The memory store, both caches of rows and remote rows take their blocks from the same slabs. */
 export function addSlabConsumers(
   budget: MemoryConsumers,
   memory: MemoryStore,
   cache: ObjectCache,
+  lastValues?: LastValueCache,
 ): void {
   // The indexes of tiles are outside the slabs, and must not be counted as heap again.
   budget.add({ name: 'memory_store', bytes: () => memory.usage().heapBytes, isInHeap: true });
@@ -58,9 +59,11 @@ export function addSlabConsumers(
     onPressure: (pressure) => cache.setPressure(pressure),
     evict: () => cache.clear(),
   });
+  const lastValueBytes = (): number => lastValues?.bytes ?? 0;
+  budget.add({ name: 'last_value_cache', bytes: lastValueBytes, evict: () => lastValues?.clear() });
   budget.add({
     name: 'remote_rows',
-    bytes: () => Math.max(0, memory.usage().remoteBytes - cache.bytes),
+    bytes: () => Math.max(0, memory.usage().remoteBytes - cache.bytes - lastValueBytes()),
   });
   budget.add({
     name: 'free_slabs',

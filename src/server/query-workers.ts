@@ -1,10 +1,11 @@
 /**
- * Opens the worker pool, the object cache, and the reader that runs query fragments for other
- * processes.
+ * Opens the worker pool, the object cache, the last-value cache, and the reader that runs query
+ * fragments for other processes.
  */
 import { availableParallelism } from 'node:os';
-import { SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
+import { LAST_VALUES_SHARE_MAX, SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
 import { DECODED_TEXT_SHARE_MAX } from '../base/limits/store.ts';
+import type { Catalog } from '../catalog/api.ts';
 import type { ReadFragments } from '../cluster/api.ts';
 import type { Config } from '../host/config/config.ts';
 import { plannedBytes } from '../host/config/memory-plan.ts';
@@ -19,6 +20,7 @@ import {
   FragmentRunner,
   type FragmentRunnerOptions,
   fragmentRunnerMetrics,
+  LastValueCache,
   ObjectCache,
 } from '../scan/api.ts';
 import { addSlabConsumers } from './memory-budget.ts';
@@ -102,12 +104,13 @@ export function openWorkerPool(context: WorkerPoolDeps): QueryWorkers {
 export function openObjectCache(
   { config, logger, memory, magnetic, platform }: WorkerPoolDeps,
   workerPool: QueryWorkers,
+  lastValues?: LastValueCache,
 ): ObjectCache {
   const cache = new ObjectCache({
     memory,
     magnetic,
     bytesMax: config.objectCacheBytesMax,
-    textBytesMax: (config.queryMemoryBytesMax / config.queryWorkers) * DECODED_TEXT_SHARE_MAX,
+    textBytesMax: decodedTextBytesMax(config),
     ...(config.objectCacheGrows && {
       spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),
@@ -117,8 +120,30 @@ export function openObjectCache(
     onFailed: (err) =>
       logger.warn({ err }, 'an object could not be cached; falling back to the SQL engine'),
   });
-  addSlabConsumers(platform.memoryBudget, memory, cache);
+  addSlabConsumers(platform.memoryBudget, memory, cache, lastValues);
   return cache;
+}
+
+export function openLastValueCache(
+  { config, logger, memory, magnetic }: WorkerPoolDeps,
+  catalog: Catalog,
+  workerPool: QueryWorkers,
+): LastValueCache {
+  return new LastValueCache({
+    catalog,
+    memory,
+    magnetic,
+    bytesMax: config.objectCacheBytesMax * LAST_VALUES_SHARE_MAX,
+    textBytesMax: decodedTextBytesMax(config),
+    read: (request, signal) => workerPool.read(request, signal),
+    giveWay: () => workerPool.giveWay(),
+    onFailed: (err) =>
+      logger.warn({ err }, 'last values could not be cached; queries read the objects instead'),
+  });
+}
+
+function decodedTextBytesMax({ queryMemoryBytesMax, queryWorkers }: Config): number {
+  return (queryMemoryBytesMax / queryWorkers) * DECODED_TEXT_SHARE_MAX;
 }
 
 export function fragmentReader(

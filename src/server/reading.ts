@@ -15,6 +15,7 @@ import {
   type SnapshotLender,
 } from '../query/execute/api.ts';
 import {
+  type LastValueCache,
   type ObjectCache,
   Overlaps,
   type RemoteFragmentMetrics,
@@ -22,7 +23,7 @@ import {
 } from '../scan/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { DiskUsage, QueryWorkers } from './platform.ts';
-import { fragmentReader, openObjectCache, openWorkerPool } from './query-workers.ts';
+import { fragmentReader, openLastValueCache, openObjectCache, openWorkerPool } from './query-workers.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
@@ -30,6 +31,7 @@ import type { Stores } from './stores.ts';
 export interface Reading {
   readonly workerPool: QueryWorkers;
   readonly objectCache: ObjectCache;
+  readonly lastValueCache: LastValueCache;
   readonly overlapFinder: Overlaps;
   /** Runs query fragments, including those of other members. */
   readonly readFragments: ReadFragments;
@@ -45,7 +47,8 @@ export function openReading(
 ): Reading {
   const deps = { ...context, magnetic, memory, spillDir, disk };
   const workerPool = openWorkerPool(deps);
-  const objectCache = openObjectCache(deps, workerPool);
+  const lastValueCache = openLastValueCache(deps, catalog, workerPool);
+  const objectCache = openObjectCache(deps, workerPool, lastValueCache);
   catalog.onChange((change) => {
     if (!('tiles' in change)) return;
     objectCache.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
@@ -66,6 +69,7 @@ export function openReading(
   return {
     workerPool,
     objectCache,
+    lastValueCache,
     overlapFinder,
     sent,
     readFragments: fragmentReader(context, readers),
@@ -84,6 +88,7 @@ export function newQueries(
   {
     workerPool,
     objectCache,
+    lastValueCache,
     overlapFinder,
     readFragments,
     sent,
@@ -100,6 +105,7 @@ export function newQueries(
     magnetic,
     buckets,
     objectCache,
+    lastValueCache,
     readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
     engineBytesMax: config.queryMemoryBytesMax / config.queryWorkers,

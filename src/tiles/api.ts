@@ -10,6 +10,7 @@ export {
   type Cut,
   type DeletedRows,
   generationsOf,
+  overlap,
   type Rectangle,
   storedIn,
   type Tile,

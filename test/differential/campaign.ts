@@ -177,6 +177,7 @@ class Campaign {
 
   async #compare(tree: ChoiceTree, round: Round, route: Route, expected: Result) {
     const actual = await this.#run(tree, round, route);
+    await this.#systems.database.settle();
     return difference(expected, actual, this.#render(tree, round, route.layout));
   }
 

@@ -31,6 +31,7 @@ import { registerFunctions } from '../../src/query/functions/register-functions.
 import {
   FragmentRunner,
   fragmentRunnerMetrics,
+  LastValueCache,
   ObjectCache,
   Overlaps,
   type RemoteReaders,
@@ -104,6 +105,10 @@ export class Database {
   readonly #executors = new Map<Executor, QueryService>();
   readonly #caches: ObjectCache[] = [];
   readonly #thread: SmallQueries;
+  readonly #lastValueCaches = new Map<Executor, LastValueCache>();
+
+  /** Updates of the last-value caches wait for this promise. */
+  #updates = Promise.resolve();
 
   static async open(): Promise<Database> {
     const magnetic = await newMagnetic();
@@ -144,7 +149,7 @@ export class Database {
       reached: () => {},
     });
     for (const name of EXECUTORS) {
-      this.#executors.set(name, this.#newExecutor(EXECUTOR_SETTINGS[name]));
+      this.#executors.set(name, this.#newExecutor(name));
     }
   }
 
@@ -160,9 +165,29 @@ export class Database {
     }
   }
 
-  /** Resolves when the summaries that the overlap check needs have been read. */
+  /** Resolves when the overlap check has its summaries, and the last-value caches are updated. */
   async settle(): Promise<void> {
     await this.#overlaps.settled();
+    for (const cache of this.#lastValueCaches.values()) await cache.settled();
+  }
+
+  /** Keeps the last-value caches as they are while `work` runs, and then lets them catch up. */
+  async withoutUpdates(work: () => Promise<void>): Promise<void> {
+    await this.settle();
+    let resume = (): void => {};
+    this.#updates = new Promise((resolve) => {
+      resume = resolve;
+    });
+    try {
+      await work();
+    } finally {
+      resume();
+    }
+    await this.settle();
+  }
+
+  lastValueCache(executor: Executor): LastValueCache {
+    return this.#lastValueCaches.get(executor) as LastValueCache;
   }
 
   async query(sql: string, executor: Executor = 'default'): Promise<Result> {
@@ -224,12 +249,13 @@ export class Database {
 
   async close(): Promise<void> {
     for (const service of this.#executors.values()) service.stop();
-    await Promise.all(this.#caches.map((cache) => cache.stop()));
+    await Promise.all([...this.#caches, ...this.#lastValueCaches.values()].map((cache) => cache.stop()));
     await this.#maintenance.stop();
     await this.#engine.close();
   }
 
-  #newExecutor({ thresholds, cacheBytes, isRemote }: ExecutorSettings): QueryService {
+  #newExecutor(name: Executor): QueryService {
+    const { thresholds, cacheBytes, isRemote }: ExecutorSettings = EXECUTOR_SETTINGS[name];
     const { catalog, memory, clock } = this.world;
     const magnetic = this.#magnetic;
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
@@ -242,6 +268,14 @@ export class Database {
       onFailed: unexpected,
     });
     this.#caches.push(objectCache);
+    const lastValueCache = new LastValueCache({
+      ...stores,
+      bytesMax: name === 'cold-default' ? 1 : 64 * MB,
+      read: (request, signal) => workers.read(request, signal),
+      giveWay: () => this.#updates,
+      onFailed: unexpected,
+    });
+    this.#lastValueCaches.set(name, lastValueCache);
     const runner = new FragmentRunner({
       ...stores,
       objectCache,
@@ -257,6 +291,7 @@ export class Database {
     return createQueryService({
       ...stores,
       objectCache,
+      lastValueCache,
       thresholds,
       // With this limit, a window over a few hundred rows needs several passes.
       engineBytesMax: thresholds === LOWERED ? 4096 : 64 * MB,

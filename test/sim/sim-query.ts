@@ -17,7 +17,7 @@ export interface OpenQuery {
 /** Opens a query, which sees the rows as they are at this moment. */
 export function openQuery(
   { queryEngine, clock }: Ground,
-  { catalog, memory, magnetic, objectCache }: World,
+  { catalog, memory, magnetic, objectCache, lastValueCache }: World,
   query: { readonly sql: string; readonly kernels: boolean },
 ): OpenQuery {
   const { sql, kernels } = query;
@@ -28,6 +28,7 @@ export function openQuery(
     magnetic,
     clock,
     objectCache,
+    lastValueCache,
   });
   if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
   const names = prepared.columns.map(({ name }) => name);
@@ -86,7 +87,8 @@ export function randomQuery(random: Random, table: string, nowNanos: bigint): Mo
   const from = ` FROM sim.${table}${where}`;
   const matching = (records: readonly SimRecord[]) =>
     records.filter((record) => conditions.every(({ holds }) => holds(record)));
-  const shape = random.integer(4);
+  const shape = random.integer(6);
+  if (shape >= 4) return lastRows(from, shape === 5, matching);
   if (shape === 0) {
     const { expected } = everything(table);
     return { sql: `SELECT *${from}`, expected: (records) => expected(matching(records)) };
@@ -97,6 +99,31 @@ export function randomQuery(random: Random, table: string, nowNanos: bigint): Mo
   return {
     sql: `SELECT ${list}, max(time) AS last${from}${group}`,
     expected: (records) => grouped(matching(records), keys),
+  };
+}
+
+/** A query for the newest row of each series, by a window or by a grouping. */
+function lastRows(
+  from: string,
+  isRanked: boolean,
+  matching: (records: readonly SimRecord[]) => readonly SimRecord[],
+): ModelQuery {
+  const keys = ['host', 'region', 'measure_name'];
+  const measures = ['measure_value::bigint', 'measure_value::varchar'];
+  const names = [...keys, 'time', ...measures];
+  const rank = `row_number() OVER (PARTITION BY ${keys} ORDER BY time DESC)`;
+  const values = measures.map((name) => `max_by(${name}, time) AS "${name}"`);
+  const textOf = (record: SimRecord, columns: readonly string[]): string =>
+    rowText(Object.fromEntries(Object.entries(rowOf(record)).filter(([name]) => columns.includes(name))));
+  return {
+    sql: isRanked
+      ? `SELECT ${names} FROM (SELECT *, ${rank} AS n${from}) WHERE n = 1`
+      : `SELECT ${keys}, max(time) AS time, ${values}${from} GROUP BY ${keys}`,
+    expected(records) {
+      const inOrder = matching(records).toSorted((a, b) => Number(a.time - b.time));
+      const newest = new Map(inOrder.map((record) => [textOf(record, keys), record]));
+      return [...newest.values()].map((record) => textOf(record, names)).sort();
+    },
   };
 }
 

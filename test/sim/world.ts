@@ -39,11 +39,13 @@ import {
 import type { ChangeRows } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import { decodeObject } from '../../src/scan/decode-object.ts';
+import { LastValueCache } from '../../src/scan/last-values/last-value-cache.ts';
 import { ObjectCache } from '../../src/scan/object-cache/object-cache.ts';
 import { addSlabConsumers } from '../../src/server/memory-budget.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
 import { DirectoryObjects } from '../../src/substrate/objects/api.ts';
 import type { Log } from '../../src/substrate/wal/api.ts';
+import { InProcessWorkers } from '../support/in-process-workers.ts';
 import { START_MS } from '../support/new-catalog.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { InPlaceSealer } from './in-place-sealer.ts';
@@ -123,6 +125,7 @@ export interface World {
   readonly sealer: InPlaceSealer;
   readonly magnetic: MagneticStore;
   readonly objectCache: ObjectCache;
+  readonly lastValueCache: LastValueCache;
   readonly objects: MortalObjects;
   readonly ingest: Ingest;
   readonly scheduler: TileScheduler;
@@ -190,8 +193,17 @@ export async function openWorld(ground: Ground): Promise<World> {
     decode: ({ resident }) => decodeObject(ground.queryEngine, resident),
     onFailed: (error) => faults.push(error),
   });
+  const workers = new InProcessWorkers(ground.queryEngine, memory, { workers: 1 });
+  const lastValueCache = new LastValueCache({
+    catalog,
+    memory,
+    magnetic,
+    bytesMax: RESIDENT_BYTES_MAX,
+    read: (request, signal) => workers.read(request, signal),
+    onFailed: (error) => faults.push(error),
+  });
   const budget = simMemory.newBudget();
-  addSlabConsumers(budget, memory, objectCache);
+  addSlabConsumers(budget, memory, objectCache, lastValueCache);
   simMemory.notify(budget);
   openGenerations(memory, catalog, 1);
   followCatalog(memory, catalog, 1);
@@ -249,6 +261,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     sealer,
     magnetic,
     objectCache,
+    lastValueCache,
     objects,
     ingest,
     scheduler,
@@ -276,7 +289,7 @@ export async function openWorld(ground: Ground): Promise<World> {
       return isDead;
     },
     async stop() {
-      await Promise.all([scheduler.stop(), objectCache.stop()]);
+      await Promise.all([scheduler.stop(), objectCache.stop(), lastValueCache.stop()]);
       await magnetic.settled();
       await log.close();
       await metadata.close();
@@ -284,7 +297,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     },
     async kill() {
       if (!isDead) die();
-      await Promise.all([dying, objectCache.stop()]);
+      await Promise.all([dying, objectCache.stop(), lastValueCache.stop()]);
     },
   };
 }

@@ -12,6 +12,7 @@ import {
   type DecodableObject,
   type Fragment,
   type FragmentResult,
+  type LastRowsRequest,
   type ReadingThread,
   RunFailure,
   TileDictionaries,
@@ -45,7 +46,7 @@ export class InProcessWorkers implements QueryPool {
     return this.#start(statement, release);
   }
 
-  async read(part: Fragment, signal: AbortSignal): Promise<FragmentResult | undefined> {
+  async read(part: Fragment | LastRowsRequest, signal: AbortSignal): Promise<FragmentResult | undefined> {
     signal.throwIfAborted();
     return (await this.#start(part, () => {}).page(WHOLE)).read;
   }

@@ -279,6 +279,17 @@ export const SUMMARY_CELLS_PER_TURN = 10_000;
 export const SUMMARIES_KEPT_BYTES_MAX = 64 * 1024 * 1024;
 export const SUMMARIES_KEPT_SHARE_MAX = 1 / 8;
 /**
+ * Size of the last-value cache, as a share of the object cache's budget. A series with ten measures
+ * takes about 1 KB.
+ */
+export const LAST_VALUES_SHARE_MAX = 1 / 4;
+/** Objects that one update of the last-value cache adds. Their files are pinned meanwhile. */
+export const LAST_VALUE_OBJECTS_PER_UPDATE = 64;
+/** A table leaves the last-value cache after this many updates without a query in between. */
+export const LAST_VALUE_UPDATES_UNUSED_MAX = 64;
+/** Queries that do not try to cache a table's last values again after an attempt has failed. */
+export const LAST_VALUE_REQUESTS_SKIPPED = 100;
+/**
  * Minimum rows for which SQL uses all cores: tens of milliseconds of work. Starting and stopping
  * the threads takes one millisecond.
  */

@@ -10,6 +10,7 @@
  */
 
 import type { Nanos } from '../../base/brand.ts';
+import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import {
   ADDRESS,
@@ -53,6 +54,22 @@ export function takeSnapshot(
   series = tile.series.select(request),
 ): TileSnapshot {
   return pinned(arena, describe(tile, request, series));
+}
+
+/** Takes a snapshot of the last requested row of each series. Earlier chunks are not visited. */
+export function takeLastRows(
+  arena: SharedArena,
+  tile: HotTile,
+  request: SnapshotRequest,
+): TileSnapshot {
+  const selected = tile.series.select(request);
+  const count = selected?.length ?? tile.series.count;
+  const collector = new SliceCollector(tile.chunks, request, count);
+  for (let at = 0; at < count; at++) {
+    const id = selected === undefined ? at : selected[at]!;
+    collector.addLastRow(id, tile.series.lastChunk[id]!);
+  }
+  return pinned(arena, descriptionOf(tile, collector));
 }
 
 /** The data that all snapshots of the same rows share. */
@@ -118,6 +135,10 @@ function describe(
   } else {
     for (const id of selected) collector.addSeries(id, tile.series.lastChunk[id]!);
   }
+  return descriptionOf(tile, collector);
+}
+
+function descriptionOf(tile: HotTile, collector: SliceCollector): Description {
   const statistics = collector.statistics();
   const descriptor: SnapshotDescriptor = {
     tile: tile.number,
@@ -184,6 +205,16 @@ class SliceCollector {
     if (this.#rows > rows) this.#series += 1;
   }
 
+  addLastRow(series: number, lastChunk: number): void {
+    const { records } = this.#chunks;
+    let chunk = lastChunk;
+    while (chunk >= 0 && this.#startsAfter(chunk)) chunk = records[chunk * STRIDE + PREVIOUS]!;
+    if (chunk < 0 || this.#endsBefore(chunk)) return;
+    const rows = this.#rows;
+    this.#addChunk(series, chunk, 1);
+    if (this.#rows > rows) this.#series += 1;
+  }
+
   takeSlices(): Int32Array {
     const length = this.#count * SLICE_INTS;
     return length === this.#slices.length ? this.#slices : this.#slices.slice(0, length);
@@ -214,7 +245,8 @@ class SliceCollector {
     return isLess(records[at + LAST_LO]!, records[at + LAST_HI]!, this.#fromLo, this.#fromHi);
   }
 
-  #addChunk(series: number, chunk: number): void {
+  /** Adds the last `rowsMax` of the chunk's requested rows. */
+  #addChunk(series: number, chunk: number, rowsMax = CHUNK_ROWS_MAX): void {
     const { records } = this.#chunks;
     const at = chunk * STRIDE;
     const rows = records[at + ROWS]!;
@@ -230,8 +262,9 @@ class SliceCollector {
       this.#untilLo,
       this.#untilHi,
     );
-    const from = startsInside ? 0 : this.#chunks.lowerBound(chunk, this.#fromLo, this.#fromHi);
+    const first = startsInside ? 0 : this.#chunks.lowerBound(chunk, this.#fromLo, this.#fromHi);
     const until = endsInside ? rows : this.#chunks.lowerBound(chunk, this.#untilLo, this.#untilHi);
+    const from = Math.max(first, until - rowsMax);
     if (from >= until) return;
     this.#push(series, chunk, from, until);
     this.#widen(chunk, from, until - 1);

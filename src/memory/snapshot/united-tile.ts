@@ -5,7 +5,8 @@
  *     an object   t1  total=8 used=3  ┐
  *     late rows   t1  used=4          ┴─►  t1  used=4 total=8
  *
- * The reading thread builds it in private memory, which is freed with the reader.
+ * The reading thread builds it in private memory, which is freed with the reader. last-rows.ts
+ * collects its rows in such a tile, too.
  */
 
 import type { GenerationId, TableId } from '../../base/brand.ts';
@@ -14,11 +15,12 @@ import type { StoredType } from '../../base/types.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import type { Block } from '../chunks/block.ts';
+import type { RowsPerSeries, SeriesDefinition } from '../contract.ts';
 import { EntryEncoder } from '../log/entry-encoder.ts';
 import { WriteBatch } from '../log/write-batch.ts';
 import { addStoredCells } from '../tile/amendments.ts';
 import { HotTile } from '../tile/hot-tile.ts';
-import { takeSnapshot } from './snapshot.ts';
+import { takeLastRows, takeSnapshot } from './snapshot.ts';
 import { TileReader } from './tile-reader.ts';
 
 export interface TileRow {
@@ -26,6 +28,8 @@ export interface TileRow {
   readonly block: Block;
   readonly row: number;
 }
+
+export type SeriesKey = Pick<SeriesDefinition, 'dimensions' | 'measureName'>;
 
 /** The memory store never assigns this generation id. */
 const NO_GENERATION = 0 as GenerationId;
@@ -52,20 +56,23 @@ export class UnitedTile {
       const code = reader.dimensionCode(series, id);
       if (code >= 0) dimensions.push({ id, name: '', value: text(code) });
     }
-    const measureName = text(reader.measureCode(series));
-    const definition = { dimensions, measureName, partitionKey: '', space: NOWHERE };
-    return this.#tile.series.resolve(definition);
+    return this.resolve({ dimensions, measureName: text(reader.measureCode(series)) });
+  }
+
+  /** Returns this tile's id for a series. Ids are dense, in the order of the first calls. */
+  resolve({ dimensions, measureName }: SeriesKey): number {
+    return this.#tile.series.resolve({ dimensions, measureName, partitionKey: '', space: NOWHERE });
   }
 
   /**
    * Adds a row that combines `rows`, which have the same time and are ordered from new to old. Rows
    * of a series are added in order of time.
    */
-  add(series: number, time: bigint, rows: readonly TileRow[]): void {
+  add(series: number, time: bigint, rows: readonly TileRow[], version = 0n): void {
     if (this.#batch.rows === BATCH_ROWS) this.#apply();
     const added = this.#batch.addRow(series, 0);
     this.#batch.time.i64[added] = time;
-    this.#batch.version.i64[added] = 0n;
+    this.#batch.version.i64[added] = version;
     const columns = new Set<number>();
     for (const { reader, block, row } of rows) {
       for (const { id, type } of block.layout.columns()) this.#types.set(id, type);
@@ -76,14 +83,21 @@ export class UnitedTile {
     }
   }
 
-  /** Reads all rows. No row can be added after this call. */
-  reader(): TileReader {
+  /** The memory of the rows, series and strings, apart from the rows of the current batch. */
+  get bytes(): number {
+    return this.#tile.memory.bytes;
+  }
+
+  /** No row can be added after this call. */
+  reader(rows: RowsPerSeries = 'all'): TileReader {
     this.#apply();
-    const { descriptor } = takeSnapshot(this.#arena, this.#tile, ALL_TIMES);
+    const take = rows === 'last' ? takeLastRows : takeSnapshot;
+    const { descriptor } = take(this.#arena, this.#tile, ALL_TIMES);
     return new TileReader(this.#arena.slabs, descriptor);
   }
 
   #apply(): void {
+    if (this.#batch.rows === 0) return;
     const { series, dictionary, id: generation, table } = this.#tile;
     const encoded = this.#encoder.encode({
       generation,

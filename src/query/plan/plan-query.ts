@@ -15,6 +15,7 @@ import { type DirectResult, type DirectRows, directResult, directRows } from './
 import { earlyFilters, readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import type { NewColumn } from './new-expressions.ts';
+import { scansOfNewestRanks } from './newest-ranks.ts';
 import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf, undecided } from './predicate.ts';
 import { planScan, pushDown, type ScanPlan, scanColumns, scansOf } from './scan-plan.ts';
@@ -85,6 +86,7 @@ export function sqlPlan(
       )
     : whole;
   const read = new Map(scansOf(needed).map((scan) => [scan.scan, scanColumns(scan)]));
+  const ranked = exactScans ? scansOfNewestRanks(whole, context) : undefined;
   const plans = scans.map((plan): ScanPlan => {
     if (running?.has(plan.scan)) return plan;
     const { kernel: _, input, nearest, top, ...rows } = plan;
@@ -94,7 +96,8 @@ export function sqlPlan(
     const mayFilter = input !== undefined && context.fastPaths.allows('scan_filters');
     const filters = all ?? (mayFilter ? earlyFilters(input, context) : undefined);
     const columns = read.get(plan.scan) ?? plan.columns;
-    return { ...rows, columns, ...(filters && { filters }), ...(all && { nearest, top }) };
+    const narrowed = { ...rows, columns, ...(filters && { filters }), ...(all && { nearest, top }) };
+    return ranked?.has(plan.scan) ? { ...narrowed, lastRows: true } : narrowed;
   });
   return { relation: needed, outputs, scans: plans };
 }

@@ -86,6 +86,8 @@ export interface ScanPlan {
   readonly nearest?: NearestRows | undefined;
   /** Present if only the first such rows in the order of a measure are needed. */
   readonly top?: TopValues<ColumnRef> | undefined;
+  /** Present if a window needs only the last row of each series (newest-ranks.ts). */
+  readonly lastRows?: true;
   /** Present if the scan returns the groups of this kernel instead of the table's rows. */
   readonly kernel?: ChosenKernel;
 }

@@ -13,19 +13,17 @@
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { anyWithin, expressionsOf, inputsOf, subqueryOf, walk } from '../analyse/tree.ts';
+import { inputsOf } from '../analyse/tree.ts';
 import type {
   Column,
   ColumnId,
   Cte,
   CteId,
-  Expression,
   Relation,
-  RelationOf,
-  Scan,
   ScanId,
 } from '../analyse/typed.ts';
-import { addDefinitions, belongsToSeries, resolved } from './kernel-input.ts';
+import { belongsToSeries } from './kernel-input.ts';
+import { columnResolver, ctesUsedOnce, type Pipeline, pipelineOf, type Step } from './pipelines.ts';
 import { conjunctsOf } from './predicate.ts';
 
 export interface WindowPasses {
@@ -59,15 +57,6 @@ const NUMBER_BYTES = 8;
 const DIMENSION_BYTES = 24;
 const VARIABLE_BYTES = 128;
 
-/** A relation that computes the rows of each partition from those of the same partition. */
-type Step = RelationOf<'filter' | 'project' | 'extend' | 'window'>;
-
-/** Steps over a scan, from the top down. */
-interface Pipeline {
-  readonly steps: readonly Step[];
-  readonly scan: Scan;
-}
-
 export function windowPasses(root: Relation, sizes: PassSizes): PlannedPasses {
   const planned = new Map<Relation, WindowPasses>();
   const ctes = ctesUsedOnce(root);
@@ -95,71 +84,11 @@ function uncorrelatedInputs(
   return [...ctes.map((cte) => cte.relation), relation.input];
 }
 
-function ctesUsedOnce(root: Relation): ReadonlyMap<CteId, Cte> {
-  const ctes: Cte[] = [];
-  const uses = new Map<CteId, number>();
-  walk(root, {
-    relation: (each) => {
-      if (each.kind === 'with') ctes.push(...each.ctes);
-      if (each.kind === 'cte-scan') uses.set(each.cte, (uses.get(each.cte) ?? 0) + 1);
-    },
-  });
-  const once = ctes.filter(({ cte, correlated }) => !correlated && uses.get(cte) === 1);
-  return new Map(once.map((each) => [each.cte, each]));
-}
-
-/** Returns undefined if the relation is no pipeline. The given CTEs are inlined. */
-function pipelineOf(top: Relation, ctes: ReadonlyMap<CteId, Cte>): Pipeline | undefined {
-  const steps: Step[] = [];
-  let at: Relation | undefined = top;
-  while (at !== undefined && at.kind !== 'scan') {
-    if (at.kind === 'cte-scan') at = inlined(at, ctes.get(at.cte));
-    else if (isStep(at)) {
-      steps.push(at);
-      at = at.input;
-    } else return undefined;
-  }
-  return at && { steps, scan: at };
-}
-
-function isStep(relation: Relation): relation is Step {
-  const { kind } = relation;
-  if (kind !== 'filter' && kind !== 'project' && kind !== 'extend' && kind !== 'window') {
-    return false;
-  }
-  const isSubquery = (each: Expression): boolean => subqueryOf(each) !== undefined;
-  return !expressionsOf(relation).some((expression) => anyWithin(expression, isSubquery));
-}
-
-function inlined({ columns }: RelationOf<'cte-scan'>, cte: Cte | undefined): Relation | undefined {
-  if (cte === undefined) return undefined;
-  const additions = columns.map(({ column, source }) => {
-    return { column, expression: { kind: 'column', column: source, type: column.type } as const };
-  });
-  return {
-    kind: 'project',
-    columns: columns.map(({ column }) => column),
-    input: { kind: 'extend', additions, input: cte.relation },
-  };
-}
-
 /** DuckDB computes windows without an order, and the first rows of partitions, by grouping. */
 function needsSort({ steps }: Pipeline): boolean {
   const calls = callsOf(steps);
   if (calls.every(({ orderBy }) => orderBy.length === 0)) return false;
   return calls.length > 1 || !keepsFirstRows(steps);
-}
-
-/** Returns a function that finds the column for which an expression is another name. */
-function columnResolver(steps: readonly Step[]) {
-  const definitions = new Map<ColumnId, Expression>();
-  for (const step of steps) {
-    if (step.kind === 'extend' || step.kind === 'project') addDefinitions(step, definitions);
-  }
-  return (expression: Expression | undefined): ColumnId | undefined => {
-    const source = expression && resolved(expression, definitions);
-    return source?.kind === 'column' ? source.column : undefined;
-  };
 }
 
 /** Returns undefined if the windows fit in memory, or have no dimension in common. */

@@ -16,6 +16,7 @@ import { KernelRun } from '../kernel/kernel-run.ts';
 import { RowSelection } from '../kernel/rows/row-selection.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { isBySeriesAndTime, isInMemory, rowsOf } from '../kernel-extents.ts';
+import { type LastRowsRequest, readLastRows } from '../last-values/read-last-rows.ts';
 import type { DecodeRequest } from '../object-cache/cached-object.ts';
 import {
   decodeGroups,
@@ -34,7 +35,7 @@ import { openRows, type ReadContext, type ReadingThread } from './open-tiles.ts'
  * Resolves with undefined if the groups exceed the size limit. Throws RunFailure and EngineError.
  */
 export async function readFragment(
-  fragment: Fragment | DecodeRequest,
+  fragment: Fragment | DecodeRequest | LastRowsRequest,
   thread: ReadingThread,
   reading: ReadContext,
 ): Promise<FragmentResult | undefined> {
@@ -47,6 +48,10 @@ export async function readFragment(
       options,
     );
     return { groups: [], tiles: [{ ...tileOf(image), image }] };
+  }
+  if (fragment.kind === 'last-rows') {
+    const image = await readLastRows(fragment, thread, reading);
+    return image && { groups: [], tiles: [{ ...tileOf(image), image }] };
   }
   const tiles = fragment.sources.flatMap((source) => (source.kind === 'tile' ? source : []));
   if (tiles.some(({ sent }) => sent !== undefined)) {

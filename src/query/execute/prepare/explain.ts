@@ -13,13 +13,14 @@ import { FAST_PATHS, type FastPaths } from '../../../base/fast-paths.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import { prunedTiles, type TileSources } from '../../../scan/api.ts';
-import type { TileIndex } from '../../../tiles/api.ts';
+import { canHold, type TileIndex, type TileObject } from '../../../tiles/api.ts';
 import { type Unload, VARCHAR } from '../../analyse/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
 import type { QueryPlan, ScanPlan } from '../../plan/api.ts';
 import { printPlan } from '../../plan/print-plan.ts';
 import type { FixedResult } from '../run/fixed-pages.ts';
-import { kindsOf, type ScannedTable } from './scanned-table.ts';
+import type { OpenScan } from './scan-sources.ts';
+import { kindsOf } from './scanned-table.ts';
 
 /** Returns the line about the target of an UNLOAD, which is above the plan of its query. */
 export function unloadLines(unload: Unload | undefined): readonly string[] {
@@ -53,7 +54,7 @@ function fastPathLines({ used, disabled }: FastPaths): readonly string[] {
 function scanLine(report: ScanReport): string {
   const { plan, tiles, objects, asFiles, unread, merged, parts, processes, localFragments } =
     report;
-  const { hotSeries, rows, bytes } = report;
+  const { lastValues, hotSeries, rows, bytes } = report;
   const way = plan.kernel ? 'Tile kernel' : 'Scan';
   const facts = [
     `${tiles.read} of ${tiles.all} tiles${named(tiles)}, ${tiles.all - tiles.read} pruned`,
@@ -62,6 +63,7 @@ function scanLine(report: ScanReport): string {
       : [`${objects.read} of ${objects.all} objects, ${objects.all - objects.read} pruned`]),
     ...(asFiles === 0 ? [] : [`${asFiles} objects read from files, as most rows are read`]),
     ...(unread === 0 ? [] : [`${unread} objects answered without reading their rows`]),
+    ...(lastValues === 0 ? [] : [`${lastValues} objects answered by the last-value cache`]),
     ...(merged === 0 ? [] : [`${merged} tiles merged by version`]),
     ...(parts === 0 ? [] : [`divided into ${parts} fragments for ${processes} processes`]),
     ...(localFragments === 0
@@ -116,6 +118,8 @@ export interface ScanReport {
   readonly asFiles: number;
   /** Number of objects for which the tile index or a summary replaces reading the rows. */
   readonly unread: number;
+  /** Number of objects that the last-value cache replaces. */
+  readonly lastValues: number;
   /** Number of tiles in which several sources may have versions of the same rows. */
   readonly merged: number;
   /** Number of fragments read before the statement runs, and of processes that read them. */
@@ -130,7 +134,7 @@ export interface ScanReport {
 
 /** `facts` holds the figures that cannot be derived from the scan's sources. */
 export function reportOf(
-  { scanned, sources }: { readonly scanned: ScannedTable; readonly sources: TileSources },
+  { scanned, sources, isReplaced }: OpenScan,
   index: TileIndex,
   facts: Pick<ScanReport, 'asFiles' | 'unread' | 'parts' | 'processes' | 'localFragments'>,
 ): ScanReport {
@@ -139,18 +143,22 @@ export function reportOf(
   const all = index.within(table.id);
   const sum = (of: 'rows' | 'bytes' | 'series'): number =>
     sumOf(hot, ({ statistics }) => statistics[of]);
-  const ids = prunedTiles(index, table, request).tiles.map(({ id }) => id);
+  const { tiles } = prunedTiles(index, table, request);
+  const ids = tiles.map(({ id }) => id);
+  const isCached = (object: TileObject) => isReplaced?.(object) && canHold(object, request);
+  const lastValues = sumOf(tiles, (tile) => tile.objects.filter(isCached).length);
   return {
     plan,
     table,
     ...facts,
     times: request,
     space: sources.space,
-    tiles: { read: sources.tiles, all: all.length, ids: ids.sort((a, b) => a - b) },
+    tiles: { read: ids.length, all: all.length, ids: ids.sort((a, b) => a - b) },
     objects: {
-      read: objects.length,
+      read: objects.length + lastValues,
       all: sumOf(all, (tile) => tile.objects.length),
     },
+    lastValues,
     merged: sources.overlaps.length,
     hotSeries: sum('series'),
     rows: sum('rows') + sumOf(objects, (object) => object.rows),

@@ -12,8 +12,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
-import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
-import type { MemoryStore } from '../../../memory/api.ts';
+import type { ObjectPin } from '../../../magnetic/api.ts';
 import {
   cachedBytes,
   cheapestReading,
@@ -30,9 +29,7 @@ import {
   isQuickerBySql,
   isWorthSharing,
   knownGroups,
-  type ObjectCache,
   type ObjectSource,
-  type Overlaps,
   openTile,
   type RowsFragment,
   readersOf,
@@ -41,7 +38,6 @@ import {
   rowGroupBytes,
   rowsOf,
   type ScanKernel,
-  type Sharing,
   SIZE_THRESHOLDS,
   type SizeThresholds,
   sampledValues,
@@ -58,6 +54,7 @@ import { columnName } from '../../plan/api.ts';
 import { requestCaching } from './cache-requests.ts';
 import { reportOf, type ScanReport } from './explain.ts';
 import { isCheapToOrder } from './ordering-cost.ts';
+import { type OpenScan, openScan, type ScanDeps, withoutDisabled } from './scan-sources.ts';
 import type { ScannedTable } from './scanned-table.ts';
 import {
   DescribedSources,
@@ -68,48 +65,11 @@ import {
   summable,
   without,
 } from './scanned-table.ts';
-import { sourceFinders } from './source-finders.ts';
 import { tableRelation } from './table-relation.ts';
 import { type ScanOrder, topScanOf } from './top-scan.ts';
 
-export interface ScanDeps {
-  readonly memory: MemoryStore;
-  readonly magnetic: MagneticStore;
-  /** The default is SIZE_THRESHOLDS. */
-  readonly thresholds?: SizeThresholds;
-  /** The memory limit of a query worker's engine. Without it, any amount is assumed to fit. */
-  readonly engineBytesMax?: number;
-  /** Without an object cache, SQL reads all objects from their files. */
-  readonly objectCache?: ObjectCache;
-  /** How several processes share the reading of objects; absent if there is only one. */
-  readonly sharing?: Sharing;
-  /** Whether fragments and object summaries can be read before the statement runs. */
-  readonly readsFragments?: boolean;
-  /**
-   * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
-   * overlap are deduplicated.
-   */
-  readonly overlapFinder?: Pick<Overlaps, 'mayOverlap'>;
-}
-
 /** Scans that are added for the branches of a relation get ids above this value. */
 const PLANNED_SCANS_MAX = 2 ** 20;
-
-/** Removes the dependencies that only disabled fast paths use. */
-function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps {
-  const { objectCache, overlapFinder, sharing, ...others } = deps;
-  return {
-    ...others,
-    ...(objectCache && fastPaths.allows('object_cache') && { objectCache }),
-    ...(overlapFinder && fastPaths.allows('overlap_check') && { overlapFinder }),
-    ...(sharing && fastPaths.allows('remote_aggregation') && { sharing }),
-  };
-}
-
-interface OpenScan {
-  readonly scanned: ScannedTable;
-  readonly sources: TileSources;
-}
 
 export class OpenScans {
   /** Upper bound on the rows that SQL reads, excluding those read by kernels. */
@@ -160,7 +120,7 @@ export class OpenScans {
     const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
-    const { sources: found } = this.#open(scanned);
+    const { sources: found, isReplaced } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
       (nearest ?? scanned.plan.top) === undefined &&
       isQuickerAsFile(object, scanned, this.#thresholds);
@@ -175,7 +135,7 @@ export class OpenScans {
     const sources = { ...rest, objects: [...rest.objects, ...files] };
     const others = found.objects.filter((object) => !isFile(object));
     if (others.length > 0) this.#requestCaching(scanned, others);
-    this.#scans.set(scanId, { scanned, sources });
+    this.#scans.set(scanId, { scanned, sources, isReplaced });
     this.#asFiles.set(scanId, files.length);
     if (scanned.plan.filters && hotOf(sources).length > 0) {
       const pruning = scanned.plan.top ? 'top_in_memory' : 'scan_filters';
@@ -296,13 +256,9 @@ export class OpenScans {
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const { plan, table, request, measures } = scanned;
-    const onNoOverlap = () => this.#fastPaths.recordUse('overlap_check');
-    const finders = sourceFinders(this.#deps, measures, onNoOverlap);
-    const sources = this.#snapshot.sources({ scanId: plan.scan, table, request }, finders);
-    const scan = { scanned, sources };
-    this.#scans.set(plan.scan, scan);
-    if (hotOf(sources).some(({ object }) => object)) this.#fastPaths.recordUse('object_cache');
+    const scan = openScan(scanned, this.#deps, this.#snapshot, this.#fastPaths);
+    const { sources } = scan;
+    this.#scans.set(scanned.plan.scan, scan);
     for (const { object, statistics } of hotOf(sources)) this.bytes += (object ?? statistics).bytes;
     for (const { bytes } of objectsOf(sources)) this.bytes += bytes;
     return scan;

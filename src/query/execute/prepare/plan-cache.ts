@@ -196,6 +196,7 @@ function boundPlan(
     kernel,
     nearest,
     top,
+    lastRows: _lastRows,
     ...ofConditions
   } = assertDefined(plan.scans[0], 'a scan');
   // These fields follow from the conditions, and are computed again.

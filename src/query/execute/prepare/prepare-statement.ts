@@ -32,7 +32,7 @@ import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
 import { explainLines, explainResult, unloadLines } from './explain.ts';
-import { OpenScans, type ScanDeps } from './open-scans.ts';
+import { OpenScans } from './open-scans.ts';
 import {
   type AlterStatement,
   type ChangeStatement,
@@ -42,6 +42,7 @@ import {
   type PlanningTimes,
   planStatement,
 } from './plan-statement.ts';
+import type { ScanDeps } from './scan-sources.ts';
 import { ScannedTable } from './scanned-table.ts';
 import { topRowsOf } from './top-scan.ts';
 

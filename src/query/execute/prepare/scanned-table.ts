@@ -20,6 +20,7 @@ import {
   type KernelColumn,
   type MemorySource,
   mapColumns,
+  needsLastRowsOnly,
   type ObjectSource,
   type Overlap,
   type OverlapSource,
@@ -45,6 +46,7 @@ export class ScannedTable {
   /** The requested rows. Rows past the retention period are excluded even if still stored. */
   readonly request: SnapshotRequest;
   #measures: CachedObject['columns'] | undefined;
+  #kernel: ScanKernel | undefined;
 
   constructor(plan: ScanPlan, lookup: CatalogLookup, nowNanos: bigint) {
     this.plan = plan;
@@ -71,7 +73,14 @@ export class ScannedTable {
 
   get kernel(): ScanKernel | undefined {
     const { kernel } = this.plan;
-    return kernel && mapColumns(kernel.kernel, (column) => this.sourceOf(column));
+    this.#kernel ??= kernel && mapColumns(kernel.kernel, (column) => this.sourceOf(column));
+    return this.#kernel;
+  }
+
+  /** Whether the statement has the same result from only the last requested row of each series. */
+  get needsLastRowsOnly(): boolean {
+    const { kernel } = this;
+    return kernel ? needsLastRowsOnly(kernel, this.request) : this.plan.lastRows === true;
   }
 
   /** Describes the scan to a snapshot. With `allowsGroups`, other members may run its kernel. */
@@ -126,6 +135,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
     filters: _filters,
     nearest: _nearest,
     top: _top,
+    lastRows: _lastRows,
     kernel: _kernel,
     ...names
   } = others;

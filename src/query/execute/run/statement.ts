@@ -6,6 +6,7 @@
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type {
   DecodeRequest,
+  LastRowsRequest,
   Fragment,
   FragmentResult,
   GroupsFragment,
@@ -17,7 +18,7 @@ import type { FilesTask } from '../unload/files-task.ts';
 
 export type Statement = SqlStatement | GroupsStatement | RowsStatement;
 
-export type Work = Statement | Fragment | DecodeRequest;
+export type Work = Statement | Fragment | DecodeRequest | LastRowsRequest;
 
 interface Typed {
   /** Logical types of the result's columns. DuckDB knows only their physical types. */

@@ -14,6 +14,7 @@ import { EngineError, type ResultStream, type ScanSource } from '../../../engine
 import { nextTurn } from '../../../host/timers.ts';
 import {
   type DecodeRequest,
+  type LastRowsRequest,
   type Fragment,
   type GroupsFragment,
   type GroupsSource,
@@ -89,7 +90,7 @@ export class ThreadRun {
   async #page(request: PageRequest): Promise<PageResult> {
     try {
       const work = this.#work;
-      if (work.kind === 'part' || work.kind === 'decode') {
+      if (work.kind === 'part' || work.kind === 'decode' || work.kind === 'last-rows') {
         return { kind: 'page', page: await this.#read(work) };
       }
       this.#pages ??= await this.#open(work);
@@ -104,7 +105,7 @@ export class ThreadRun {
     }
   }
 
-  async #read(part: Fragment | DecodeRequest): Promise<EncodedPage> {
+  async #read(part: Fragment | DecodeRequest | LastRowsRequest): Promise<EncodedPage> {
     const read = await readFragment(part, this.#thread, this.#reading);
     return { rows: NO_ROWS, rowCount: 0, last: true, progress: 1, ...(read && { read }) };
   }

@@ -29,6 +29,7 @@ import type {
   DecodeRequest,
   Fragment,
   FragmentResult,
+  LastRowsRequest,
 } from '../../../scan/api.ts';
 import type { WorkerPoolMetrics } from '../service/metrics.ts';
 import { MemoryWatch } from './memory-watch.ts';
@@ -124,7 +125,7 @@ export class WorkerPool {
    * the sources.
    */
   async read(
-    fragment: Fragment | DecodeRequest,
+    fragment: Fragment | DecodeRequest | LastRowsRequest,
     signal?: AbortSignal,
   ): Promise<FragmentResult | undefined> {
     const worker = this.#leastLoaded();

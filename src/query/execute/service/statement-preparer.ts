@@ -16,6 +16,7 @@ import type { MemoryStore } from '../../../memory/api.ts';
 import {
   type FragmentResult,
   type FragmentsRequest,
+  type LastValueCache,
   type ObjectCache,
   type Overlaps,
   type RemoteFragmentMetrics,
@@ -51,6 +52,7 @@ export interface PreparerOptions {
   readonly magnetic: MagneticStore;
   /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
+  readonly lastValueCache?: LastValueCache;
   /** Rules out duplicates between hot rows and objects whose time ranges overlap. */
   readonly overlapFinder?: Overlaps;
   readonly workerPool: QueryPool;

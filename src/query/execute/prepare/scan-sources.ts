@@ -1,0 +1,97 @@
+/**
+ * Takes the sources of one scan from a table snapshot, with the help of the caches that its
+ * statement may use. open-scans.ts decides how they are read.
+ */
+import type { GenerationId } from '../../../base/brand.ts';
+import type { FastPaths } from '../../../base/fast-paths.ts';
+import type { MagneticStore } from '../../../magnetic/api.ts';
+import type { MemoryStore } from '../../../memory/api.ts';
+import {
+  columnsIn,
+  type LastValueCache,
+  type ObjectCache,
+  type Overlaps,
+  type Sharing,
+  type SizeThresholds,
+  type TableSnapshot,
+  type TileSources,
+} from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import { hotOf, kindsOf, type ScannedTable } from './scanned-table.ts';
+
+export interface ScanDeps {
+  readonly memory: MemoryStore;
+  readonly magnetic: MagneticStore;
+  /** The default is SIZE_THRESHOLDS. */
+  readonly thresholds?: SizeThresholds;
+  /** The memory limit of a query worker's engine. Without it, any amount is assumed to fit. */
+  readonly engineBytesMax?: number;
+  /** Without an object cache, SQL reads all objects from their files. */
+  readonly objectCache?: ObjectCache;
+  /** Without it, queries for the last row of each series read all objects. */
+  readonly lastValueCache?: LastValueCache;
+  /** How several processes share the reading of objects; absent if there is only one. */
+  readonly sharing?: Sharing;
+  /** Whether fragments and object summaries can be read before the statement runs. */
+  readonly readsFragments?: boolean;
+  /**
+   * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
+   * overlap are deduplicated.
+   */
+  readonly overlapFinder?: Pick<Overlaps, 'mayOverlap'>;
+}
+
+export interface OpenScan {
+  readonly scanned: ScannedTable;
+  readonly sources: TileSources;
+  /** Present if the last-value cache replaces objects. Returns whether it replaces this one. */
+  readonly isReplaced?: ((object: TileObject) => boolean) | undefined;
+}
+
+/** Removes the dependencies that only disabled fast paths use. */
+export function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps {
+  const { objectCache, lastValueCache, overlapFinder, sharing, ...others } = deps;
+  return {
+    ...others,
+    ...(objectCache && fastPaths.allows('object_cache') && { objectCache }),
+    ...(lastValueCache && fastPaths.allows('last_value_cache') && { lastValueCache }),
+    ...(overlapFinder && fastPaths.allows('overlap_check') && { overlapFinder }),
+    ...(sharing && fastPaths.allows('remote_aggregation') && { sharing }),
+  };
+}
+
+export function openScan(
+  scanned: ScannedTable,
+  { objectCache, lastValueCache, magnetic, overlapFinder }: ScanDeps,
+  snapshot: TableSnapshot,
+  fastPaths: FastPaths,
+): OpenScan {
+  const { plan, table, request } = scanned;
+  const cachedObjectOf = (object: TileObject) => {
+    const columns = columnsIn(object, scanned.measures);
+    return objectCache?.find({ path: magnetic.path(object.key), columns });
+  };
+  const mayOverlap =
+    overlapFinder &&
+    ((generation: GenerationId, object: TileObject) => {
+      if (overlapFinder.mayOverlap(generation, object)) return true;
+      fastPaths.recordUse('overlap_check');
+      return false;
+    });
+  const lastRows =
+    fastPaths.allows('last_rows') && scanned.needsLastRowsOnly
+      ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, scanned.measures) }
+      : undefined;
+  const read = { scanId: plan.scan, table, request };
+  const sources = snapshot.sources(read, { cachedObjectOf, mayOverlap, lastRows });
+  if (hotOf(sources).some(({ object }) => object)) fastPaths.recordUse('object_cache');
+  if (lastRows === undefined) return { scanned, sources };
+  fastPaths.recordUse('last_rows');
+  if (lastRows.cached !== undefined) fastPaths.recordUse('last_value_cache');
+  const { objects } = kindsOf(sources);
+  // The cache is of no use to a query about an earlier point in time.
+  if (objects.length > 0 && !snapshot.hasSealedRowsFrom(table.id, request.untilTime)) {
+    lastValueCache?.want(table.id, objects, scanned.measures);
+  }
+  return { scanned, sources, isReplaced: lastRows.cached?.covers };
+}

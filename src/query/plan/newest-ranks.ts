@@ -1,0 +1,88 @@
+/**
+ * Finds scans whose rows are ranked only to keep the newest of each partition. If partitions consist
+ * of whole series, such a scan needs only the last row of each series.
+ *
+ *     filter rank = 1
+ *       window row_number() OVER (PARTITION BY dimensions ORDER BY time DESC, …)
+ *         filter on dimensions, measure name and time
+ *           scan
+ *
+ * The scan may also return rows that are not the newest, among them replaced versions. No expression
+ * may therefore be evaluated on a measure before the rank is tested, because it might fail.
+ */
+import { noOtherFields } from '../../base/fast-paths.ts';
+import { keepsLastRows } from '../../scan/api.ts';
+import { anyWithin, walk } from '../analyse/tree.ts';
+import type { Expression, Relation, ScanId, WindowCall } from '../analyse/typed.ts';
+import { readFilters } from './kernel-filter.ts';
+import { belongsToSeries, KernelInput } from './kernel-input.ts';
+import { columnResolver, ctesUsedOnce, type Pipeline, pipelineOf } from './pipelines.ts';
+import type { PlanContext } from './plan-context.ts';
+import { conjunctsOf, isMeasure } from './predicate.ts';
+
+const RANKS: ReadonlySet<string> = new Set(['row_number', 'rank', 'dense_rank']);
+/** The constant with which each operator is true only for the first rank. */
+const FIRST_RANK_BOUNDS: Readonly<Record<string, number>> = { '=': 1, '<=': 1, '<': 2 };
+
+export function scansOfNewestRanks(root: Relation, context: PlanContext): ReadonlySet<ScanId> {
+  const scans = new Set<ScanId>();
+  let ctes: ReturnType<typeof ctesUsedOnce> | undefined;
+  const relation = (each: Relation): void => {
+    if (each.kind !== 'filter' || each.input.kind === 'scan') return;
+    ctes ??= ctesUsedOnce(root);
+    const pipeline = pipelineOf(each, ctes);
+    if (pipeline && keepsNewest(pipeline, context)) scans.add(pipeline.scan.scan);
+  };
+  walk(root, { relation });
+  return scans;
+}
+
+function keepsNewest({ steps, scan }: Pipeline, context: PlanContext): boolean {
+  const [filter, ...below] = steps;
+  const window = below.find(({ kind }) => kind === 'window' || kind === 'filter');
+  if (filter?.kind !== 'filter' || window?.kind !== 'window') return false;
+  const { kind: _kind, calls, input: rows, ...rest } = window;
+  noOtherFields(rest);
+  const [call, ...otherCalls] = calls;
+  const input = KernelInput.of(rows);
+  if (!call || otherCalls.length > 0 || !input || !ranksNewestFirst(call, input)) return false;
+  const filters = readFilters(input, context, false);
+  if (filters === undefined || !keepsLastRows(filters)) return false;
+
+  const columnOf = columnResolver(steps);
+  const conditions = conjunctsOf(filter.condition);
+  const rankTest = conditions.findIndex((condition) => {
+    if (condition.kind !== 'operation') return false;
+    const [left, right] = condition.operands;
+    const bound = right?.kind === 'cast' ? right.value : right;
+    if (columnOf(left) !== call.column.id || bound?.kind !== 'literal') return false;
+    return bound.type.kind !== 'varchar' && Number(bound.value) === FIRST_RANK_BOUNDS[condition.operator];
+  });
+  if (rankTest < 0) return false;
+
+  const measures = new Set(scan.columns.flatMap((each) => (isMeasure(each.source) ? each.column.id : [])));
+  const isMeasureColumn = (each: Expression): boolean => measures.has(columnOf(each) ?? -1);
+  const evaluatedBefore = [
+    ...conditions.slice(0, rankTest),
+    ...call.orderBy.map(({ expression }) => expression),
+    ...below.flatMap((step) => (step.kind === 'extend' ? step.additions.map((one) => one.expression) : [])),
+  ];
+  return evaluatedBefore.every((each) => each.kind === 'column' || !anyWithin(each, isMeasureColumn));
+}
+
+function ranksNewestFirst(call: WindowCall, input: KernelInput): boolean {
+  const { overload, partitionBy, orderBy, filter, distinct, ...others } = call;
+  // Ranks have no arguments, and ignore the frame.
+  const { column: _column, arguments: _args, ignoreNulls: _nulls, frame: _frame, ...rest } = others;
+  noOtherFields(rest);
+  const [first] = orderBy;
+  if (!RANKS.has(overload.name) || filter !== undefined || distinct || !first) return false;
+  // The time is never NULL.
+  const { expression, descending, nullsFirst: _nullsFirst, ...restOfKey } = first;
+  noOtherFields(restOfKey);
+  const isOfSeries = (key: Expression): boolean => {
+    const source = input.sourceOf(key);
+    return source !== undefined && belongsToSeries(source);
+  };
+  return descending && input.sourceOf(expression)?.kind === 'time' && partitionBy.every(isOfSeries);
+}
