@@ -40,7 +40,10 @@ export async function withoutDeletedRows(
 }
 
 /** `gaps` must be in ascending order. */
-function without({ series, stretches }: SeriesRanges, gaps: readonly RowPositionRange[]): SeriesRanges {
+function without(
+  { series, stretches }: SeriesRanges,
+  gaps: readonly RowPositionRange[],
+): SeriesRanges {
   const kept: RowPositionRange[] = [];
   const counts = series.map(() => 0);
   let [gap, current, left] = [0, -1, 0];

@@ -200,7 +200,12 @@ export class TableSnapshot {
   }
 
   /** Remote rows have been fetched already, so all of them are returned. */
-  #hotRows(scanId: number, generation: GenerationId, request: SnapshotRequest, rows?: RowsPerSeries): TileSnapshot {
+  #hotRows(
+    scanId: number,
+    generation: GenerationId,
+    request: SnapshotRequest,
+    rows?: RowsPerSeries,
+  ): TileSnapshot {
     return (
       this.#remoteRows?.snapshot(scanId, generation, request) ??
       this.#deps.memory.snapshot(generation, request, rows)

@@ -166,7 +166,12 @@ async function stop(context: ServerDeps, storage: Storage, running: Running): Pr
   // The backup has its own timeout, and runs even if background work has not stopped.
   const isBackedUp = await backup.stop();
   const components = {
-    queries: () => Promise.all([reading.objectCache.stop(), reading.lastValueCache.stop(), reading.workerPool.stop()]),
+    queries: () =>
+      Promise.all([
+        reading.objectCache.stop(),
+        reading.lastValueCache.stop(),
+        reading.workerPool.stop(),
+      ]),
     stores: () => stores.close(),
     storage: () => storage.release(),
   };

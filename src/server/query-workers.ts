@@ -3,7 +3,11 @@
  * fragments for other processes.
  */
 import { availableParallelism } from 'node:os';
-import { LAST_VALUES_SHARE_MAX, SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
+import {
+  LAST_VALUES_SHARE_MAX,
+  SUMMARIES_KEPT_BYTES_MAX,
+  SUMMARIES_KEPT_SHARE_MAX,
+} from '../base/limits/query.ts';
 import { DECODED_TEXT_SHARE_MAX } from '../base/limits/store.ts';
 import type { Catalog } from '../catalog/api.ts';
 import type { ReadFragments } from '../cluster/api.ts';

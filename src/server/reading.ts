@@ -23,7 +23,12 @@ import {
 } from '../scan/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { DiskUsage, QueryWorkers } from './platform.ts';
-import { fragmentReader, openLastValueCache, openObjectCache, openWorkerPool } from './query-workers.ts';
+import {
+  fragmentReader,
+  openLastValueCache,
+  openObjectCache,
+  openWorkerPool,
+} from './query-workers.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 

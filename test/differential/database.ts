@@ -165,6 +165,17 @@ export class Database {
     }
   }
 
+  /** Rewrites the objects of each tile, which also applies their deletion lists. */
+  async compact(table: string): Promise<void> {
+    const { catalog } = this.world;
+    const { id } = catalog.own.table({ database: 'iot', table });
+    for (const tile of catalog.state.tiles.within(id)) {
+      const keys = tile.objects.map(({ key }) => key);
+      if (keys.length === 0) continue;
+      await this.#maintenance.between((work) => work.run(tile.id, { kind: 'compact', keys }));
+    }
+  }
+
   /** Resolves when the overlap check has its summaries, and the last-value caches are updated. */
   async settle(): Promise<void> {
     await this.#overlaps.settled();
@@ -249,7 +260,9 @@ export class Database {
 
   async close(): Promise<void> {
     for (const service of this.#executors.values()) service.stop();
-    await Promise.all([...this.#caches, ...this.#lastValueCaches.values()].map((cache) => cache.stop()));
+    await Promise.all(
+      [...this.#caches, ...this.#lastValueCaches.values()].map((cache) => cache.stop()),
+    );
     await this.#maintenance.stop();
     await this.#engine.close();
   }

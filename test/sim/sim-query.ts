@@ -102,27 +102,33 @@ export function randomQuery(random: Random, table: string, nowNanos: bigint): Mo
   };
 }
 
-/** A query for the newest row of each series, by a window or by a grouping. */
-function lastRows(
+/**
+ * A query for the newest rows of each host and measure name, or for their time. Series that differ
+ * in other dimensions may be tied, so rank() returns all of them.
+ */
+export function lastRows(
   from: string,
   isRanked: boolean,
-  matching: (records: readonly SimRecord[]) => readonly SimRecord[],
+  matching = (records: readonly SimRecord[]) => records,
 ): ModelQuery {
-  const keys = ['host', 'region', 'measure_name'];
-  const measures = ['measure_value::bigint', 'measure_value::varchar'];
-  const names = [...keys, 'time', ...measures];
-  const rank = `row_number() OVER (PARTITION BY ${keys} ORDER BY time DESC)`;
-  const values = measures.map((name) => `max_by(${name}, time) AS "${name}"`);
-  const textOf = (record: SimRecord, columns: readonly string[]): string =>
-    rowText(Object.fromEntries(Object.entries(rowOf(record)).filter(([name]) => columns.includes(name))));
+  const keys = ['host', 'measure_name'];
+  const values = isRanked ? ['region', 'measure_value::bigint', 'measure_value::varchar'] : [];
+  const names = [...keys, 'time', ...values];
+  const rank = `rank() OVER (PARTITION BY ${keys} ORDER BY time DESC)`;
+  const textOf = (record: SimRecord, columns: readonly string[]): string => {
+    const cells = Object.entries(rowOf(record)).filter(([name]) => columns.includes(name));
+    return rowText(Object.fromEntries(cells));
+  };
   return {
     sql: isRanked
       ? `SELECT ${names} FROM (SELECT *, ${rank} AS n${from}) WHERE n = 1`
-      : `SELECT ${keys}, max(time) AS time, ${values}${from} GROUP BY ${keys}`,
+      : `SELECT ${keys}, max(time) AS time${from} GROUP BY ${keys}`,
     expected(records) {
       const inOrder = matching(records).toSorted((a, b) => Number(a.time - b.time));
       const newest = new Map(inOrder.map((record) => [textOf(record, keys), record]));
-      return [...newest.values()].map((record) => textOf(record, names)).sort();
+      const isTied = (record: SimRecord) => newest.get(textOf(record, keys))?.time === record.time;
+      const rows = isRanked ? inOrder.filter(isTied) : [...newest.values()];
+      return rows.map((record) => textOf(record, names)).sort();
     },
   };
 }

@@ -22,7 +22,7 @@ import { RecordSource, type RecordWishes } from './record-source.ts';
 import { changeBy, type RowsStatement, randomChange } from './sim-change.ts';
 import { turn } from './sim-logs.ts';
 import { type MemoryCounters, STORE_BYTES_MAX } from './sim-memory.ts';
-import { everything, type OpenQuery, openQuery, randomQuery } from './sim-query.ts';
+import { everything, lastRows, type OpenQuery, openQuery, randomQuery } from './sim-query.ts';
 import { keyOf, type SimRecord, seriesOf } from './sim-record.ts';
 import { sealBusiestTile, workOnRandomTiles } from './sim-tile-work.ts';
 import { type Send, senderOf, type WriteResponse } from './sim-write.ts';
@@ -544,10 +544,21 @@ class Simulation {
     if (this.#step % (5 * this.#options.leisure) === 0) await this.#compareAll();
   }
 
+  /** The first query finds the cache as earlier steps have left it, and the last one updated. */
+  async #compareLastRows(table: TableName): Promise<void> {
+    for (const isRanked of [false, true, true]) {
+      const { sql, expected } = lastRows(` FROM sim.${table}`, isRanked);
+      const rows = await openQuery(this.#ground, this.#world, { sql, kernels: true }).rows();
+      this.#compare(sql, rows, expected(this.#model(table).rows));
+      await this.#world.lastValueCache.settled();
+    }
+  }
+
   async #compareAll(): Promise<void> {
     for (const table of TABLES) {
       const { sql, expected } = everything(table);
       this.#compare(sql, await this.#open_(sql).rows(), expected(this.#model(table).rows));
+      if (this.#isWritten(table)) await this.#compareLastRows(table);
       const { tiles } = this.#world.catalog.state;
       const { id } = this.#world.catalog.own.table({ database: 'sim', table });
       const all = tiles.within(id);

@@ -46,7 +46,10 @@ export class InProcessWorkers implements QueryPool {
     return this.#start(statement, release);
   }
 
-  async read(part: Fragment | LastRowsRequest, signal: AbortSignal): Promise<FragmentResult | undefined> {
+  async read(
+    part: Fragment | LastRowsRequest,
+    signal: AbortSignal,
+  ): Promise<FragmentResult | undefined> {
     signal.throwIfAborted();
     return (await this.#start(part, () => {}).page(WHOLE)).read;
   }

@@ -1,14 +1,14 @@
 /**
- * Finds scans whose rows are ranked only to keep the newest of each partition. If partitions consist
- * of whole series, such a scan needs only the last row of each series.
+ * Finds scans whose rows are ranked only to keep the newest of each partition. If partitions
+ * consist of whole series, such a scan needs only the last row of each series.
  *
  *     filter rank = 1
  *       window row_number() OVER (PARTITION BY dimensions ORDER BY time DESC, …)
  *         filter on dimensions, measure name and time
  *           scan
  *
- * The scan may also return rows that are not the newest, among them replaced versions. No expression
- * may therefore be evaluated on a measure before the rank is tested, because it might fail.
+ * The scan may also return rows that are not the newest, among them replaced versions. No
+ * expression may be evaluated on a measure before the rank is tested, as it might fail on those.
  */
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { keepsLastRows } from '../../scan/api.ts';
@@ -56,18 +56,26 @@ function keepsNewest({ steps, scan }: Pipeline, context: PlanContext): boolean {
     const [left, right] = condition.operands;
     const bound = right?.kind === 'cast' ? right.value : right;
     if (columnOf(left) !== call.column.id || bound?.kind !== 'literal') return false;
-    return bound.type.kind !== 'varchar' && Number(bound.value) === FIRST_RANK_BOUNDS[condition.operator];
+    return (
+      bound.type.kind !== 'varchar' && Number(bound.value) === FIRST_RANK_BOUNDS[condition.operator]
+    );
   });
   if (rankTest < 0) return false;
 
-  const measures = new Set(scan.columns.flatMap((each) => (isMeasure(each.source) ? each.column.id : [])));
+  const measures = new Set(
+    scan.columns.flatMap((each) => (isMeasure(each.source) ? each.column.id : [])),
+  );
   const isMeasureColumn = (each: Expression): boolean => measures.has(columnOf(each) ?? -1);
   const evaluatedBefore = [
     ...conditions.slice(0, rankTest),
     ...call.orderBy.map(({ expression }) => expression),
-    ...below.flatMap((step) => (step.kind === 'extend' ? step.additions.map((one) => one.expression) : [])),
+    ...below.flatMap((step) =>
+      step.kind === 'extend' ? step.additions.map((one) => one.expression) : [],
+    ),
   ];
-  return evaluatedBefore.every((each) => each.kind === 'column' || !anyWithin(each, isMeasureColumn));
+  return evaluatedBefore.every(
+    (each) => each.kind === 'column' || !anyWithin(each, isMeasureColumn),
+  );
 }
 
 function ranksNewestFirst(call: WindowCall, input: KernelInput): boolean {

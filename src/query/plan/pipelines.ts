@@ -1,6 +1,14 @@
 /** Finds chains of filters, computed columns and windows over a scan, also through CTEs. */
 import { anyWithin, expressionsOf, subqueryOf, walk } from '../analyse/tree.ts';
-import type { ColumnId, Cte, CteId, Expression, Relation, RelationOf, Scan } from '../analyse/typed.ts';
+import type {
+  ColumnId,
+  Cte,
+  CteId,
+  Expression,
+  Relation,
+  RelationOf,
+  Scan,
+} from '../analyse/typed.ts';
 import { addDefinitions, resolved } from './kernel-input.ts';
 
 /** A relation that computes the rows of each partition from those of the same partition. */
@@ -71,4 +79,3 @@ export function columnResolver(steps: readonly Step[]) {
     return source?.kind === 'column' ? source.column : undefined;
   };
 }
-

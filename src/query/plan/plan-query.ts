@@ -96,7 +96,12 @@ export function sqlPlan(
     const mayFilter = input !== undefined && context.fastPaths.allows('scan_filters');
     const filters = all ?? (mayFilter ? earlyFilters(input, context) : undefined);
     const columns = read.get(plan.scan) ?? plan.columns;
-    const narrowed = { ...rows, columns, ...(filters && { filters }), ...(all && { nearest, top }) };
+    const narrowed = {
+      ...rows,
+      columns,
+      ...(filters && { filters }),
+      ...(all && { nearest, top }),
+    };
     return ranked?.has(plan.scan) ? { ...narrowed, lastRows: true } : narrowed;
   });
   return { relation: needed, outputs, scans: plans };

@@ -14,14 +14,7 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { inputsOf } from '../analyse/tree.ts';
-import type {
-  Column,
-  ColumnId,
-  Cte,
-  CteId,
-  Relation,
-  ScanId,
-} from '../analyse/typed.ts';
+import type { Column, ColumnId, Cte, CteId, Relation, ScanId } from '../analyse/typed.ts';
 import { belongsToSeries } from './kernel-input.ts';
 import { columnResolver, ctesUsedOnce, type Pipeline, pipelineOf, type Step } from './pipelines.ts';
 import { conjunctsOf } from './predicate.ts';

@@ -168,7 +168,7 @@ export class LastValueCache {
     }
   }
 
-  /** Returns undefined if there is nothing to compute. Objects beyond one batch are queued again. */
+  /** Returns undefined if nothing has changed. Objects beyond one batch are queued again. */
   #plan(id: TableId, wanted: Wanted): Update | undefined {
     const { tables, tiles } = this.#options.catalog.state;
     const table = tables.get(id);
@@ -259,6 +259,7 @@ export class LastValueCache {
 
 /** Whether the update has only had to give way, for lack of memory or disk space. */
 function isTransient(error: unknown): boolean {
-  if (error instanceof RunFailure) return error.kind === 'out-of-memory' || error.kind === 'cancelled';
+  if (error instanceof RunFailure)
+    return error.kind === 'out-of-memory' || error.kind === 'cancelled';
   return error instanceof ServiceError && error.name === 'ThrottlingException';
 }

@@ -88,7 +88,9 @@ export class LastValueEntry {
 
   #compare(tiles: readonly Tile[]): Comparison {
     const objects = tiles.flatMap((tile) => tile.objects);
-    const times = objects.flatMap((object): bigint[] => (this.covers(object) ? [] : [object.maxTime]));
+    const times = objects.flatMap((object): bigint[] =>
+      this.covers(object) ? [] : [object.maxTime],
+    );
     return {
       isValid: this.spansWithout(objects.filter(this.covers)).length === 0,
       uncoveredTimeMax: times.length === 0 ? undefined : times.reduce(larger),

@@ -6,10 +6,10 @@
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type {
   DecodeRequest,
-  LastRowsRequest,
   Fragment,
   FragmentResult,
   GroupsFragment,
+  LastRowsRequest,
   RowsFragment,
 } from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';

@@ -14,10 +14,10 @@ import { EngineError, type ResultStream, type ScanSource } from '../../../engine
 import { nextTurn } from '../../../host/timers.ts';
 import {
   type DecodeRequest,
-  type LastRowsRequest,
   type Fragment,
   type GroupsFragment,
   type GroupsSource,
+  type LastRowsRequest,
   type OpenTile,
   openFragmentTiles,
   openRows,
