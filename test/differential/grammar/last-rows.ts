@@ -1,9 +1,10 @@
 /** Generates queries for the newest row of each group, and some that only resemble them. */
 import type { Context, Scope, Term } from './context.ts';
 
-/** `rows` is the FROM clause of the table, whose times are unique, with its conditions. */
-export function lastRowsQuery(context: Context, table: Scope, rows: string) {
+/** The times of the table are unique, so no rows are tied. */
+export function lastRowsQuery(context: Context, table: Scope, where: string) {
   const { choices } = context;
+  const rows = context.options.table + where;
   const keys = table.series.filter(() => choices.chance(50));
   const values = choices.list('item', 1, 3, () => choices.pick(table.columns));
   const terms: readonly Term[] = [...keys.map((sql): Term => ({ sql, type: 'string' })), ...values];

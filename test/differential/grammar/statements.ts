@@ -90,11 +90,7 @@ class Statements {
       [4, () => this.#newestBins(this.#source(depth))],
       [8, () => this.#rows(this.#source(depth))],
       [2, () => this.#extremeRows()],
-      [
-        6,
-        () =>
-          lastRowsQuery(this.#context, TABLE, this.#table.from + this.#where(this.#table, 50, 0)),
-      ],
+      [6, () => lastRowsQuery(this.#context, TABLE, this.#where(this.#table, 50, 0))],
       [2, () => this.#distinct(this.#source(depth))],
       [this.#context.sqlWeight(4 * nested), () => this.#setOperation(depth - 1)],
       [this.#context.sqlWeight(3 * nested), () => this.#withClause(depth - 1)],
