@@ -122,7 +122,7 @@ test('the newest rows are those of the reference after every kind of change', as
     const grouped = (where: string) =>
       `SELECT host, max(time), ${values} FROM $t WHERE ${where} GROUP BY host ORDER BY host`;
     // Each executor has its own cache, which follows the changes without being queried.
-    const executor = (['default', 'cold', 'remote'] as const)[turn++ % 3];
+    const executor = (['thread', 'cold', 'remote'] as const)[turn++ % 3];
     for (const sql of [
       grouped('true'),
       grouped(`time > ${at(1100)} AND time <= now() AND host <> 'b' AND measure_name = 'cpu'`),
@@ -209,6 +209,18 @@ test.each([2, 12])('the work is the same with %i sealed tiles', async (tiles) =>
   const files = vi.spyOn(ObjectColumns, 'open');
   expect(await table.rows(LAST)).toHaveLength(2);
   expect([searches.mock.calls.length, files.mock.calls.length]).toEqual([0, 0]);
+
+  const uses = async () => {
+    const counts = await database.fastPathCounts();
+    return [counts.get('request_threads') ?? 0, counts.get('last_value_cache') ?? 0] as const;
+  };
+  await table.rows(LAST, 'thread');
+  await database.settle();
+  const [inThread, cached] = await uses();
+  // This executor runs the statement in the main thread, and then in a request thread.
+  await table.rows(LAST, 'thread');
+  expect(await uses()).toEqual([inThread + 1, cached + 2]);
+  files.mockClear();
 
   // A seal adds its object without a query, and the other objects are not read again.
   const { catalog } = database.world;

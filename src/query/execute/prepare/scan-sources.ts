@@ -3,7 +3,7 @@
  * statement may use. open-scans.ts decides how they are read.
  */
 import type { GenerationId } from '../../../base/brand.ts';
-import type { FastPaths } from '../../../base/fast-paths.ts';
+import type { FastPath, FastPaths } from '../../../base/fast-paths.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
@@ -60,38 +60,56 @@ export function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps 
   };
 }
 
-export function openScan(
-  scanned: ScannedTable,
-  { objectCache, lastValueCache, magnetic, overlapFinder }: ScanDeps,
+/** What a scan reads of its table. */
+interface RequestedScan extends Pick<ScannedTable, 'table' | 'request' | 'measures'> {
+  readonly scanId: number;
+  readonly needsLastRowsOnly: boolean;
+}
+
+/** `recordUse` is called with the fast paths that are taken. */
+export function takeSources(
+  scan: RequestedScan,
+  deps: Pick<ScanDeps, 'magnetic' | 'objectCache' | 'lastValueCache' | 'overlapFinder'>,
   snapshot: TableSnapshot,
-  fastPaths: FastPaths,
-): OpenScan {
-  const { plan, table, request } = scanned;
-  const cachedObjectOf = (object: TileObject) => {
-    const columns = columnsIn(object, scanned.measures);
-    return objectCache?.find({ path: magnetic.path(object.key), columns });
-  };
+  recordUse: (path: FastPath) => void,
+): Omit<OpenScan, 'scanned'> {
+  const { objectCache, lastValueCache, magnetic, overlapFinder } = deps;
+  const { table, request, measures } = scan;
+  const cachedObjectOf = (object: TileObject) =>
+    objectCache?.find({ path: magnetic.path(object.key), columns: columnsIn(object, measures) });
   const mayOverlap =
     overlapFinder &&
     ((generation: GenerationId, object: TileObject) => {
       if (overlapFinder.mayOverlap(generation, object)) return true;
-      fastPaths.recordUse('overlap_check');
+      recordUse('overlap_check');
       return false;
     });
-  const lastRows =
-    fastPaths.allows('last_rows') && scanned.needsLastRowsOnly
-      ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, scanned.measures) }
-      : undefined;
-  const read = { scanId: plan.scan, table, request };
-  const sources = snapshot.sources(read, { cachedObjectOf, mayOverlap, lastRows });
-  if (hotOf(sources).some(({ object }) => object)) fastPaths.recordUse('object_cache');
-  if (lastRows === undefined) return { scanned, sources };
-  fastPaths.recordUse('last_rows');
-  if (lastRows.cached !== undefined) fastPaths.recordUse('last_value_cache');
+  const lastRows = scan.needsLastRowsOnly
+    ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, measures) }
+    : undefined;
+  const sources = snapshot.sources(scan, { cachedObjectOf, mayOverlap, lastRows });
+  if (hotOf(sources).some(({ object }) => object)) recordUse('object_cache');
+  if (lastRows === undefined) return { sources };
+  recordUse('last_rows');
+  if (lastRows.cached !== undefined) recordUse('last_value_cache');
   const { objects } = kindsOf(sources);
   // The cache is of no use to a query about an earlier point in time.
   if (objects.length > 0 && !snapshot.hasSealedRowsFrom(table.id, request.untilTime)) {
-    lastValueCache?.want(table.id, objects, scanned.measures);
+    lastValueCache?.want(table.id, objects, measures);
   }
-  return { scanned, sources, isReplaced: lastRows.cached?.covers };
+  return { sources, isReplaced: lastRows.cached?.covers };
+}
+
+export function openScan(
+  scanned: ScannedTable,
+  deps: ScanDeps,
+  snapshot: TableSnapshot,
+  fastPaths: FastPaths,
+): OpenScan {
+  const { plan, table, request, measures } = scanned;
+  const needsLastRowsOnly = fastPaths.allows('last_rows') && scanned.needsLastRowsOnly;
+  const scan = { scanId: plan.scan, table, request, measures, needsLastRowsOnly };
+  const recordUse = (path: FastPath): void => fastPaths.recordUse(path);
+  const { sources, isReplaced } = takeSources(scan, deps, snapshot, recordUse);
+  return { scanned, sources, isReplaced };
 }

@@ -145,6 +145,7 @@ export class SmallQueries {
       uses: planned.lookup.uses,
       rows: scanned.request,
       measures: scanned.measures,
+      needsLastRowsOnly: scanned.needsLastRowsOnly,
       token: clientToken === undefined ? undefined : { clientToken, sql, maxRows },
     });
     if (snapshot === undefined) return undefined;
@@ -160,6 +161,7 @@ export class SmallQueries {
       if (clientToken !== undefined) {
         kept = { columnInfo: columnInfoJson(columns), rows: movableCopy([rows]) };
       }
+      for (const path of snapshot.fastPaths) planned.fastPaths.recordUse(path);
       recordFastPaths(statement, planned.plan, planned.fastPaths);
       this.#count(planned, { rows: page.rowCount, bytesScanned, startMs, plannedMs });
       return {

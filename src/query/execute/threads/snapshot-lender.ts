@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../../../base/arithmetic.ts';
 import type { Caller } from '../../../base/caller.ts';
+import type { FastPath } from '../../../base/fast-paths.ts';
 import {
   IN_PLACE_CELLS_MAX,
   QUERIES_ENDED_BYTES_MAX,
@@ -16,7 +17,7 @@ import type { SlabFeed } from '../../../memory/api.ts';
 import { hasLocalRows, TableSnapshot } from '../../../scan/api.ts';
 import type { TableRef } from '../../analyse/schema-lookup.ts';
 import { CatalogLookup, type Use } from '../prepare/catalog-lookup.ts';
-import { sourceFinders } from '../prepare/source-finders.ts';
+import { takeSources } from '../prepare/scan-sources.ts';
 import { type ColumnInfo, columnsOfInfo } from '../run/encoding/column-info.ts';
 import type { ClientTokens } from '../service/client-tokens.ts';
 import type { QueryResult } from '../service/query-service.ts';
@@ -86,20 +87,21 @@ export class SnapshotLender {
   async lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {
     const { shared, clientTokens, newQueryId } = this.#options;
     const due = shared && (await shared.others.pass());
-    const { uses, rows: request } = loan;
+    const { uses, rows: request, measures, needsLastRowsOnly } = loan;
     for (const [action, resource] of uses) caller.require(action, resource);
     const table = this.#entryOf(loan, caller);
     if (table === undefined || this.#versions.get(table) !== loan.version) return undefined;
     const token = loan.token && { ...loan.token, caller, insights: false };
     if (token !== undefined && clientTokens.earlier(token) !== undefined) return undefined;
-    const scan = { scanId: 0, table, request };
+    const scan = { scanId: 0, table, request, measures, needsLastRowsOnly };
     if (shared && due && !hasLocalRows({ ...this.#options, ...shared, due }, scan))
       return undefined;
     const snapshot = new TableSnapshot(this.#options);
     let isLent = false;
     try {
-      const finders = sourceFinders(this.#options, loan.measures);
-      const { hot, objects, overlaps } = snapshot.sources(scan, finders);
+      const fastPaths: FastPath[] = [];
+      const { sources } = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
+      const { hot, objects, overlaps } = sources;
       if (objects.length + overlaps.length > 0) return undefined;
       if (sumOf(hot, ({ statistics }) => statistics.rows) > IN_PLACE_CELLS_MAX) return undefined;
       const queryId = newQueryId();
@@ -107,7 +109,7 @@ export class SnapshotLender {
       if (token !== undefined) clientTokens.remember(token, queryId);
       this.#loans.set(queryId, { snapshot, uses, bytesScanned, waiting: [] });
       isLent = true;
-      return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned };
+      return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned, fastPaths };
     } finally {
       if (!isLent) snapshot.release();
     }

@@ -1,4 +1,5 @@
 /** The plain data that passes between small-queries.ts and snapshot-lender.ts. */
+import type { FastPath } from '../../../base/fast-paths.ts';
 import type { SchemaJson, TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotDescriptor, SnapshotRequest } from '../../../memory/api.ts';
 import type { CachedObject } from '../../../scan/api.ts';
@@ -22,6 +23,8 @@ export interface SnapshotLoan {
   readonly uses: readonly Use[];
   readonly rows: SnapshotRequest;
   readonly measures: CachedObject['columns'];
+  /** Whether the statement needs only the last requested row of each series. */
+  readonly needsLastRowsOnly: boolean;
   /** Present if the client may repeat the call. */
   readonly token: TokenUse | undefined;
 }
@@ -37,6 +40,8 @@ export interface LentSnapshot {
   readonly queryId: string;
   readonly tiles: readonly SnapshotDescriptor[];
   readonly bytesScanned: number;
+  /** The fast paths by which the rows were found. */
+  readonly fastPaths: readonly FastPath[];
 }
 
 /** The only page of a query, for a client that repeats its call. */
