@@ -1,5 +1,6 @@
 /** Metrics of the API server and of gateways. */
-import { Counter, Gauge, Histogram } from 'prom-client';
+import { Gauge } from 'prom-client';
+import { Counter, Histogram } from '../host/hot-metrics.ts';
 import type { Registry } from '../host/metrics.ts';
 
 export interface WireMetrics {

@@ -49,8 +49,11 @@ export class MergedRows {
 
   begin(count: number): void {
     this.count = count;
-    this.isStored.fill(0, 0, count);
-    this.isRepeat.fill(0, 0, count);
+    // fill() calls into the runtime, which costs more than this loop.
+    for (let row = 0; row < count; row++) {
+      this.isStored[row] = 0;
+      this.isRepeat[row] = 0;
+    }
     this.batches.clear();
   }
 

@@ -1,5 +1,6 @@
 /** Every metric of ingest. */
-import { Counter, Gauge, Histogram } from 'prom-client';
+import { Gauge } from 'prom-client';
+import { Counter, Histogram } from '../host/hot-metrics.ts';
 import type { Registry } from '../host/metrics.ts';
 import { seriesCacheBytes } from '../host/series-cache-limits.ts';
 

@@ -39,7 +39,7 @@ export class RowBatches {
   clear(): void {
     for (let i = 0; i < this.#count; i++) this.#batches[i]!.batch.clear();
     // Requests over many tiles are rare, so only one batch is kept for reuse.
-    this.#batches.length = Math.min(this.#batches.length, 1);
+    if (this.#batches.length > 1) this.#batches.length = 1;
     this.#count = 0;
   }
 }

@@ -12,14 +12,15 @@
  * With magnetic writes on, times in the slack before memoryStart count for the magnetic store. For
  * batch loads they are always on.
  */
-import { compareInt64, fromBigInt } from '../base/int64.ts';
+import { compareInt64 } from '../base/int64.ts';
 import { FUTURE_WINDOW_MS, PAST_SLACK_MS } from '../base/limits/write.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { OUTSIDE_ANY_WINDOW, outsideWindow, type Rejection } from './reasons.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
-const NANOS_PER_MS = 1_000_000n;
+const NANOS_PER_MS = 1_000_000;
+const TWO_32 = 2 ** 32;
 
 interface Halves {
   readonly lo: number;
@@ -70,6 +71,9 @@ export class TimeWindow {
   }
 }
 
+/** Converts to nanoseconds in two steps, each of which is exact in doubles. */
 function halvesOf(ms: number): Halves {
-  return fromBigInt(BigInt(ms) * NANOS_PER_MS);
+  const high = Math.floor(ms / TWO_32);
+  const lowNanos = (ms - high * TWO_32) * NANOS_PER_MS;
+  return { lo: lowNanos | 0, hi: (high * NANOS_PER_MS + Math.floor(lowNanos / TWO_32)) | 0 };
 }

@@ -34,7 +34,7 @@ export { isDivisible, splitFragment } from './fragment/split-fragment.ts';
 export { TileDictionaries } from './fragment/tile-dictionaries.ts';
 export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
 export { BIN_NANOS_MAX, BIN_NANOS_MIN } from './kernel/groups/time-bins.ts';
-export { columnsRead, mapColumns, textsParsed } from './kernel/map-columns.ts';
+export { columnsRead, mapColumns, textsParsed, textsParsedBy } from './kernel/map-columns.ts';
 export { FilledColumn } from './kernel/results/filled-column.ts';
 export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
 export { inOrder, sortedRows } from './kernel/results/row-order.ts';

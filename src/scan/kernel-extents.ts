@@ -6,7 +6,7 @@ import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
-import { columnsRead, textsParsed } from './kernel/map-columns.ts';
+import { columnsRead, textsParsedBy } from './kernel/map-columns.ts';
 import { type KernelAggregate, type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
@@ -129,7 +129,7 @@ export function kernelCells(kernel: ScanKernel, sources: readonly FragmentSource
   const { aggregated, filtered } = columnsRead(kernel);
   const bins = kernel.keys.filter(({ kind }) => kind === 'bin').length;
   const filtering = filtered > 0 ? FILTER_CELLS : 0;
-  const parsing = aggregated + filtered > 0 ? PARSING_CELLS * textsParsed(kernel) : 0;
+  const parsing = aggregated + filtered > 0 ? PARSING_CELLS * textsParsedBy(kernel) : 0;
   const perRow = readsEdgesOnly(kernel) ? 0 : aggregated + bins + filtering + parsing;
   const perSummed = (1 + kernel.keys.length + kernel.aggregates.length) * SUMMED_CELLS;
   const cellsOf = (source: FragmentSource): number => {

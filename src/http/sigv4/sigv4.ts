@@ -12,7 +12,7 @@
  *
  * The verifier neither authorizes requests nor stores credentials.
  */
-import { createHmac, createSecretKey, hash, type KeyObject, timingSafeEqual } from 'node:crypto';
+import { createHmac, createSecretKey, hash, type KeyObject } from 'node:crypto';
 import { ServiceError } from '../../base/errors.ts';
 import { SIGNATURE_SKEW_MS } from '../../base/limits/requests.ts';
 import {
@@ -20,6 +20,7 @@ import {
   authorizationInHeader,
   authorizationInQuery,
 } from './authorization.ts';
+import { HmacKey } from './hmac-key.ts';
 import { escapedPath, QueryParameters } from './query-parameters.ts';
 
 /** A request without its body. */
@@ -82,6 +83,10 @@ interface Signer {
   readonly secret: string;
   /** The key of the day, region and service, which takes four hashes to derive. */
   readonly key: KeyObject;
+  readonly hmac: HmacKey;
+  readonly scope: string;
+  /** The names of the signed headers, as the canonical request lists them. */
+  readonly headerList: string;
 }
 
 export class SignatureVerifier {
@@ -149,15 +154,22 @@ export class SignatureVerifier {
   }
 
   #signerOf(authorization: Authorization): Signer {
-    const { accessKeyId, region, date } = authorization;
+    const { accessKeyId, region, date, service, signedHeaders } = authorization;
     const secret = this.#secretFor(authorization);
     checkScope(authorization, this.#service);
     const key = [date, region, this.#service, 'aws4_request'].reduce<string | Buffer>(
       (derived, part) => createHmac('sha256', derived).update(part).digest(),
       `AWS4${secret}`,
     );
-    const principal = { accessKeyId, region };
-    return { authorization, principal, secret, key: createSecretKey(Buffer.from(key)) };
+    return {
+      authorization,
+      principal: { accessKeyId, region },
+      secret,
+      key: createSecretKey(Buffer.from(key)),
+      hmac: new HmacKey(Buffer.from(key)),
+      scope: `${date}/${region}/${service}/aws4_request`,
+      headerList: signedHeaders.join(';'),
+    };
   }
 
   #remember(claim: string, signer: Signer): void {
@@ -180,7 +192,7 @@ function authorizationOf(url: string, header: string): Authorization {
 /** Throws the same ServiceError as AWS if the signature does not match or has expired. */
 function checkSignature(
   request: SignedHead,
-  { authorization, key, principal }: Signer,
+  { authorization, key, hmac, scope, headerList, principal }: Signer,
   given: {
     readonly signature: string;
     readonly nowMs: number;
@@ -192,12 +204,10 @@ function checkSignature(
   const payloads = given.payloadsOf();
   const query = new QueryParameters(request.url);
   checkSignedHeaders(request, query, authorization);
-  const head = canonicalHead(request, query, authorization);
-  const { date, region, service } = authorization;
-  const scope = `${date}/${region}/${service}/aws4_request`;
+  const head = `${canonicalHead(request, query, authorization)}\n${headerList}\n`;
   const isSigned = (payload: string): boolean => {
     const text = `AWS4-HMAC-SHA256\n${stamp}\n${scope}\n${hash('sha256', head + payload)}`;
-    return isSame(createHmac('sha256', key).update(text).digest('hex'), signature);
+    return isSame(hmac.sign(text), signature);
   };
   if (!payloads.some(isSigned)) throw new ServiceError('InvalidSignatureException', MISMATCH);
   return { principal, key, stamp, scope, signature };
@@ -205,8 +215,13 @@ function checkSignature(
 
 /** Compares hex strings in constant time. */
 export function isSame(expected: string, given: string): boolean {
-  const bytes = Buffer.from(given.toLowerCase());
-  return bytes.length === expected.length && timingSafeEqual(bytes, Buffer.from(expected));
+  const digits = given.toLowerCase();
+  if (digits.length !== expected.length) return false;
+  let difference = 0;
+  for (let at = 0; at < expected.length; at++) {
+    difference |= digits.charCodeAt(at) ^ expected.charCodeAt(at);
+  }
+  return difference === 0;
 }
 
 function checkScope(authorization: Authorization, service: SignedService): void {
@@ -260,9 +275,10 @@ function signedAt(request: SignedHead, authorization: Authorization, nowMs: numb
 
 /** `stamp`: yyyymmddThhmmssZ */
 function msOf(stamp: string): number {
-  const part = (from: number, until: number): number => Number(stamp.slice(from, until));
-  const dayMs = Date.UTC(part(0, 4), part(4, 6) - 1, part(6, 8));
-  return dayMs + ((part(9, 11) * 60 + part(11, 13)) * 60 + part(13, 15)) * 1000;
+  const digit = (at: number): number => stamp.charCodeAt(at) - 0x30;
+  const pair = (at: number): number => digit(at) * 10 + digit(at + 1);
+  const dayMs = Date.UTC(pair(0) * 100 + pair(2), pair(4) - 1, pair(6));
+  return dayMs + ((pair(9) * 60 + pair(11)) * 60 + pair(13)) * 1000;
 }
 
 function checkBodyHash(claimed: string | undefined, bodyHash: string): void {
@@ -286,13 +302,14 @@ function checkSignedHeaders(
   }
 }
 
-/** The canonical request up to the hash of its payload. */
+/** The canonical request up to the list of signed headers. */
 function canonicalHead(
   request: SignedHead,
   query: QueryParameters,
   { service, signedHeaders }: Authorization,
 ): string {
-  const [given = '/'] = request.url.split('?', 1);
+  const queryAt = request.url.indexOf('?');
+  const given = queryAt < 0 ? request.url : request.url.slice(0, queryAt);
   const path = service === 's3' ? escapedPath(given) : given;
   let head = `${request.method}\n${path}\n${query.canonical()}\n`;
   for (const name of signedHeaders) {
@@ -302,7 +319,7 @@ function canonicalHead(
       : '';
     head += `${name}:${LONG_BLANKS.test(value) ? value.replace(/\s+/g, ' ') : value}\n`;
   }
-  return `${head}\n${signedHeaders.join(';')}\n`;
+  return head;
 }
 
 function basicForm(ms: number): string {

@@ -135,7 +135,7 @@ export function sectionsOf(
 
 /** Writes the header; `textBytes` is known once the strings have been written. */
 export function writeHeader(
-  buffer: ArrayBuffer,
+  ints: Int32Array,
   header: {
     readonly generation: GenerationId;
     readonly table: TableId;
@@ -144,7 +144,6 @@ export function writeHeader(
   },
 ): void {
   const { generation, table, counts, textBytes } = header;
-  const ints = new Int32Array(buffer, 0, HEADER_BYTES / 4);
   ints[0] = ENTRY_MAGIC;
   ints[1] = ENTRY_VERSION;
   ints[2] = generation | 0;

@@ -29,6 +29,7 @@ export interface EncodedEntry {
   readonly bytes: Uint8Array;
   /** Ids of the series whose definitions this entry carries. */
   readonly defined: readonly number[];
+  readonly buffer: EntryBuffer;
 }
 
 export interface EncodeRequest {
@@ -51,14 +52,22 @@ interface Definitions {
 }
 
 interface Shapes {
-  /** The shape of each accepted row. */
+  /** The shape of each accepted row. The array may be longer. */
   readonly ofRow: Int32Array;
   readonly starts: number[];
   readonly columns: number[];
 }
 
+/** Memory for one entry at a time. */
+interface EntryBuffer {
+  readonly bytes: Buffer<ArrayBuffer>;
+  readonly ints: Int32Array;
+  /** The views of the last entry. Creating them costs more than encoding a few rows. */
+  sections: EntrySections | undefined;
+}
+
 export class EntryEncoder {
-  readonly #pool: ArrayBuffer[] = [];
+  readonly #pool: EntryBuffer[] = [];
 
   encode(request: EncodeRequest): EncodedEntry {
     const { batch, accepted } = request;
@@ -79,39 +88,70 @@ export class EntryEncoder {
     let textBytesMax = 0;
     for (const text of texts) textBytesMax += text.length * 3;
     const buffer = this.#take(fixed + textBytesMax);
-    // Padding between sections must not carry what the buffer held before.
-    new Float64Array(buffer, 0, fixed / 8).fill(0);
-    const sections = sectionsOf(buffer, 0, counts);
+    const sections = sectionsIn(buffer, counts);
     fillRows(sections, request);
-    sections.shape.set(shapes.ofRow);
-    sections.shapeStart.set(shapes.starts);
-    sections.columns.set(shapes.columns);
+    copyInto(sections.shape, shapes.ofRow);
+    const { starts, columns } = shapes;
+    for (let i = 0; i < starts.length; i++) sections.shapeStart[i] = starts[i]!;
+    for (let i = 0; i < columns.length; i++) sections.columns[i] = columns[i]!;
     if (defined.length > 0) {
       sections.definitions.set(definitions.ints);
       sections.dimensions.set(definitions.dimensions);
     }
-    const textBytes = writeTexts(Buffer.from(buffer), fixed, texts, sections.textLengths);
+    const textBytes = writeTexts(buffer.bytes, fixed, texts, sections.textLengths);
     const { generation, table } = request;
-    writeHeader(buffer, { generation, table, counts, textBytes });
+    writeHeader(buffer.ints, { generation, table, counts, textBytes });
     const entry = entryOf(sections, { generation, table, texts });
-    return { entry, bytes: new Uint8Array(buffer, 0, fixed + textBytes), defined };
+    const bytes = new Uint8Array(buffer.bytes.buffer, 0, fixed + textBytes);
+    return { entry, bytes, defined, buffer };
   }
 
   /** Returns the entry's buffer to the pool, once the entry has been applied or has failed. */
-  release(encoded: EncodedEntry): void {
-    const buffer = encoded.bytes.buffer as ArrayBuffer;
-    if (this.#pool.length < POOLED_BUFFERS_MAX && buffer.byteLength <= POOLED_BYTES_MAX) {
+  release({ buffer }: EncodedEntry): void {
+    if (this.#pool.length < POOLED_BUFFERS_MAX && buffer.bytes.length <= POOLED_BYTES_MAX) {
       this.#pool.push(buffer);
     }
   }
 
-  #take(bytes: number): ArrayBuffer {
+  #take(bytes: number): EntryBuffer {
     const pooled = this.#pool.pop();
-    if (pooled !== undefined && pooled.byteLength >= bytes) return pooled;
+    if (pooled !== undefined && pooled.bytes.length >= bytes) return pooled;
     let size = 16 * 1024;
     while (size < bytes) size *= 2;
-    return new ArrayBuffer(size);
+    const memory = new ArrayBuffer(size);
+    return { bytes: Buffer.from(memory), ints: new Int32Array(memory), sections: undefined };
   }
+}
+
+/** Returns the sections of an entry, with zeros in the padding between them. */
+function sectionsIn(buffer: EntryBuffer, counts: EntryCounts): EntrySections {
+  if (buffer.sections === undefined || !areEqual(buffer.sections.counts, counts)) {
+    buffer.ints.fill(0, 0, sectionBytes(counts) / 4);
+    buffer.sections = sectionsOf(buffer.ints.buffer, 0, counts);
+  }
+  return buffer.sections;
+}
+
+function areEqual(a: EntryCounts, b: EntryCounts): boolean {
+  return (
+    a.rows === b.rows &&
+    a.cells === b.cells &&
+    a.shapes === b.shapes &&
+    a.columns === b.columns &&
+    a.definitions === b.definitions &&
+    a.dimensions === b.dimensions &&
+    a.texts === b.texts
+  );
+}
+
+/** Up to this length, a loop is faster than creating a view for set(). */
+const LOOPED_INTS_MAX = 128;
+
+/** Fills `target` from the start of `source`. */
+function copyInto(target: Int32Array, source: Int32Array): void {
+  const { length } = target;
+  if (length > LOOPED_INTS_MAX) target.set(source.subarray(0, length));
+  else for (let i = 0; i < length; i++) target[i] = source[i]!;
 }
 
 function cellsOf(batch: WriteBatch, accepted: Int32Array): number {
@@ -129,7 +169,7 @@ let scratch = new Int32Array(128);
 function shapesOf(request: EncodeRequest): Shapes {
   const { batch, accepted, columnTypes } = request;
   if (scratch.length < accepted.length) scratch = new Int32Array(accepted.length * 2);
-  const ofRow = scratch.subarray(0, accepted.length);
+  const ofRow = scratch;
   /** For each shape a row that has it, to compare other rows with. */
   const examples: number[] = [];
   const starts = [0];
@@ -223,10 +263,10 @@ function fillRows(sections: EntrySections, request: EncodeRequest): void {
   const { batch, accepted } = request;
   const { rows } = batch;
   if (accepted.length === rows) {
-    sections.series.set(batch.seriesId.subarray(0, rows));
-    sections.time.set(batch.time.i32.subarray(0, rows * 2));
-    sections.version.set(batch.version.i32.subarray(0, rows * 2));
-    sections.cells.set(batch.cells.i32.subarray(0, batch.cellCount * 2));
+    copyInto(sections.series, batch.seriesId);
+    copyInto(sections.time, batch.time.i32);
+    copyInto(sections.version, batch.version.i32);
+    copyInto(sections.cells, batch.cells.i32);
     return;
   }
   let at = 0;

@@ -28,7 +28,17 @@ export function readFilters(
   context: PlanContext,
   mayFail = true,
 ): Filters | undefined {
-  const { filters, isComplete } = convertedFilters(input, context, mayFail);
+  return filtersOfUndecided(undecided(input.conditions, input.scan, context), input, context, mayFail);
+}
+
+/** Like readFilters(), for a caller that knows which conditions the scan does not enforce. */
+export function filtersOfUndecided(
+  conditions: readonly Expression[],
+  input: KernelInput,
+  context: PlanContext,
+  mayFail = true,
+): Filters | undefined {
+  const { filters, isComplete } = convertedFilters(conditions, input, context, mayFail);
   return isComplete ? filters : undefined;
 }
 
@@ -38,7 +48,8 @@ export function readFilters(
  * every row.
  */
 export function earlyFilters(input: KernelInput, context: PlanContext): Filters | undefined {
-  const { filters } = convertedFilters(input, context, false);
+  const conditions = undecided(input.conditions, input.scan, context);
+  const { filters } = convertedFilters(conditions, input, context, false);
   const rowFilters = filters.rowFilters.filter((filter) => !isCostlyAndUnselective(filter));
   if (filters.seriesFilters.length + rowFilters.length === 0) return undefined;
   return { ...filters, rowFilters };
@@ -51,13 +62,13 @@ function isCostlyAndUnselective(filter: RowFilter<ColumnRef>): boolean {
   return filter.condition.kind === 'compare' && filter.condition.operator === '<>';
 }
 
-function convertedFilters(input: KernelInput, context: PlanContext, mayFail: boolean) {
+function convertedFilters(conditions: readonly Expression[], input: KernelInput, context: PlanContext, mayFail: boolean) {
   let time: Filters['time'] = {};
   const seriesFilters: SeriesFilter<ColumnRef>[] = [];
   const rowFilters: RowFilter<ColumnRef>[] = [];
   let reader: RowReader | undefined;
   let isComplete = true;
-  for (const condition of undecided(input.conditions, input.scan, context)) {
+  for (const condition of conditions) {
     reader ??= new RowReader(input, context, mayFail);
     const filter = reader.filter(condition);
     if (filter === undefined) isComplete = false;

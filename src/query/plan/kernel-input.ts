@@ -13,7 +13,7 @@ import type {
   RelationOf,
   WindowCall,
 } from '../analyse/typed.ts';
-import { conjunctsOf, isMeasure } from './predicate.ts';
+import { conjunctsOf, isMeasure, sourcesOf } from './predicate.ts';
 
 interface InputWindow {
   readonly calls: readonly WindowCall[];
@@ -30,19 +30,21 @@ export class KernelInput {
    * The window between the scan and the grouping. Its calls are treated as functions of the row.
    */
   readonly window: InputWindow | undefined;
+  /** The column of the table that each column of the scan reads. */
+  readonly sources: ReadonlyMap<ColumnId, ColumnRef>;
   readonly #definitions: ReadonlyMap<ColumnId, Expression>;
-  readonly #sources: ReadonlyMap<ColumnId, ColumnRef>;
 
   constructor(
     scan: RelationOf<'scan'>,
     conditions: readonly Expression[],
     definitions: ReadonlyMap<ColumnId, Expression>,
     window?: InputWindow,
+    sources = sourcesOf(scan),
   ) {
     this.scan = scan;
     this.window = window;
     this.#definitions = definitions;
-    this.#sources = new Map(scan.columns.map(({ column, source }) => [column.id, source]));
+    this.sources = sources;
     this.conditions = conditions;
   }
 
@@ -77,7 +79,7 @@ export class KernelInput {
 
   /** Returns the same input with other conditions. */
   with(conditions: readonly Expression[]): KernelInput {
-    return new KernelInput(this.scan, conditions, this.#definitions, this.window);
+    return new KernelInput(this.scan, conditions, this.#definitions, this.window, this.sources);
   }
 
   column({ id, type }: Column): Expression {
@@ -92,7 +94,7 @@ export class KernelInput {
   /** The scan's column, if the expression is nothing but that column. */
   sourceOf(expression: Expression | undefined): ColumnRef | undefined {
     const resolved = expression && this.resolve(expression);
-    return resolved?.kind === 'column' ? this.#sources.get(resolved.column) : undefined;
+    return resolved?.kind === 'column' ? this.sources.get(resolved.column) : undefined;
   }
 
   /** The measure whose value the expression is as a double: a double, or a bigint that is cast. */

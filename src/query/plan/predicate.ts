@@ -54,8 +54,10 @@ export function predicatesOf(
       if (value.type.kind === 'varchar') return oneOf(value.column, options, context);
       return union(options.map((constant) => predicateOf({ operator: '=', value, constant })));
     }
-    default:
-      return comparisonsIn(expression, isNoColumn)?.flatMap(predicateOf) ?? [];
+    default: {
+      const compared = comparisonsIn(expression, isNoColumn) ?? [];
+      return compared.length === 1 ? predicateOf(compared[0]!) : compared.flatMap(predicateOf);
+    }
   }
 }
 
@@ -86,16 +88,28 @@ function oneOf(
  */
 export function undecided(
   conditions: readonly Expression[],
-  { columns }: Scan,
+  scan: Scan,
   context: PlanContext,
 ): readonly Expression[] {
-  const decided = new Set<ColumnId>();
-  for (const { column, source } of columns) if (!isMeasure(source)) decided.add(column.id);
-  return conditions.filter((condition) => {
-    const count = predicatesIn(condition);
-    if (count === undefined) return true;
-    const predicates = predicatesOf(condition, context);
-    return predicates.length !== count || !predicates.every(({ column }) => decided.has(column));
+  const sources = sourcesOf(scan);
+  return conditions.filter((each) => !isDecided(each, predicatesOf(each, context), sources));
+}
+
+/** Returns the column of the table that each column of the scan reads. */
+export function sourcesOf({ columns }: Scan): ReadonlyMap<ColumnId, ColumnRef> {
+  return new Map(columns.map(({ column, source }) => [column.id, source]));
+}
+
+/** Whether a scan with these columns enforces the condition by its `predicates`. */
+export function isDecided(
+  condition: Expression,
+  predicates: readonly SimplePredicate[],
+  sources: ReadonlyMap<ColumnId, ColumnRef>,
+): boolean {
+  if (predicates.length !== predicatesIn(condition)) return false;
+  return predicates.every(({ column }) => {
+    const source = sources.get(column);
+    return source !== undefined && !isMeasure(source);
   });
 }
 
@@ -228,9 +242,9 @@ function widened({ from: a, until: c }: TimeRange, { from: b, until: d }: TimeRa
 /** Merges a conjunction of predicates into one predicate per column and kind. */
 export function mergePredicates(all: readonly SimplePredicate[]): readonly SimplePredicate[] {
   if (all.length < 2) return all;
-  const merged = new Map<string, SimplePredicate>();
+  const merged = new Map<number, SimplePredicate>();
   for (const predicate of all) {
-    const key = `${predicate.kind}${predicate.column}`;
+    const key = predicate.column * 2 + Number(predicate.kind === 'range');
     const before = merged.get(key);
     merged.set(key, before === undefined ? predicate : narrow(before, predicate));
   }

@@ -45,11 +45,13 @@ import {
   type ColumnEquality,
   conjunctsOf,
   equalityOf,
+  isDecided,
   isMeasure,
   isNever,
   mergePredicates,
   predicatesOf,
   type SimplePredicate,
+  sourcesOf,
   union,
 } from './predicate.ts';
 
@@ -109,7 +111,7 @@ export function planScan(
     input,
     nearest,
     top,
-    ...pruning(scan, predicates),
+    ...pruning(sourcesOf(scan), predicates),
   };
 }
 
@@ -120,8 +122,7 @@ export function scanColumns({ columns }: Scan): readonly ScanColumnPlan[] {
 export type Pruning = Pick<ScanPlan, 'time' | 'measureNames' | 'dimensionEquals'>;
 
 /** Returns the conditions by which the scan can skip rows. */
-export function pruning(scan: Scan, predicates: readonly SimplePredicate[]): Pruning {
-  const sources = new Map(scan.columns.map(({ column, source }) => [column.id, source]));
+function pruning(sources: KernelInput['sources'], predicates: readonly SimplePredicate[]): Pruning {
   let time: ScanPlan['time'] = {};
   let measureNames: readonly string[] | undefined;
   const dimensionEquals: DimensionEquality[] = [];
@@ -136,7 +137,7 @@ export function pruning(scan: Scan, predicates: readonly SimplePredicate[]): Pru
       dimensionEquals.push({ dimension: source.name, values: predicate.values });
     }
   }
-  return { time, ...(measureNames === undefined ? {} : { measureNames }), dimensionEquals };
+  return measureNames ? { time, measureNames, dimensionEquals } : { time, dimensionEquals };
 }
 
 /** The constraints on the rows that are needed from a relation. */
@@ -344,20 +345,27 @@ class Pusher {
   }
 }
 
-/** Returns the predicates on a scan whose rows have to satisfy all of the conditions. */
-export function predicatesOfAll(
-  conditions: readonly Expression[],
+/** Returns what a scan can skip because of its conditions, and those that it does not enforce. */
+export function pruningAndRest(
+  { conditions, sources }: KernelInput,
   context: PlanContext,
-): readonly SimplePredicate[] {
-  return closed({
-    ...EVERYTHING,
-    predicates: conditions.flatMap((condition) => predicatesOf(condition, context)),
-    equalities: conditions.flatMap((condition) => equalityOf(condition) ?? []),
-  });
+): { readonly skipped: Pruning; readonly rest: readonly Expression[] } {
+  const predicates: SimplePredicate[] = [];
+  const equalities: ColumnEquality[] = [];
+  const rest: Expression[] = [];
+  for (const condition of conditions) {
+    const own = predicatesOf(condition, context);
+    for (const predicate of own) predicates.push(predicate);
+    const equality = equalityOf(condition);
+    if (equality !== undefined) equalities.push(equality);
+    if (!isDecided(condition, own, sources)) rest.push(condition);
+  }
+  return { skipped: pruning(sources, closed({ predicates, equalities })), rest };
 }
 
 /** Returns the predicates, and those that column equalities imply. */
-function closed({ predicates, equalities }: Demand): readonly SimplePredicate[] {
+function closed({ predicates, equalities }: Pick<Demand, 'predicates' | 'equalities'>): readonly SimplePredicate[] {
+  if (equalities.length === 0) return mergePredicates(predicates);
   const classes = new Map<ColumnId, Set<ColumnId>>();
   for (const { left, right } of equalities) {
     const joined = new Set([...(classes.get(left) ?? [left]), ...(classes.get(right) ?? [right])]);

@@ -12,6 +12,7 @@
 import { assertDefined } from '../../base/assert.ts';
 import { GroupTable } from '../../base/group-table.ts';
 import { groupsMax } from '../kernel-extents.ts';
+import { BINNED_INTS, BinSlots } from './groups/bin-slots.ts';
 import {
   type GroupBlocks,
   type GroupStates,
@@ -38,8 +39,6 @@ import { EdgeRows } from './states/edge-rows.ts';
 
 /** A block with this many slots is complete when its current group ends. */
 const BLOCK_SLOTS = 16_384;
-/** The number of a group of series, and the halves of a bin's start. */
-const BINNED_INTS = 3;
 /** The runs of the current slice. All kernels of a thread share them, as none keeps them. */
 const RUNS = new Runs();
 /** The cost of a slice without its rows, counted in cells. */
@@ -51,7 +50,7 @@ export class KernelRun implements GroupBlocks {
    * Each slot has the number of its group of series, the halves of its bin's start, and a number for
    * its value, if a key has values.
    */
-  readonly slots: GroupTable;
+  readonly slots: GroupTable | BinSlots;
   readonly #slotKeys: Int32Array;
   readonly columns: readonly ResultColumn[];
   /** The number of rows that were read, or passed over because their times were enough. */
@@ -85,9 +84,10 @@ export class KernelRun implements GroupBlocks {
     const hasValues = valueKeyOf(kernel) !== undefined;
     this.#slotKeys = new Int32Array(BINNED_INTS + Number(hasValues));
     const expected = Math.min(this.groupsExpected, BLOCK_SLOTS);
-    this.slots = new GroupTable(this.#slotKeys.length, expected);
+    const table = hasValues ? new GroupTable(this.#slotKeys.length, expected) : undefined;
+    this.slots = table ?? new BinSlots(expected);
     const derived = new SharedDerivedTexts();
-    if (hasValues) this.#values = new ValueGroups(kernel, this.slots, this.#slotKeys, derived);
+    this.#values = table && new ValueGroups(kernel, table, this.#slotKeys, derived);
     this.#groups = new SeriesGroups(kernel, tiles);
     this.#filters = new RowFilters(kernel, derived);
     if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);

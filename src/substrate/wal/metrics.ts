@@ -1,5 +1,5 @@
 /** WAL metrics, updated through a LogObserver. */
-import { Counter, Histogram } from 'prom-client';
+import { Counter, Histogram } from '../../host/hot-metrics.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { LogObserver } from './log.ts';
 

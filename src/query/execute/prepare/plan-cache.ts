@@ -22,11 +22,11 @@ import type { AnalysedQuery, ColumnRef } from '../../analyse/api.ts';
 import { mapOperands, operandsOf, walk, walkExpression } from '../../analyse/tree.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../../analyse/typed.ts';
 import type { Position } from '../../parse/ast.ts';
-import { type Filters, readFilters } from '../../plan/kernel-filter.ts';
+import { type Filters, filtersOfUndecided } from '../../plan/kernel-filter.ts';
 import type { KernelInput } from '../../plan/kernel-input.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { QueryPlan } from '../../plan/plan-query.ts';
-import { predicatesOfAll, pruning } from '../../plan/scan-plan.ts';
+import { pruningAndRest, type ScanPlan } from '../../plan/scan-plan.ts';
 import type { CatalogLookup, Use } from './catalog-lookup.ts';
 
 /** The constants of one statement, in the order of its text. */
@@ -130,6 +130,7 @@ function rebindableInput(plan: QueryPlan): KernelInput | undefined {
   const { relation, scans, direct, directRows, rewrite, outputs: _outputs, ...rest } = plan;
   noOtherFields(rest);
   const [scan, ...others] = scans;
+  if (scan !== undefined) listBoundFields(scan);
   const input = directRows?.input ?? (direct && scan?.kernel?.input);
   if (input === undefined || others.length > 0 || rewrite !== undefined) return undefined;
   const rebound = new Set<Expression>();
@@ -145,6 +146,20 @@ function rebindableInput(plan: QueryPlan): KernelInput | undefined {
   walk(relation, { expression });
   if (scan?.kernel !== undefined) walk(scan.kernel.relation, { expression });
   return isReusable ? input : undefined;
+}
+
+/** Fails to compile if a scan or a kernel has a field that boundPlan() does not handle. */
+function listBoundFields(scan: ScanPlan): void {
+  const { scan: _id, table: _table, columns: _columns, kernel, ...others } = scan;
+  const { nearest: _nearest, top: _top, ...ofConditions } = others;
+  // These fields follow from the conditions, and are computed again.
+  const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
+  const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
+  noOtherFields(rest);
+  if (kernel === undefined) return;
+  const { keys: _keys, aggregates: _aggregates, window: _window, ...filters } = kernel.kernel;
+  const { time: _range, seriesFilters: _series, rowFilters: _rows, ...restOfKernel } = filters;
+  noOtherFields(restOfKernel);
 }
 
 function constantsIn(
@@ -187,37 +202,26 @@ function boundPlan(
     return constant === undefined ? expression : literalOf(constant, expression);
   };
   const input = planned.with(planned.conditions.map(rewrite));
-  const filters = readFilters(input, context);
+  const { skipped, rest } = pruningAndRest(input, context);
+  const filters = filtersOfUndecided(rest, input, context);
   if (filters === undefined) return undefined;
-  const {
-    scan: id,
-    table,
-    columns,
-    kernel,
-    nearest,
-    top,
-    lastRows: _lastRows,
-    ...ofConditions
-  } = assertDefined(plan.scans[0], 'a scan');
-  // These fields follow from the conditions, and are computed again.
-  const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
-  const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
-  noOtherFields(rest);
-  const skipped = pruning(input.scan, predicatesOfAll(input.conditions, context));
-  const scan = { scan: id, table, columns, input, nearest, top, ...skipped };
+  const { scan: id, table, columns, kernel, nearest, top } = assertDefined(plan.scans[0], 'a scan');
+  const { time, measureNames, dimensionEquals } = skipped;
+  const scan: Mutable<ScanPlan> = { scan: id, table, columns, input, nearest, top, time, dimensionEquals };
+  if (measureNames !== undefined) scan.measureNames = measureNames;
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
   }
   const planKernel = assertDefined(kernel, 'a kernel');
-  const bound = { ...planKernel, kernel: withFilters(planKernel.kernel, filters) };
-  return { ...plan, scans: [{ kernel: bound, ...scan }], rewrite };
+  scan.kernel = { ...planKernel, kernel: withFilters(planKernel.kernel, filters) };
+  return { ...plan, scans: [scan], rewrite };
 }
+
+type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
 /** Replaces the filters. The kernel's other fields do not depend on the scan's conditions. */
 function withFilters(kernel: ScanKernel<ColumnRef>, filters: Filters): ScanKernel<ColumnRef> {
-  const { keys, aggregates, window, ...replaced } = kernel;
-  const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = replaced;
-  noOtherFields(rest);
+  const { keys, aggregates, window } = kernel;
   const { time, seriesFilters, rowFilters } = filters;
   const bound = { time, seriesFilters, rowFilters, keys, aggregates };
   return window === undefined ? bound : { ...bound, window };
@@ -294,7 +298,6 @@ const TOKENS = new RegExp(
   ].join('|'),
   'g',
 );
-const UNTERMINATED: ReadonlySet<string> = new Set(["'", '"', '/*']);
 /** What stands before the quote of X'…' and U&'…', whose characters have another meaning. */
 const PREFIX = /[\w@:&]/;
 
@@ -304,8 +307,11 @@ export function fingerprintOf(sql: string): Fingerprint | undefined {
   const constants: FingerprintConstant[] = [];
   let text = '';
   let copied = 0;
-  for (const { 0: token, index } of sql.matchAll(TOKENS)) {
-    if (UNTERMINATED.has(token)) return undefined;
+  // matchAll() would copy the regular expression.
+  TOKENS.lastIndex = 0;
+  for (let match = TOKENS.exec(sql); match !== null; match = TOKENS.exec(sql)) {
+    const { 0: token, index } = match;
+    if (token === "'" || token === '"' || token === '/*') return undefined;
     const constant = constantOf(token, index, sql);
     if (constant === undefined) continue;
     if (constants.length === PLAN_CACHE_CONSTANTS_MAX) return undefined;
@@ -318,9 +324,11 @@ export function fingerprintOf(sql: string): Fingerprint | undefined {
 
 function constantOf(token: string, offset: number, sql: string): FingerprintConstant | undefined {
   switch (token[0]) {
-    case "'":
+    case "'": {
       if (PREFIX.test(sql[offset - 1] ?? '')) return undefined;
-      return { kind: 'string', text: token.slice(1, -1).replaceAll("''", "'"), offset };
+      const text = token.slice(1, -1);
+      return { kind: 'string', text: text.includes("'") ? text.replaceAll("''", "'") : text, offset };
+    }
     case '"':
     case '-':
     case '/':

@@ -48,7 +48,7 @@ import { topRowsOf } from './top-scan.ts';
 
 export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
   /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
-  readonly readers?: LocalReaders;
+  readonly readers?: LocalReaders | undefined;
 }
 
 export type PreparedStatement = FixedStatement | PreparedQuery | ChangeStatement | AlterStatement;
@@ -145,7 +145,7 @@ function opened(
   const { statement, own } =
     deps.readers && fastPaths.allows('parallel_scan')
       ? takeLocalFragments(whole.statement, deps.readers)
-      : { ...whole, own: [] };
+      : { statement: whole.statement, own: [] };
   if (own.length > 0) fastPaths.recordUse('parallel_scan');
   recordFastPaths(statement, whole.plan, fastPaths);
   const lines = explained && [
@@ -190,7 +190,7 @@ function statementOf(
   const rows = directRows && first && scans.rows(first, directRows);
   if (rows)
     return { plan, statement: { kind: 'rows', types, scan: rows, result: directRows.result } };
-  const groups = tables.flatMap((table) => (table.plan.kernel && scans.kernel(table)) ?? []);
+  const groups = tables.map((table) => table.plan.kernel && scans.kernel(table)).filter((each) => each !== undefined);
   const [scan] = groups;
   if (direct && scan) return { plan, statement: { kind: 'groups', types, scan, result: direct } };
   const running = new Set(groups.map(({ scanId }) => scanId));
@@ -243,7 +243,8 @@ export function recordFastPaths(
     if (statement.scan.nearest !== undefined) fastPaths.recordUse('top_rows');
   } else if (statement.kind === 'groups') {
     fastPaths.recordUse('direct_groups');
-    if (!nearBins(statement.scan, statement.result).next().done) fastPaths.recordUse('top_bins');
+    const { scan, result } = statement;
+    if (result.limit !== undefined && !nearBins(scan, result).next().done) fastPaths.recordUse('top_bins');
   }
 }
 

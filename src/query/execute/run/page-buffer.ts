@@ -27,7 +27,7 @@ const SPACE = 0x20;
 const ASCII_MAX = 0x7f;
 
 /** Bytes that writing a piece may overwrite beyond its end. */
-const PIECE_OVERHANG = 7;
+const PIECE_OVERHANG = 16;
 /** Initial size of a page whose size is not known. It is enough for most pages. */
 const SMALL_BYTES = 16 * 1024;
 /** Headroom beyond a page's expected size, so that the buffer rarely has to grow. */
@@ -41,14 +41,19 @@ const LARGE_BYTES = 256 * 1024;
  */
 export class Piece {
   readonly length: number;
-  readonly eights: Float64Array;
+  /** The first two doubles, which are all that most pieces have. They are always written. */
+  readonly first: number;
+  readonly second: number;
+  readonly rest: Float64Array;
 
   constructor(text: string) {
     this.length = text.length;
-    const bytes = Buffer.alloc(Math.ceil(text.length / 8) * 8);
+    const bytes = Buffer.alloc(Math.max(PIECE_OVERHANG, Math.ceil(text.length / 8) * 8));
     bytes.write(text, 'latin1');
-    this.eights = Float64Array.from({ length: bytes.length / 8 }, (_, i) =>
-      bytes.readDoubleLE(i * 8),
+    this.first = bytes.readDoubleLE(0);
+    this.second = bytes.readDoubleLE(8);
+    this.rest = Float64Array.from({ length: bytes.length / 8 - 2 }, (_, i) =>
+      bytes.readDoubleLE((i + 2) * 8),
     );
   }
 }
@@ -56,7 +61,7 @@ export class Piece {
 export class PageBuffer {
   bytes: Buffer<ArrayBuffer>;
   at = 0;
-  #view: DataView;
+  view: DataView;
   readonly #bytesMax: number;
   readonly #spare: SparePages | undefined;
 
@@ -68,7 +73,7 @@ export class PageBuffer {
     this.#bytesMax = bytesMax;
     this.#spare = spare;
     this.bytes = this.#allocate(bytesExpected > 0 ? bytesExpected + HEADROOM_BYTES : SMALL_BYTES);
-    this.#view = new DataView(this.bytes.buffer);
+    this.view = new DataView(this.bytes.buffer);
   }
 
   /** Whether the bytes exceed the page's limit, without the last comma. */
@@ -92,10 +97,16 @@ export class PageBuffer {
     if (end > this.bytes.length) this.#grow(end);
   }
 
-  put({ eights, length }: Piece): void {
-    const { at } = this;
-    for (let i = 0; i < eights.length; i++) this.#view.setFloat64(at + i * 8, eights[i]!, true);
-    this.at = at + length;
+  put(piece: Piece): void {
+    const { at, view } = this;
+    view.setFloat64(at, piece.first, true);
+    view.setFloat64(at + 8, piece.second, true);
+    if (piece.length > 16) this.#putRest(piece);
+    this.at = at + piece.length;
+  }
+
+  #putRest({ rest }: Piece): void {
+    for (let i = 0; i < rest.length; i++) this.view.setFloat64(this.at + 16 + i * 8, rest[i]!, true);
   }
 
   putAscii(text: string): void {
@@ -149,7 +160,7 @@ export class PageBuffer {
     const grown = this.#allocate(Math.max(bytes, this.bytes.length * 2));
     this.bytes.copy(grown, 0, 0, this.at);
     this.bytes = grown;
-    this.#view = new DataView(grown.buffer);
+    this.view = new DataView(grown.buffer);
   }
 
   #allocate(bytes: number): Buffer<ArrayBuffer> {
@@ -162,12 +173,9 @@ export class PageBuffer {
 /** To be reserved for a number or a time. A timestamp has 29 characters. A double has fewer: 17 digits, sign, point and exponent. */
 export const SCALAR_BYTES_MAX = 32;
 
-const WHOLE_SECOND = new Piece('.000000000');
-
 const ZERO = 0x30;
 const MINUS = 0x2d;
 const POINT = 0x2e;
-const COLON = 0x3a;
 
 /** Doubles from this value on are written with an exponent. */
 const PLAIN_MAX = 10_000_000;
@@ -186,6 +194,13 @@ const HIGH_MAX = 2 ** 20;
  * distinct doubles.
  */
 export function putDouble(out: PageBuffer, value: number): void {
+  const whole = value | 0;
+  if (whole === value && whole > 0 && whole < PLAIN_MAX) {
+    putInteger(out, whole);
+    out.bytes[out.at++] = POINT;
+    out.bytes[out.at++] = ZERO;
+    return;
+  }
   if (Math.abs(value) < PLAIN_MAX && !Object.is(value, -0)) {
     for (let decimals = 0; decimals <= DECIMALS_MAX; decimals++) {
       const power = POWERS[decimals]!;
@@ -233,30 +248,63 @@ export function putBigint(out: PageBuffer, lo: number, hi: number): void {
   else putInteger(out, magnitude);
 }
 
+const NANOS_PER_DAY = SECONDS_PER_DAY * BILLION;
+/** The two ASCII digits of each number below 100, as a little-endian 16-bit integer. */
+const PAIRS = Uint16Array.from(
+  { length: 100 },
+  (_, value) => ZERO + Math.floor(value / 10) + ((ZERO + (value % 10)) << 8),
+);
+/** `YYYY-MM-DD 00:00:00.000000000` */
+const TIMESTAMP_BYTES = 29;
+
+/** The day of the last timestamp, which consecutive rows usually share. */
+const day = {
+  /** The halves of its midnight. The low one is not reduced to 32 bits. */
+  low: Number.NaN,
+  high: 0,
+  /** Its midnight as text, padded to whole doubles. */
+  text: new DataView(new TextEncoder().encode('1970-01-01 00:00:00.000000000'.padEnd(32)).buffer),
+};
+
 /** Writes a 64-bit number of nanoseconds, given in halves, as `YYYY-MM-DD HH:MM:SS.nnnnnnnnn`. */
 export function putTimestamp(out: PageBuffer, lo: number, hi: number): void {
+  // The difference is exact within a day, and far outside of it if it is rounded.
+  let sinceMidnight = (hi - day.high) * TWO_32 + ((lo >>> 0) - day.low);
+  if (!(sinceMidnight >= 0 && sinceMidnight < NANOS_PER_DAY)) sinceMidnight = changeDay(lo, hi);
+  const second = (sinceMidnight / BILLION) | 0;
+  const minute = (second / 60) | 0;
+  const { view, at } = out;
+  const { text } = day;
+  view.setFloat64(at, text.getFloat64(0, true), true);
+  view.setFloat64(at + 8, text.getFloat64(8, true), true);
+  view.setFloat64(at + 16, text.getFloat64(16, true), true);
+  view.setFloat64(at + 24, text.getFloat64(24, true), true);
+  view.setUint16(at + 11, PAIRS[(minute / 60) | 0]!, true);
+  view.setUint16(at + 14, PAIRS[minute % 60]!, true);
+  view.setUint16(at + 17, PAIRS[second % 60]!, true);
+  out.at = at + TIMESTAMP_BYTES;
+  const nanos = sinceMidnight - second * BILLION;
+  if (nanos === 0) return;
+  out.at -= 9;
+  putDigits(out, nanos, 9);
+}
+
+/** Makes `day` that of the timestamp. Returns the nanoseconds since its midnight. */
+function changeDay(lo: number, hi: number): number {
   const { seconds, nanos } = splitCells(lo, hi);
   const days = Math.floor(seconds / SECONDS_PER_DAY);
-  const second = seconds - days * SECONDS_PER_DAY;
-  out.putAscii(formatDate(days));
-  out.bytes[out.at++] = SPACE;
-  putDigits(out, Math.floor(second / 3600), 2);
-  out.bytes[out.at++] = COLON;
-  putDigits(out, Math.floor(second / 60) % 60, 2);
-  out.bytes[out.at++] = COLON;
-  putDigits(out, second % 60, 2);
-  if (nanos === 0) {
-    out.put(WHOLE_SECOND);
-    return;
-  }
-  out.bytes[out.at++] = POINT;
-  putDigits(out, nanos, 9);
+  const sinceMidnight = (seconds - days * SECONDS_PER_DAY) * BILLION + nanos;
+  day.low = (lo >>> 0) - sinceMidnight;
+  day.high = hi;
+  const date = formatDate(days);
+  for (let at = 0; at < date.length; at++) day.text.setUint8(at, date.charCodeAt(at));
+  return sinceMidnight;
 }
 
 /** Writes the last digits of a number below 2^31. */
 function putDigits(out: PageBuffer, value: number, digits: number): void {
   const { bytes, at } = out;
-  let rest = value;
+  let rest = value | 0;
   for (let i = digits - 1; i >= 0; i--) {
     const tens = (rest / 10) | 0;
     bytes[at + i] = ZERO + rest - tens * 10;

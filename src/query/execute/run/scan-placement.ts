@@ -38,6 +38,7 @@ import {
   splitFragment,
   summedCells,
   textsParsed,
+  textsParsedBy,
   timesOf,
 } from '../../../scan/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
@@ -77,7 +78,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       if (!scan.sources.every((source) => isInMemory(source) || isSummed(source))) return false;
       const { kernel, sources } = scan;
       // Only query workers switch to V8's linear engine when a pattern takes too long.
-      if (textsParsed(kernel) > 0) return false;
+      if (textsParsedBy(kernel) > 0) return false;
       if (filterBytes(kernel, kernel.keys, sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const merged = mergedColumns(scan);
       const groups = groupsIn(scan) * outputs.length + merged;
@@ -94,7 +95,7 @@ function readCells(scan: GroupsFragment, result: DirectResult): number {
   const cells = kernelCells(kernel, sources);
   const isGuessed = kernel.rowFilters.length > 0;
   // If the data has gaps, more than the first bins are read, but at most all cells.
-  if (isGuessed || cells > IN_PLACE_CELLS_GUESSED_MAX) return cells;
+  if (isGuessed || result.limit === undefined || cells > IN_PLACE_CELLS_GUESSED_MAX) return cells;
   const [near] = nearBins(scan, result);
   if (near === undefined) return cells;
   return overlapCells(near.part.sources) + (cells - overlapCells(sources)) * near.share;
@@ -155,8 +156,9 @@ export function takeLocalFragments(
       return { statement: { ...statement, scan: rest(statement.scan) }, own };
     case 'groups': {
       const scan = rest(statement.scan);
+      if (own.length === 0) return { statement, own };
       // If the newest or oldest bins are enough, most rows are never read.
-      const isNear = own.length > 0 && !nearBins(statement.scan, statement.result).next().done;
+      const isNear = !nearBins(statement.scan, statement.result).next().done;
       return isNear ? { statement, own: [] } : { statement: { ...statement, scan }, own };
     }
   }

@@ -93,7 +93,13 @@ export class ThreadRun {
       if (work.kind === 'part' || work.kind === 'decode' || work.kind === 'last-rows') {
         return { kind: 'page', page: await this.#read(work) };
       }
-      this.#pages ??= await this.#open(work);
+      if (this.#pages === undefined) {
+        this.#stream =
+          work.kind === 'sql'
+            ? await this.#sql(work)
+            : new DirectStream(await this.#directSource(work), work.result);
+        this.#pages = this.#pagesOf(work, this.#stream);
+      }
       const page = await this.#pages.next(request);
       return { kind: 'page', page: { progress: this.#progress, ...page } };
     } catch (error) {
@@ -110,24 +116,16 @@ export class ThreadRun {
     return { rows: NO_ROWS, rowCount: 0, last: true, progress: 1, ...(read && { read }) };
   }
 
-  async #open(statement: Statement): Promise<PageWriter | ResultFiles> {
-    const stream = await this.#streamOf(statement);
-    this.#stream = stream;
-    const { types, files } = statement;
+  #pagesOf({ types, files }: Statement, stream: ResultStream): PageWriter | ResultFiles {
     if (files === undefined) return new PageWriter(stream, types, this.#thread.pages);
     const location = assertDefined(this.#thread.files, 'a directory for files');
     return new ResultFiles(stream, files, { types, location, turn: () => this.#reading.turn() });
   }
 
-  async #streamOf(statement: Statement): Promise<ResultStream> {
-    switch (statement.kind) {
-      case 'rows':
-        return new DirectStream(await this.#source(statement.scan), statement.result);
-      case 'groups':
-        return new DirectStream(await this.#groups(statement), statement.result);
-      case 'sql':
-        return await this.#sql(statement);
-    }
+  #directSource(statement: GroupsStatement | RowsStatement): Promise<ScanSource> {
+    const isLimited = statement.result.limit !== undefined;
+    if (statement.kind === 'rows') return this.#source(statement.scan);
+    return isLimited ? this.#groups(statement) : this.#groupsOf(statement.scan);
   }
 
   async #sql({
@@ -151,7 +149,7 @@ export class ThreadRun {
 
   async #source(part: Fragment): Promise<ScanSource> {
     if ('kernel' in part) return await this.#groupsOf(part);
-    const tiles = await openFragmentTiles(part, (sources) => this.#tiles(sources));
+    const tiles = await openFragmentTiles(part, async (sources) => this.#opened(await openRows(sources, this.#thread, this.#reading)));
     return this.#counted(new TileScanSource(part, await topTiles(part, tiles, this.#reading)));
   }
 
@@ -165,12 +163,11 @@ export class ThreadRun {
   }
 
   async #groupsOf(part: GroupsFragment): Promise<GroupsSource> {
-    const tiles = await this.#tiles(part.sources);
+    const tiles = this.#opened(await openRows(part.sources, this.#thread, this.#reading));
     return this.#counted(await readGroups({ fragment: part, tiles }, this.#thread, this.#reading));
   }
 
-  async #tiles(sources: Fragment['sources']): Promise<readonly OpenTile[]> {
-    const tiles = await openRows(sources, this.#thread, this.#reading);
+  #opened(tiles: readonly OpenTile[]): readonly OpenTile[] {
     for (const { reader } of tiles) this.#rows += reader.descriptor.statistics.rows;
     return tiles;
   }

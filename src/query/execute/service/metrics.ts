@@ -1,5 +1,6 @@
 /** The metrics of queries. */
-import { Counter, Gauge, Histogram } from 'prom-client';
+import { Gauge } from 'prom-client';
+import { Counter, Histogram } from '../../../host/hot-metrics.ts';
 import type { Registry } from '../../../host/metrics.ts';
 
 export interface QueryMetrics {

@@ -98,7 +98,8 @@ type FragmentResults = readonly FragmentResult[] | undefined;
 export class StatementPreparer {
   readonly planCache = new PlanCache();
   readonly #options: PreparerOptions;
-  readonly #deps: Omit<StatementDeps, 'catalog' | 'caller'>;
+  /** It has all properties, because a spread that adds some is much slower. */
+  readonly #deps: Omit<StatementDeps, 'catalog' | 'caller'> & { readonly caller: undefined };
   readonly #long = new LongStatements();
 
   constructor(options: PreparerOptions) {
@@ -109,11 +110,13 @@ export class StatementPreparer {
     options.memoryBudget?.add(cacheInHeap('plan_cache', planCache));
     this.#deps = {
       ...options,
+      caller: undefined,
+      schema: undefined,
       forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
-      ...(groupsBytesMax && { readers: { threads: workerPool.workers, groupsBytesMax, cellsMin } }),
+      readers: groupsBytesMax ? { threads: workerPool.workers, groupsBytesMax, cellsMin } : undefined,
     };
   }
 
@@ -175,9 +178,7 @@ export class StatementPreparer {
 
   #depsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementDeps {
     const catalog = this.#options.catalog.forAccount(caller.accountId);
-    if (!isBusy) return { ...this.#deps, catalog, caller, schema };
-    const { readers: _, ...undivided } = this.#deps;
-    return { ...undivided, catalog, caller, schema };
+    return { ...this.#deps, catalog, caller, schema, readers: isBusy ? undefined : this.#deps.readers };
   }
 
   async #shared(

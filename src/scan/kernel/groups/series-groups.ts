@@ -15,6 +15,7 @@ import { TextNumbers } from '../../../memory/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
 import { type SeriesTest, seriesCode, seriesTest } from '../rows/series-filter.ts';
 import type { KernelColumn, ScanKernel } from '../scan-kernel.ts';
+import { newInts } from '../small-arrays.ts';
 
 /** Marks the end of a group's segment list. */
 export const NO_SEGMENT = -1;
@@ -37,11 +38,11 @@ export class SeriesGroups {
 
   constructor(kernel: ScanKernel, tiles: readonly OpenTile[]) {
     this.#tiles = tiles;
-    this.#columns = kernel.keys.flatMap((key) => (key.kind === 'series' ? [key.column] : []));
+    this.#columns = kernel.keys.filter((key) => key.kind === 'series').map(({ column }) => column);
     const seriesMax = sumOf(tiles, ({ reader }) => reader.descriptor.statistics.series);
-    this.#ofSegment = new Int32Array(SEGMENT_INTS * seriesMax);
-    this.#first = new Int32Array(seriesMax + 1).fill(NO_SEGMENT);
-    this.#last = new Int32Array(seriesMax + 1);
+    this.#ofSegment = newInts(SEGMENT_INTS * seriesMax);
+    this.#first = newInts(seriesMax + 1).fill(NO_SEGMENT);
+    this.#last = newInts(seriesMax + 1);
     this.#group(seriesTest(kernel.seriesFilters));
     // Without keys there is one group, even where no series passes.
     if (kernel.keys.length === 0) this.count = 1;
@@ -88,6 +89,11 @@ export class SeriesGroups {
   }
 
   #group(isPassing: SeriesTest): void {
+    if (this.#columns.length === 0) {
+      for (const tile of this.#tiles) this.#addTile(tile, isPassing, () => 0);
+      this.count = Math.min(1, this.#segments);
+      return;
+    }
     const table = new GroupTable(this.#columns.length);
     let numbers: TextNumbers | undefined;
     const keys = new Int32Array(this.#columns.length);

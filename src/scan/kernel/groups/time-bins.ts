@@ -6,6 +6,7 @@
  * Bins are numbered from 1970 on. As they last a millisecond or more, their numbers are exact.
  */
 import { assert } from '../../../base/assert.ts';
+import { NO_INTS } from '../rows/column-view.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 
 export const BIN_NANOS_MIN = 1_000_000n;
@@ -21,7 +22,7 @@ export class TimeBins {
   readonly #nanos: bigint;
   readonly #size: number;
   readonly #group: Int32Array;
-  #ints: Int32Array = new Int32Array(0);
+  #ints: Int32Array = NO_INTS;
   #order: Int32Array = IN_PLACE;
   #at = 0;
   #baseLow = 0;

@@ -8,8 +8,8 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { grownInts } from '../../../base/group-table.ts';
 import type { ColumnType, ScanColumn, ScanDictionary, VectorView } from '../../../engine/api.ts';
+import { extendedInts } from '../small-arrays.ts';
 
 export class FilledColumn implements ScanColumn {
   readonly type: ColumnType;
@@ -32,15 +32,18 @@ export class FilledColumn implements ScanColumn {
   }
 
   get doubles(): Float64Array {
-    return new Float64Array(this.#filling().buffer, this.#rows * 8);
+    const { buffer, byteOffset, length } = this.#filling();
+    return new Float64Array(buffer, byteOffset + this.#rows * 8, length / 2 - this.#rows);
   }
 
   get bigints(): BigInt64Array {
-    return new BigInt64Array(this.#filling().buffer, this.#rows * 8);
+    const { buffer, byteOffset, length } = this.#filling();
+    return new BigInt64Array(buffer, byteOffset + this.#rows * 8, length / 2 - this.#rows);
   }
 
   get cells32(): Int32Array {
-    return this.#filling().subarray(this.#rows * 2);
+    const cells = this.#filling();
+    return this.#rows === 0 ? cells : cells.subarray(this.#rows * 2);
   }
 
   get ints(): Int32Array {
@@ -48,7 +51,8 @@ export class FilledColumn implements ScanColumn {
   }
 
   get bytes(): Uint8Array {
-    return new Uint8Array(this.#filling().buffer, this.#rows);
+    const { buffer, byteOffset, byteLength } = this.#filling();
+    return new Uint8Array(buffer, byteOffset + this.#rows, byteLength - this.#rows);
   }
 
   setNull(row: number): void {
@@ -89,21 +93,22 @@ export class FilledColumn implements ScanColumn {
     const cells = this.#ensureCapacity(until);
     const rows = until - from;
     if (this.type === 'varchar') return new FilledTexts(this.#texts, cells, { isNull, from, rows });
-    const base = {
-      rows,
-      allValid: isNull === undefined,
-      isNull: (row: number) => isNull?.[from + row] === 1,
-    };
-    const { buffer } = cells;
+    const allValid = isNull === undefined;
+    const isRowNull = (row: number) => isNull?.[from + row] === 1;
+    const { buffer, byteOffset } = cells;
+    const offset = byteOffset + from * 8;
     if (this.type === 'double') {
-      return { ...base, kind: 'double', doubles: new Float64Array(buffer, from * 8, rows) };
+      const doubles = new Float64Array(buffer, offset, rows);
+      return { rows, allValid, isNull: isRowNull, kind: 'double', doubles };
     }
     if (this.type === 'boolean') {
-      return { ...base, kind: 'boolean', bytes: new Uint8Array(buffer, from, rows) };
+      const bytes = new Uint8Array(buffer, byteOffset + from, rows);
+      return { rows, allValid, isNull: isRowNull, kind: 'boolean', bytes };
     }
     assert(this.type === 'bigint', `a tile has no column of type ${this.type}`);
-    const cells32 = cells.subarray(from * 2, until * 2);
-    return { ...base, kind: 'bigint', cells32, bigints: new BigInt64Array(buffer, from * 8, rows) };
+    const cells32 = new Int32Array(buffer, offset, rows * 2);
+    const bigints = new BigInt64Array(buffer, offset, rows);
+    return { rows, allValid, isNull: isRowNull, kind: 'bigint', cells32, bigints };
   }
 
   #nulls(): Uint8Array {
@@ -122,7 +127,7 @@ export class FilledColumn implements ScanColumn {
 
   #ensureCapacity(rows: number): Int32Array {
     if (this.#cells.length < rows * 2) {
-      this.#cells = grownInts(this.#cells, Math.max(rows * 2, this.#cells.length * 2));
+      this.#cells = extendedInts(this.#cells, Math.max(rows * 2, this.#cells.length * 2));
     }
     return this.#cells;
   }

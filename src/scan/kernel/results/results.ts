@@ -6,6 +6,7 @@ import type { TileReader } from '../../../memory/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import type { KernelColumn, Moment, Operand, PairStatistic } from '../scan-kernel.ts';
+import { newInts } from '../small-arrays.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
 import type { IntegerSums } from '../states/integer-sums.ts';
 import type { Moments } from '../states/moments.ts';
@@ -210,7 +211,7 @@ export function textResults(
 ): ResultColumn {
   return {
     write(out, from, until) {
-      const codes = new Int32Array(until - from);
+      const codes = newInts(until - from);
       for (let slot = from; slot < until; ) {
         const first = slot;
         const tile = tileOf(slot);

@@ -8,7 +8,9 @@
  * is sorted once, however many rows have it. The rows are then sorted by a single numeric key.
  */
 import { assert } from '../../../base/assert.ts';
+import { compareInt64 } from '../../../base/int64.ts';
 import type { VectorView } from '../../../engine/api.ts';
+import { newInts } from '../small-arrays.ts';
 
 export interface RowOrder {
   readonly column: VectorView;
@@ -18,7 +20,7 @@ export interface RowOrder {
 
 /** Returns the numbers of the rows in order. The first column of the order counts most. */
 export function sortedRows(rows: number, order: readonly RowOrder[]): Int32Array {
-  const sorted = new Int32Array(rows);
+  const sorted = newInts(rows);
   for (let row = 0; row < rows; row++) sorted[row] = row;
   // Many results are in order already, as the bins of a group are.
   if (isInOrder(rows, order)) return sorted;
@@ -44,8 +46,23 @@ export function sortedRows(rows: number, order: readonly RowOrder[]): Int32Array
 }
 
 function isInOrder(rows: number, order: readonly RowOrder[]): boolean {
-  for (let row = 1; row < rows; row++) if (compareRows(row - 1, row, order) > 0) return false;
+  const [first] = order;
+  if (first === undefined) return true;
+  for (let row = ascendingRows(rows, first); row < rows; row++) {
+    if (compareRows(row - 1, row, order) > 0) return false;
+  }
   return true;
+}
+
+/** Counts the leading rows, at least one, whose integers or times are in strictly ascending order. */
+function ascendingRows(rows: number, { column, descending }: RowOrder): number {
+  if (column.kind !== 'bigint' || !column.allValid || descending) return 1;
+  const { cells32 } = column;
+  for (let row = 1, at = 2; row < rows; row++, at += 2) {
+    const sign = compareInt64(cells32[at - 2]!, cells32[at - 1]!, cells32[at]!, cells32[at + 1]!);
+    if (sign >= 0) return row;
+  }
+  return Math.max(1, rows);
 }
 
 function compareRows(a: number, b: number, order: readonly RowOrder[]): number {

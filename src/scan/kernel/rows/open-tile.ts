@@ -115,7 +115,8 @@ export function timeAt({ reader }: OpenTile, slice: number, row: number): bigint
 export function narrowed(a: TimeRange, b: TimeRange): TimeRange {
   const from = a.from === undefined ? b.from : larger(a.from, b.from ?? a.from);
   const until = a.until === undefined ? b.until : smaller(a.until, b.until ?? a.until);
-  return { ...(from !== undefined && { from }), ...(until !== undefined && { until }) };
+  if (from === undefined) return until === undefined ? {} : { until };
+  return until === undefined ? { from } : { from, until };
 }
 
 /**

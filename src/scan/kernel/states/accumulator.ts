@@ -10,10 +10,10 @@
  *
  * The simplest accumulators are here, too: counts, and sums of doubles.
  */
-import { grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { type ColumnView, NO_DOUBLES } from '../rows/column-view.ts';
 import type { SliceRows } from '../rows/open-tile.ts';
+import { extendedDoubles, extendedInts } from '../small-arrays.ts';
 
 export interface Accumulator {
   /** Whether it holds so much that it should be read and cleared; absent if it never does. */
@@ -58,8 +58,9 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
 
   reserve(slots: number): void {
     const state: Record<string, Float64Array | Int32Array> = this.state;
-    for (const [name, old] of Object.entries(state)) {
-      state[name] = old instanceof Int32Array ? grownInts(old, slots) : grownDoubles(old, slots);
+    for (const name in state) {
+      const old = state[name]!;
+      state[name] = old instanceof Int32Array ? extendedInts(old, slots) : extendedDoubles(old, slots);
     }
   }
 

@@ -179,6 +179,7 @@ export class AggregateStates {
 
 /** Returns a key that two columns share only if they have the same values. */
 function keyOf(column: Operand): string {
+  if (column.kind === 'measure') return `measure ${column.columnId} ${column.type}`;
   if (column.kind !== 'computed') return JSON.stringify(column);
   return JSON.stringify(column, (_, value: unknown) => {
     if (typeof value === 'bigint') return `${value}n`;

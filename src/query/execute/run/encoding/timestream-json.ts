@@ -106,6 +106,8 @@ function valueWriter(view: VectorView, type: SqlType): DatumWriter {
         view,
         type.fields.map((field) => field.type),
       );
+    case 'timestamp':
+      return timestampWriter(viewOf(view, 'bigint'));
     case 'unknown':
       return putNull;
     case 'varchar': {
@@ -122,6 +124,16 @@ function valueWriter(view: VectorView, type: SqlType): DatumWriter {
       };
     }
   }
+}
+
+/** Nearly every result has timestamps, so they are written without an indirect call. */
+function timestampWriter({ cells32 }: ViewOf<'bigint'>): DatumWriter {
+  return (out, row) => {
+    out.reserve(DATUM_BYTES_MAX);
+    out.put(SCALAR_TEXT);
+    putTimestamp(out, cells32[row * 2]!, cells32[row * 2 + 1]!);
+    out.put(SCALAR_TEXT_END);
+  };
 }
 
 function doublesWriter(views: readonly ViewOf<'double'>[]): DatumWriter {
