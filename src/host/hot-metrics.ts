@@ -9,7 +9,6 @@
 import type * as prom from 'prom-client';
 import { assert } from '../base/assert.ts';
 
-
 type Labels<Label extends string> = prom.LabelValues<Label>;
 
 interface Definition<Label extends string> {

@@ -5,7 +5,7 @@
 import { randomFillSync, randomUUID } from 'node:crypto';
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
-/** Random bytes are requested in bulk, because one system call can serve many ids. */
+/** Random characters are made in bulk, because one system call can serve many ids. */
 const pool = Buffer.alloc(8192);
 let used = pool.length;
 
@@ -13,11 +13,11 @@ let used = pool.length;
 export function randomId(length: number): string {
   if (used + length > pool.length) {
     randomFillSync(pool);
+    for (let at = 0; at < pool.length; at++) pool[at] = ALPHABET.charCodeAt(pool[at]! & 31);
     used = 0;
   }
-  let id = '';
-  for (const end = used + length; used < end; used++) id += ALPHABET[pool[used]! & 31];
-  return id;
+  used += length;
+  return pool.toString('latin1', used - length, used);
 }
 
 export function randomUuid(): string {

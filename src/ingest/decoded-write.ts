@@ -116,6 +116,8 @@ export class DecodedWrite {
   cellCount = 0;
   readonly texts: string[] = [];
   readonly errors: ValueError[] = [];
+  /** The number of rows, apart from the common one, that may refer to the request's data. */
+  #rowsUsed = 0;
 
   constructor({ columns, cells }: DecodedMemory = decodedMemory(ArrayBuffer)) {
     let end = 0;
@@ -158,6 +160,7 @@ export class DecodedWrite {
 
   /** Clears the row. */
   beginRow(row: number): void {
+    if (row !== COMMON_ROW && row >= this.#rowsUsed) this.#rowsUsed = row + 1;
     this.dimensions[row] = undefined;
     this.measureName[row] = undefined;
     this.measureType[row] = ABSENT;
@@ -196,11 +199,16 @@ export class DecodedWrite {
     this.source = NOTHING;
     this.request = NOTHING;
     this.#forgetLists();
-    for (let row = 0; row < ROWS; row++) {
-      this.dimensions[row] = undefined;
-      this.measureName[row] = undefined;
-      this.measures[row] = NO_MEASURES;
-    }
+    for (let row = Math.max(this.records, this.#rowsUsed) - 1; row >= 0; row--)
+      this.#forgetRow(row);
+    this.#forgetRow(COMMON_ROW);
+    this.#rowsUsed = 0;
+  }
+
+  #forgetRow(row: number): void {
+    this.dimensions[row] = undefined;
+    this.measureName[row] = undefined;
+    this.measures[row] = NO_MEASURES;
   }
 
   /**

@@ -155,7 +155,7 @@ class HotTiles implements MemoryStore {
         'The memory store is full. Please try again later.',
       );
     }
-    return writer.write(batch, columnTypes);
+    return await writer.write(batch, columnTypes);
   }
 
   async freeze(generation: GenerationId): Promise<void> {

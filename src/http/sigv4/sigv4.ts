@@ -238,13 +238,13 @@ function signedAt(request: SignedHead, authorization: Authorization, nowMs: numb
   const stamp = presigned
     ? presigned.stamp
     : (request.headers['x-amz-date'] ?? basicFormOf(request.headers['date']));
-  if (stamp === undefined || !STAMP.test(stamp)) {
+  const atMs = stamp === undefined ? undefined : msOf(stamp);
+  if (stamp === undefined || atMs === undefined) {
     throw new ServiceError(
       'IncompleteSignatureException',
       "Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' header.",
     );
   }
-  const atMs = msOf(stamp);
   const skewMinutes = SIGNATURE_SKEW_MS / 60_000;
   const validMs = presigned?.validMs ?? SIGNATURE_SKEW_MS;
   if (atMs < nowMs - validMs) {
@@ -273,12 +273,18 @@ function signedAt(request: SignedHead, authorization: Authorization, nowMs: numb
   return stamp;
 }
 
-/** `stamp`: yyyymmddThhmmssZ */
-function msOf(stamp: string): number {
-  const digit = (at: number): number => stamp.charCodeAt(at) - 0x30;
-  const pair = (at: number): number => digit(at) * 10 + digit(at + 1);
-  const dayMs = Date.UTC(pair(0) * 100 + pair(2), pair(4) - 1, pair(6));
-  return dayMs + ((pair(9) * 60 + pair(11)) * 60 + pair(13)) * 1000;
+/** The time that was parsed last. Under load, many requests are signed in the same second. */
+let lastTime = { stamp: '19700101T000000Z', ms: 0 };
+
+/** Returns undefined unless `stamp` has the form yyyymmddThhmmssZ. */
+function msOf(stamp: string): number | undefined {
+  if (stamp === lastTime.stamp) return lastTime.ms;
+  if (!STAMP.test(stamp)) return undefined;
+  const part = (from: number, until: number): number => Number(stamp.slice(from, until));
+  const dayMs = Date.UTC(part(0, 4), part(4, 6) - 1, part(6, 8));
+  const ms = dayMs + ((part(9, 11) * 60 + part(11, 13)) * 60 + part(13, 15)) * 1000;
+  lastTime = { stamp, ms };
+  return ms;
 }
 
 function checkBodyHash(claimed: string | undefined, bodyHash: string): void {

@@ -158,6 +158,9 @@ function descriptionOf(tile: HotTile, collector: SliceCollector): Description {
   };
 }
 
+/** Small snapshots are collected here and then copied, so that they allocate only once. */
+const SCRATCH = new Int32Array(SLICE_INTS * 256);
+
 /**
  * Collects the slices of series. It runs on the writer's thread for every series that a query may
  * see, so it has to take only some tens of nanoseconds per series: the usual case, one chunk that
@@ -179,7 +182,8 @@ class SliceCollector {
 
   constructor(chunks: Chunks, request: SnapshotRequest, slicesHint: number) {
     this.#chunks = chunks;
-    this.#slices = new Int32Array(SLICE_INTS * Math.max(1, slicesHint));
+    const ints = SLICE_INTS * slicesHint;
+    this.#slices = ints < SCRATCH.length ? SCRATCH : new Int32Array(ints);
     const from = clampInt64(request.fromTime);
     const until = clampInt64(request.untilTime);
     this.#fromLo = loOf(from);
@@ -217,7 +221,8 @@ class SliceCollector {
 
   takeSlices(): Int32Array {
     const length = this.#count * SLICE_INTS;
-    return length === this.#slices.length ? this.#slices : this.#slices.slice(0, length);
+    const isExact = length === this.#slices.length && this.#slices !== SCRATCH;
+    return isExact ? this.#slices : this.#slices.slice(0, length);
   }
 
   statistics(): SnapshotStatistics {

@@ -28,7 +28,12 @@ export function readFilters(
   context: PlanContext,
   mayFail = true,
 ): Filters | undefined {
-  return filtersOfUndecided(undecided(input.conditions, input.scan, context), input, context, mayFail);
+  return filtersOfUndecided(
+    undecided(input.conditions, input.scan, context),
+    input,
+    context,
+    mayFail,
+  );
 }
 
 /** Like readFilters(), for a caller that knows which conditions the scan does not enforce. */
@@ -62,7 +67,12 @@ function isCostlyAndUnselective(filter: RowFilter<ColumnRef>): boolean {
   return filter.condition.kind === 'compare' && filter.condition.operator === '<>';
 }
 
-function convertedFilters(conditions: readonly Expression[], input: KernelInput, context: PlanContext, mayFail: boolean) {
+function convertedFilters(
+  conditions: readonly Expression[],
+  input: KernelInput,
+  context: PlanContext,
+  mayFail: boolean,
+) {
   let time: Filters['time'] = {};
   const seriesFilters: SeriesFilter<ColumnRef>[] = [];
   const rowFilters: RowFilter<ColumnRef>[] = [];

@@ -364,7 +364,10 @@ export function pruningAndRest(
 }
 
 /** Returns the predicates, and those that column equalities imply. */
-function closed({ predicates, equalities }: Pick<Demand, 'predicates' | 'equalities'>): readonly SimplePredicate[] {
+function closed({
+  predicates,
+  equalities,
+}: Pick<Demand, 'predicates' | 'equalities'>): readonly SimplePredicate[] {
   if (equalities.length === 0) return mergePredicates(predicates);
   const classes = new Map<ColumnId, Set<ColumnId>>();
   for (const { left, right } of equalities) {

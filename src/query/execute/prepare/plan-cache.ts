@@ -151,7 +151,8 @@ function rebindableInput(plan: QueryPlan): KernelInput | undefined {
 /** Fails to compile if a scan or a kernel has a field that boundPlan() does not handle. */
 function listBoundFields(scan: ScanPlan): void {
   const { scan: _id, table: _table, columns: _columns, kernel, ...others } = scan;
-  const { nearest: _nearest, top: _top, ...ofConditions } = others;
+  // Only plans with SQL have `lastRows`, and those are not cached.
+  const { nearest: _nearest, top: _top, lastRows: _lastRows, ...ofConditions } = others;
   // These fields follow from the conditions, and are computed again.
   const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
   const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
@@ -207,7 +208,16 @@ function boundPlan(
   if (filters === undefined) return undefined;
   const { scan: id, table, columns, kernel, nearest, top } = assertDefined(plan.scans[0], 'a scan');
   const { time, measureNames, dimensionEquals } = skipped;
-  const scan: Mutable<ScanPlan> = { scan: id, table, columns, input, nearest, top, time, dimensionEquals };
+  const scan: Mutable<ScanPlan> = {
+    scan: id,
+    table,
+    columns,
+    input,
+    nearest,
+    top,
+    time,
+    dimensionEquals,
+  };
   if (measureNames !== undefined) scan.measureNames = measureNames;
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
@@ -327,7 +337,11 @@ function constantOf(token: string, offset: number, sql: string): FingerprintCons
     case "'": {
       if (PREFIX.test(sql[offset - 1] ?? '')) return undefined;
       const text = token.slice(1, -1);
-      return { kind: 'string', text: text.includes("'") ? text.replaceAll("''", "'") : text, offset };
+      return {
+        kind: 'string',
+        text: text.includes("'") ? text.replaceAll("''", "'") : text,
+        offset,
+      };
     }
     case '"':
     case '-':

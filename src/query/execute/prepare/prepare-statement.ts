@@ -190,7 +190,9 @@ function statementOf(
   const rows = directRows && first && scans.rows(first, directRows);
   if (rows)
     return { plan, statement: { kind: 'rows', types, scan: rows, result: directRows.result } };
-  const groups = tables.map((table) => table.plan.kernel && scans.kernel(table)).filter((each) => each !== undefined);
+  const groups = tables
+    .map((table) => table.plan.kernel && scans.kernel(table))
+    .filter((each) => each !== undefined);
   const [scan] = groups;
   if (direct && scan) return { plan, statement: { kind: 'groups', types, scan, result: direct } };
   const running = new Set(groups.map(({ scanId }) => scanId));
@@ -244,7 +246,8 @@ export function recordFastPaths(
   } else if (statement.kind === 'groups') {
     fastPaths.recordUse('direct_groups');
     const { scan, result } = statement;
-    if (result.limit !== undefined && !nearBins(scan, result).next().done) fastPaths.recordUse('top_bins');
+    if (result.limit !== undefined && !nearBins(scan, result).next().done)
+      fastPaths.recordUse('top_bins');
   }
 }
 

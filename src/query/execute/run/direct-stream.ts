@@ -108,7 +108,11 @@ export class DirectStream implements ResultStream {
     if (count === 0) return undefined;
     const views = computed.length === 0 ? [] : columns.map((column) => column.view());
     columns.push(...computed.map((value) => computedColumn(value, views, count)));
-    const by = order.map(({ column, descending, nullsFirst }) => ({ column: columns[column]!.view(), descending, nullsFirst }));
+    const by = order.map(({ column, descending, nullsFirst }) => ({
+      column: columns[column]!.view(),
+      descending,
+      nullsFirst,
+    }));
     const from = Math.min(this.#skipped, count);
     const left = sortedRows(count, by).subarray(from, Math.min(count, from + this.#remaining));
     this.#skipped -= from;

@@ -106,7 +106,8 @@ export class PageBuffer {
   }
 
   #putRest({ rest }: Piece): void {
-    for (let i = 0; i < rest.length; i++) this.view.setFloat64(this.at + 16 + i * 8, rest[i]!, true);
+    for (let i = 0; i < rest.length; i++)
+      this.view.setFloat64(this.at + 16 + i * 8, rest[i]!, true);
   }
 
   putAscii(text: string): void {

@@ -149,7 +149,9 @@ export class ThreadRun {
 
   async #source(part: Fragment): Promise<ScanSource> {
     if ('kernel' in part) return await this.#groupsOf(part);
-    const tiles = await openFragmentTiles(part, async (sources) => this.#opened(await openRows(sources, this.#thread, this.#reading)));
+    const tiles = await openFragmentTiles(part, async (sources) =>
+      this.#opened(await openRows(sources, this.#thread, this.#reading)),
+    );
     return this.#counted(new TileScanSource(part, await topTiles(part, tiles, this.#reading)));
   }
 

@@ -116,7 +116,9 @@ export class StatementPreparer {
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
-      readers: groupsBytesMax ? { threads: workerPool.workers, groupsBytesMax, cellsMin } : undefined,
+      readers: groupsBytesMax
+        ? { threads: workerPool.workers, groupsBytesMax, cellsMin }
+        : undefined,
     };
   }
 
@@ -178,7 +180,13 @@ export class StatementPreparer {
 
   #depsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementDeps {
     const catalog = this.#options.catalog.forAccount(caller.accountId);
-    return { ...this.#deps, catalog, caller, schema, readers: isBusy ? undefined : this.#deps.readers };
+    return {
+      ...this.#deps,
+      catalog,
+      caller,
+      schema,
+      readers: isBusy ? undefined : this.#deps.readers,
+    };
   }
 
   async #shared(

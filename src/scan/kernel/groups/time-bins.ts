@@ -4,6 +4,8 @@
  * Nanoseconds since 1970 do not fit a double. So times are counted from the start of a bin near by,
  * the base, which is exact up to 2^52. The bin of a row that is further away becomes the new base.
  * Bins are numbered from 1970 on. As they last a millisecond or more, their numbers are exact.
+ *
+ * Most runs are in the bin after that of the previous run, which is found by integers alone.
  */
 import { assert } from '../../../base/assert.ts';
 import { NO_INTS } from '../rows/column-view.ts';
@@ -21,6 +23,8 @@ type AddRun = (from: number, until: number) => void;
 export class TimeBins {
   readonly #nanos: bigint;
   readonly #size: number;
+  readonly #sizeLow: number;
+  readonly #sizeHigh: number;
   readonly #group: Int32Array;
   #ints: Int32Array = NO_INTS;
   #order: Int32Array = IN_PLACE;
@@ -28,6 +32,9 @@ export class TimeBins {
   #baseLow = 0;
   #baseHigh = 0;
   #hasBase = false;
+  /** The halves of the time at which the current bin ends. The high one may exceed 32 bits. */
+  #endLow = 0;
+  #endHigh = 0;
   /** The length of the previous run, which usually predicts the next. */
   #guess = 1;
 
@@ -36,6 +43,8 @@ export class TimeBins {
     assert(nanos >= BIN_NANOS_MIN && nanos <= BIN_NANOS_MAX, 'bins are of a size that is exact');
     this.#nanos = nanos;
     this.#size = Number(nanos);
+    this.#sizeLow = this.#size | 0;
+    this.#sizeHigh = Math.floor(this.#size / LIMB);
     this.#group = group;
   }
 
@@ -47,30 +56,44 @@ export class TimeBins {
     this.#order = order;
     this.#ints = reader.slabs.i32[reader.slabOf(slice)]!;
     this.#at = reader.timeByte(slice) >>> 2;
-    // The times of a table's slices are mostly near each other, so the base seldom changes.
-    if (!this.#hasBase || Math.abs(this.#since(from)) > EXACT_MAX) this.#rebase(from);
     for (let row = from; row < until; ) {
-      let since = this.#since(row);
-      if (since > EXACT_MAX) {
-        this.#rebase(row);
-        since = this.#since(row);
-      }
-      const bin = Math.floor(since / this.#size);
-      const end = this.#end(row, until, (bin + 1) * this.#size);
+      if (row > from) this.#nextBin();
+      if (row === from || !this.#isInBin(row)) this.#findBin(row);
+      const end = this.#end(row, until);
       this.#guess = end - row;
-      this.#setBin(bin);
       add(row, end);
       row = end;
     }
   }
 
-  #setBin(bin: number): void {
-    const since = bin * this.#size;
+  /** Moves to the bin that starts where the current one ends. */
+  #nextBin(): void {
+    const start = this.#endLow;
+    this.#group[1] = start;
+    this.#group[2] = this.#endHigh;
+    this.#endLow = (start + this.#sizeLow) | 0;
+    this.#endHigh += this.#sizeHigh + (this.#endLow >>> 0 < start >>> 0 ? 1 : 0);
+  }
+
+  /** Moves to the bin of the row. */
+  #findBin(row: number): void {
+    // The times of a table's slices are mostly near each other, so the base seldom changes.
+    if (!this.#hasBase || Math.abs(this.#since(row)) > EXACT_MAX) this.#rebase(row);
+    const since = Math.floor(this.#since(row) / this.#size) * this.#size;
     const sinceHigh = Math.floor(since / LIMB);
     const low = this.#baseLow + (since - sinceHigh * LIMB);
-    const carry = low >= LIMB ? 1 : 0;
-    this.#group[1] = low - carry * LIMB;
-    this.#group[2] = this.#baseHigh + sinceHigh + carry;
+    this.#endLow = low | 0;
+    this.#endHigh = this.#baseHigh + sinceHigh + (low >= LIMB ? 1 : 0);
+    this.#nextBin();
+  }
+
+  /** Whether the row is before the end of the current bin. */
+  #isInBin(row: number): boolean {
+    const at = this.#at + this.#order[row]! * 2;
+    const high = this.#ints[at + 1]!;
+    return high === this.#endHigh
+      ? this.#ints[at]! >>> 0 < this.#endLow >>> 0
+      : high < this.#endHigh;
   }
 
   /**
@@ -94,21 +117,21 @@ export class TimeBins {
     this.#hasBase = true;
   }
 
-  /** Returns the first row whose time is at or after the limit. The time of `row` is before it. */
-  #end(row: number, until: number, limit: number): number {
+  /** Returns the first row after the current bin, which contains `row`. */
+  #end(row: number, until: number): number {
     const guess = Math.min(row + this.#guess, until);
-    if (this.#since(guess - 1) < limit && (guess === until || this.#since(guess) >= limit)) {
+    if (this.#isInBin(guess - 1) && (guess === until || !this.#isInBin(guess))) {
       return guess;
     }
     let low = row + 1;
     let high = low;
-    for (let step = 1; high < until && this.#since(high) < limit; step *= 2) {
+    for (let step = 1; high < until && this.#isInBin(high); step *= 2) {
       low = high + 1;
       high = Math.min(high + step, until);
     }
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#since(middle) < limit) low = middle + 1;
+      if (this.#isInBin(middle)) low = middle + 1;
       else high = middle;
     }
     return low;

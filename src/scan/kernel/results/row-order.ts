@@ -54,7 +54,7 @@ function isInOrder(rows: number, order: readonly RowOrder[]): boolean {
   return true;
 }
 
-/** Counts the leading rows, at least one, whose integers or times are in strictly ascending order. */
+/** Counts the leading rows, at least one, whose integers or times ascend strictly. */
 function ascendingRows(rows: number, { column, descending }: RowOrder): number {
   if (column.kind !== 'bigint' || !column.allValid || descending) return 1;
   const { cells32 } = column;

@@ -22,7 +22,7 @@ export interface Accumulator {
   reserve(slots: number): void;
   /** Resets the slots from 0 up to, not including, `slots` to their state before the first row. */
   clear(slots: number): void;
-  /** Sets the slice whose rows are added next. Views are bound elsewhere, as they are shared. */
+  /** Sets the slice whose rows are added next. Views are bound separately, as they are shared. */
   bind?(rows: SliceRows): void;
   /** Adds rows of the bound slice. */
   add(runs: Runs): void;
@@ -60,7 +60,8 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
     const state: Record<string, Float64Array | Int32Array> = this.state;
     for (const name in state) {
       const old = state[name]!;
-      state[name] = old instanceof Int32Array ? extendedInts(old, slots) : extendedDoubles(old, slots);
+      state[name] =
+        old instanceof Int32Array ? extendedInts(old, slots) : extendedDoubles(old, slots);
     }
   }
 

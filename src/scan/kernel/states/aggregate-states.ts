@@ -3,7 +3,7 @@
  * of them. Aggregates share what they can: avg(x), sum(x) and stddev(x) read x through one view,
  * and the first two have one state.
  *
- * The first and the last row of a group are kept elsewhere, because they are found differently in
+ * The first and the last row of a group are not kept here, because they are found differently in
  * rows that are read (kernel-run.ts) and in groups that several kernels have made
  * (merged-groups.ts).
  */

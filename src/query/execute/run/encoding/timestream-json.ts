@@ -32,9 +32,9 @@ const POINT_VALUE = new Piece('","Value":');
 const STRUCT = new Piece('{"RowValue":{"Data":[');
 const STRUCT_END = new Piece(']}},');
 
-/** Bytes of a number or a time, with the JSON around it. */
+/** Bytes of a number or a time, with its enclosing JSON. */
 const DATUM_BYTES_MAX = SCALAR_TEXT.length + SCALAR_BYTES_MAX + SCALAR_TEXT_END.length;
-/** Bytes of the time of a point, with the JSON around it. */
+/** Bytes of the time of a point, with its enclosing JSON. */
 const POINT_BYTES_MAX = POINT.length + SCALAR_BYTES_MAX + POINT_VALUE.length;
 
 export const TIMESTREAM_JSON = jsonEncoder({
