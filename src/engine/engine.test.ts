@@ -193,6 +193,17 @@ describe('errors', () => {
     ]);
   });
 
+  test('after the first chunks do not look like the end of the result', async () => {
+    const stream = await engine.run(
+      `SELECT CASE WHEN i = 900000 THEN error('late') ELSE i END FROM range(1000000) t(i)`,
+    );
+    const readAll = async () => {
+      while ((await stream.next()) !== null);
+    };
+    await expect(readAll()).rejects.toMatchObject({ name: 'EngineError', kind: 'user' });
+    expect(await readRows(engine, 'SELECT 1')).toHaveLength(1);
+  });
+
   test('of the memory limit are clean, and the engine goes on', async () => {
     const error = await failure(readRows(engine, 'SELECT list(i) FROM range(30000000) t(i)'));
     expect(error.kind).toBe('out-of-memory');

@@ -11,7 +11,7 @@
 
 import duckdb from '@duckdb/node-bindings';
 import { assert, assertDefined } from '../base/assert.ts';
-import { interruptedError, type ThrownErrors, toEngineError } from './engine-error.ts';
+import { EngineError, interruptedError, type ThrownErrors, toEngineError } from './engine-error.ts';
 import { readVector } from './read-vector.ts';
 import type { VectorView } from './vector.ts';
 import { fromLogicalType, type VectorType } from './vector.ts';
@@ -54,6 +54,11 @@ interface QueryContext {
 }
 
 type Columns = readonly { readonly name: string; readonly type: VectorType }[];
+
+/** The binding has no access to the message of an error that occurs after the first chunks. */
+const FAILED_WHILE_STREAMING =
+  'The query failed after its first rows, probably on a value that cannot be computed. To see ' +
+  'the cause, run it with ORDER BY on all of its columns.';
 
 export class QueryStream implements ResultStream {
   columns: Columns = [];
@@ -103,7 +108,11 @@ export class QueryStream implements ResultStream {
   async #fetch(): Promise<duckdb.DataChunk | null> {
     const statement = assertDefined(this.#statement, 'a prepared statement');
     this.#result ??= await duckdb.execute_prepared_streaming(statement);
-    return duckdb.fetch_chunk(this.#result);
+    const result = this.#result;
+    const chunk = await duckdb.fetch_chunk(result);
+    // The binding reports a failure as the end of the rows. Only the result's type reveals it.
+    if (duckdb.result_return_type(result) !== duckdb.ResultType.INVALID) return chunk;
+    throw new EngineError('user', FAILED_WHILE_STREAMING);
   }
 
   interrupt(): void {
