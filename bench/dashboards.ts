@@ -33,6 +33,7 @@ import {
   measureQueries,
   measureThroughput,
 } from './lib/tsbs/measure.ts';
+import type { Query } from './lib/tsbs/queries.ts';
 import type { System } from './lib/tsbs/system.ts';
 import { Tessera } from './lib/tsbs/tessera.ts';
 
@@ -81,9 +82,10 @@ async function measureTessera(harness: Harness): Promise<[Measured, ...Measured[
   await harness.start(tessera);
   const ingest = await measureLoad(tessera, SCOPE);
   const hot: Measured = { name, version, ingest, ...(await measureWorkload(tessera)) };
+  const arrow = await measureArrow(tessera, 'tessera, Arrow');
   if (!IS_MAGNETIC) {
     await harness.stop();
-    return WITH_PEERS ? [hot, await measureLines(harness)] : [hot];
+    return WITH_PEERS ? [hot, arrow, await measureLines(harness)] : [hot, arrow];
   }
   await tessera.makeMagnetic();
   const magnetic: Measured = {
@@ -92,9 +94,25 @@ async function measureTessera(harness: Harness): Promise<[Measured, ...Measured[
     ...(await measureWorkload(tessera)),
     bytesPerValue: tessera.objectBytes() / (rowCount(SCOPE) * MEASURES.length),
   };
+  const magneticArrow = await measureArrow(tessera, 'tessera, magnetic, Arrow');
   const late = HAS_LATE_ROWS ? [await measureLate(tessera)] : [];
   await harness.stop();
-  return [hot, magnetic, ...late, ...(WITH_PEERS ? [await measureLines(harness)] : [])];
+  const lines = WITH_PEERS ? [await measureLines(harness)] : [];
+  return [hot, arrow, magnetic, magneticArrow, ...late, ...lines];
+}
+
+/** Fetches the query type with the largest result as Arrow instead of JSON. */
+async function measureArrow(tessera: Tessera, name: string): Promise<Measured> {
+  const client = {
+    execute: (query: Query) => tessera.executeArrow(query),
+    cpuSeconds: () => tessera.cpuSeconds(),
+  };
+  const queries = await measureQueries(client, {
+    scope: SCOPE,
+    runs: RUNS,
+    kinds: ['high-cpu-all'],
+  });
+  return { name, version: '', queries, cold: new Map(), throughput: [] };
 }
 
 /** Upserts one row per host every few hours, so that every tile has late rows. */

@@ -81,6 +81,12 @@ export function printComparison(comparison: Comparison): void {
       best(rate, 'most'),
     );
   }
+  for (const measured of hasPeers ? tessera.filter(({ name }) => name.endsWith('Arrow')) : []) {
+    for (const name of measured.queries.keys()) {
+      const value = queryRatio(comparison, { phase: 'queries', name }, 'median_ms', measured);
+      console.log(`${name}, ratio of ${measured.name}: ${ratioText(value)}`);
+    }
+  }
   for (const text of differences(comparison)) console.log(`≠ ${text}`);
   for (const { name, reason } of skipped) console.log(`skipped: ${name}: ${reason}`);
 }
@@ -162,11 +168,12 @@ function queryRatio(
   comparison: Comparison,
   key: QueryKey,
   figure: keyof QueryResult,
+  own = comparison.tessera[0],
 ): number | undefined {
   const { phase, name } = key;
   const right = comparison.peers.filter((measured) => isCorrect(comparison, measured, key));
   const of = (measured: Measured): number | undefined => measured[phase].get(name)?.result[figure];
-  return ratio(comparison.tessera[0], right, { of, end: 'least' });
+  return ratio(own, right, { of, end: 'least' });
 }
 
 /** The ratio of Tessera's figure to the best one of the other databases. */

@@ -12,6 +12,7 @@ import {
   spreadsheetLine,
   type TextRow,
 } from '../../src/formats/api.ts';
+import { queryFile } from '../server/request.ts';
 import type { ResultRows } from './rows.ts';
 
 const TEXT_FILES = {
@@ -20,7 +21,7 @@ const TEXT_FILES = {
   jsonl: { type: 'application/x-ndjson', extension: 'jsonl' },
 } as const;
 
-export type FileFormat = keyof typeof TEXT_FILES | 'xlsx' | 'parquet';
+export type FileFormat = keyof typeof TEXT_FILES | 'xlsx';
 type TextFormat = keyof typeof TEXT_FILES | 'tsv' | 'markdown';
 
 interface Lines {
@@ -53,24 +54,28 @@ function spreadsheetLines(columns: readonly ColumnHead[], separator: ',' | '\t')
 /** Rows are formatted in chunks of this size, so that a large file is never a single string. */
 const ROWS_PER_CHUNK = 10_000;
 
-/** Throws if the rows do not fit the format. The binary writers are loaded on first use. */
+/** Throws if the rows do not fit the format. The workbook writer is loaded on first use. */
 export async function downloadRows(
   rows: ResultRows,
   format: FileFormat,
   name: string,
 ): Promise<void> {
   if (format === 'xlsx') return saveFile(await workbookOf(rows), `${name}.xlsx`);
-  if (format === 'parquet') {
-    const { parquetOf } = await import('./parquet.ts');
-    const type = 'application/vnd.apache.parquet';
-    return saveFile(new Blob([parquetOf(rows)], { type }), `${name}.parquet`);
-  }
   const chunks: string[] = [];
   for (let from = 0; from === 0 || from < rows.length; from += ROWS_PER_CHUNK) {
     chunks.push(textOfRows(rows, format, { from, until: from + ROWS_PER_CHUNK }));
   }
   const { type, extension } = TEXT_FILES[format];
   saveFile(new Blob(chunks, { type: `${type};charset=utf-8` }), `${name}.${extension}`);
+}
+
+/** Runs the statement again, so that the file has all rows, however many the page has fetched. */
+export async function downloadResult(
+  sql: string,
+  format: 'arrow' | 'parquet',
+  name: string,
+): Promise<void> {
+  saveFile(await queryFile(sql, format), `${name}.${format === 'arrow' ? 'arrows' : format}`);
 }
 
 async function workbookOf(rows: ResultRows): Promise<Blob> {

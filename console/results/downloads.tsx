@@ -4,29 +4,38 @@ import { CopyButton } from '../copy.tsx';
 import { ErrorMessage } from '../error-message.tsx';
 import { closePopup, popup, togglePopup } from '../popup.ts';
 import { countText } from '../texts.ts';
-import { downloadRows, type FileFormat, textOfRows } from './download.ts';
+import { downloadResult, downloadRows, type FileFormat, textOfRows } from './download.ts';
 import type { ResultRows } from './rows.ts';
 
 /** Maximum number of rows copied to the clipboard. */
 const COPIED_MAX = 10_000;
 
+const WHOLE_RESULT = 'Runs the query again, and saves all of its rows';
+/** Matches statements that change data, which the server does not run for a download. */
+const CHANGE =
+  /^(?:\s|--.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(?:alter|comment|delete|undelete|undo|unload|update)\b/i;
+
+type Format = FileFormat | 'arrow' | 'parquet';
+
 /** `name` is the file name without its extension. */
-export function Downloads({ rows, name }: { rows: ResultRows; name: string }) {
+export function Downloads({ rows, sql, name }: { rows: ResultRows; sql: string; name: string }) {
+  const isRepeatable = !CHANGE.test(sql);
   const errorText = useSignal('');
   const isSaving = useSignal(false);
-  const save = async (format: FileFormat) => {
+  const save = async (format: Format) => {
     closePopup();
     errorText.value = '';
     isSaving.value = true;
     try {
-      await downloadRows(rows, format, name);
+      if (format === 'arrow' || format === 'parquet') await downloadResult(sql, format, name);
+      else await downloadRows(rows, format, name);
     } catch (error) {
       errorText.value = `The download failed: ${(error as Error).message}`;
     } finally {
       isSaving.value = false;
     }
   };
-  const button = (format: FileFormat, label: string, title?: string) => (
+  const button = (format: Format, label: string, title?: string) => (
     <button
       type="button"
       class="quiet"
@@ -45,7 +54,7 @@ export function Downloads({ rows, name }: { rows: ResultRows; name: string }) {
       <fieldset class="downloads" aria-label="Download the rows">
         {button('csv', 'CSV', 'Strings that begin like a formula get a leading apostrophe')}
         {button('xlsx', 'Excel')}
-        {button('parquet', 'Parquet')}
+        {isRepeatable && button('parquet', 'Parquet', WHOLE_RESULT)}
         <CopyButton
           label="Copy"
           title={`Copy as a Markdown table${first}`}
@@ -63,6 +72,7 @@ export function Downloads({ rows, name }: { rows: ResultRows; name: string }) {
         </button>
         {isOpen && (
           <div class="popup">
+            {isRepeatable && button('arrow', 'Arrow', WHOLE_RESULT)}
             {button('jsonl', 'JSON Lines')}
             {button('exact-csv', 'Exact CSV', 'For programs: formulas are not escaped')}
             <CopyButton

@@ -94,7 +94,7 @@ function Result({ run }: { run: Run }) {
           hasRows && (
             <>
               <Uses run={run} marks={marks} />
-              <Downloads rows={run.rows} name={titleOf(run.text)} />
+              <Downloads rows={run.rows} sql={run.expanded.sql} name={titleOf(run.text)} />
             </>
           )
         )}

@@ -6,7 +6,7 @@
  * from the response's Date header.
  */
 import { signal } from '@preact/signals';
-import { type AccessKey, type RequestBody, signatureHeaders } from './sign.ts';
+import { type AccessKey, type Endpoint, type RequestBody, signatureHeaders } from './sign.ts';
 
 /** An error response from the API. `name` is the API's error code. */
 export class ServiceFailure extends Error {
@@ -70,18 +70,38 @@ export async function callWith<T>(
   body: RequestBody,
   { signal: stop, key = accessKey.value }: CallOptions,
 ): Promise<T> {
-  const response = await send(operation, body, { key, stop });
+  const endpoint = { path: '', query: '', target: TARGET_PREFIX + operation };
+  const response = await send(endpoint, body, { key, stop });
   const payload = await response.json().catch(() => undefined);
   stop?.throwIfAborted();
   if (response.ok && payload === undefined) {
     throw new NoResponse('The connection was lost before the response was complete.');
   }
   if (response.ok) return payload as T;
+  throw failureOf(response, payload, key);
+}
+
+/** Runs a read-only statement, and returns its whole result as a file. Throws like call(). */
+export async function queryFile(sql: string, format: 'arrow' | 'parquet'): Promise<Blob> {
+  const key = accessKey.value;
+  const endpoint = { path: 'v1/query', query: `format=${format}` };
+  const response = await send(endpoint, sql, { key, stop: undefined });
+  if (!response.ok) throw failureOf(response, await response.json().catch(() => undefined), key);
+  return await response.blob().catch(() => {
+    throw new NoResponse('The query failed, or the connection was lost, before the last row.');
+  });
+}
+
+function failureOf(
+  response: Response,
+  payload: Readonly<Record<string, string>> | undefined,
+  key: AccessKey | undefined,
+): ServiceFailure {
   const { __type: type = `Status ${response.status}`, message, Message } = payload ?? {};
   const name = String(type).split('#').at(-1) ?? '';
   const failure = new ServiceFailure(name, message ?? Message ?? '');
   if (isKeyError(failure) && key && key === accessKey.value) isKeyRejected.value = true;
-  throw failure;
+  return failure;
 }
 
 /** Calls a create operation, and ignores the error if the resource already exists. */
@@ -97,27 +117,29 @@ interface Sending {
   readonly stop: AbortSignal | undefined;
 }
 
-async function send(operation: string, body: RequestBody, sending: Sending): Promise<Response> {
-  const first = await post(operation, body, sending);
+async function send(endpoint: Endpoint, body: RequestBody, sending: Sending): Promise<Response> {
+  const first = await post(endpoint, body, sending);
   const serverMs = Date.parse(first.headers.get('Date') ?? '');
   const offsetMs = Number.isNaN(serverMs) ? 0 : serverMs - Date.now();
   const isSkewed = Math.abs(offsetMs - clockOffsetMs) > SKEW_MS_MIN;
   if (first.ok || !isSkewed) return first;
   clockOffsetMs = offsetMs;
-  return await post(operation, body, sending);
+  return await post(endpoint, body, sending);
 }
 
 async function post(
-  operation: string,
+  endpoint: Endpoint,
   body: RequestBody,
   { key, stop }: Sending,
 ): Promise<Response> {
-  const target = TARGET_PREFIX + operation;
+  const url = new URL(endpoint.path, api());
+  url.search = endpoint.query;
   const atMs = Date.now() + clockOffsetMs;
-  const signed = key && signatureHeaders(key, { target, body, host: api().host, atMs });
-  const headers = { 'Content-Type': 'application/x-amz-json-1.0', ...signed };
+  const signed = key && signatureHeaders(key, { ...endpoint, body, host: url.host, atMs });
+  const type = endpoint.target === undefined ? 'application/sql' : 'application/x-amz-json-1.0';
+  const headers = { 'Content-Type': type, ...signed };
   try {
-    const response = await fetch(api(), {
+    const response = await fetch(url, {
       method: 'POST',
       headers,
       body,

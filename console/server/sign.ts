@@ -14,26 +14,36 @@ export interface AccessKey {
 
 export type RequestBody = string | Uint8Array<ArrayBuffer>;
 
-export interface RequestToSign {
-  readonly target: string;
+/** The destination of a POST request. */
+export interface Endpoint {
+  /** Relative to the API's URL. */
+  readonly path: string;
+  /** The query string, in canonical form. */
+  readonly query: string;
+  /** The operation, for a call of the Timestream API. */
+  readonly target?: string;
+}
+
+export interface RequestToSign extends Endpoint {
   readonly body: RequestBody;
   /** The value of the Host header that the browser sends. */
   readonly host: string;
   readonly atMs: number;
 }
 
-const SIGNED = 'host;x-amz-date;x-amz-target';
-
 /** Returns the headers that authenticate the request with the key. */
 export function signatureHeaders(
   key: AccessKey,
-  { target, body, host, atMs }: RequestToSign,
+  { path, query, target, body, host, atMs }: RequestToSign,
 ): Readonly<Record<string, string>> {
   const stamp = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   const scope = [stamp.slice(0, 8), key.region, 'timestream', 'aws4_request'];
-  const headers = `host:${host}\nx-amz-date:${stamp}\nx-amz-target:${target}\n`;
-  // The signed path is always `/`, because a proxy strips any prefix that it serves the API under.
-  const request = `POST\n/\n\n${headers}\n${SIGNED}\n${digest(body)}`;
+  const own = { 'x-amz-date': stamp, ...(target && { 'x-amz-target': target }) };
+  const signed = Object.entries({ host, ...own });
+  const names = signed.map(([name]) => name).join(';');
+  const headers = signed.map(([name, value]) => `${name}:${value}\n`).join('');
+  // The signed path has no prefix, because a proxy strips any that it serves the API under.
+  const request = `POST\n/${path}\n${query}\n${headers}\n${names}\n${digest(body)}`;
   const text = `AWS4-HMAC-SHA256\n${stamp}\n${scope.join('/')}\n${digest(request)}`;
   const signingKey = scope.reduce(
     (derived, part) => hmac(sha256, derived, utf8ToBytes(part)),
@@ -42,11 +52,10 @@ export function signatureHeaders(
   const signature = bytesToHex(hmac(sha256, signingKey, utf8ToBytes(text)));
   const credential = `${key.id}/${scope.join('/')}`;
   return {
-    'X-Amz-Date': stamp,
-    'X-Amz-Target': target,
+    ...own,
     Authorization:
       `AWS4-HMAC-SHA256 Credential=${credential}, ` +
-      `SignedHeaders=${SIGNED}, Signature=${signature}`,
+      `SignedHeaders=${names}, Signature=${signature}`,
   };
 }
 

@@ -123,11 +123,14 @@ export interface ImportFlags extends EndpointFlags {
   readonly rejected?: string;
 }
 
+/** Arrow can be exported, but not imported. */
+export type ExportKind = FileKind | 'arrow';
+
 export interface ExportFlags extends EndpointFlags {
   readonly database?: string;
   readonly table?: string;
   readonly to: string;
-  readonly format: FileKind;
+  readonly format: ExportKind;
   readonly gzip?: boolean;
   readonly from?: string;
   readonly until?: string;

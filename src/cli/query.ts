@@ -39,7 +39,7 @@ async function writeParquet(sql: string, flags: QueryFlags): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-query-'));
   try {
     const path = join(directory, 'rows.parquet');
-    const rows = { client: queryClient(server), sql, path, kind: 'parquet' } as const;
+    const rows = { client: queryClient(server), server, sql, path, kind: 'parquet' } as const;
     await exportFile({ ...rows, isCompressed: false, mapping: undefined, onRows: () => {} });
     await pipeline(createReadStream(path), process.stdout);
   } catch (error) {

@@ -161,7 +161,7 @@ export function addExport(program: Command): void {
       choice(
         '--format <format>',
         'file format; values are exact, and spreadsheet formulas are not escaped',
-        FILE_KINDS,
+        [...FILE_KINDS, 'arrow'],
       ).default('csv'),
     )
     .option('--gzip', 'gzip the files; Parquet is always compressed')

@@ -1,5 +1,6 @@
 /** The public API of the file format readers and writers. Readers accept bytes from any source. */
 
+export { ArrowReader } from './arrow-reader.ts';
 export type { BuiltRecord } from './built-record.ts';
 export { encodingByName } from './code-page.ts';
 export {

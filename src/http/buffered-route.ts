@@ -90,7 +90,7 @@ async function serve(route: BufferedRoute, exchange: Exchange): Promise<HttpPage
   }
 }
 
-function headOf({ request }: Exchange): RequestHead {
+export function headOf({ request }: Exchange): RequestHead {
   const { method = 'GET', url = '/' } = request;
   const headers = request.headers as RequestHead['headers'];
   const { address, scheme } = originOf(request, '');

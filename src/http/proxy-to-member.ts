@@ -15,6 +15,8 @@ export interface MemberResponse {
   /** Alternating names and values, as sent by the member. */
   readonly headers: readonly string[];
   readonly body: Uint8Array;
+  /** Replaces `body` if the response is streamed. The caller must read or destroy it. */
+  readonly stream?: IncomingMessage;
 }
 
 /**
@@ -33,6 +35,8 @@ export interface MemberCall {
   readonly outgoing: Outgoing;
   /** Whether the request may reuse a keep-alive connection. */
   readonly use: 'kept' | 'single';
+  /** Whether a response with status 200 is returned as a stream, instead of being buffered. */
+  readonly isStreamed?: boolean;
 }
 
 const HOP_BY_HOP_HEADERS = new Set([
@@ -49,7 +53,7 @@ const HOP_BY_HOP_HEADERS = new Set([
 export function proxyToMember(
   url: string,
   incoming: HttpRequest,
-  { body, outgoing, use }: MemberCall,
+  { body, outgoing, use, isStreamed }: MemberCall,
 ): ProxiedRequest {
   const { method, url: path, rawHeaders, headers: byName } = incoming;
   const headers = endToEnd(rawHeaders);
@@ -77,6 +81,10 @@ export function proxyToMember(
     sent.on('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('error', fail);
+      if (isStreamed && response.statusCode === 200) {
+        resolve({ ...responseOf(response, new Uint8Array()), stream: response });
+        return;
+      }
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.on('end', () => {
         resolve(responseOf(response, Buffer.concat(chunks)));

@@ -25,6 +25,7 @@ const ENDPOINTS: Endpoints = {
   proxy: handler('proxy'),
   monitoring: at('GET', '/health'),
   console: at('GET', '/'),
+  results: [],
   protocols: at('POST', '/write'),
   iceberg: at('GET', '/v1/namespaces/{database}'),
   cluster: at('POST', '/member/fragments'),

@@ -27,6 +27,8 @@ export interface Endpoints {
   readonly console: readonly BufferedRoute[];
   /** InfluxDB (/write, /query, /ping…), Prometheus (/api/v1/…) and Trino (/v1/statement…). */
   readonly protocols: readonly BufferedRoute[];
+  /** /v1/query, which streams results as Arrow or Parquet. */
+  readonly results: readonly Route[];
   /** /v1/config, /v1/namespaces and the other paths of the Iceberg REST catalog. */
   readonly iceberg: readonly BufferedRoute[];
   /** /member/…, which only other members call. Empty for a single server. */
@@ -56,6 +58,7 @@ export function memberRouteTable(
     { when: isTimestreamCall, handler: timestream },
     ...buffered(endpoints.cluster),
     ...buffered(endpoints.protocols),
+    ...endpoints.results,
     ...buffered(endpoints.monitoring),
     ...buffered(endpoints.iceberg),
     ...buffered(endpoints.console),

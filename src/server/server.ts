@@ -44,6 +44,7 @@ import {
 } from './member.ts';
 import { nodeDeps } from './node-platform.ts';
 import { RequestThreads } from './request-threads/request-threads.ts';
+import { resultAccess } from './result-access.ts';
 import { memberRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 import type { Storage } from './storage.ts';
@@ -128,6 +129,7 @@ async function listenOnHttp(
     monitoring: operateRoutes({ readiness, registry, clock: systemClock, version: VERSION }),
     console: consoleRoutes(),
     protocols: protocols.routes,
+    results: protocols.resultRoutes(resultAccess(config, callers, serves, guard)),
     iceberg: tables.catalog.routes,
     cluster: memberRoutes,
     manualClock: clock instanceof ManualClock ? clockRoutes({ clock, inMemory, server }) : [],

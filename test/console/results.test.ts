@@ -149,6 +149,9 @@ test('downloads and copies keep strings from becoming formulas in a spreadsheet'
   expect(String(await download('CSV'))).toBe("'@s,n\n'=1+1,-2.5\n");
   await button('More formats').click();
   expect(String(await download('Exact CSV'))).toBe('@s,n\n=1+1,-2.5\n');
+  expect(String(await download('Parquet'))).toMatch(/^PAR1.*@s.*PAR1$/s);
+  await button('More formats').click();
+  expect(String(await download('Arrow'))).toContain('=1+1');
   const [sheet] = await readWorkbook(Uint8Array.from(await download('Excel')).buffer);
   expect(sheet?.data).toEqual([
     ['@s', 'n'],

@@ -49,6 +49,8 @@ export interface QueryRuns {
   readonly kindMsMax?: number;
 }
 
+type Queried = Pick<System, 'execute' | 'cpuSeconds'>;
+
 export async function measureLoad(system: System, scope: DataScope): Promise<IngestResult> {
   const cpuBefore = system.cpuSeconds();
   const seconds = await system.load(cpuRows(scope));
@@ -58,7 +60,7 @@ export async function measureLoad(system: System, scope: DataScope): Promise<Ing
 }
 
 export async function measureQueries(
-  system: System,
+  system: Queried,
   { scope, runs, kinds, kindMsMax = Number.POSITIVE_INFINITY }: QueryRuns,
 ): Promise<ReadonlyMap<string, QueryTypeResult>> {
   const resultsByType = new Map<string, QueryTypeResult>();
@@ -77,7 +79,7 @@ export async function measureQueries(
   return resultsByType;
 }
 
-async function warmUp(system: System, queries: readonly Query[], msMax: number): Promise<void> {
+async function warmUp(system: Queried, queries: readonly Query[], msMax: number): Promise<void> {
   const untilMs = performance.now() + Math.min(WARM_MS_MIN, msMax);
   do {
     await executeAll(system, queries, msMax);
@@ -86,7 +88,7 @@ async function warmUp(system: System, queries: readonly Query[], msMax: number):
 
 /** Runs the queries sequentially and stops after `msMax`. */
 export async function executeAll(
-  system: System,
+  system: Queried,
   queries: readonly Query[],
   msMax: number,
 ): Promise<readonly TimedDigest[]> {

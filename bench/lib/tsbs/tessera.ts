@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { queryArrow } from '../arrow-client.ts';
 import { directoryBytes } from '../directory-size.ts';
 import { Connection } from '../load.ts';
 import { sendInBatches } from '../send-in-batches.ts';
@@ -195,6 +196,18 @@ export class Tessera implements System {
   async execute(query: Query): Promise<TimedDigest> {
     const { ms, columns, rows } = await this.executeSql(sqlOf(query, DIALECT));
     return { ms, digest: digestOf(columns, rows) };
+  }
+
+  /** Like `execute`, but fetches the result as Arrow. The time includes decoding it into columns. */
+  async executeArrow(query: Query): Promise<TimedDigest> {
+    const sql = sqlOf(query, DIALECT);
+    const startMs = performance.now();
+    const { names, batches } = await queryArrow(this.#running.target, sql);
+    const ms = performance.now() - startMs;
+    const rows = batches.flatMap((vectors) =>
+      Array.from({ length: vectors[0]?.length ?? 0 }, (_, row) => vectors.map((each) => each[row])),
+    );
+    return { ms, digest: digestOf(names, rows) };
   }
 
   async executeSql(QueryString: string): Promise<TimedRows> {

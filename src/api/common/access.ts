@@ -29,17 +29,21 @@ export interface AccessOptions {
   readonly region: string;
   /** Absent for protocols that take only secrets. */
   readonly signatures?: Signatures;
+  /** The operation under which rejected keys are logged. The default is WriteRecords. */
+  readonly operation?: string;
 }
 
-/** Checks requests that are signed with SigV4. Both functions throw ServiceError. */
+/** Checks requests that are signed with SigV4. All functions throw ServiceError. */
 interface Signatures {
   /**
    * The access key in an Authorization header. It must be parsed exactly as `verify` parses it, or
    * a request could be verified with one key and then act as another.
    */
   keyOf(authorization: string): string;
-  /** Verifies the signature of a request, without its body. */
-  verify(head: RequestHead): void;
+  /** Checks that the signature is well-formed and names an access key that exists. */
+  checkKey?(head: RequestHead): void;
+  /** Verifies the signature of a request, and the hash of its body if that is given. */
+  verify(head: RequestHead, body?: Uint8Array): void;
 }
 
 export class Access {
@@ -50,19 +54,17 @@ export class Access {
   }
 
   /** Throws ThrottlingException for a client that has sent many wrong secrets. */
-  allows(head: RequestHead): boolean {
+  allows(head: RequestHead, body?: Uint8Array): boolean {
     const { secretOf, guard, signatures } = this.#options;
     if (secretOf === undefined) return true;
     const signer = this.#signerOf(head);
     if (signer !== undefined) {
-      const check = () => signatures?.verify(head);
-      if (guard === undefined) check();
-      else guard.watch(claimOf(head, signer), check);
+      this.#watch(head, signer, () => signatures?.verify(head, body));
       return true;
     }
     const presented = presentedBy(head);
     if (presented === undefined) return false;
-    const claim = claimOf(head, presented.id);
+    const claim = this.#claimOf(head, presented.id);
     guard?.admit(claim);
     const secret = secretOf(presented.id);
     // Compare a secret even for an unknown id, so that rejection takes the same time.
@@ -70,6 +72,24 @@ export class Access {
     if (isSame && secret !== undefined) return true;
     guard?.refused(claim, 'unauthorized access');
     return false;
+  }
+
+  /**
+   * Whether the body of a request is worth reading. A signature covers the body, so this checks
+   * only its access key, and `allows` must be called afterwards.
+   */
+  admits(head: RequestHead): boolean {
+    const { secretOf, signatures } = this.#options;
+    const signer = secretOf && this.#signerOf(head);
+    if (signer === undefined) return this.allows(head);
+    this.#watch(head, signer, () => signatures?.checkKey?.(head));
+    return true;
+  }
+
+  /** Whether the key of an authenticated request has since been deleted or deactivated. */
+  isRevoked(head: RequestHead): boolean {
+    const { secretOf } = this.#options;
+    return secretOf !== undefined && secretOf(this.#idIn(head) ?? '') === undefined;
   }
 
   /** Whether the account of a valid key belongs to another cell. */
@@ -86,6 +106,17 @@ export class Access {
     return callerOf(accessKeyId, { region, address, scheme });
   }
 
+  #watch(head: RequestHead, signer: string, check: () => void): void {
+    const { guard } = this.#options;
+    if (guard === undefined) check();
+    else guard.watch(this.#claimOf(head, signer), check);
+  }
+
+  #claimOf({ address = '', headers }: RequestHead, accessKeyId: string): Claim {
+    const { operation = 'WriteRecords' } = this.#options;
+    return { operation, accessKeyId, address, forwardedFor: headers['x-forwarded-for'] };
+  }
+
   #idIn(head: RequestHead): string | undefined {
     return this.#signerOf(head) ?? presentedBy(head)?.id;
   }
@@ -96,11 +127,6 @@ export class Access {
     if (!header.startsWith('AWS4-HMAC-SHA256 ')) return undefined;
     return this.#options.signatures?.keyOf(header);
   }
-}
-
-function claimOf({ address = '', headers }: RequestHead, accessKeyId: string): Claim {
-  const forwardedFor = headers['x-forwarded-for'];
-  return { operation: 'WriteRecords', accessKeyId, address, forwardedFor };
 }
 
 function presentedBy({ headers, query }: RequestHead): Presented | undefined {

@@ -4,16 +4,18 @@ import type { Catalog } from '../../catalog/api.ts';
 import { type Clock, systemClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
 import type { BufferedRoute } from '../../http/buffered-route.ts';
+import type { Route } from '../../http/route.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import { influxEndpoints } from '../influx/endpoints.ts';
 import { pingAndQueryRoutes } from '../influx/ping-and-query.ts';
 import { prometheusEndpoints } from '../prometheus/endpoints.ts';
+import { resultRoutes } from '../results/endpoint.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';
 import { BatchPool } from './batch.ts';
 import type { EndpointMetrics } from './metrics.ts';
-import { type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
+import { type EndpointContext, type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
 import { TableMaker } from './table-maker.ts';
 import { WriteQueues } from './write-queues.ts';
 
@@ -29,16 +31,23 @@ export interface OpenOptions {
 
 export class ProtocolEndpoints {
   readonly routes: readonly BufferedRoute[];
+  readonly #deps: EndpointContext;
   #forAccount: ((accountId: string) => EndpointDeps) | undefined;
 
   constructor(options: { readonly access: Access; readonly metrics: EndpointMetrics }) {
     const deps = { ...options, forAccount: (id: string) => this.#forAccount?.(id) };
+    this.#deps = deps;
     const endpoints = [...influxEndpoints(), ...prometheusEndpoints()];
     this.routes = [
       ...endpoints.map((endpoint) => endpointRoute(endpoint, deps)),
       ...pingAndQueryRoutes(deps),
       ...trinoRoutes(deps),
     ];
+  }
+
+  /** Returns the routes that stream results. Their `access` accepts signatures as well. */
+  resultRoutes(access: Access): readonly Route[] {
+    return resultRoutes({ ...this.#deps, access });
   }
 
   /** Starts accepting writes. Until then, requests get 503. */

@@ -205,3 +205,37 @@ describe('a gateway', () => {
     expect(asked).toEqual(['a']);
   });
 });
+
+describe('a gateway that relays a streamed result', () => {
+  /** Resolves when the client has the first bytes of a response that the member has not ended. */
+  async function begin() {
+    const replies: ServerResponse[] = [];
+    const { url } = await newCluster(breaks, (_, reply) => {
+      replies.push(reply);
+      reply.write('first');
+    });
+    const response = await fetch(`${url}/v1/query`, { method: 'POST', body: 'SELECT 1' });
+    const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+    expect((await reader.read()).value).toBe('first');
+    return { reader, reply: replies[0]! };
+  }
+
+  it('passes on each page as it arrives', async () => {
+    const { reader, reply } = await begin();
+    reply.end('last');
+    expect((await reader.read()).value).toBe('last');
+    expect((await reader.read()).done).toBe(true);
+  });
+
+  it('breaks the connection if the member does', async () => {
+    const { reader, reply } = await begin();
+    reply.destroy();
+    await expect(reader.read()).rejects.toThrow();
+  });
+
+  it('disconnects from the member if the client leaves', async () => {
+    const { reader, reply } = await begin();
+    await Promise.all([once(reply, 'close'), reader.cancel()]);
+    expect(reply.writableEnded).toBe(false);
+  });
+});

@@ -8,6 +8,8 @@
  *
  * A client that disconnects and retries is routed to the member that is still running its query.
  *
+ * Arrow and Parquet results are relayed as they arrive, and are not retried once they have begun.
+ *
  * A gateway does no authentication or authorization. It has neither keys nor policies; members
  * verify signatures.
  */
@@ -27,8 +29,11 @@ import type { HttpRequest } from '../../http/messages.ts';
 import type { GatewayMetrics } from '../../http/metrics.ts';
 import { type MemberResponse, type Outcome, proxyToMember } from '../../http/proxy-to-member.ts';
 import { readBody } from '../../http/read-body.ts';
+import { pathOf } from '../../http/request-info.ts';
 import { unknownOperation } from '../../http/respond.ts';
 import type { RouteHandler } from '../../http/route.ts';
+import { RESULTS_PATH } from '../results/result-request.ts';
+import { relay } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
 
 export interface GatewayOptions {
@@ -77,7 +82,9 @@ export class Gateway implements RouteHandler {
     try {
       const proxied = await this.forward({ request, body: body.raw, signal: cancellation.signal });
       exchange.closeIfDraining();
-      response.writeHead(proxied.status, proxied.reason, [...proxied.headers]).end(proxied.body);
+      response.writeHead(proxied.status, proxied.reason, [...proxied.headers]);
+      if (proxied.stream === undefined) response.end(proxied.body);
+      else await relay(proxied.stream, exchange, cancellation.signal);
     } finally {
       cancellation.end();
       body.release();
@@ -142,7 +149,8 @@ export class Gateway implements RouteHandler {
     // The member may be closing a keep-alive connection right now, which would leave it unknown
     // whether the request was received.
     const use = isRetryable ? 'kept' : 'single';
-    const { outcome, hangUp } = proxyToMember(member.url, request, { body, outgoing, use });
+    const call = { body, outgoing, use, isStreamed: pathOf(request) === RESULTS_PATH } as const;
+    const { outcome, hangUp } = proxyToMember(member.url, request, call);
     let isSilent = false;
     const giveUp = (): void => {
       isSilent = true;
@@ -155,7 +163,9 @@ export class Gateway implements RouteHandler {
     const found = await outcome;
     signal.removeEventListener('abort', hangUp);
     cancel();
-    end();
+    // A stream is broken off, too, if its member becomes silent.
+    if (typeof found === 'object' && found.stream) found.stream.once('close', end);
+    else end();
     const result = isSilent && found === 'broken' ? 'silent' : found;
     if (!signal.aborted) metrics.requested.inc({ outcome: nameOf(result) });
     return result;

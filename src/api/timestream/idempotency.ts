@@ -14,10 +14,10 @@ const NO_BODY = new Uint8Array();
 const TARGET = /^Timestream_\d+\.(\w+)$/;
 /**
  * The InfluxDB and Prometheus paths are idempotent: duplicate rows are harmless, and a database is
- * created only once. The Trino path only plans a statement.
+ * created only once. The Trino path only plans a statement, and /v1/query is read-only.
  */
 const OTHER_PATHS =
-  /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/statement)(\?|$)/;
+  /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/(statement|query))(\?|$)/;
 
 const UPDATE = /\bUPDATE\b/i;
 const CLIENT_TOKEN = /"ClientToken"/;

@@ -8,6 +8,13 @@ export const QUERY_STRING_BYTES_MAX = 262_144;
 export const QUERY_ROWS_PER_PAGE_MAX = 1000;
 /** JSON of one page of a result. A page may have fewer rows than MaxRows because of it. @public */
 export const QUERY_PAGE_BYTES_MAX = 1024 * 1024;
+/** Uncompressed values in one row group of a Parquet result, which is built in memory. @public */
+export const PARQUET_PAGE_BYTES_MAX = 8 * 1024 * 1024;
+/**
+ * Row groups times columns of a Parquet result, which the server keeps in memory for the file's
+ * footer. With 20 columns, that is about 40 GB of values. @public
+ */
+export const PARQUET_RESULT_CHUNKS_MAX = 100_000;
 /** Interval at which queries with QueryInsights are accepted in an account and region. @public */
 export const QUERY_INSIGHTS_INTERVAL_MS = 1000;
 /**

@@ -54,6 +54,11 @@ export const WRITES_BEGUN_MAX = 256;
  * only cancel, or show progress, between responses. @public
  */
 export const TRINO_CALL_WAIT_MS_MAX = 1000;
+/**
+ * Time for which a client may read nothing of an Arrow or Parquet result before it is disconnected
+ * and its query is cancelled. @public
+ */
+export const RESULT_SILENCE_MS_MAX = 60_000;
 /** Concurrent S3 requests, at about 200 KB each. @public */
 export const BUCKET_REQUESTS_BEGUN_MAX = 512;
 

@@ -1,21 +1,25 @@
-/** Writes a query result to one file. The file has a `.part` suffix until it is complete. */
+/**
+ * Writes a query result to one file. The file has a `.part` suffix until it is complete. Arrow and
+ * Parquet come from the server where possible; other files are built from pages of JSON.
+ */
 import { createWriteStream } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { paginateQuery, type TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
+import { paginateQuery } from '@aws-sdk/client-timestream-query';
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import { readRows } from '../../engine/api.ts';
-import {
-  type ColumnHead,
-  distinctNames,
-  type FileKind,
-  type Mapping,
-  type TextRow,
-} from '../../formats/api.ts';
+import { type ColumnHead, distinctNames, type Mapping, type TextRow } from '../../formats/api.ts';
 import { datumText, typeName } from '../datum.ts';
+import type { ExportKind } from '../flags.ts';
+import {
+  type Download,
+  downloadArrow,
+  downloadParquet,
+  type WrittenFile,
+} from './download-file.ts';
 import { withEngine } from './local-engine.ts';
 import {
   csvWriter,
@@ -25,25 +29,26 @@ import {
   stagingWriter,
 } from './row-writers.ts';
 
-export interface ExportedRows {
-  readonly client: TimestreamQueryClient;
-  readonly sql: string;
+export interface ExportedRows extends Download {
   readonly path: string;
-  readonly kind: FileKind;
-  readonly isCompressed: boolean;
+  readonly kind: ExportKind;
   /** Line protocol needs it. */
   readonly mapping: Mapping | undefined;
-  readonly onRows: (rows: number) => void;
-}
-
-export interface WrittenFile {
-  readonly rows: number;
-  readonly columns: readonly ColumnHead[];
 }
 
 export async function exportFile(options: ExportedRows): Promise<WrittenFile> {
-  const { path, kind, isCompressed } = options;
+  const { path, kind } = options;
   const part = `${path}.part`;
+  let downloaded: WrittenFile | undefined;
+  if (kind === 'arrow') downloaded = await downloadArrow(options, part);
+  if (kind === 'parquet') downloaded = await downloadParquet(options, part);
+  if (downloaded === undefined) return await convertPages(options, part);
+  await rename(part, path);
+  return downloaded;
+}
+
+async function convertPages(options: ExportedRows, part: string): Promise<WrittenFile> {
+  const { path, kind, isCompressed } = options;
   const written = { rows: 0, columns: [] as readonly ColumnHead[] };
   const text = Readable.from(linesOf(options, written));
   await (isCompressed
@@ -51,7 +56,7 @@ export async function exportFile(options: ExportedRows): Promise<WrittenFile> {
     : pipeline(text, createWriteStream(part)));
   if (kind === 'parquet') await toParquet(part, path, written.columns);
   else await rename(part, path);
-  return written;
+  return { rows: written.rows, names: written.columns.map(({ name }) => name) };
 }
 
 /** The text of the file, a page of the result at a time. */

@@ -13,6 +13,7 @@ import type { FileKind, Mapping } from '../../formats/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
+import type { ExportKind } from '../flags.ts';
 
 export interface ExportedFile {
   readonly name: string;
@@ -37,7 +38,7 @@ export interface ExportManifest {
   readonly version: 1;
   /** The query. It must be the same for an export to resume. */
   readonly query: string;
-  readonly kind: FileKind;
+  readonly kind: ExportKind;
   readonly isCompressed: boolean;
   /** In the order of the files; known when the first one is complete. */
   readonly columns?: readonly string[];
@@ -66,9 +67,11 @@ export function readManifest(directory: string): ExportManifest | undefined {
   throw new CommandError(EXIT.failed, `${path} was written by a newer version of this program.`);
 }
 
+export type ImportableManifest = ExportManifest & { readonly kind: FileKind };
+
 export interface ExportedFiles {
   readonly paths: readonly string[];
-  readonly manifest: ExportManifest | undefined;
+  readonly manifest: ImportableManifest | undefined;
 }
 
 export function isDirectory(path: string): boolean {
@@ -105,6 +108,12 @@ export function findExported(paths: readonly string[]): ExportedFiles {
     manifests.add(manifest);
     return manifest.files.filter(({ rows }) => rows !== 0).map(({ name }) => join(path, name));
   });
-  const [first] = manifests;
+  const [first] = [...manifests].map((manifest) => manifest && importable(manifest));
   return { paths: files, manifest: manifests.size === 1 ? first : undefined };
+}
+
+function importable(manifest: ExportManifest): ImportableManifest {
+  const { kind } = manifest;
+  if (kind !== 'arrow') return { ...manifest, kind };
+  throw new CommandError(EXIT.failed, 'Arrow cannot be imported; export with --format parquet.');
 }

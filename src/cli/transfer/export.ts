@@ -16,7 +16,6 @@ import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { quotedName } from '../../base/sql-quotes.ts';
 import {
   distinctNames,
-  type FileKind,
   type Mapping,
   type MeasureColumn,
   readTime,
@@ -25,7 +24,7 @@ import {
 import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { exitWith } from '../exit.ts';
 import { explainFailure, isConnectionError } from '../explain-failure.ts';
-import type { ExportFlags } from '../flags.ts';
+import type { ExportFlags, ExportKind } from '../flags.ts';
 import { exportFile } from './export-file.ts';
 import {
   type ExportedFile,
@@ -40,7 +39,8 @@ import { CONNECTIONS_MAX, usage, wholeNumber } from './import-flags.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { findTable, tableShape } from './target-table.ts';
 
-const EXTENSIONS: Readonly<Record<FileKind, string>> = {
+const EXTENSIONS: Readonly<Record<ExportKind, string>> = {
+  arrow: 'arrows',
   csv: 'csv',
   json: 'jsonl',
   lines: 'lp',
@@ -53,8 +53,9 @@ const TRANSIENT = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout)/;
 
 interface ExportJob {
   readonly client: TimestreamQueryClient;
+  readonly server: ServerAddress;
   readonly directory: string;
-  readonly kind: FileKind;
+  readonly kind: ExportKind;
   readonly isCompressed: boolean;
 }
 
@@ -77,7 +78,7 @@ export async function writeFiles(
   const kind = flags.format;
   const isCompressed = flags.gzip === true;
   if (isCompressed && kind === 'parquet') throw usage('Parquet is compressed without --gzip');
-  const job = { client: queryClient(server), directory: flags.to, kind, isCompressed };
+  const job = { client: queryClient(server), server, directory: flags.to, kind, isCompressed };
   mkdirSync(job.directory, { recursive: true });
   const manifest = await startOrResume(job, sql, flags);
   await exportSlices(manifest, { ...job, connections });
@@ -201,9 +202,9 @@ async function exportSlices(
   const connection = async () => {
     for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) {
       const { name } = file;
-      const { rows, columns } = await exportSlice(file, { begun, job, progress });
+      const { rows, names } = await exportSlice(file, { begun, job, progress });
       const files = manifest.files.map((each) => (each.name === name ? { ...each, rows } : each));
-      manifest = { ...manifest, columns: distinctNames(columns.map((each) => each.name)), files };
+      manifest = { ...manifest, columns: distinctNames(names), files };
       saveManifest(job.directory, manifest);
     }
   };

@@ -23,7 +23,7 @@ import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
 import { printIgnored } from './describe-layout.ts';
-import { type ExportManifest, findExported, isDirectory } from './export-manifest.ts';
+import { findExported, type ImportableManifest, isDirectory } from './export-manifest.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import {
   type ImportJob,
@@ -135,7 +135,7 @@ export async function storeFiles(
 async function openAll(
   paths: readonly string[],
   flags: ImportFlags,
-  manifest: ExportManifest | undefined,
+  manifest: ImportableManifest | undefined,
 ): Promise<readonly SourceFile[]> {
   const hints = sourceHints(flags);
   const opened: SourceFile[] = [];
@@ -168,7 +168,7 @@ async function create(
   return await findTable(client, target);
 }
 
-function targetOf(flags: ImportFlags, manifest: ExportManifest | undefined): TableName {
+function targetOf(flags: ImportFlags, manifest: ImportableManifest | undefined): TableName {
   const { database = manifest?.table?.database, table = manifest?.table?.table } = flags;
   if (database !== undefined && table !== undefined) return { database, table };
   throw usage(
@@ -211,7 +211,7 @@ async function filesOfDirectory(
 }
 
 /** A file of an export is read as it was written. */
-async function exportedFile(path: string, manifest: ExportManifest): Promise<SourceFile> {
+async function exportedFile(path: string, manifest: ImportableManifest): Promise<SourceFile> {
   const { kind, columns = [], mapping } = manifest;
   const times = Object.entries(mapping?.measures ?? {})
     .filter(([, { type }]) => type === 'timestamp')

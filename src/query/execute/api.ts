@@ -5,6 +5,7 @@ export { type MutationStep, measureInUse, type Precondition } from './prepare/pl
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
+export { arrowFraming } from './run/encoding/arrow/arrow-stream.ts';
 export {
   type ColumnInfo,
   columnInfoJson,
@@ -12,7 +13,9 @@ export {
   sqlTypeOf,
   type WireType,
 } from './run/encoding/column-info.ts';
+export type { ResultFraming } from './run/encoding/columnar-encoder.ts';
 export { type PageEncoding, transcode, WIRE_ENCODINGS } from './run/encoding/encodings.ts';
+export { parquetFraming } from './run/encoding/parquet-pages.ts';
 export { type ResultRow, scalarText, valuesOf } from './run/encoding/typed-values.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';

@@ -10,7 +10,7 @@
  */
 import type { Caller } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
-import { QUERY_CALL_WAIT_MS_MIN, QUERY_PAGE_BYTES_MAX } from '../../../base/limits/query.ts';
+import { QUERY_CALL_WAIT_MS_MIN } from '../../../base/limits/query.ts';
 import { UNLOAD_CALL_WAIT_MS_MAX } from '../../../base/limits/unload.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import { randomId } from '../../../host/random-id.ts';
@@ -29,7 +29,7 @@ import {
   type MemberReport,
   withPresentRows,
 } from '../prepare/present-rows.ts';
-import type { PageEncoding } from '../run/encoding/encodings.ts';
+import { type PageEncoding, pageBytesMax } from '../run/encoding/encodings.ts';
 import { SnapshotLender } from '../threads/snapshot-lender.ts';
 import type { ChangeRows, ChangeTable } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
@@ -155,7 +155,7 @@ class Queries implements LocalQueryService {
     try {
       const limits = {
         rowsMax: request.maxRows ?? QUERY_ROWS_PER_PAGE_DEFAULT,
-        bytesMax: QUERY_PAGE_BYTES_MAX,
+        bytesMax: pageBytesMax(request.encoding),
         encoding: request.encoding,
       };
       return this.#result(run, await run.page(page, limits, wait?.over));

@@ -15,7 +15,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { ServiceError } from '../../../base/errors.ts';
+import { ServiceError, validation } from '../../../base/errors.ts';
 import {
   QUERIES_RUNNING_PER_WORKER,
   QUERIES_WAITING_MAX,
@@ -121,6 +121,7 @@ export class StatementPages {
   of(prepared: PreparedStatement, context: QueryContext): PageSource {
     const { request } = context;
     const { accountId } = request.caller;
+    if (request.isReadOnly) requireReadOnly(prepared);
     if (prepared.kind === 'change') return this.#changing(prepared, context);
     if (prepared.kind === 'alter') return this.#altering(prepared, request);
     const openAlone: Attempts['openAlone'] = (planned, signal) =>
@@ -325,6 +326,18 @@ export class StatementPages {
       },
     };
   }
+}
+
+/** Releases the statement's snapshots if it is rejected. */
+function requireReadOnly(prepared: PreparedStatement): void {
+  if (prepared.kind === 'fixed') return;
+  if (prepared.kind === 'query') {
+    if (prepared.planned.unload === undefined) return;
+    prepared.release();
+  }
+  throw validation(
+    'This endpoint is read-only. Use the Query operation to change rows or tables, or for UNLOAD.',
+  );
 }
 
 function overloadedError(): ServiceError {

@@ -85,6 +85,8 @@ export interface StatementRequest {
   readonly caller: Caller;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  /** Rejects statements that change rows, tables or buckets. */
+  readonly isReadOnly?: true;
 }
 
 export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;

@@ -93,12 +93,11 @@ export class ParquetColumn {
     let dictionaryBytes = 0;
     if (this.#values instanceof TextValues) {
       const { bytes, count } = this.#values.takeDictionary();
-      if (count > 0) {
-        const before = this.#pageBytes;
-        const header = { num_values: count, encoding: 'PLAIN' } as const;
-        this.#addPage(bytes, { type: 'DICTIONARY_PAGE', dictionary_page_header: header });
-        dictionaryBytes = this.#pageBytes - before;
-      }
+      // Readers require the dictionary even if it is empty, because all values are NULL.
+      const before = this.#pageBytes;
+      const header = { num_values: count, encoding: 'PLAIN' } as const;
+      this.#addPage(bytes, { type: 'DICTIONARY_PAGE', dictionary_page_header: header });
+      dictionaryBytes = this.#pageBytes - before;
     }
     const chunk = {
       bytes: [...this.#pages, ...pages],

@@ -4,7 +4,7 @@
  *     boolean, integer, bigint, double     the same
  *     varchar, intervals                   UTF8; an interval is formatted as in a query result
  *     date                                 DATE
- *     timestamp                            INT96, see docs/decisions
+ *     timestamp                            INT96 for UNLOAD (see docs/decisions), else nanoseconds
  *     array(T)                             LIST of T
  *     row(a T, …)                          group with the fields
  *     timeseries(T)                        LIST of groups with `time` and `value`
@@ -61,8 +61,15 @@ interface SchemaPosition {
   readonly repetition: number;
 }
 
-export function parquetSchema(columns: readonly ResultColumn[]): ParquetSchema {
-  const builder = new SchemaBuilder();
+type TimestampType = 'INT96' | 'INT64';
+
+const NANOSECONDS = { type: 'TIMESTAMP', isAdjustedToUTC: false, unit: 'NANOS' } as const;
+
+export function parquetSchema(
+  columns: readonly ResultColumn[],
+  timestamps: TimestampType,
+): ParquetSchema {
+  const builder = new SchemaBuilder(timestamps);
   builder.elements.push({ name: 'schema', num_children: columns.length });
   const top: SchemaPosition = { path: [], definition: 0, repetition: 0 };
   const nodes = columns.map(({ name, type }) => builder.add(name, type, top));
@@ -72,6 +79,11 @@ export function parquetSchema(columns: readonly ResultColumn[]): ParquetSchema {
 class SchemaBuilder {
   readonly elements: SchemaElement[] = [];
   readonly leaves: Leaf[] = [];
+  readonly #timestamps: TimestampType;
+
+  constructor(timestamps: TimestampType) {
+    this.#timestamps = timestamps;
+  }
 
   add(name: string, type: SqlType, parent: SchemaPosition): SchemaNode {
     const position = {
@@ -95,12 +107,13 @@ class SchemaBuilder {
   }
 
   #leaf(type: SqlType, { path, definition, repetition }: SchemaPosition): SchemaNode {
-    const { physical, converted } = leafType(type);
+    const { physical, converted } = leafType(type, this.#timestamps);
     this.elements.push({
       name: path.at(-1) ?? '',
       type: physical,
       repetition_type: 'OPTIONAL',
       ...(converted && { converted_type: converted }),
+      ...(type.kind === 'timestamp' && physical === 'INT64' && { logical_type: NANOSECONDS }),
     });
     const levels = { definitionMax: definition, repetitionMax: repetition };
     this.leaves.push({ path, type, physical, ...levels });
@@ -133,14 +146,15 @@ class SchemaBuilder {
       repetition_type: 'OPTIONAL',
       num_children: fields.length,
     });
-    const names = uniqueNames(fields.map(({ name }, at) => name ?? `field${at}`));
+    const names = fieldNames(fields);
     const nodes = fields.map(({ type }, at) => this.add(names[at] ?? '', type, position));
     return { kind: 'group', fields: nodes, leaves: nodes.flatMap((node) => node.leaves) };
   }
 }
 
-/** A name that occurs again is replaced by one made of its position. */
-function uniqueNames(names: readonly string[]): readonly string[] {
+/** A field without a name, or with that of an earlier field, is named after its position. */
+export function fieldNames(fields: readonly { readonly name?: string }[]): readonly string[] {
+  const names = fields.map(({ name }, at) => name ?? `field${at}`);
   const taken = new Set<string>(names);
   return names.map((name, at) => {
     if (names.indexOf(name) === at) return name;
@@ -151,7 +165,10 @@ function uniqueNames(names: readonly string[]): readonly string[] {
   });
 }
 
-function leafType({ kind }: SqlType): {
+function leafType(
+  { kind }: SqlType,
+  timestamps: TimestampType,
+): {
   readonly physical: ParquetType;
   readonly converted?: SchemaElement['converted_type'];
 } {
@@ -167,7 +184,7 @@ function leafType({ kind }: SqlType): {
     case 'double':
       return { physical: 'DOUBLE' };
     case 'timestamp':
-      return { physical: 'INT96' };
+      return { physical: timestamps };
     default:
       return { physical: 'BYTE_ARRAY', converted: 'UTF8' };
   }

@@ -113,7 +113,7 @@ function nestedReader(view: VectorView, budget: Budget): ValueReader | undefined
 }
 
 /** Parses a value of one of the types that fixed results have (fixed-pages.ts). */
-function parsed(value: TextValue, type: SqlType): ResultValue {
+export function parsed(value: TextValue, type: SqlType): ResultValue {
   if (typeof value !== 'string') {
     return value?.map((item, at) => parsed(item, itemType(type, at))) ?? null;
   }
