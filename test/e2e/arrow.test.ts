@@ -37,7 +37,9 @@ const PARQUET = 'application/vnd.apache.parquet';
 let server: Tessera;
 
 beforeAll(async () => {
-  server = await startTessera();
+  server = await startTessera({ args: ['--request-threads', '2'] });
+  // The main thread takes the first connections, so later requests pass through other threads.
+  await Promise.all([1, 2].map(async () => (await fetch(`${server.url}/health`)).text()));
   await writeLines(server, ['climate,line=a celsius=21.5', 'salaries,name=b amount=1']);
 });
 

@@ -1,5 +1,5 @@
 /** Passes requests from a request thread to the main thread, and writes its responses. */
-import { FORWARDED_WHOLE_BYTES_MAX } from '../../base/limits/requests.ts';
+import { FORWARDED_WHOLE_BYTES_MAX, RESULT_SILENCE_MS_MAX } from '../../base/limits/requests.ts';
 import { closeWhenSilent } from '../../host/silent-socket.ts';
 import { movableCopy } from '../../host/thread-messages.ts';
 import type { Exchange } from '../exchange.ts';
@@ -71,7 +71,7 @@ export class ExchangeForwarder implements RouteHandler {
         return;
       case 'close':
         this.#end(id);
-        exchange.response.destroy();
+        breakOff(exchange);
         return;
     }
   }
@@ -112,6 +112,15 @@ export class ExchangeForwarder implements RouteHandler {
   #end(id: number): boolean {
     this.#open.get(id)?.onEnd();
     return this.#open.delete(id);
+  }
+}
+
+/** Sends what has been written first, because it may end with the reason for the failure. */
+function breakOff({ request, response }: Exchange): void {
+  if (response.writableLength === 0) response.destroy();
+  else {
+    closeWhenSilent(request.socket, RESULT_SILENCE_MS_MAX);
+    response.write('', () => response.destroy());
   }
 }
 
