@@ -1,7 +1,7 @@
 /**
  * Measures the cost of small signed requests, and how much of it stays on the main thread.
  *
- *   npm run bench -- small-requests [--rounds 9] [--requests 4000] [--json FILE]
+ *   npm run bench -- small-requests [--rounds 5] [--requests 4000] [--json FILE]
  *                                   [--against PATH/bin/tessera.cjs]
  *
  * Three request types are sent over eight connections:
@@ -34,10 +34,10 @@ import { sqlOf } from './lib/tsbs/sql.ts';
 import { DIALECT } from './lib/tsbs/tessera.ts';
 
 const SCOPE: DataScope = { hosts: 10, hours: 3 };
-const ROUNDS = numberFlag('rounds', 9);
+const ROUNDS = numberFlag('rounds', 5);
 const REQUESTS = numberFlag('requests', 4000);
 /** The first rounds warm up the JIT compiler and are not counted. */
-const WARM_ROUNDS = 2;
+const WARM_ROUNDS = 4;
 /** The devices that send one record at a time, for as many rounds as there are. */
 const FLEET: DataScope = {
   hosts: Math.ceil(((ROUNDS + WARM_ROUNDS + 1) * REQUESTS) / 360),
@@ -45,7 +45,7 @@ const FLEET: DataScope = {
 };
 const CONNECTIONS = 8;
 /** With this many connections, the main thread takes none of the next eight. */
-const IDLE_CONNECTIONS = 2;
+const IDLE_CONNECTIONS = 8;
 const RECORDS_PER_REQUEST = 100;
 /** Number of distinct responses that the bare server cycles through. */
 const RESPONSES = 50;
@@ -135,8 +135,12 @@ async function start(
 ): Promise<BenchServer> {
   const server = await BenchServer.start(join(directory, String(servers.length)), flags, program);
   servers.push(server);
-  while (isOccupied && idle.length < IDLE_CONNECTIONS)
-    idle.push(await Connection.open(server.port));
+  while (isOccupied && idle.length < IDLE_CONNECTIONS) {
+    const connection = await Connection.open(server.port);
+    idle.push(connection);
+    // A connection without any request would soon be closed.
+    await connection.send(sign(server.target, 'ListDatabases', {}));
+  }
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   for (const TableName of ['cpu', 'fleet']) {
     await server.call('CreateTable', { DatabaseName: 'bench', TableName });

@@ -140,8 +140,6 @@ export const REQUEST_THREADS_DEFAULT_MAX = 16;
 export const MEMORY_BYTES_PER_REQUEST_THREAD = 512 * 1024 * 1024;
 /** Connections that the main thread serves before the first request thread is started. */
 export const CONNECTIONS_WITHOUT_THREADS = 2;
-/** A request thread gets this many times as many connections as the main thread. */
-export const REQUEST_THREAD_WEIGHT = 4;
 /** Connections on their way to one request thread. Further ones stay in the main thread. */
 export const CONNECTIONS_IN_TRANSIT_MAX = 256;
 /** Time after the crash of a request thread for which it is not started again. */

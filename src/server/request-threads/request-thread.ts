@@ -8,15 +8,15 @@ import { ThreadEndpoint, ThreadOperations } from '../../api/api.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
+import { AFTER_TURN, batchingSender } from '../../host/message-batches.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { joinMemoryBudget } from '../../host/thread-memory.ts';
-import { post } from '../../host/thread-messages.ts';
 import type { KeyPair } from '../../host/tls/certificate.ts';
 import { Dispatcher } from '../../http/dispatcher.ts';
 import { decodedWritesCounter, wireMetrics } from '../../http/metrics.ts';
 import { ExchangeForwarder } from '../../http/threads/exchange-forwarder.ts';
 import { queryMetrics } from '../../query/execute/api.ts';
-import type { LogLevel, RequestThreadSettings, ToMain, ToThread } from './thread-messages.ts';
+import type { LogLevel, NewConnection, RequestThreadSettings, ToMain, ToThread } from './thread-messages.ts';
 
 const port = assertDefined(parentPort, 'the port of a request thread');
 const { verifies, defaultRegion, keyPair, cacheBytesMax, hasSystemClock, logsDebug } =
@@ -24,6 +24,7 @@ const { verifies, defaultRegion, keyPair, cacheBytesMax, hasSystemClock, logsDeb
 seriesCaches.limitBytes = cacheBytesMax;
 joinMemoryBudget('request');
 
+const send = batchingSender<ToMain>(port, AFTER_TURN);
 const registry = new Registry();
 const forwarder = new ExchangeForwarder(send);
 const clock = hasSystemClock ? systemClock : undefined;
@@ -46,10 +47,6 @@ const dispatcher = new Dispatcher({
   onConnectionClosed: () => count('closed'),
 });
 
-function send(message: ToMain, memory?: readonly Uint8Array[]): void {
-  post(port, message, memory);
-}
-
 function logAt(level: LogLevel): Logger[LogLevel] {
   const log = (fields: object, text: string): void => {
     if (level !== 'debug' || logsDebug) send({ kind: 'log', level, fields, text });
@@ -62,16 +59,12 @@ function count(event: keyof typeof connections): void {
   send({ kind: 'connections', ...connections });
 }
 
-port.on('message', (message: ToThread) => {
+function receive(message: ToThread): void {
   if ('exchange' in message) {
     forwarder.receive(message);
     return;
   }
   switch (message.kind) {
-    case 'connection':
-      dispatcher.server.adopt(message.socket, message);
-      count('received');
-      return;
     case 'key-pair':
       for (const call of onRenewal) call(message.keyPair);
       return;
@@ -87,4 +80,13 @@ port.on('message', (message: ToThread) => {
     default:
       operations.receive(message);
   }
+}
+
+port.on('message', (posted: ToThread[] | NewConnection) => {
+  if (Array.isArray(posted)) {
+    for (const message of posted) receive(message);
+    return;
+  }
+  dispatcher.server.adopt(posted.socket, posted);
+  count('received');
 });

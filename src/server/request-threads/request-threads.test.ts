@@ -12,8 +12,8 @@ import type { ThreadDeps } from './running-thread.ts';
 /** It greets each client with its id, and crashes when a client writes. */
 const THREAD = `
   import { parentPort, threadId } from 'node:worker_threads';
-  parentPort.on('message', ({ kind, socket }) => {
-    if (kind === 'drain') parentPort.postMessage({ kind: 'drained' });
+  parentPort.on('message', ({ 0: first, socket }) => {
+    if (first?.kind === 'drain') parentPort.postMessage([{ kind: 'drained' }]);
     socket?.on('error', () => {}).on('data', () => { throw new Error('crash'); });
     socket?.resume().write(String(threadId));
   });`;

@@ -13,7 +13,6 @@ import {
   CONNECTIONS_WITHOUT_THREADS,
   MEMORY_BYTES_PER_REQUEST_THREAD,
   REQUEST_THREAD_RESTART_MS,
-  REQUEST_THREAD_WEIGHT,
   REQUEST_THREADS_DEFAULT_MAX,
 } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
@@ -110,7 +109,8 @@ export class RequestThreads implements ServingThreads {
     if (own < (this.#threads.size === 0 ? CONNECTIONS_WITHOUT_THREADS : 1)) return undefined;
     const [least] = [...this.#threads].sort((a, b) => a.connections - b.connections);
     const thread = least?.connections === 0 ? least : (this.#start() ?? least);
-    const isMainEmptier = (own + 1) * REQUEST_THREAD_WEIGHT <= (thread?.connections ?? 0);
+    // The main thread also does the serial work of all threads, so its share falls as they are added.
+    const isMainEmptier = own * (this.#threads.size + 1) <= (thread?.connections ?? 0);
     return isMainEmptier ? undefined : thread;
   }
 

@@ -4,11 +4,12 @@ import { Worker } from 'node:worker_threads';
 import { ThreadCalls, type ThreadCallsDeps } from '../../api/api.ts';
 import { THREAD_METRICS_WAIT_MS_MAX } from '../../base/limits/requests.ts';
 import type { Logger } from '../../host/logger.ts';
-import { post, postSocket } from '../../host/thread-messages.ts';
+import { AFTER_CALLBACK, batchingSender } from '../../host/message-batches.ts';
+import { postSocket } from '../../host/thread-messages.ts';
 import { systemTimers, within } from '../../host/timers.ts';
 import type { Dispatcher } from '../../http/dispatcher.ts';
 import { ForwardedExchanges } from '../../http/threads/forwarded-exchange.ts';
-import type { RequestThreadSettings, ToMain, ToThread } from './thread-messages.ts';
+import type { NewConnection, RequestThreadSettings, ToMain, ToThread } from './thread-messages.ts';
 
 export interface ThreadDeps extends ThreadCallsDeps {
   /** Serves the requests that the thread forwards. */
@@ -21,6 +22,7 @@ export class RunningThread {
   readonly ended: Promise<void>;
   /** The metrics that the thread reported last. */
   metrics = '';
+  readonly send: (message: ToThread, memory?: readonly Uint8Array[]) => void;
   readonly #worker: Worker;
   readonly #logger: Logger;
   readonly #calls: ThreadCalls;
@@ -34,9 +36,12 @@ export class RunningThread {
     const { dispatcher, logger } = deps;
     this.#logger = logger;
     this.#worker = new Worker(module, { workerData: settings, name: 'request' });
+    this.send = batchingSender(this.#worker, AFTER_CALLBACK);
     this.#calls = new ThreadCalls(deps, this.send);
     this.#exchanges = new ForwardedExchanges(dispatcher, this.send);
-    this.#worker.on('message', (message: ToMain) => this.#receive(message));
+    this.#worker.on('message', (batch: ToMain[]) => {
+      for (const message of batch) this.#receive(message);
+    });
     this.#worker.on('error', (err) => logger.error({ err }, 'a request thread failed'));
     this.ended = new Promise<void>((resolve) => this.#worker.on('exit', () => resolve())).then(
       () => {
@@ -56,17 +61,9 @@ export class RunningThread {
     return this.#given - this.#reported.received;
   }
 
-  readonly send = (message: ToThread, memory?: readonly Uint8Array[]): void => {
-    post(this.#worker, message, memory);
-  };
-
   /** A thread that is still starting serves the connection as soon as it can. */
   give(socket: Socket, isOverLimit: boolean): void {
-    postSocket<ToThread & { socket: Socket }>(this.#worker, {
-      kind: 'connection',
-      socket,
-      isOverLimit,
-    });
+    postSocket<NewConnection>(this.#worker, { socket, isOverLimit });
     this.#given += 1;
   }
 

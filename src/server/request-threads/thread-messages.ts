@@ -34,10 +34,15 @@ export type ToMain =
   | { readonly kind: 'metrics'; readonly text: string }
   | { readonly kind: 'drained' };
 
+/** A connection is posted on its own. All other messages are posted in batches. */
+export interface NewConnection {
+  readonly socket: Socket;
+  readonly isOverLimit: boolean;
+}
+
 export type ToThread =
   | ExchangeToThread
   | CallToThread
-  | { readonly kind: 'connection'; readonly socket: Socket; readonly isOverLimit: boolean }
   | { readonly kind: 'key-pair'; readonly keyPair: KeyPair }
   | { readonly kind: 'scrape' }
   | { readonly kind: 'drain' }
