@@ -10,7 +10,7 @@
  *   write      WriteRecords with one new record of ten measures
  *   describe   DescribeDatabase, which is little more than HTTP, signature verification and JSON
  *
- * Each is sent to a server with the default settings, to one without request threads, and to a bare
+ * Each is sent to a server without request threads, to one that has at least one, and to a bare
  * Node server that replays the same responses and so shows the cost of HTTP alone. With `--against`,
  * another build of the server also runs in every round.
  *
@@ -18,12 +18,13 @@
  * does only what no other thread can. The projection assumes that all other work scales perfectly.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { occupyMainThread } from '../test/support/occupy-main-thread.ts';
 import { BareServer } from './lib/bare-server.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { writeResults } from './lib/json-file.ts';
-import { Connection, sendAll, sendOne } from './lib/load.ts';
+import { sendAll, sendOne } from './lib/load.ts';
 import { cpuSeconds, describeMachine, mainThreadMs, median } from './lib/machine.ts';
 import { BenchServer } from './lib/server.ts';
 import { type PreparedRequest, sign } from './lib/signed-requests.ts';
@@ -44,12 +45,11 @@ const FLEET: DataScope = {
   hours: 1,
 };
 const CONNECTIONS = 8;
-/** With this many connections, the main thread takes none of the next eight. */
-const IDLE_CONNECTIONS = 8;
 const RECORDS_PER_REQUEST = 100;
 /** Number of distinct responses that the bare server cycles through. */
 const RESPONSES = 50;
 const PROJECTED_CORES = [8, 32];
+const THREADS = ['--request-threads', `${Math.max(1, availableParallelism() - 2)}`];
 const SERIAL = 'serial share';
 
 interface Variant {
@@ -74,20 +74,18 @@ console.log(`machine   ${machine}`);
 const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const servers: BenchServer[] = [];
 const bareServers: BareServer[] = [];
-const idle: Connection[] = [];
 try {
   await benchmark();
 } finally {
-  for (const connection of idle) connection.close();
   for (const bare of bareServers) bare.stop();
   await Promise.all(servers.map((server) => server.stop('SIGTERM')));
   rmSync(directory, { recursive: true, force: true });
 }
 
 async function benchmark(): Promise<void> {
-  const own = variantsOf('tessera', await start([]));
-  const variants = [...own, ...variantsOf('one thread', await start(['--request-threads', '0']))];
-  variants.push(...variantsOf(SERIAL, await start([], { isOccupied: true })));
+  const own = variantsOf('one thread', await start(['--request-threads', '0']));
+  const variants = [...own, ...variantsOf('with threads', await start(THREADS))];
+  variants.push(...variantsOf(SERIAL, await start(THREADS, { isOccupied: true })));
   const program = textFlag('against');
   if (program !== undefined)
     variants.push(...variantsOf('other build', await start([], { program })));
@@ -135,12 +133,7 @@ async function start(
 ): Promise<BenchServer> {
   const server = await BenchServer.start(join(directory, String(servers.length)), flags, program);
   servers.push(server);
-  while (isOccupied && idle.length < IDLE_CONNECTIONS) {
-    const connection = await Connection.open(server.port);
-    idle.push(connection);
-    // A connection without any request would soon be closed.
-    await connection.send(sign(server.target, 'ListDatabases', {}));
-  }
+  if (isOccupied) await occupyMainThread(server.url);
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   for (const TableName of ['cpu', 'fleet']) {
     await server.call('CreateTable', { DatabaseName: 'bench', TableName });

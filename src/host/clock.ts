@@ -31,14 +31,16 @@ export const systemClock: Clock = {
 /** A clock that stands still until it is advanced (`--clock manual`). */
 export class ManualClock implements Clock {
   readonly isManual = true;
-  #nowMs: number;
+  /** Holds the time. Another thread reads the same clock through `new ManualClock(memory)`. */
+  readonly memory: Float64Array;
 
-  constructor(startMs: number) {
-    this.#nowMs = startMs;
+  constructor(start: number | Float64Array) {
+    this.memory =
+      typeof start === 'number' ? new Float64Array(new SharedArrayBuffer(8)).fill(start) : start;
   }
 
   nowMs(): number {
-    return this.#nowMs;
+    return this.memory[0]!;
   }
 
   elapsedMs(): number {
@@ -47,11 +49,11 @@ export class ManualClock implements Clock {
 
   advance(byMs: number): void {
     if (!(byMs >= 0)) throw new RangeError(`a clock cannot be advanced by ${byMs} ms`);
-    this.#nowMs += byMs;
+    this.set(this.nowMs() + byMs);
   }
 
   /** Sets any time, even an earlier one, which is only safe on a server without data. */
   set(nowMs: number): void {
-    this.#nowMs = nowMs;
+    this.memory[0] = nowMs;
   }
 }

@@ -16,8 +16,8 @@ export const AFTER_CALLBACK: Schedule = (flush) => queueMicrotask(() => process.
 
 /**
  * Returns a function that sends a message, and moves the listed memory with it. The receiver gets
- * arrays of messages, in order. A message is copied only when its batch is posted, so it must not be
- * changed after it is sent.
+ * arrays of messages, in order. A message is copied only when its batch is posted, so it must not
+ * be changed after it is sent.
  */
 export function batchingSender<Message>(
   to: MessagePort | Worker,

@@ -33,9 +33,16 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { canPostSockets } from '../../src/host/thread-messages.ts';
 import { newAuthority } from '../support/certificates.ts';
 import { metric } from '../support/metric.ts';
+import { occupyMainThread } from '../support/occupy-main-thread.ts';
 import { rowsOf } from '../support/rows.ts';
 import { signedHeaders } from '../support/sign.ts';
-import { clientsOf, makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
+import {
+  clientsOf,
+  makeDataDir,
+  runCommand,
+  startTessera,
+  type Tessera,
+} from '../support/tessera.ts';
 
 type Clients = Pick<Tessera, 'write' | 'query'>;
 
@@ -48,15 +55,6 @@ async function open({ url }: Tessera): Promise<Socket> {
   const socket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => {});
   await once(socket, 'connect');
   return socket;
-}
-
-/** Enough connections that the main thread takes no others during a test. */
-async function occupyMainThread(server: Tessera): Promise<Socket[]> {
-  const sockets = [await open(server), await open(server)];
-  // A connection without any request would be closed after 20 seconds.
-  for (const socket of sockets) socket.write('GET /health HTTP/1.1\r\nHost: x\r\n\r\n');
-  await Promise.all(sockets.map((socket) => once(socket, 'data')));
-  return sockets;
 }
 
 function newClients(server: Parameters<typeof clientsOf>[0], authority?: string): Clients {
@@ -93,7 +91,7 @@ describe.runIf(canPostSockets())('a server with request threads', () => {
     server = await startTessera({ args: THREADS });
     const { url: endpoint, accessKeyId, secretAccessKey } = server;
     settings = { endpoint, region: 'us-east-1', credentials: { accessKeyId, secretAccessKey } };
-    await occupyMainThread(server);
+    await occupyMainThread(server.url);
     await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'iot' }));
   });
   afterAll(() => server?.dispose());
@@ -255,10 +253,25 @@ describe.runIf(canPostSockets())('a server with request threads', () => {
   });
 });
 
+test.runIf(canPostSockets())('request threads follow a manual clock', async () => {
+  const server = await startTessera({ args: [...THREADS, '--clock', 'manual'] });
+  onTestFinished(() => server.dispose());
+  await occupyMainThread(server.url);
+  await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'iot' }));
+  await server.write.send(new CreateTableCommand({ DatabaseName: 'iot', TableName: 'timed' }));
+  await write(server, 'timed', 0);
+  const sql = `${countOf('timed')} AND time > ago(1h)`;
+  for (let tries = 0; tries < 5; tries++) expect(await rowsOf(server.query, sql)).toEqual([['1']]);
+  await runCommand(['clock', 'advance', '2h', '--endpoint', server.url]);
+  const before = await metric(server.url, IN_THREADS);
+  expect(await rowsOf(server.query, sql)).toEqual([['0']]);
+  expect(await metric(server.url, IN_THREADS)).toBe(before + 1);
+});
+
 test.runIf(canPostSockets())('a request thread finishes its requests at shutdown', async () => {
   const server = await startTessera({ args: THREADS });
   onTestFinished(() => server.dispose());
-  await occupyMainThread(server);
+  await occupyMainThread(server.url);
   const socket = await open(server);
   const body = Buffer.from('{"QueryString":"SELECT 1"}');
   const headers = signedHeaders(server, 'Timestream_20181101.Query', body);
@@ -289,7 +302,7 @@ test.runIf(canPostSockets())('request threads speak TLS, with renewed certificat
     await once(socket, 'secureConnect');
     return socket;
   };
-  await Promise.all([handshake(), handshake()]);
+  await occupyMainThread(server.url, authority.cert);
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'iot' }));
   await server.write.send(new CreateTableCommand({ DatabaseName: 'iot', TableName: 'secure' }));
   await write(server, 'secure', 0);

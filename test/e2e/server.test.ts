@@ -14,6 +14,7 @@ import {
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { canPostSockets } from '../../src/host/thread-messages.ts';
 import { metric } from '../support/metric.ts';
+import { occupyMainThread } from '../support/occupy-main-thread.ts';
 import { rowsOf } from '../support/rows.ts';
 import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
@@ -68,6 +69,7 @@ describe('tessera serve', () => {
   );
 
   test.runIf(canPostSockets())('decodes writes in request threads, and loses none', async () => {
+    await occupyMainThread(server.url);
     await writeOne(server, 'fast');
     const names = { DatabaseName: 'fast', TableName: 'table' };
     const nowMs = Date.now();

@@ -6,6 +6,7 @@
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { TestProject } from 'vitest/node';
+import { occupyMainThread } from './occupy-main-thread.ts';
 import { makeDataDir, startTessera } from './tessera.ts';
 
 declare module 'vitest' {
@@ -24,6 +25,8 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
   const dataDir = await makeDataDir();
   await writeFile(join(dataDir, 'credentials.json'), JSON.stringify({ keys }));
   const server = await startTessera({ dataDir });
+  // Tests with their own servers mostly use the main thread, so these cover the other way.
+  await occupyMainThread(server.url);
   project.provide('sharedServer', server.url);
   return server.dispose;
 }

@@ -83,7 +83,8 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
   const args = [...command, '--port', '0', '--data', dataDir, ...(options.args ?? [])];
   const child = spawn(process.execPath, [program, ...args], {
     cwd: options.cwd,
-    env: { ...process.env, TESSERA_LOG_FORMAT: 'json' },
+    // The default number of request threads depends on the machine.
+    env: { ...process.env, TESSERA_LOG_FORMAT: 'json', TESSERA_REQUEST_THREADS: '1' },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   options.started?.(child.pid ?? 0);

@@ -14,6 +14,8 @@ const WARM_MS_MIN = 1000;
 /** Connection counts at which query throughput is measured. */
 const CONNECTIONS = [1, 8] as const;
 const QUERIES_PER_CONNECTION = 500;
+/** Time for which every system is under the load before its throughput is measured. */
+const THROUGHPUT_WARM_MS = 5000;
 
 export interface IngestResult {
   readonly rows_per_s: number;
@@ -123,8 +125,13 @@ export async function measureThroughput(
   if (http === undefined) return [];
   const results: ThroughputResult[] = [];
   for (const connections of CONNECTIONS) {
-    const [kind] = queryTypes(scope, connections * QUERIES_PER_CONNECTION);
+    const count = connections * QUERIES_PER_CONNECTION;
+    const [kind] = queryTypes(scope, 2 * count);
     const requests = (kind?.queries ?? []).map((query) => http.request(query));
+    // Other queries than the measured ones, so that no cache of results can answer those.
+    const warmUps = requests.splice(count);
+    const warmUntilMs = performance.now() + THROUGHPUT_WARM_MS;
+    while (performance.now() < warmUntilMs) await sendAll(http.port, warmUps, connections);
     const cpuBefore = system.cpuSeconds();
     const { seconds } = await sendAll(http.port, requests, connections);
     const cpu = system.cpuSeconds() - cpuBefore;

@@ -38,8 +38,8 @@ export class RequestTurns {
   }
 
   /**
-   * Resolves when the body may be read, or returns undefined if it may be read now. If the server is
-   * overloaded, it discards the body and throws ThrottlingException.
+   * Resolves when the body may be read, or returns undefined if it may be read now. If the server
+   * is overloaded, it discards the body and throws ThrottlingException.
    */
   admit(queue: RequestQueue, account: string, request: HttpRequest): Promise<void> | undefined {
     if (!this.#isBusy) return undefined;

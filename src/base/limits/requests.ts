@@ -138,8 +138,17 @@ export const REQUEST_THREADS_MAX = 64;
 export const REQUEST_THREADS_DEFAULT_MAX = 16;
 /** By default, there is at most one request thread for this much of the memory limit. */
 export const MEMORY_BYTES_PER_REQUEST_THREAD = 512 * 1024 * 1024;
-/** Connections that the main thread serves before the first request thread is started. */
+/**
+ * CPUs that get no request thread by default: one for the main thread, and one for query workers,
+ * sealing and the compiler.
+ */
+export const CPUS_WITHOUT_REQUEST_THREADS = 2;
+/** Connections that the main thread always serves itself. */
 export const CONNECTIONS_WITHOUT_THREADS = 2;
+/** The same for connections that arrive one at a time, which suggests little load. */
+export const QUIET_CONNECTIONS_WITHOUT_THREADS = 8;
+/** A connection that follows another within this time is part of a burst. */
+export const CONNECTION_BURST_MS = 100;
 /** Connections on their way to one request thread. Further ones stay in the main thread. */
 export const CONNECTIONS_IN_TRANSIT_MAX = 256;
 /** Time after the crash of a request thread for which it is not started again. */

@@ -243,7 +243,7 @@ export const OPTIONS = [
     type: 'text',
     default: 'auto',
     description:
-      'threads that serve connections beside the main thread, from 0 to 64; auto is one less than ' +
+      'threads that serve connections beside the main thread, from 0 to 64; auto is two less than ' +
       'the CPUs, but at most 16, and at most one per 512 MB of memory-limit',
   },
   {

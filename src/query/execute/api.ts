@@ -21,10 +21,10 @@ export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
+export type { QueryResult } from './service/query-result.ts';
 export {
   createQueryService,
   type QueryRequest,
-  type QueryResult,
   type QueryService,
 } from './service/query-service.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';

@@ -6,7 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { Registry } from 'prom-client';
 import { ThreadEndpoint, ThreadOperations } from '../../api/api.ts';
 import { assertDefined } from '../../base/assert.ts';
-import { systemClock } from '../../host/clock.ts';
+import { ManualClock, systemClock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import { AFTER_TURN, batchingSender } from '../../host/message-batches.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
@@ -16,10 +16,16 @@ import { Dispatcher } from '../../http/dispatcher.ts';
 import { decodedWritesCounter, wireMetrics } from '../../http/metrics.ts';
 import { ExchangeForwarder } from '../../http/threads/exchange-forwarder.ts';
 import { queryMetrics } from '../../query/execute/api.ts';
-import type { LogLevel, NewConnection, RequestThreadSettings, ToMain, ToThread } from './thread-messages.ts';
+import type {
+  LogLevel,
+  NewConnection,
+  RequestThreadSettings,
+  ToMain,
+  ToThread,
+} from './thread-messages.ts';
 
 const port = assertDefined(parentPort, 'the port of a request thread');
-const { verifies, defaultRegion, keyPair, cacheBytesMax, hasSystemClock, logsDebug } =
+const { verifies, defaultRegion, keyPair, cacheBytesMax, manualClock, logsDebug } =
   workerData as RequestThreadSettings;
 seriesCaches.limitBytes = cacheBytesMax;
 joinMemoryBudget('request');
@@ -27,7 +33,7 @@ joinMemoryBudget('request');
 const send = batchingSender<ToMain>(port, AFTER_TURN);
 const registry = new Registry();
 const forwarder = new ExchangeForwarder(send);
-const clock = hasSystemClock ? systemClock : undefined;
+const clock = manualClock === undefined ? systemClock : new ManualClock(manualClock);
 const operations = new ThreadOperations({ send, clock, metrics: queryMetrics(registry) });
 const decodedWrites = decodedWritesCounter(registry);
 const endpoint = new ThreadEndpoint({

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pino } from 'pino';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { QUIET_CONNECTIONS_WITHOUT_THREADS } from '../../base/limits/requests.ts';
+import { systemClock } from '../../host/clock.ts';
 import { readConfig } from '../../host/config/config.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { canPostSockets } from '../../host/thread-messages.ts';
@@ -29,15 +31,20 @@ function configOf(flags: Record<string, string>) {
   return readConfig({ flags, environment: {}, machineBytes: 2 ** 34, terminal: false });
 }
 
+/** The main thread of this pool has as many connections as it always takes. */
 async function newPool() {
   const context = {
+    clock: systemClock,
     config: configOf({ 'request-threads': '2' }),
     certificates: { own: undefined, authorities: () => '' },
     registry: createRegistry(),
     logger: DEPS.logger,
   };
-  const threads = new RequestThreads(context, new URL(`data:text/javascript,${encodeURIComponent(THREAD)}`));
-  let own = 0;
+  const threads = new RequestThreads(
+    context,
+    new URL(`data:text/javascript,${encodeURIComponent(THREAD)}`),
+  );
+  let own = QUIET_CONNECTIONS_WITHOUT_THREADS;
   const server = createServer({ pauseOnConnect: true }, (socket) => {
     if (threads.offer(socket, { own, isOverLimit: false })) return;
     own += 1;
@@ -70,18 +77,17 @@ describe.runIf(canPostSockets())('the pool of request threads', () => {
   test('spreads connections evenly, and spares the main thread', async () => {
     const { threads, open } = await newPool();
     threads.open(DEPS);
-    expect(await open(2)).toEqual(['main', 'main']);
-    const servers = await open(25);
+    const servers = await open(49);
     const counts = [...new Set(servers)].map((id) => servers.filter((each) => each === id).length);
-    expect(counts).toEqual([12, 12, 1]);
+    expect(counts).toEqual([24, 24, 1]);
     expect(servers.at(-1)).toBe('main');
   });
 
   test('loses only the connections of a thread that crashes', async () => {
     const { threads, clients, open } = await newPool();
     threads.open(DEPS);
-    const [, , , survivor] = await open(4);
-    const doomed = [...clients.keys()][2]!.on('error', () => {});
+    const [, survivor] = await open(2);
+    const doomed = [...clients.keys()][0]!.on('error', () => {});
     await once(doomed.end('x'), 'close');
     await expect.poll(() => threads.connections).toBe(1);
     expect(await open(2)).toEqual([survivor, survivor]);

@@ -9,13 +9,16 @@ import type { Socket } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { sumOf } from '../../base/arithmetic.ts';
 import {
+  CONNECTION_BURST_MS,
   CONNECTIONS_IN_TRANSIT_MAX,
   CONNECTIONS_WITHOUT_THREADS,
+  CPUS_WITHOUT_REQUEST_THREADS,
   MEMORY_BYTES_PER_REQUEST_THREAD,
+  QUIET_CONNECTIONS_WITHOUT_THREADS,
   REQUEST_THREAD_RESTART_MS,
   REQUEST_THREADS_DEFAULT_MAX,
 } from '../../base/limits/requests.ts';
-import { systemClock } from '../../host/clock.ts';
+import { ManualClock, systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
 import { sumSamples, withoutGauges } from '../../host/metric-samples.ts';
 import { addSampleSource } from '../../host/metrics.ts';
@@ -32,10 +35,11 @@ export function requestThreadsOf({ requestThreads, processBytesMax }: Config): n
   if (!canPostSockets()) return 0;
   if (requestThreads !== 'auto') return requestThreads;
   const affordable = Math.floor(processBytesMax / MEMORY_BYTES_PER_REQUEST_THREAD);
-  return Math.min(availableParallelism() - 1, affordable, REQUEST_THREADS_DEFAULT_MAX);
+  const spareCpus = Math.max(0, availableParallelism() - CPUS_WITHOUT_REQUEST_THREADS);
+  return Math.min(spareCpus, affordable, REQUEST_THREADS_DEFAULT_MAX);
 }
 
-type PoolDeps = Pick<ServerDeps, 'config' | 'certificates' | 'registry' | 'logger'>;
+type PoolDeps = Pick<ServerDeps, 'config' | 'clock' | 'certificates' | 'registry' | 'logger'>;
 
 export class RequestThreads implements ServingThreads {
   readonly #context: PoolDeps;
@@ -46,6 +50,8 @@ export class RequestThreads implements ServingThreads {
   #deps: ThreadDeps | undefined;
   /** No thread is started before this time. */
   #startsFromMs = 0;
+  /** When the previous connection arrived. */
+  #offeredMs = Number.NEGATIVE_INFINITY;
   /** The counters of threads that have ended. */
   #pastMetrics = '';
 
@@ -104,19 +110,23 @@ export class RequestThreads implements ServingThreads {
     return most !== undefined && most.connections > own ? most : undefined;
   }
 
-  /** Returns undefined if it is the main thread's turn. It answers a lone client fastest. */
+  /** Returns undefined if it is the main thread's turn. It answers a few clients fastest. */
   #emptiest(own: number): RunningThread | undefined {
-    if (own < (this.#threads.size === 0 ? CONNECTIONS_WITHOUT_THREADS : 1)) return undefined;
+    const nowMs = systemClock.elapsedMs();
+    const isBurst = nowMs - this.#offeredMs < CONNECTION_BURST_MS;
+    this.#offeredMs = nowMs;
+    const ownMin = isBurst ? CONNECTIONS_WITHOUT_THREADS : QUIET_CONNECTIONS_WITHOUT_THREADS;
+    if (own < ownMin) return undefined;
     const [least] = [...this.#threads].sort((a, b) => a.connections - b.connections);
     const thread = least?.connections === 0 ? least : (this.#start() ?? least);
-    // The main thread also does the serial work of all threads, so its share falls as they are added.
+    // The main thread also does the serial work of all threads, so it gets a smaller share.
     const isMainEmptier = own * (this.#threads.size + 1) <= (thread?.connections ?? 0);
     return isMainEmptier ? undefined : thread;
   }
 
   /** Returns undefined if no further thread may be started now. */
   #start(): RunningThread | undefined {
-    const { config, certificates, logger } = this.#context;
+    const { config, certificates, clock, logger } = this.#context;
     if (this.#deps === undefined || this.#threads.size >= this.#threadsMax) return undefined;
     if (systemClock.elapsedMs() < this.#startsFromMs) return undefined;
     const settings = {
@@ -124,7 +134,7 @@ export class RequestThreads implements ServingThreads {
       defaultRegion: config.region,
       keyPair: certificates.own && keyPairOf(certificates.own.current()),
       cacheBytesMax: seriesCaches.limitBytes,
-      hasSystemClock: config.clock !== 'manual',
+      manualClock: clock instanceof ManualClock ? clock.memory : undefined,
       logsDebug: logger.isLevelEnabled('debug'),
     };
     const thread = new RunningThread(this.#deps, settings, this.#module);

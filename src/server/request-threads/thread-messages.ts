@@ -12,8 +12,8 @@ export interface RequestThreadSettings {
   readonly keyPair: KeyPair | undefined;
   /** The limit of the main thread's series caches, which the thread's own must not exceed. */
   readonly cacheBytesMax: number;
-  /** A manual clock exists only in the main thread. */
-  readonly hasSystemClock: boolean;
+  /** The memory of the server's manual clock; undefined if it uses the system clock. */
+  readonly manualClock: Float64Array | undefined;
   readonly logsDebug: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Decodes WriteRecords requests in a request thread. A slot is shared memory that holds one request,
- * from its body to its decoded columns, until the main thread has stored it. Slots are reused.
+ * Decodes WriteRecords requests in a request thread. A slot is shared memory that holds one
+ * request, from its body to its columns, until the main thread has stored it. Slots are reused.
  */
 import { THREAD_WRITE_BODIES_BYTES_MAX } from '../../../base/limits/requests.ts';
 import { seriesCaches } from '../../../host/series-cache-limits.ts';

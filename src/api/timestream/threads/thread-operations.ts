@@ -20,9 +20,7 @@ import type {
 } from './call-messages.ts';
 import { SlotWriter } from './slot-writer.ts';
 
-export interface ThreadOperationsOptions extends Pick<SmallQueriesOptions, 'metrics'> {
-  /** The main thread's clock. If this thread cannot read it, it runs no queries. */
-  readonly clock: SmallQueriesOptions['clock'] | undefined;
+export interface ThreadOperationsOptions extends Omit<SmallQueriesOptions, 'slabs'> {
   readonly send: (message: CallToMain, memory?: readonly Uint8Array[]) => void;
 }
 
@@ -33,13 +31,13 @@ export class ThreadOperations {
   readonly #send: ThreadOperationsOptions['send'];
   readonly #slots = new SlotWriter();
   readonly #slabs = new Slabs();
-  readonly #queries: SmallQueries | undefined;
+  readonly #queries: SmallQueries;
   readonly #waiting = new Map<number, (output: never) => void>();
   #lastCall = 0;
 
   constructor({ send, clock, metrics }: ThreadOperationsOptions) {
     this.#send = send;
-    this.#queries = clock && new SmallQueries({ clock, metrics, slabs: this.#slabs });
+    this.#queries = new SmallQueries({ clock, metrics, slabs: this.#slabs });
   }
 
   async write(
@@ -61,7 +59,7 @@ export class ThreadOperations {
     if (request.NextToken !== undefined) return undefined;
     if (request.QueryInsights?.Mode === 'ENABLED_WITH_RATE_CONTROL') return undefined;
     const account = this.accountOf(sender.accessKeyId);
-    const result = await this.#queries?.run(
+    const result = await this.#queries.run(
       { sql, clientToken, maxRows, account },
       {
         tableOf: () => this.#call('table', sender, sql),

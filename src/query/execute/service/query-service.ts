@@ -16,7 +16,6 @@ import { nowNanos } from '../../../host/clock.ts';
 import { randomId } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
-import type { ResultColumn } from '../../analyse/api.ts';
 import type {
   FixedStatement,
   PrepareOptions,
@@ -36,7 +35,8 @@ import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
 import { isLong } from './long-statements.ts';
 import { OpenRuns } from './open-runs.ts';
-import { type QueryInsights, scanInsights } from './query-insights.ts';
+import { scanInsights } from './query-insights.ts';
+import type { QueryResult } from './query-result.ts';
 import { invalidToken, type QueryPage, QueryRun } from './query-run.ts';
 import { StatementPages } from './statement-pages.ts';
 import {
@@ -67,19 +67,6 @@ export interface QueryRequest extends StatementRequest {
   readonly waitMs?: number;
   /** The encoding of this call's rows. The default is Timestream JSON. */
   readonly encoding?: PageEncoding | undefined;
-}
-
-export interface QueryResult {
-  readonly queryId: string;
-  readonly columns: readonly ResultColumn[];
-  /** The rows in the requested encoding. Empty if the page is not ready yet. */
-  readonly rows: Uint8Array;
-  /** To be called once the rows have been sent. */
-  readonly release?: () => void;
-  readonly nextToken: string | undefined;
-  readonly progressPercentage: number;
-  readonly bytesScanned: number;
-  readonly insights?: QueryInsights;
 }
 
 export interface QueryService {

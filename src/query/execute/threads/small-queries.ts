@@ -39,7 +39,7 @@ import type { Statement } from '../run/statement.ts';
 import { ThreadRun } from '../run/thread-run.ts';
 import type { EncodedPage } from '../run/worker-protocol.ts';
 import type { QueryMetrics } from '../service/metrics.ts';
-import type { QueryResult } from '../service/query-service.ts';
+import type { QueryResult } from '../service/query-result.ts';
 import type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './snapshot-loan.ts';
 
 export interface SmallQueriesOptions {

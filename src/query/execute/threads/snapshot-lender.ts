@@ -20,7 +20,7 @@ import { CatalogLookup, type Use } from '../prepare/catalog-lookup.ts';
 import { takeSources } from '../prepare/scan-sources.ts';
 import { type ColumnInfo, columnsOfInfo } from '../run/encoding/column-info.ts';
 import type { ClientTokens } from '../service/client-tokens.ts';
-import type { QueryResult } from '../service/query-service.ts';
+import type { QueryResult } from '../service/query-result.ts';
 import type { PreparerOptions } from '../service/statement-preparer.ts';
 import type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './snapshot-loan.ts';
 
@@ -82,7 +82,7 @@ export class SnapshotLender {
 
   /**
    * Resolves with undefined if the table has changed, if the client token has been used before, or
-   * if the rows are many, overlap, or are not all in the memory of this process. Throws ServiceError.
+   * if the rows are many, overlap, or are not all in this process's memory. Throws ServiceError.
    */
   async lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {
     const { shared, clientTokens, newQueryId } = this.#options;

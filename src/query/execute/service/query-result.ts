@@ -1,0 +1,16 @@
+/** What one Query call returns. */
+import type { ResultColumn } from '../../analyse/api.ts';
+import type { QueryInsights } from './query-insights.ts';
+
+export interface QueryResult {
+  readonly queryId: string;
+  readonly columns: readonly ResultColumn[];
+  /** The rows in the requested encoding. Empty if the page is not ready yet. */
+  readonly rows: Uint8Array;
+  /** To be called once the rows have been sent. */
+  readonly release?: () => void;
+  readonly nextToken: string | undefined;
+  readonly progressPercentage: number;
+  readonly bytesScanned: number;
+  readonly insights?: QueryInsights;
+}
