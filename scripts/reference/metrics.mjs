@@ -10,7 +10,7 @@ export const METRIC_MODULES = [
     make: (m, registry) => {
       m.wireMetrics(registry);
       m.gatewayMetrics(registry);
-      m.writeThreadCounter(registry);
+      m.decodedWritesCounter(registry);
     },
   },
   {

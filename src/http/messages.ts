@@ -4,12 +4,12 @@
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeader, OutgoingHttpHeaders } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
+import type { TimedSocket } from '../host/silent-socket.ts';
 
-export interface ClientSocket {
+export interface ClientSocket extends TimedSocket {
   readonly remoteAddress?: string | undefined;
   /** Whether the connection has TLS. */
   readonly encrypted?: boolean;
-  setTimeout(ms: number): unknown;
 }
 
 export interface HttpRequest extends Readable {
