@@ -80,9 +80,6 @@ function receive(message: ToThread): void {
     case 'drain':
       void dispatcher.server.close().then(() => send({ kind: 'drained' }));
       return;
-    case 'abort':
-      dispatcher.abort();
-      return;
     default:
       operations.receive(message);
   }

@@ -101,7 +101,7 @@ export class RequestThreads implements ServingThreads {
   }
 
   abort(): void {
-    for (const thread of this.#threads) thread.send({ kind: 'abort' });
+    for (const thread of this.#threads) thread.terminate();
   }
 
   /** Returns undefined if the main thread has the most connections. */

@@ -80,6 +80,11 @@ export class RunningThread {
     return this.ended;
   }
 
+  /** Ends the thread at once, which closes its connections. */
+  terminate(): void {
+    void this.#worker.terminate();
+  }
+
   #receive(message: ToMain): void {
     if ('exchange' in message) {
       // The thread forwards the requests of keys that it does not know yet.
@@ -99,7 +104,7 @@ export class RunningThread {
         this.#scrapes.shift()?.();
         return;
       case 'drained':
-        void this.#worker.terminate();
+        this.terminate();
         return;
       default:
         this.#calls.receive(message);

@@ -45,5 +45,4 @@ export type ToThread =
   | CallToThread
   | { readonly kind: 'key-pair'; readonly keyPair: KeyPair }
   | { readonly kind: 'scrape' }
-  | { readonly kind: 'drain' }
-  | { readonly kind: 'abort' };
+  | { readonly kind: 'drain' };
