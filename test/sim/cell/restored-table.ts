@@ -48,6 +48,8 @@ export class RestoredTable {
 
   async check(): Promise<void> {
     await this.#working;
+    // In some runs the backup gets its first objects only after the faults have ended.
+    await this.act();
     if (this.#source === undefined) return;
     if (!this.#hasReference) await this.#restore('reference');
     this.#hasReference = true;
