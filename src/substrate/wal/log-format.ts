@@ -123,9 +123,8 @@ export function encodeEntry(
   const body = at + ENTRY_HEADER_BYTES;
   const end = at + entryBytes(payload.length);
   bytes.set(payload, body);
-  for (let padding = body + payload.length; padding < end; padding++) bytes[padding] = 0;
-  const padded = end === body + payload.length ? payload : bytes.subarray(body, end);
-  view.setUint32(at, crc32(padded, origin.salt), true);
+  bytes.fill(0, body + payload.length, end);
+  view.setUint32(at, crc32(bytes.subarray(body, end), origin.salt), true);
   view.setUint32(at + 4, payload.length, true);
   setUint64(view, at + 8, origin.index);
   setUint64(view, at + 16, origin.groupFirst);
