@@ -12,7 +12,7 @@
  *
  * The verifier neither authorizes requests nor stores credentials.
  */
-import { createHmac, createSecretKey, hash, type KeyObject } from 'node:crypto';
+import { createHmac, createSecretKey, hash, type KeyObject, timingSafeEqual } from 'node:crypto';
 import { ServiceError } from '../../base/errors.ts';
 import { SIGNATURE_SKEW_MS } from '../../base/limits/requests.ts';
 import {
@@ -20,7 +20,6 @@ import {
   authorizationInHeader,
   authorizationInQuery,
 } from './authorization.ts';
-import { HmacKey } from './hmac-key.ts';
 import { escapedPath, QueryParameters } from './query-parameters.ts';
 
 /** A request without its body. */
@@ -83,7 +82,6 @@ interface Signer {
   readonly secret: string;
   /** The key of the day, region and service, which takes four hashes to derive. */
   readonly key: KeyObject;
-  readonly hmac: HmacKey;
   readonly scope: string;
   /** The names of the signed headers, as the canonical request lists them. */
   readonly headerList: string;
@@ -166,7 +164,6 @@ export class SignatureVerifier {
       principal: { accessKeyId, region },
       secret,
       key: createSecretKey(Buffer.from(key)),
-      hmac: new HmacKey(Buffer.from(key)),
       scope: `${date}/${region}/${service}/aws4_request`,
       headerList: signedHeaders.join(';'),
     };
@@ -192,7 +189,7 @@ function authorizationOf(url: string, header: string): Authorization {
 /** Throws the same ServiceError as AWS if the signature does not match or has expired. */
 function checkSignature(
   request: SignedHead,
-  { authorization, key, hmac, scope, headerList, principal }: Signer,
+  { authorization, key, scope, headerList, principal }: Signer,
   given: {
     readonly signature: string;
     readonly nowMs: number;
@@ -207,7 +204,7 @@ function checkSignature(
   const head = `${canonicalHead(request, query, authorization)}\n${headerList}\n`;
   const isSigned = (payload: string): boolean => {
     const text = `AWS4-HMAC-SHA256\n${stamp}\n${scope}\n${hash('sha256', head + payload)}`;
-    return isSame(hmac.sign(text), signature);
+    return isSame(createHmac('sha256', key).update(text).digest('hex'), signature);
   };
   if (!payloads.some(isSigned)) throw new ServiceError('InvalidSignatureException', MISMATCH);
   return { principal, key, stamp, scope, signature };
@@ -215,13 +212,8 @@ function checkSignature(
 
 /** Compares hex strings in constant time. */
 export function isSame(expected: string, given: string): boolean {
-  const digits = given.toLowerCase();
-  if (digits.length !== expected.length) return false;
-  let difference = 0;
-  for (let at = 0; at < expected.length; at++) {
-    difference |= digits.charCodeAt(at) ^ expected.charCodeAt(at);
-  }
-  return difference === 0;
+  const bytes = Buffer.from(given.toLowerCase());
+  return bytes.length === expected.length && timingSafeEqual(bytes, Buffer.from(expected));
 }
 
 function checkScope(authorization: Authorization, service: SignedService): void {
