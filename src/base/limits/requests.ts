@@ -151,6 +151,8 @@ export const QUIET_CONNECTIONS_WITHOUT_THREADS = 8;
 export const CONNECTION_BURST_MS = 100;
 /** Connections on their way to one request thread. Further ones stay in the main thread. */
 export const CONNECTIONS_IN_TRANSIT_MAX = 256;
+/** The same at the connection limit, which each of them exceeds until it has arrived. */
+export const EXCESS_CONNECTIONS_IN_TRANSIT_MAX = 8;
 /** Time after the crash of a request thread for which it is not started again. */
 export const REQUEST_THREAD_RESTART_MS = 10_000;
 /** Time for which a scrape waits for a request thread, before it takes its previous metrics. */

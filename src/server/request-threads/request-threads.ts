@@ -13,6 +13,7 @@ import {
   CONNECTIONS_IN_TRANSIT_MAX,
   CONNECTIONS_WITHOUT_THREADS,
   CPUS_WITHOUT_REQUEST_THREADS,
+  EXCESS_CONNECTIONS_IN_TRANSIT_MAX,
   MEMORY_BYTES_PER_REQUEST_THREAD,
   QUIET_CONNECTIONS_WITHOUT_THREADS,
   REQUEST_THREAD_RESTART_MS,
@@ -85,8 +86,10 @@ export class RequestThreads implements ServingThreads {
 
   offer(socket: Socket, { own, isOverLimit }: { own: number; isOverLimit: boolean }): boolean {
     const thread = isOverLimit ? this.#fullest(own) : this.#emptiest(own);
-    if (thread === undefined || thread.connectionsInTransit >= CONNECTIONS_IN_TRANSIT_MAX)
-      return false;
+    const inTransitMax = isOverLimit
+      ? EXCESS_CONNECTIONS_IN_TRANSIT_MAX
+      : CONNECTIONS_IN_TRANSIT_MAX;
+    if (thread === undefined || thread.connectionsInTransit >= inTransitMax) return false;
     try {
       thread.give(socket, isOverLimit);
       return true;
