@@ -86,7 +86,8 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
     // A server may also crash early, while it resumes the work of its predecessor.
     const end = await live().catch((error: Error) => error);
     if (!/ended with null while starting/.test(String(end))) {
-      expect(await life?.server.ended(), String(end)).toBe('SIGKILL');
+      const signal = await life?.server.ended().catch((error: Error) => error.message);
+      expect(signal, String(end)).toBe('SIGKILL');
     }
     await Promise.all(writers);
     expect(found).toEqual([]);

@@ -1,8 +1,8 @@
 /**
  * A model of the rows that a table must hold, derived from the responses to its writers.
  *
- * Each host and time has a list of possible values. An acknowledged request leaves one value, the
- * newest. A request without a response leaves both the previous value and its own.
+ * Each host and time has a list of possible values. An acknowledged request rules out the values
+ * before its own. A request without a response leaves both the previous value and its own.
  */
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import { type Life, point } from '../support/life.ts';
@@ -71,14 +71,17 @@ export class Ledger {
   }
 
   async #request(life: Life, rows: readonly Row[]): Promise<void> {
-    const records: Record[] = rows.map((row) => {
-      this.#serial += 1;
+    const values = rows.map(() => ++this.#serial);
+    const records: Record[] = rows.map((row, at) => {
       row.version += 1;
-      row.possible = [...row.possible, this.#serial];
-      return point(row.host, row.timeMs, this.#serial, row.version);
+      row.possible = [...row.possible, values[at]];
+      return point(row.host, row.timeMs, values[at]!, row.version);
     });
     await life.write(this.table, records);
-    for (const row of rows) row.possible = row.possible.slice(-1);
+    // A later request for the same row may still be in flight, or may have been acknowledged first.
+    for (const [at, row] of rows.entries()) {
+      row.possible = row.possible.slice(Math.max(0, row.possible.indexOf(values[at])));
+    }
   }
 
   /**
@@ -87,7 +90,10 @@ export class Ledger {
   async faults(life: Life, keptMs: number): Promise<readonly string[]> {
     const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM life.${this.table}`;
     const found = new Map<string, (string | null)[]>();
-    for (const [host, timeMs, value] of await life.rows(sql)) {
+    // A table whose server crashed before the first write has no columns yet.
+    const columns = await life.rows(`DESCRIBE life.${this.table}`);
+    const hasColumns = columns.some(([name]) => name === 'host');
+    for (const [host, timeMs, value] of hasColumns ? await life.rows(sql) : []) {
       const key = `${host} ${timeMs}`;
       found.set(key, [...(found.get(key) ?? []), value as string | null]);
     }

@@ -60,10 +60,12 @@ export interface WriteOptions {
   readonly countsRepeated: boolean;
 }
 
+type SentError = Pick<ServiceError, 'name' | 'message' | 'detail'>;
+
 export interface WriteResponse {
   /** Undefined if the write has failed. */
   readonly body: string | undefined;
-  readonly error: Pick<ServiceError, 'name' | 'message' | 'detail'> | undefined;
+  readonly error: SentError | undefined;
   readonly repeated: number | undefined;
 }
 
@@ -93,6 +95,8 @@ export type CallToMain =
 export type CallToThread =
   /** `output` is undefined if the call is declined. */
   | { readonly kind: 'output'; readonly call: number; readonly output: unknown }
+  /** The call has waited for other members in vain, as the forwarded request would once more. */
+  | { readonly kind: 'unavailable'; readonly call: number; readonly message: string }
   | {
       readonly kind: 'keys';
       readonly version: number;

@@ -27,6 +27,7 @@ export interface ThreadCallsDeps {
 }
 
 type WriteCall = Call & { readonly kind: 'write' };
+type ReadCall = Exclude<Call, WriteCall>;
 
 /** A write that has reached the main thread is carried out, even if its client is gone. */
 const NEVER_ABORTED = new AbortController().signal;
@@ -133,19 +134,26 @@ export class ThreadCalls {
     }
   }
 
-  async #read({ kind, call, sender, input }: Exclude<Call, WriteCall>): Promise<void> {
-    const { cells, lender, logger } = this.#deps;
+  async #read(call: ReadCall): Promise<void> {
     let output: unknown;
     try {
-      const caller = await this.#callerOf(sender, 'Query');
-      if (caller === undefined || !cells.isHere(caller.accountId)) return;
-      output = kind === 'table' ? lender.tableOf(input, caller) : await this.#lend(input, caller);
+      output = await this.#outputOf(call);
     } catch (err) {
+      if (err instanceof ServiceError && err.name === 'ServiceUnavailableException') {
+        this.#send({ kind: 'unavailable', call: call.call, message: err.message });
+        return;
+      }
       // The request is forwarded next, and then fails in the usual way.
-      if (!(err instanceof ServiceError)) logger.error({ err }, 'a snapshot could not be taken');
-    } finally {
-      this.#send({ kind: 'output', call, output });
+      if (!(err instanceof ServiceError)) this.#deps.logger.error({ err }, 'a snapshot failed');
     }
+    this.#send({ kind: 'output', call: call.call, output });
+  }
+
+  async #outputOf({ kind, sender, input }: ReadCall): Promise<unknown> {
+    const { cells, lender } = this.#deps;
+    const caller = await this.#callerOf(sender, 'Query');
+    if (caller === undefined || !cells.isHere(caller.accountId)) return undefined;
+    return kind === 'table' ? lender.tableOf(input, caller) : await this.#lend(input, caller);
   }
 
   async #lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {

@@ -24,6 +24,11 @@ export interface ThreadOperationsOptions extends Omit<SmallQueriesOptions, 'slab
   readonly send: (message: CallToMain, memory?: readonly Uint8Array[]) => void;
 }
 
+interface WaitingCall {
+  resolve(output: never): void;
+  reject(error: ServiceError): void;
+}
+
 export class ThreadOperations {
   /** The access keys as the main thread last sent them. They may be outdated. */
   keys: ReadonlyMap<string, SigningKey> = new Map();
@@ -32,7 +37,7 @@ export class ThreadOperations {
   readonly #slots = new SlotWriter();
   readonly #slabs = new Slabs();
   readonly #queries: SmallQueries;
-  readonly #waiting = new Map<number, (output: never) => void>();
+  readonly #waiting = new Map<number, WaitingCall>();
   #lastCall = 0;
 
   constructor({ send, clock, metrics }: ThreadOperationsOptions) {
@@ -52,6 +57,7 @@ export class ThreadOperations {
     return response;
   }
 
+  /** Throws ServiceUnavailableException if a cluster member cannot pass the read barrier. */
   async query(body: Uint8Array, sender: Sender): Promise<ReplyBody | undefined> {
     const request = validQuery(body);
     if (request === undefined) return undefined;
@@ -79,9 +85,15 @@ export class ThreadOperations {
   receive(message: CallToThread): void {
     switch (message.kind) {
       case 'output':
-        this.#waiting.get(message.call)?.(message.output as never);
+        this.#waiting.get(message.call)?.resolve(message.output as never);
         this.#waiting.delete(message.call);
         return;
+      case 'unavailable': {
+        const error = new ServiceError('ServiceUnavailableException', message.message);
+        this.#waiting.get(message.call)?.reject(error);
+        this.#waiting.delete(message.call);
+        return;
+      }
       case 'keys':
         this.keys = message.keys;
         this.keysVersion = message.version;
@@ -102,8 +114,8 @@ export class ThreadOperations {
     input: Calls[Kind]['input'],
   ): Promise<Calls[Kind]['output'] | undefined> {
     const call = ++this.#lastCall;
-    return new Promise((resolve) => {
-      this.#waiting.set(call, resolve);
+    return new Promise((resolve, reject) => {
+      this.#waiting.set(call, { resolve, reject });
       this.#send({ kind, call, sender, input } as Call);
     });
   }
