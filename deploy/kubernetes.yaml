@@ -73,8 +73,11 @@ spec:
                 [nats://tessera-0.tessera-zones:6222, nats://tessera-1.tessera-zones:6222,
                 nats://tessera-2.tessera-zones:6222]
             - { name: NATS_STORE, value: /streams }
+          # JetStream is off while it recovers its streams, which may take 15 minutes.
           startupProbe:
-            { httpGet: { path: /varz, port: 8222 }, periodSeconds: 1, failureThreshold: 60 }
+            httpGet: { path: "/healthz?js-enabled-only=true", port: 8222 }
+            periodSeconds: 2
+            failureThreshold: 450
           readinessProbe: { httpGet: { path: /healthz, port: 8222 }, periodSeconds: 2 }
           # After its disk was full, JetStream or single streams stay off until the server is started again.
           livenessProbe:

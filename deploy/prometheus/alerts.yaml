@@ -44,6 +44,20 @@ groups:
         annotations:
           summary: "Tile maintenance is failing on {{ $labels.instance }}, so rows may not be flushed from memory"
           runbook: docs/guides/runbooks.md#memory-short
+      - alert: TesseraTileWorkBehind
+        expr: tessera_tile_work_due > 100
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Tile maintenance on {{ $labels.instance }} has had more than 100 tasks waiting for an hour"
+          runbook: docs/guides/runbooks.md#background-work-behind
+      - alert: TesseraSchedulesBehind
+        expr: tessera_scheduled_queries_wait_seconds > 60
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Scheduled queries on {{ $labels.instance }} wait more than a minute for their turn"
+          runbook: docs/guides/runbooks.md#background-work-behind
       - alert: TesseraDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(tessera_wal_fsync_duration_seconds_bucket[5m]))) > 0.05
         for: 10m

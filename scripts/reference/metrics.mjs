@@ -53,6 +53,7 @@ export const METRIC_MODULES = [
     title: 'Scheduled queries and batch loads',
     make: (m, registry) => {
       m.scheduledRunCounter(registry);
+      m.scheduleBacklogGauges(registry, () => ({ queries: 0, waitedMs: 0 }));
       m.batchLoadCounter(registry);
       m.notificationCounter(registry);
     },

@@ -47,8 +47,11 @@ export class JobRunner {
     return this.#shares.isOpenFor(accountId);
   }
 
-  /** Queues a run after the job's previous one. `run` must not throw. */
-  add(id: string, accountId: string, run: () => Promise<void>): Promise<void> {
+  /**
+   * Queues a run after the job's previous one. `run` must not throw. `onEnd` is called as soon as
+   * the job has no run left, and may start others.
+   */
+  add(id: string, accountId: string, run: () => Promise<void>, onEnd?: () => void): Promise<void> {
     const before = this.#running.get(id);
     if (before === undefined) this.#shares.take(accountId);
     this.#served.delete(accountId);
@@ -59,6 +62,7 @@ export class JobRunner {
       if (this.#running.get(id) !== running) return;
       this.#running.delete(id);
       this.#shares.giveBack(accountId);
+      onEnd?.();
     });
   }
 
@@ -83,7 +87,8 @@ export class JobRunner {
   /** Completes all runs that are due. Used after the clock is advanced manually. */
   async settle(): Promise<void> {
     for (this.#poll(); this.#running.size > 0; this.#poll()) {
-      await Promise.race(this.#running.values());
+      // A run that ends may start the next one by itself.
+      while (this.#running.size > 0) await Promise.all(this.#running.values());
     }
   }
 }

@@ -1,5 +1,5 @@
 /** The metrics of scheduled queries, their notifications, and batch loads. */
-import { Counter } from 'prom-client';
+import { Counter, Gauge } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
 
 export type ScheduledRunCounter = Counter<'status'>;
@@ -10,6 +10,28 @@ export function scheduledRunCounter(registry: Registry): ScheduledRunCounter {
     help: 'Runs of scheduled queries that have ended, by their status',
     labelNames: ['status'],
     registers: [registry],
+  });
+}
+
+/** The scheduled queries that are due, and how long the first of them has waited. */
+type ScheduleBacklog = () => { readonly queries: number; readonly waitedMs: number };
+
+export function scheduleBacklogGauges(registry: Registry, backlog: ScheduleBacklog): void {
+  new Gauge({
+    name: 'tessera_scheduled_queries_waiting',
+    help: 'Scheduled queries that are due and wait for other runs to end',
+    registers: [registry],
+    collect() {
+      this.set(backlog().queries);
+    },
+  });
+  new Gauge({
+    name: 'tessera_scheduled_queries_wait_seconds',
+    help: 'Longest time for which a scheduled query that is due has been waiting',
+    registers: [registry],
+    collect() {
+      this.set(backlog().waitedMs / 1000);
+    },
   });
 }
 

@@ -22,6 +22,8 @@ export interface SealedRows {
 export interface TileTaskUsage {
   readonly tiles: number;
   readonly watched: number;
+  /** Tiles that have a task waiting. */
+  readonly due: number;
   readonly kept: number;
   readonly clockAheadMs: number;
   /** Age of the oldest unsealed rows, capped at the process uptime. */
@@ -77,6 +79,14 @@ function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
     registers,
     collect() {
       this.set(usage().watched);
+    },
+  });
+  new Gauge({
+    name: 'tessera_tile_work_due',
+    help: 'Tile maintenance tasks that are due and have not started.',
+    registers,
+    collect() {
+      this.set(usage().due);
     },
   });
   new Gauge({

@@ -3,7 +3,9 @@
  * (tile-work.ts), one task at a time.
  *
  *   watched   tiles that have hot rows, changed recently, or are about to expire
- *   pass      run the most urgent task of any watched tile, then repeat; sleep if there is none
+ *   survey    queue the tiles that have the most urgent tasks; sleep if there are none. It
+ *             looks at all watched tiles once a second, and in between only at the candidates
+ *   pass      run the task of the next queued tile; survey again when the queue is empty
  *   relieve   highest priority: under memory pressure, seal the largest generation
  *
  * Tasks that only speed up queries (divide, merge, compact) are limited to a 50% duty cycle. After
@@ -15,7 +17,7 @@
  */
 
 import { assertDefined } from '../base/assert.ts';
-import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import type { Nanos, TileId } from '../base/brand.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import type { CatalogChange } from '../catalog/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
@@ -23,10 +25,11 @@ import { type Clock, nowNanos } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
-import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
+import type { GenerationUsage } from '../memory/api.ts';
 import { RunFailure } from '../scan/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
 import { ExpiryClock, type ExpiryClockOptions } from './expiry-clock.ts';
+import { GenerationStats } from './generation-stats.ts';
 import { type TileTaskMetrics, tileTaskMetrics, type WorkKind } from './metrics.ts';
 import { horizons, nextTileTask, type TileFacts, type TileTask } from './tile-policy.ts';
 import { TileWork, type TileWorkOptions } from './tile-work.ts';
@@ -47,10 +50,13 @@ const PASS_MS = 1000;
  * number of tiles takes at most 2% of the time.
  */
 const PASS_IDLE_FACTOR = 49;
+/**
+ * A survey queues one tile for this many that have a task. The cost of finding a task thus does not
+ * grow with the backlog, and with a small one the most urgent task is always next.
+ */
+const TILES_PER_QUEUED = 100;
 /** Delay before a failed task is retried. */
 const RETRY_MS = 30_000;
-/** How long a generation's time extent is cached. Computing it scans all its series. */
-const EXTENT_MS = 10_000;
 
 /** Task kinds, most urgent first. */
 const URGENCY: readonly TileTask['kind'][] = [
@@ -64,13 +70,11 @@ const URGENCY: readonly TileTask['kind'][] = [
 ];
 const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>(['divide', 'merge', 'compact']);
 
-interface GenerationStats {
-  readonly sinceNanos: bigint;
-  readonly sinceElapsedMs: number;
-  readonly sinceRows: number;
-  extent: TimeExtent | undefined;
-  extentMs: number;
-  extentRows: number;
+/** What the choice of a task depends on besides its tile. */
+interface Situation extends Pick<TileFacts, 'now' | 'expiryNow'> {
+  readonly elapsedMs: number;
+  /** Whether tasks that only speed up queries have to wait. */
+  readonly isThrottled: boolean;
 }
 
 export class TileScheduler {
@@ -79,8 +83,16 @@ export class TileScheduler {
   readonly #metrics: TileTaskMetrics | undefined;
   readonly #expiry: ExpiryClock;
   readonly #watched = new Set<TileId>();
-  readonly #stats = new Map<GenerationId, GenerationStats>();
+  readonly #stats: GenerationStats;
   readonly #retryMs = new Map<TileId, number>();
+  /** The watched tiles that had a task at their last survey, or have changed since. */
+  readonly #candidates = new Set<TileId>();
+  /** The next tiles to work on. The most urgent comes last. */
+  #queued: TileId[] = [];
+  /** Until then, surveys look only at the candidates. */
+  #fullSurveyMs = Number.NEGATIVE_INFINITY;
+  /** The number of tiles that have a task. */
+  #due = 0;
   #throttledUntilMs = 0;
   #isUnderPressure = false;
   #unsubscribe: (() => void) | undefined;
@@ -90,6 +102,7 @@ export class TileScheduler {
 
   constructor(options: TileSchedulerOptions) {
     this.#options = options;
+    this.#stats = new GenerationStats(options);
     this.#expiry = new ExpiryClock(options);
     this.#passes = new BackgroundTask({
       timers: options.timers,
@@ -99,31 +112,21 @@ export class TileScheduler {
     const usage = () => ({
       tiles: options.catalog.state.tiles.tileCount,
       watched: this.#watched.size,
+      due: this.#due,
       kept: this.#expiry.keptTiles,
       clockAheadMs: this.#expiry.aheadMs(),
-      oldestMs: this.#oldestMs(),
+      oldestMs: this.#stats.oldestMs(),
     });
     this.#metrics = options.registry && tileTaskMetrics(options.registry, usage);
     this.#work = new TileWork({ ...options, metrics: this.#metrics });
-  }
-
-  #oldestMs(): number {
-    const { clock, memory } = this.#options;
-    const nowMs = clock.elapsedMs();
-    let sinceMs = nowMs;
-    for (const [generation, stats] of this.#stats) {
-      const hasRows = (memory.usageOf(generation)?.rows ?? 0) > 0;
-      if (hasRows) sinceMs = Math.min(sinceMs, stats.sinceElapsedMs);
-    }
-    return nowMs - sinceMs;
   }
 
   start(): void {
     const { catalog } = this.#options;
     for (const table of catalog.state.tables.keys()) {
       for (const tile of catalog.state.tiles.within(table)) {
-        this.#watched.add(tile.id);
-        for (const generation of generationsOf(tile)) this.#statsOf(generation);
+        this.#watch(tile.id);
+        for (const generation of generationsOf(tile)) this.#stats.track(generation);
       }
     }
     this.#unsubscribe = catalog.onChange((change) => this.#follow(change));
@@ -148,8 +151,8 @@ export class TileScheduler {
       this.#watchAll();
       this.#throttledUntilMs = 0;
       this.#retryMs.clear();
-      // Cached extents may be stale.
-      for (const stats of this.#stats.values()) stats.extentRows = -1;
+      this.#stats.expireExtents();
+      this.#fullSurveyMs = Number.NEGATIVE_INFINITY;
       while (!this.#isStopped && (await this.#pass({ rests: false })));
     });
   }
@@ -160,7 +163,7 @@ export class TileScheduler {
       this.#watchAll();
       // The latest pass may have read the rows that a tile was waiting for.
       this.#retryMs.clear();
-      while (!this.#isStopped && (await this.#flushUnderPressure()));
+      while (!this.#isStopped && (await this.#flushUnderPressure({ checksLog: true })));
     });
   }
 
@@ -213,10 +216,11 @@ export class TileScheduler {
   /** Also watches tiles whose next task depends only on time, such as those due to expire. */
   #watchAll(): void {
     const { state } = this.#options.catalog;
+    const { now, expiryNow } = this.#times();
     for (const table of state.tables.values()) {
-      const { kept } = horizons({ ...this.#times(), retention: table.retention });
+      const { kept } = horizons({ now, expiryNow, retention: table.retention });
       for (const tile of state.tiles.within(table.id)) {
-        if (tile.rectangle.timeHi <= kept || tile.active !== undefined) this.#watched.add(tile.id);
+        if (tile.rectangle.timeHi <= kept || tile.active !== undefined) this.#watch(tile.id);
       }
     }
   }
@@ -225,7 +229,7 @@ export class TileScheduler {
     switch (change.kind) {
       case 'table-updated':
         for (const tile of this.#options.catalog.state.tiles.within(change.table.id)) {
-          this.#watched.add(tile.id);
+          this.#watch(tile.id);
         }
         return;
       case 'schema-extended':
@@ -234,8 +238,8 @@ export class TileScheduler {
         return;
       default:
         for (const id of change.tiles.touched) this.#watchWithLower(id);
-        for (const { generation } of change.tiles.opened) this.#statsOf(generation);
-        for (const generation of change.tiles.dropped) this.#stats.delete(generation);
+        for (const { generation } of change.tiles.opened) this.#stats.track(generation);
+        for (const generation of change.tiles.dropped) this.#stats.forget(generation);
         // The hot rows of a deleted table are never sealed, so no seal truncates the WAL.
         if (change.kind === 'table-deleted') this.#trimInBackground();
     }
@@ -247,122 +251,113 @@ export class TileScheduler {
     });
   }
 
+  #watch(id: TileId): void {
+    this.#watched.add(id);
+    this.#candidates.add(id);
+  }
+
   /** Watches the tile, and the one below it in time, which may be merged with it. */
   #watchWithLower(id: TileId): void {
-    this.#watched.add(id);
+    this.#watch(id);
     const { tiles } = this.#options.catalog.state;
     const tile = tiles.tile(id);
     if (tile === undefined) return;
     const { spaceLo, timeLo } = tile.rectangle;
     const lower = tiles.at(tile.table, spaceLo, timeLo - 1n);
-    if (lower !== undefined) this.#watched.add(lower.id);
+    if (lower !== undefined) this.#watch(lower.id);
   }
 
   /** Does the most urgent work. Returns false when there is none. */
   async #pass({ rests }: { readonly rests: boolean }): Promise<boolean> {
-    if (await this.#flushUnderPressure()) return true;
-    await this.#expiry.store();
-    this.#watchExpiring();
-    const urgent = this.#mostUrgent(rests);
-    if (urgent === undefined) return false;
-    return await this.#runTask(urgent.tile.id, urgent.need.kind, rests, () =>
-      this.#work.run(urgent.tile.id, urgent.need),
-    );
+    const { clock } = this.#options;
+    const isFull = clock.elapsedMs() >= this.#fullSurveyMs;
+    if (await this.#flushUnderPressure({ checksLog: isFull })) return true;
+    if (isFull) {
+      await this.#expiry.store();
+      this.#watchExpiring();
+      this.#survey(this.#watched, rests);
+      this.#fullSurveyMs = clock.elapsedMs() + PASS_MS;
+    } else if (this.#queued.length === 0) this.#survey(this.#candidates, rests);
+    const id = this.#queued.pop();
+    if (id === undefined) {
+      this.#fullSurveyMs = Number.NEGATIVE_INFINITY;
+      return false;
+    }
+    this.#due -= 1;
+    // The tile may have changed since the survey.
+    const task = this.#taskOf(id, this.#situation(rests));
+    if (task === undefined) return true;
+    return await this.#runTask(id, task.kind, rests, () => this.#work.run(id, task));
   }
 
-  #mostUrgent(rests: boolean): { readonly tile: Tile; readonly need: TileTask } | undefined {
-    const { catalog, clock } = this.#options;
-    const elapsedMs = clock.elapsedMs();
-    const isThrottled = rests && elapsedMs < this.#throttledUntilMs;
-    let best: { readonly tile: Tile; readonly need: TileTask } | undefined;
-    for (const id of this.#watched) {
-      const tile = catalog.state.tiles.tile(id);
-      // The tiles of a table that is being restored must stay as they are until it is complete.
-      if (tile === undefined || catalog.tableById(tile.table)?.isRestoring) {
-        this.#watched.delete(id);
-        continue;
-      }
-      if ((this.#retryMs.get(id) ?? 0) > elapsedMs) continue;
-      const isOwned = this.#isOwned(id);
-      if (!isOwned && generationsOf(tile).length > 0) continue;
-      const need = nextTileTask(tile, this.#factsOf(tile));
-      if (need === undefined) {
-        // Deleted rows expire by time alone, so such tiles stay watched.
-        const isAtRest = generationsOf(tile).length === 0 && tile.deleted === undefined;
-        if (isAtRest) this.#watched.delete(id);
-        continue;
-      }
-      if (!isOwned || (isThrottled && LOW_PRIORITY.has(need.kind))) continue;
-      if (best === undefined || urgencyOf(need) < urgencyOf(best.need)) best = { tile, need };
+  #survey(tiles: ReadonlySet<TileId>, rests: boolean): void {
+    const situation = this.#situation(rests);
+    const byUrgency = URGENCY.map((): TileId[] => []);
+    for (const id of tiles) {
+      const task = this.#taskOf(id, situation);
+      if (task === undefined) this.#candidates.delete(id);
+      else byUrgency[URGENCY.indexOf(task.kind)]!.push(id);
     }
-    return best;
+    const due = byUrgency.flat();
+    for (const id of due) this.#candidates.add(id);
+    this.#due = due.length;
+    this.#queued = due.slice(0, Math.ceil(due.length / TILES_PER_QUEUED)).reverse();
+  }
+
+  #situation(rests: boolean): Situation {
+    const elapsedMs = this.#options.clock.elapsedMs();
+    return {
+      ...this.#times(),
+      elapsedMs,
+      isThrottled: rests && elapsedMs < this.#throttledUntilMs,
+    };
+  }
+
+  /** Returns the task that may run on a tile now. Stops watching a tile that is at rest. */
+  #taskOf(id: TileId, situation: Situation): TileTask | undefined {
+    const { catalog } = this.#options;
+    const tile = catalog.state.tiles.tile(id);
+    // The tiles of a table that is being restored must stay as they are until it is complete.
+    if (tile === undefined || catalog.tableById(tile.table)?.isRestoring) {
+      this.#watched.delete(id);
+      return undefined;
+    }
+    if ((this.#retryMs.get(id) ?? 0) > situation.elapsedMs) return undefined;
+    const isOwned = this.#isOwned(id);
+    if (!isOwned && generationsOf(tile).length > 0) return undefined;
+    const task = nextTileTask(tile, this.#factsOf(tile, situation));
+    if (task === undefined) {
+      // Deleted rows expire by time alone, so such tiles stay watched.
+      const isAtRest = generationsOf(tile).length === 0 && tile.deleted === undefined;
+      if (isAtRest) this.#watched.delete(id);
+      return undefined;
+    }
+    return isOwned && !(situation.isThrottled && LOW_PRIORITY.has(task.kind)) ? task : undefined;
   }
 
   #isOwned(id: TileId): boolean {
     return this.#options.isOwned?.(id) ?? true;
   }
 
-  #factsOf(tile: Tile): TileFacts {
-    const { catalog, clock, memory, settings } = this.#options;
+  #factsOf(tile: Tile, { now, expiryNow }: Situation): TileFacts {
+    const { catalog, memory, settings } = this.#options;
     const { retention } = assertDefined(catalog.tableById(tile.table), `table ${tile.table}`);
     const usageOf: TileFacts['usageOf'] = (generation) =>
       assertDefined(memory.usageOf(generation), `generation ${generation}`);
     return {
-      ...this.#times(),
+      now,
+      expiryNow,
       retention,
       settings,
       usageOf,
-      extentOf: (generation) => this.#extentOf(generation),
-      ageOf: (generation) => {
-        const { sinceNanos, sinceElapsedMs } = this.#statsOf(generation);
-        // The wall clock can be moved manually. The monotonic clock covers backward jumps.
-        const passed = BigInt(Math.floor(clock.elapsedMs() - sinceElapsedMs)) * 1_000_000n;
-        const byClock = nowNanos(clock) - sinceNanos;
-        return byClock > passed ? byClock : passed;
-      },
-      rateOf: (generation) => {
-        const { sinceElapsedMs, sinceRows } = this.#statsOf(generation);
-        const seconds = Math.max(1, (clock.elapsedMs() - sinceElapsedMs) / 1000);
-        return (usageOf(generation).rows - sinceRows) / seconds;
-      },
+      extentOf: (generation) => this.#stats.extentOf(generation),
+      ageOf: (generation) => this.#stats.ageOf(generation, now),
+      rateOf: (generation) => this.#stats.rateOf(generation),
       neighbourOf: (id) => {
         const above = catalog.state.tiles.mergeable(id);
         return above === undefined ? undefined : catalog.state.tiles.tile(above);
       },
     };
-  }
-
-  #statsOf(generation: GenerationId): GenerationStats {
-    let stats = this.#stats.get(generation);
-    if (stats === undefined) {
-      const { clock, memory } = this.#options;
-      stats = {
-        sinceNanos: nowNanos(clock),
-        sinceElapsedMs: clock.elapsedMs(),
-        sinceRows: memory.usageOf(generation)?.rows ?? 0,
-        extent: undefined,
-        extentMs: Number.NEGATIVE_INFINITY,
-        extentRows: -1,
-      };
-      this.#stats.set(generation, stats);
-    }
-    return stats;
-  }
-
-  #extentOf(generation: GenerationId): TimeExtent | undefined {
-    const { memory, clock } = this.#options;
-    const stats = this.#statsOf(generation);
-    const rows = memory.usageOf(generation)?.rows ?? 0;
-    const elapsedMs = clock.elapsedMs();
-    const isFresh =
-      stats.extentRows === rows ||
-      (elapsedMs - stats.extentMs < EXTENT_MS && rows < stats.extentRows * 2);
-    if (!isFresh) {
-      stats.extent = memory.extentOf(generation);
-      stats.extentMs = elapsedMs;
-      stats.extentRows = rows;
-    }
-    return stats.extent;
   }
 
   #times(): Pick<TileFacts, 'now' | 'expiryNow'> {
@@ -379,7 +374,7 @@ export class TileScheduler {
       const timeHi = horizons({ now, expiryNow: now, retention }).kept as Nanos;
       for (const tile of catalog.state.tiles.within(id, { timeHi })) {
         if (tile.rectangle.timeHi > timeHi || !hasRows(tile)) continue;
-        if (tile.rectangle.timeHi <= kept) this.#watched.add(tile.id);
+        if (tile.rectangle.timeHi <= kept) this.#watch(tile.id);
         else keptTiles++;
       }
     }
@@ -406,11 +401,11 @@ export class TileScheduler {
    * generation that pins most of it; otherwise a rarely written table would block truncation for
    * all others.
    */
-  async #flushUnderPressure(): Promise<boolean> {
+  async #flushUnderPressure({ checksLog }: { readonly checksLog: boolean }): Promise<boolean> {
     const { memory, settings } = this.#options;
-    const { usedBytes, limitBytes } = memory.usage();
     const bound = this.#isUnderPressure ? settings.pressureEnd : settings.pressureBegin;
-    this.#isUnderPressure = usedBytes >= limitBytes * bound;
+    this.#isUnderPressure = memory.isFull(bound);
+    if (!this.#isUnderPressure && !checksLog) return false;
     const tile = this.#isUnderPressure
       ? this.#heaviestTile(({ bytes }) => bytes)
       : this.#heaviestTile(({ logBytes }) => (logBytes > settings.logBytesMax ? logBytes : 0));
@@ -469,8 +464,4 @@ export class TileScheduler {
 
 function hasRows(tile: Tile): boolean {
   return storedIn(tile).length > 0 || generationsOf(tile).length > 0;
-}
-
-function urgencyOf({ kind }: TileTask): number {
-  return URGENCY.indexOf(kind);
 }

@@ -97,6 +97,11 @@ export const SQL_DEPTH_MAX = 200;
  */
 export const LOWERED_CHARS_MAX = 2 * 1024 * 1024;
 /**
+ * Characters of the names and comments that one system view lists, after the statement's conditions
+ * on databases and tables. That is about 250,000 columns. @public
+ */
+export const SYSTEM_VIEW_CHARS_MAX = 16 * 1024 * 1024;
+/**
  * Nested brackets in this DuckDB SQL, in which a bound value counts twice. Planning cannot be
  * interrupted, and its time grows with the cube of this number: 240 take half a second, 400 three.
  * @public

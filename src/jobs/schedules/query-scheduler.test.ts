@@ -10,7 +10,7 @@ import type { Clock, ManualClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
 import type { QueryRequest, QueryService } from '../../query/execute/api.ts';
 import { QueryNotifications } from '../notifications/query-notifications.ts';
-import { QueryScheduler } from './query-scheduler.ts';
+import { QueryScheduler, type QuerySchedulerOptions } from './query-scheduler.ts';
 
 const MINUTE = 60_000;
 const NO_LOG = { info: () => {}, warn: () => {}, error: () => {} };
@@ -31,7 +31,11 @@ beforeEach(async () => {
   delay = undefined;
 });
 
-function scheduler(isOurs = () => true, by: Clock = clock): QueryScheduler {
+function scheduler(
+  isOurs = () => true,
+  by: Clock = clock,
+  others: Partial<QuerySchedulerOptions> = {},
+): QueryScheduler {
   const query = async (request: QueryRequest) => {
     runs.push((Number(/\d{13}/.exec(request.sql)?.[0]) - START_MS) / MINUTE);
     await delay?.(request);
@@ -55,6 +59,7 @@ function scheduler(isOurs = () => true, by: Clock = clock): QueryScheduler {
     logger: NO_LOG,
     notifications,
     registry: new Registry(),
+    ...others,
   });
 }
 
@@ -85,6 +90,24 @@ describe('QueryScheduler', () => {
     await scheduler().settle();
     expect(runs.slice(3)).toHaveLength(SCHEDULED_RUNS_MISSED_MAX);
     expect(runs.at(-1)).toBe(1003);
+  });
+
+  test('runs all due queries after one poll, each once per round, and reports the backlog', async () => {
+    for (let at = 0; at < 30; at++) await everyMinute(`query-${at}`);
+    clock.advance(3 * MINUTE);
+    let poll = (): void => {};
+    const every = (_ms: number, call: () => void) => {
+      poll = call;
+      return () => {};
+    };
+    const registry = new Registry();
+    const waiting = () => registry.getSingleMetricAsString('tessera_scheduled_queries_waiting');
+    scheduler(() => true, clock, { registry, timers: { ...systemTimers, every } }).start();
+    poll();
+    expect(await waiting()).toMatch(/ 28$/);
+    await expect.poll(() => runs).toHaveLength(90);
+    expect(runs).toEqual([1, 2, 3].flatMap((minute) => Array(30).fill(minute)));
+    expect(await waiting()).toMatch(/ 0$/);
   });
 
   test('makes none while a query is disabled, nor up for it later', async () => {

@@ -3,7 +3,9 @@
  * query at once. Runs missed during downtime are caught up; if there are many, only the most recent
  * ones.
  *
- *   every second: due and not running? ──► run ──► recorded in the catalog ──► due again?
+ *   every second: due? ──► queue ──► run, as soon as another has ended ──► recorded in the catalog
+ *                            ▲                                                     │
+ *                            └───────────────────── due again? ◄───────────────────┘
  *
  * A clock that ran ahead leaves runs recorded at future times. The schedule does not wait for those
  * times: once the clock has stayed behind them for a few minutes, it follows the clock again.
@@ -27,8 +29,13 @@ import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
 import { JobRunner } from '../job-runner.ts';
-import { type ScheduledRunCounter, scheduledRunCounter } from '../metrics.ts';
+import {
+  type ScheduledRunCounter,
+  scheduleBacklogGauges,
+  scheduledRunCounter,
+} from '../metrics.ts';
 import { eventOfRun, type QueryNotifications } from '../notifications/query-notifications.ts';
+import { DueQueries } from './due-queries.ts';
 import {
   type RunContext,
   type RunOutcome,
@@ -54,6 +61,7 @@ export class QueryScheduler {
   readonly #options: QuerySchedulerOptions;
   readonly #runs: ScheduledRunCounter;
   readonly #running = new JobRunner(() => this.#poll(), SCHEDULED_RUNS_AT_ONCE_MAX);
+  readonly #waiting = new DueQueries();
   /**
    * The next due time of each query. Changing a query creates a new catalog entry, and so a new
    * key.
@@ -71,6 +79,10 @@ export class QueryScheduler {
   constructor(options: QuerySchedulerOptions) {
     this.#options = options;
     this.#runs = scheduledRunCounter(options.registry);
+    scheduleBacklogGauges(options.registry, () => {
+      const nowMs = options.clock.elapsedMs();
+      return { queries: this.#waiting.size, waitedMs: nowMs - (this.#waiting.oldestMs ?? nowMs) };
+    });
   }
 
   start(): void {
@@ -99,22 +111,45 @@ export class QueryScheduler {
   }
 
   #poll(): void {
-    const { catalog, clock, isOurs } = this.#options;
-    if (!isOurs()) return;
-    const queries = this.#running
-      .inTurn(catalog.accounts())
-      .flatMap(({ accountId, state }) =>
-        [...state.scheduledQueries.values()].map((query) => ({ accountId, query })),
-      );
-    for (const { accountId, query } of queries) {
-      if (!this.#running.isOpenFor(accountId)) continue;
-      if (!query.isEnabled || this.#running.has(query.id)) continue;
-      const afterMs = this.#doneUntil(query);
-      if (this.#nextOf(query, afterMs) > clock.nowMs()) continue;
-      if ((this.#retryMs.get(query) ?? 0) > clock.elapsedMs()) continue;
-      const invocationMs = oldestDueRun(query, afterMs, clock.nowMs());
-      void this.#run(query, { trigger: 'AUTO', invocationMs, accountId });
+    const { catalog, isOurs } = this.#options;
+    if (isOurs()) {
+      for (const { accountId, state } of catalog.accounts()) {
+        for (const query of state.scheduledQueries.values()) this.#queueIfDue(accountId, query);
+      }
     }
+    this.#startWaiting();
+  }
+
+  #queueIfDue(accountId: string, query: ScheduledQueryEntry | undefined): void {
+    if (query === undefined || !this.#isDue(query)) return;
+    this.#waiting.add(accountId, query.id, this.#options.clock.elapsedMs());
+  }
+
+  #isDue(query: ScheduledQueryEntry): boolean {
+    const { clock } = this.#options;
+    if (!query.isEnabled || this.#running.has(query.id)) return false;
+    if (this.#nextOf(query, this.#doneUntil(query)) > clock.nowMs()) return false;
+    return (this.#retryMs.get(query) ?? 0) <= clock.elapsedMs();
+  }
+
+  #startWaiting(): void {
+    const { clock, isOurs } = this.#options;
+    if (!isOurs() || this.#running.signal.aborted) this.#waiting.clear();
+    for (const { accountId } of this.#running.inTurn(this.#waiting.accounts())) {
+      while (this.#running.isOpenFor(accountId)) {
+        const id = this.#waiting.take(accountId);
+        if (id === undefined) break;
+        // The query may have been changed, deleted or run by hand while it waited.
+        const query = this.#entryOf(accountId, id);
+        if (query === undefined || !this.#isDue(query)) continue;
+        const invocationMs = oldestDueRun(query, this.#doneUntil(query), clock.nowMs());
+        void this.#run(query, { trigger: 'AUTO', invocationMs, accountId });
+      }
+    }
+  }
+
+  #entryOf(accountId: string, id: string): ScheduledQueryEntry | undefined {
+    return this.#options.catalog.forAccount(accountId).state.scheduledQueries.get(id);
   }
 
   /** Returns the time up to which the schedule's runs are over. */
@@ -143,7 +178,14 @@ export class QueryScheduler {
   }
 
   #run(query: ScheduledQueryEntry, occasion: Omit<RunContext, 'signal'>): Promise<void> {
-    return this.#running.add(query.id, occasion.accountId, () => this.#runNow(query, occasion));
+    const { accountId } = occasion;
+    const onEnd = (): void => {
+      // A run that was not recorded waits for the next poll, so it is never repeated in a loop.
+      const recorded = this.#entryOf(accountId, query.id);
+      if (recorded !== query) this.#queueIfDue(accountId, recorded);
+      this.#startWaiting();
+    };
+    return this.#running.add(query.id, accountId, () => this.#runNow(query, occasion), onEnd);
   }
 
   /** Executes one run. Never throws: failures are recorded or logged. */

@@ -10,8 +10,10 @@ import {
   LOWERED_CHARS_MAX,
   LOWERED_LAMBDAS_ALL_MAX,
   LOWERED_LAMBDAS_MAX,
+  QUERY_STRING_BYTES_MAX,
   SUBQUERIES_MAX,
   SUBQUERY_DEPTH_MAX,
+  SYSTEM_VIEW_CHARS_MAX,
   WINDOWS_MAX,
 } from '../../base/limits/query.ts';
 import { textLiteral } from '../../base/sql-quotes.ts';
@@ -54,10 +56,26 @@ const TOO_COMPLEX = 'The query is too complex. Compute what it repeats in a sub-
 
 const TOO_MANY_WINDOWS = `A query cannot have more than ${WINDOWS_MAX} different windows`;
 
+const QUOTED = /'[^']*(?:''[^']*)*'|"[^"]*"/g;
+
 /** Throws ValidationException for a text that is too long. */
 export function checkLength(text: string): string {
-  if (text.length <= LOWERED_CHARS_MAX) return text;
+  const excess = text.length - LOWERED_CHARS_MAX;
+  if (excess <= 0) return text;
+  if (excess <= SYSTEM_VIEW_CHARS_MAX && excess <= listedChars(text)) return text;
   throw validation(TOO_COMPLEX);
+}
+
+/**
+ * Counts the characters of the strings in which system views list names. They are data, and cost
+ * the planning little. No statement of a client has strings that long.
+ */
+function listedChars(text: string): number {
+  let chars = 0;
+  for (const { 0: quoted } of text.matchAll(QUOTED)) {
+    if (quoted.length > QUERY_STRING_BYTES_MAX) chars += quoted.length;
+  }
+  return chars;
 }
 
 /** `depth` is the number of sub-queries and lateral joins that are nested. */
@@ -72,8 +90,7 @@ export function checkSubqueryCount(count: number): void {
   throw validation(`A query cannot have more than ${SUBQUERIES_MAX} sub-queries`);
 }
 
-const TOKEN =
-  /'(?:[^']|'')*'|"(?:[^"]|"")*"|\blist_transform\(|\bOVER \(|\blambda\b|\bCASE\b|\bEND\b|[([{)\]}]/g;
+const TOKEN = /'[^']*'|"[^"]*"|\blist_transform\(|\bOVER \(|\blambda\b|\bCASE\b|\bEND\b|[([{)\]}]/g;
 
 /**
  * Limits the generated SQL before DuckDB gets it (base/limits/query.ts): its length, how deep

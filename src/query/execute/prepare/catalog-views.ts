@@ -10,8 +10,9 @@
  */
 
 import { type Action, type Caller, databaseResource, tableResource } from '../../../base/caller.ts';
-import { ServiceError } from '../../../base/errors.ts';
+import { ServiceError, validation } from '../../../base/errors.ts';
 import { likeMatcher } from '../../../base/like-matcher.ts';
+import { SYSTEM_VIEW_CHARS_MAX } from '../../../base/limits/query.ts';
 import { quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState } from '../../../catalog/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
@@ -33,6 +34,9 @@ const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
 
 /** Delimits the names in a list. It is stripped from names that contain it. */
 const SEPARATOR = '\u001f';
+
+const TOO_MANY_COLUMNS =
+  'There are too many columns to list at once. Select some databases or tables with = or LIKE.';
 
 const NAME = 'CAST(NULL AS varchar)';
 /** List elements cannot be NULL, so the empty string stands for NULL. */
@@ -294,10 +298,14 @@ function rowsOf(
   if (source === 'tables') {
     return tables.map(({ database, name, comment = '' }) => [database, name, comment]);
   }
+  let chars = 0;
   return tables.flatMap(({ database, name: table, schema }) =>
     schema.columns.map(({ name, type, comment = '' }, at) => {
       const displayed = type === 'timestamp' ? 'timestamp(9)' : type;
-      return [database, table, name, displayed, String(at + 1), comment];
+      const row = [database, table, name, displayed, String(at + 1), comment];
+      for (const text of row) chars += text.length + SEPARATOR.length;
+      if (chars > SYSTEM_VIEW_CHARS_MAX) throw validation(TOO_MANY_COLUMNS);
+      return row;
     }),
   );
 }
