@@ -14,6 +14,7 @@ const MAINTENANCE: ReadonlySet<string> = new Set<CatalogRecord['kind']>([
   'tile-divided',
   'tiles-merged',
   'shards-fixed',
+  'shards-added',
   'shard-owned',
 ]);
 

@@ -83,6 +83,7 @@ export {
   MUTATIONS_FORMAT,
   RECORDS_FORMAT,
   type RestoredDefinition,
+  SNAPSHOT_10_FORMAT,
   TABLE_RESTORE_FORMAT,
   type TileRecord,
 } from './records.ts';

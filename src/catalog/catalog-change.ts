@@ -42,6 +42,8 @@ export function changeOf(
     case 'tile-divided':
     case 'tiles-merged':
       return tileChangeOf(before, record);
+    case 'shards-added':
+      return { kind: 'shards-added', shards: record.shards };
     case 'shard-owned':
       return { kind: 'shard-owned', shard: record.shard, owner: record.owner };
     case 'of-account':

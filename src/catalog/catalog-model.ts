@@ -1,17 +1,20 @@
 /**
  * The catalog's MetadataModel: how records change the state, which record versions are supported,
- * and the snapshot format. Snapshots have version 9:
+ * and the snapshot format. Snapshots have version 10:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
- *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures }
+ *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures,
+ *       earlierShards: [{ belowTile, shards }] }
  *
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
  *
- * Older versions remain readable. Each also lacks what the ones listed above it lack:
+ * A state that needs nothing of version 10 is written as version 9, so that earlier releases can
+ * read it. Older versions remain readable. Each also lacks what the ones listed above it lack:
  *
+ *   9   no added shards
  *   8   no deletion lists
  *   7   no comments
  *   6   no deleted rows and no mutation history
@@ -25,7 +28,12 @@
 import type { DatabaseId, ShardId, TableId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MetadataModel } from '../substrate/metadata/api.ts';
-import { type TileIndexJson, tileIndexFromJson, tileIndexToJson } from '../tiles/api.ts';
+import {
+  type EarlierShards,
+  type TileIndexJson,
+  tileIndexFromJson,
+  tileIndexToJson,
+} from '../tiles/api.ts';
 import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadEntry } from './batch-load.ts';
 import {
@@ -80,6 +88,8 @@ interface CatalogJson extends AccountJson {
   /** These are optional in version 9, and releases before the commit protocol ignore them. */
   readonly epochs?: readonly (readonly [EpochKey, number])[];
   readonly erasures?: readonly Erasure[];
+  /** Present from version 10 on. */
+  readonly earlierShards?: readonly EarlierShards[];
 }
 
 const EMPTY_ACCOUNT_JSON = accountToJson(EMPTY_ACCOUNT);
@@ -109,6 +119,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'tile-divided': 1,
     'tiles-merged': 1,
     'shards-fixed': 1,
+    'shards-added': 1,
     'shard-owned': 1,
     'scheduled-query-created': 1,
     'scheduled-query-switched': 1,
@@ -124,7 +135,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-given': 1,
   },
   snapshot: {
-    version: 9,
+    version: 10,
+    versionOf: (state) => (state.earlierShards.length > 0 ? 10 : 9),
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
   },
@@ -150,6 +162,7 @@ function toJson(state: CatalogState): CatalogJson {
     changes: state.changes,
     epochs: [...state.epochs],
     erasures: state.erasures,
+    ...(state.earlierShards.length > 0 && { earlierShards: state.earlierShards }),
   };
 }
 
@@ -203,6 +216,7 @@ function fromJson(json: CatalogJson): CatalogState {
     tiles: tileIndexFromJson(json.tiles),
     next: json.next,
     shards: json.shards ?? 1,
+    earlierShards: json.earlierShards ?? [],
     owners: new Map(json.owners),
   };
 }

@@ -15,7 +15,7 @@
 import { assertDefined } from '../base/assert.ts';
 import type { DatabaseId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
-import { TileIndex } from '../tiles/api.ts';
+import { type ShardLayout, TileIndex } from '../tiles/api.ts';
 import { type AccountSettings, INITIAL_ACCOUNT_SETTINGS } from './account-settings.ts';
 import type { AccountKey, DatabaseEntry, TableEntry } from './entries.ts';
 import type { Erasure } from './erasures.ts';
@@ -25,11 +25,9 @@ import type { EpochKey } from './read-set.ts';
 import type { UserEntry } from './user.ts';
 
 /** The state shared by all accounts. */
-interface SharedState {
+interface SharedState extends ShardLayout {
   readonly tables: PersistentMap<TableId, TableEntry>;
   readonly tiles: TileIndex;
-  /** Number of shards that the tiles are divided into (tiles/shard.ts). */
-  readonly shards: number;
   /** The member that owns each shard, in a cluster. */
   readonly owners: ReadonlyMap<ShardId, string>;
   /**
@@ -102,14 +100,15 @@ export const EMPTY_CATALOG: CatalogState = {
   tables: PersistentMap.empty(),
   tiles: TileIndex.empty,
   shards: 1,
+  earlierShards: [],
   owners: new Map(),
   next: { database: 1 as DatabaseId, table: 1 as TableId, tile: 1 as TileId },
 };
 
 export function accountState(state: CatalogState, account: AccountKey): AccountState {
-  const { tables, tiles, shards, owners, next } = state;
+  const { tables, tiles, shards, earlierShards, owners, next } = state;
   const entry = state.accounts.get(account) ?? EMPTY_ACCOUNT;
-  return { ...entry, account, tables, tiles, shards, owners, next };
+  return { ...entry, account, tables, tiles, shards, earlierShards, owners, next };
 }
 
 /** Returns a state that is just enough to plan statements on one table. */

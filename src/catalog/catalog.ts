@@ -163,6 +163,7 @@ export type CatalogChange =
   | { readonly kind: 'schema-extended'; readonly table: TableEntry }
   /** Column names in writes may now resolve to different columns. */
   | { readonly kind: 'columns-renamed'; readonly table: TableEntry }
+  | { readonly kind: 'shards-added'; readonly shards: number }
   | { readonly kind: 'shard-owned'; readonly shard: ShardId; readonly owner: string };
 
 /** One account's view of the catalog. Other accounts' names and ARNs are not visible. */
@@ -272,6 +273,11 @@ export interface Catalog {
 
   /** Sets the number of shards if it has not been set yet, and returns the number that applies. */
   fixShards(shards: number): Promise<number>;
+  /**
+   * Raises the number of shards to this total, unless it is at least that already, and returns the
+   * number that applies. All members must support SNAPSHOT_10_FORMAT.
+   */
+  addShards(total: number): Promise<number>;
   /** Records that a member owns the shard. The member must already have opened the shard's WAL. */
   ownShard(shard: ShardId, owner: string): Promise<void>;
   /**

@@ -33,6 +33,11 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     }
     case 'shards-fixed':
       return { ...state, shards: record.shards };
+    case 'shards-added': {
+      assert(record.shards > state.shards, `there are ${state.shards} shards already`);
+      const earlier = { belowTile: state.next.tile, shards: state.shards };
+      return { ...state, shards: record.shards, earlierShards: [...state.earlierShards, earlier] };
+    }
     case 'shard-owned': {
       const owners = new Map(state.owners).set(record.shard, record.owner);
       return withEpoch({ ...state, owners }, `shard ${record.shard}`, record.epoch);

@@ -145,12 +145,19 @@ class FoldedCatalog implements Catalog {
   }
 
   async fixShards(shards: number): Promise<number> {
-    const state = await this.#change(({ next, owners }) => {
-      // The first process sets the number. It is fixed afterwards, because tiles never move to
-      // another shard.
-      const isFixed = owners.size > 0 || next.table > 1;
+    const state = await this.#change(({ next, owners, earlierShards }) => {
+      // The first process sets the number. Afterwards only addShards() changes it, because tiles
+      // never move to another shard.
+      const isFixed = owners.size > 0 || next.table > 1 || earlierShards.length > 0;
       return isFixed ? undefined : { v: 1, kind: 'shards-fixed', shards };
     });
+    return state.shards;
+  }
+
+  async addShards(total: number): Promise<number> {
+    const state = await this.#change(({ shards }) =>
+      total > shards ? { v: 1, kind: 'shards-added', shards: total } : undefined,
+    );
     return state.shards;
   }
 

@@ -21,13 +21,15 @@ import type { UserEntry } from './user.ts';
  * Incremented for each new record kind, or schemaless row column, that all members of a cluster
  * must support before any of them writes it. Members advertise the format they support.
  */
-export const RECORDS_FORMAT = 7;
+export const RECORDS_FORMAT = 8;
 /** The first format that supports all record kinds written by statements. */
 export const MUTATIONS_FORMAT = 5;
 /** The first format in which members declare read sets and take part in erasures. */
 export const COMMIT_PROTOCOL_FORMAT = 6;
 /** The first format that supports the `table-restore-started` record. */
 export const TABLE_RESTORE_FORMAT = 7;
+/** The first format that reads snapshots of version 10, and the records that lead to them. */
+export const SNAPSHOT_10_FORMAT = 8;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -304,8 +306,14 @@ export interface TilesMerged extends TileCommit<'tiles-merged'> {
   readonly b: TileId;
 }
 
-/** Sets the number of shards that the tiles are divided into. There is only one such record. */
+/** Sets the number of shards with which a cluster starts. */
 export interface ShardsFixed extends RecordOf<'shards-fixed'> {
+  readonly shards: number;
+}
+
+/** Raises the number of shards for the tiles created from now on. Others keep their shard. */
+export interface ShardsAdded extends RecordOf<'shards-added'> {
+  /** The new total. */
   readonly shards: number;
 }
 
@@ -384,4 +392,5 @@ export type CatalogRecord =
   | DatabaseGiven
   | SchemaExtended
   | ShardsFixed
+  | ShardsAdded
   | ShardOwned;

@@ -48,7 +48,6 @@ function newReaders(others: Readonly<Record<string, number | undefined>>) {
   const readers = new ClusterReaders({
     ...deps,
     members,
-    shards: 3,
     isHeld: () => false,
     pass: async () => new Map(),
     readHere: () => Promise.reject(new Error('not here')),

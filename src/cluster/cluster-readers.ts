@@ -43,7 +43,7 @@ export type ReadFragments = (
   signal: AbortSignal,
 ) => Promise<FragmentsResponse>;
 
-export interface ClusterReadersOptions extends Pick<RemoteReaders, 'shards' | 'pass' | 'isHeld'> {
+export interface ClusterReadersOptions extends Pick<RemoteReaders, 'pass' | 'isHeld'> {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -54,7 +54,6 @@ export interface ClusterReadersOptions extends Pick<RemoteReaders, 'shards' | 'p
 }
 
 export class ClusterReaders implements RemoteReaders {
-  readonly shards: number;
   readonly pass: RemoteReaders['pass'];
   readonly isHeld: RemoteReaders['isHeld'];
   readonly readHere: ReadFragments;
@@ -63,7 +62,6 @@ export class ClusterReaders implements RemoteReaders {
 
   constructor(options: ClusterReadersOptions) {
     this.#options = options;
-    this.shards = options.shards;
     this.pass = options.pass;
     this.isHeld = options.isHeld;
     this.readHere = options.readHere;

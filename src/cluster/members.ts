@@ -5,6 +5,7 @@
  * false suspicion, for example of a member that paused briefly, costs time but loses no rows.
  */
 import type { ShardId } from '../base/brand.ts';
+import { MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
 import { RECORDS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
@@ -60,10 +61,12 @@ export interface MembersOptions {
 export class Members {
   readonly #options: MembersOptions;
   readonly #presence: Presence;
+  readonly #startMs: number;
   #isLeaving = false;
 
   constructor(options: MembersOptions) {
     this.#options = options;
+    this.#startMs = options.clock.elapsedMs();
     const { name: member, zone, url, version = '' } = options.self;
     const self = () => ({
       member,
@@ -95,6 +98,11 @@ export class Members {
       .map(memberOf)
       .filter(({ name }) => name !== this.self.name);
     return [this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Whether this member has listened long enough to have heard from every live member. */
+  get hasHeardAll(): boolean {
+    return this.#options.clock.elapsedMs() - this.#startMs >= MEMBER_SILENCE_MS;
   }
 
   /** Returns the names of the members whose RECORDS_FORMAT is lower than this one. */

@@ -73,8 +73,6 @@ export interface IngestOptions {
   readonly disk?: LogDisk;
   /** Whether there are members that do not know LOAD_COLUMN_ID; never by default. */
   readonly hasOlderMembers?: () => boolean;
-  /** Number of shards that the tiles are divided into; 1 by default. */
-  readonly shards?: number;
   /** Forwards the rows of shards that other processes own. */
   readonly others?: OtherOwners;
 }
@@ -104,7 +102,6 @@ export class Ingest {
   readonly #earlier: EarlierRows | undefined;
   readonly #disk: LogDisk | undefined;
   readonly #hasOlderMembers: () => boolean;
-  readonly #shards: number;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
   readonly #holds = new TileHolds();
@@ -121,7 +118,6 @@ export class Ingest {
     this.#earlier = options.earlier;
     this.#disk = options.disk;
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
-    this.#shards = options.shards ?? 1;
     this.#others = options.others;
     options.catalog.onChange((change) => {
       if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
@@ -295,7 +291,6 @@ export class Ingest {
         catalog: this.#catalog,
         memory: this.#memory,
         holds: this.#holds,
-        shards: this.#shards,
         earlier: this.#earlier,
       },
     );

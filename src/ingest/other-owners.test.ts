@@ -36,12 +36,13 @@ function record(host: string, ms: number, value = 1) {
 async function newPair({ aheadMs = 0 } = {}) {
   const openLog = newSharedLog();
   const { catalog, clock } = await shareCatalog(await openLog());
+  await catalog.fixShards(SHARDS);
   const { catalog: catalogB } = await shareCatalog({ ...(await openLog()), async *follow() {} });
   const logs = new InMemoryLogs();
   const a = createMemoryStore({ memoryLimitBytes: 2 ** 28 });
   const b = createMemoryStore({ memoryLimitBytes: 2 ** 28 });
-  followCatalog(a, catalog, SHARDS);
-  followCatalog(b, catalogB, SHARDS);
+  followCatalog(a, catalog);
+  followCatalog(b, catalogB);
   const own = async (memory: MemoryStore, shard: ShardId) => {
     await memory.own(shard, await logs.open(`shard-${shard}`, { writer: 'test' }));
   };
@@ -56,10 +57,8 @@ async function newPair({ aheadMs = 0 } = {}) {
       return [{ records: [...outcomes.keys()], outcomes }];
     },
   });
-  const shared = { clock, shards: SHARDS };
-  const ingestA: Ingest = new Ingest({ ...shared, catalog, memory: a, others: to(() => ingestB) });
+  const ingestA: Ingest = new Ingest({ clock, catalog, memory: a, others: to(() => ingestB) });
   const ingestB: Ingest = new Ingest({
-    ...shared,
     catalog: catalogB,
     memory: b,
     clock: {

@@ -46,8 +46,6 @@ export interface RowStoreOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly holds: TileHolds;
-  /** Number of shards. */
-  readonly shards: number;
   /** Absent if no caller needs conflict checks against sealed rows. */
   readonly earlier?: EarlierRows | undefined;
 }
@@ -144,10 +142,10 @@ function shouldReroute(reason: unknown): boolean {
 
 function remoteShardOf(
   tile: Tile,
-  { memory, shards }: RowStoreOptions,
+  { memory, catalog }: RowStoreOptions,
   only: ReadonlySet<ShardId> | undefined,
 ): ShardId | undefined {
-  const shard = shardOf(tile.id, shards);
+  const shard = shardOf(tile.id, catalog.state);
   const isLocal = memory.isOwned(shard) && (only === undefined || only.has(shard));
   return isLocal ? undefined : shard;
 }

@@ -29,7 +29,7 @@ import type { Timers } from '../host/timers.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { Metadata } from '../substrate/metadata/api.ts';
-import { generationsOf, shardOf, type Tile } from '../tiles/api.ts';
+import { allShards, generationsOf, shardOf, type Tile } from '../tiles/api.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
 
 /** Interval at which deleted tables are checked for expiry. */
@@ -195,17 +195,17 @@ export class Erasures {
   }
 
   #shards(): readonly ShardId[] {
-    return Array.from({ length: this.#options.catalog.state.shards }, (_, at) => at as ShardId);
+    return allShards(this.#options.catalog.state);
   }
 
   /** Returns the tiles with hot rows that this process owns. */
   #hotTiles(): readonly Tile[] {
     const { catalog, memory } = this.#options;
-    const { tables, tiles, shards } = catalog.state;
+    const { tables, tiles } = catalog.state;
     const all = [...tables.keys()].flatMap((table) => tiles.within(table));
     return all.filter(
       (tile) =>
-        memory.isOwned(shardOf(tile.id, shards)) &&
+        memory.isOwned(shardOf(tile.id, catalog.state)) &&
         generationsOf(tile).some((generation) => (memory.usageOf(generation)?.rows ?? 0) > 0),
     );
   }

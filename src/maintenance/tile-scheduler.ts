@@ -234,6 +234,7 @@ export class TileScheduler {
         return;
       case 'schema-extended':
       case 'columns-renamed':
+      case 'shards-added':
       case 'shard-owned':
         return;
       default:

@@ -159,8 +159,8 @@ describe('a replay of more rows than fit in memory', () => {
     await world.write([record(3, 3)]);
 
     const memory = createMemoryStore({ memoryLimitBytes: 1 });
-    openGenerations(memory, catalog, 1);
-    followCatalog(memory, catalog, 1);
+    openGenerations(memory, catalog);
+    followCatalog(memory, catalog);
     const sealedRows: number[][] = [];
     const errors: unknown[] = [];
     const seal: Sealer['seal'] = async ({ generations }) => {

@@ -469,7 +469,7 @@ export class TileWork {
     const read = readSetOf(state, {
       table: table.id,
       tiles: [id],
-      shard: shardOf(id, state.shards),
+      shard: shardOf(id, state),
     });
     return { table, tile, read };
   }

@@ -11,10 +11,10 @@ import type { MemoryStore } from './contract.ts';
  * Opens all generations in the catalog. Call it before recovery, which skips entries of generations
  * that are not open.
  */
-export function openGenerations(memory: MemoryStore, { state }: Catalog, shards: number): void {
+export function openGenerations(memory: MemoryStore, { state }: Catalog): void {
   for (const table of state.tables.keys()) {
     for (const tile of state.tiles.within(table)) {
-      const shard = shardOf(tile.id, shards);
+      const shard = shardOf(tile.id, state);
       for (const generation of generationsOf(tile)) memory.openGeneration(generation, table, shard);
       for (const generation of tile.frozen) void memory.freeze(generation);
     }
@@ -22,12 +22,12 @@ export function openGenerations(memory: MemoryStore, { state }: Catalog, shards:
 }
 
 /** Applies later changes of the catalog. Returns a function that unsubscribes. */
-export function followCatalog(memory: MemoryStore, catalog: Catalog, shards: number): () => void {
+export function followCatalog(memory: MemoryStore, catalog: Catalog): () => void {
   return catalog.onChange((change) => {
     if (!('tiles' in change)) return;
     const { opened, frozen, dropped } = change.tiles;
     for (const { generation, tile, table } of opened) {
-      memory.openGeneration(generation, table, shardOf(tile, shards));
+      memory.openGeneration(generation, table, shardOf(tile, catalog.state));
     }
     // Freezing only needs to start here; a caller that needs the writes drained awaits freeze()
     // itself.

@@ -264,7 +264,7 @@ export function hasLocalRows(
 function placementOf({ catalog, memory, others, due }: Parameters<typeof hasLocalRows>[0]) {
   const isLocal = (shard: ShardId) =>
     others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0);
-  return { tiles: catalog.state.tiles, shards: others.shards, isLocal };
+  return { tiles: catalog.state.tiles, layout: catalog.state, isLocal };
 }
 
 /** Whether a scan must be planned again, because its table has changed in a way that affects it. */

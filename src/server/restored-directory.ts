@@ -88,7 +88,8 @@ export async function newDataDirectory(
       }
       const restoredEnds = { [METADATA_LOG]: position, [SHARD_LOG]: (await rows)?.next ?? 0 };
       await directoryIdentity(nodeDisk, dataDir).write({ ...identity, restoredEnds });
-      await writeMetadata(storage, { ...state, shards: 1, owners: new Map() }, position);
+      const unsharded = { ...state, shards: 1, earlierShards: [], owners: new Map() };
+      await writeMetadata(storage, unsharded, position);
       if (lockError !== undefined) throw lockError;
       await nodeDisk.remove(`${dataDir}/${MARKER}`);
       await nodeDisk.syncDirectory(dataDir);

@@ -6,7 +6,7 @@
 import type { LogIndex, ShardId } from '../base/brand.ts';
 import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
-import { MUTATIONS_FORMAT } from '../catalog/api.ts';
+import { MUTATIONS_FORMAT, SNAPSHOT_10_FORMAT } from '../catalog/api.ts';
 import {
   CatalogBarrier,
   ClusterReaders,
@@ -54,6 +54,11 @@ export interface Rows {
   readonly others: RemoteReaders | undefined;
   /** Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. */
   olderMembers(format?: number): readonly string[];
+  /**
+   * Whether all live members read metadata of version 10. An older member exits when it meets such
+   * metadata, so none may be written otherwise.
+   */
+  allReadVersion10(): boolean;
   /** Describes the processes that store rows. */
   members(): readonly MemberReport[];
   /**
@@ -101,26 +106,28 @@ export async function ownRows(
   logs: Logs,
   { catalog, memoryLimitBytes, registry, url }: RowsOptions & { readonly url: string },
 ): Promise<Rows> {
-  const shards = catalog.state.shards;
   const memory = createMemoryStore({ memoryLimitBytes, registry });
   const log = await logs.open(SHARD_LOG, { writer: `tessera-${process.pid}` });
   const report = reportOfOnly(url);
   return {
     name: report.name,
     memory,
-    shards,
+    get shards() {
+      return catalog.state.shards;
+    },
     peers: undefined,
     catalogBarrier: undefined,
     others: undefined,
     olderMembers: () => [],
+    allReadVersion10: () => true,
     members: () => [report],
     clockAheadMs: undefined,
     written: undefined,
     idPrefix: '',
     async recover(options) {
-      openGenerations(memory, catalog, shards);
+      openGenerations(memory, catalog);
       // Tiles may be sealed during WAL replay, to free memory for the remaining entries.
-      followCatalog(memory, catalog, shards);
+      followCatalog(memory, catalog);
       return await memory.own(FIRST_SHARD, log, options);
     },
     leave: () => Promise.resolve(),
@@ -167,22 +174,26 @@ export async function shareRows(
   );
   const pass = () => barrier.pass();
   const deps = { bus, clock, timers, members, post };
-  const others = new ClusterReaders({ ...deps, shards, pass, isHeld, readHere });
+  const others = new ClusterReaders({ ...deps, pass, isHeld, readHere });
   return {
     name: self.name,
     memory,
-    shards,
+    get shards() {
+      return catalog.state.shards;
+    },
     others,
     catalogBarrier,
     olderMembers: (format = MUTATIONS_FORMAT) => members.olderThan(format),
+    allReadVersion10: () =>
+      members.hasHeardAll && members.olderThan(SNAPSHOT_10_FORMAT).length === 0,
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
     written: { changeToken: () => changeTokenOf(members, clock), ends: pass },
     peers: new Peers({ members, catalog, timers, post, takeHere }),
     idPrefix: memberTag(self.name),
     async recover({ onProgress }) {
-      openGenerations(memory, catalog, shards);
-      followCatalog(memory, catalog, shards);
+      openGenerations(memory, catalog);
+      followCatalog(memory, catalog);
       copies.start();
       scheduler.start();
       // A new replica must first read all unsealed rows.

@@ -110,7 +110,7 @@ async function newSandbox({ workerPool, magnetic, logger }: WarmUpDeps) {
   const catalog = createCatalog({ metadata, clock: systemClock, accountId: ACCOUNT });
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 24 });
   await memory.own(0 as ShardId, await logs.open(SHARD_LOG, writer));
-  followCatalog(memory, catalog, 1);
+  followCatalog(memory, catalog);
   await catalog.own.createDatabase({ name: 'warm', region: REGION });
   await catalog.own.createTable({ database: 'warm', table: 'panels' });
   const queries = createQueryService({

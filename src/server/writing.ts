@@ -160,7 +160,7 @@ function newIngest(
   },
 ): Ingest {
   const { catalog, rows, disk, losses, magnetic, objectCache, overlapFinder } = stores;
-  const { memory, shards, peers: others, olderMembers } = rows;
+  const { memory, peers: others, olderMembers } = rows;
   const logDisk = cluster ? natsDisk(cluster) : config.inMemory ? undefined : disk;
   const earlier = new EarlierRows({
     memory,
@@ -176,7 +176,6 @@ function newIngest(
     timers: platform.timers,
     registry,
     losses,
-    shards,
     earlier,
     hasOlderMembers: () => olderMembers().length > 0,
     ...(others && { others }),
@@ -227,10 +226,10 @@ function newSealer(
 }
 
 /** When tiles are cut and sealed. */
-export function tileSettingsOf({ config }: ServerDeps, { rows }: Stores): TileSettings {
+export function tileSettingsOf({ config }: ServerDeps, { catalog }: Stores): TileSettings {
   return tileSettings({
     hotRowsMax: config.tileRows,
-    shards: rows.shards,
+    shards: catalog.state.shards,
     storeBytesMax: config.memoryStoreBytesMax,
     keepDeletedMs: config.keepDeletedMs,
   });
@@ -247,11 +246,11 @@ function newTileScheduler(
   },
 ): TileScheduler {
   const { config, clock, logger, registry } = context;
-  const { memory, rows } = stores;
+  const { catalog, memory } = stores;
   return new TileScheduler({
     ...stores,
     ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
-    isOwned: (tile) => memory.isOwned(shardOf(tile, rows.shards)),
+    isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
     settings: tileSettingsOf(context, stores),
     reached: crashingAt(context),
     clock,
@@ -279,7 +278,7 @@ function newErasures(context: ServerDeps, stores: Stores, scheduler: TileSchedul
 }
 
 function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileScheduler): ChangeRows {
-  const { memory, shards, catalogBarrier, olderMembers } = stores.rows;
+  const { memory, catalogBarrier, olderMembers } = stores.rows;
   const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
   const changeRows = rowChanges({
     ...stores,
@@ -290,7 +289,7 @@ function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileSched
     reached: crashingAt(context),
     keepsDeleted: context.config.keepDeletedMs > 0,
     keepDeletedMs: context.config.keepDeletedMs,
-    isOwned: (tile) => memory.isOwned(shardOf(tile, shards)),
+    isOwned: (tile) => memory.isOwned(shardOf(tile, stores.catalog.state)),
     olderMembers,
     catalogBarrier: async () => await catalogBarrier?.pass(),
   });

@@ -331,7 +331,6 @@ export class Database {
 function clusterOf(read: RemoteReaders['readHere']) {
   const readers = ['first', 'second'];
   const others: RemoteReaders = {
-    shards: 1,
     readers,
     pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
     isHeld: () => false,

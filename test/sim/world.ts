@@ -205,8 +205,8 @@ export async function openWorld(ground: Ground): Promise<World> {
   const budget = simMemory.newBudget();
   addSlabConsumers(budget, memory, objectCache, lastValueCache);
   simMemory.notify(budget);
-  openGenerations(memory, catalog, 1);
-  followCatalog(memory, catalog, 1);
+  openGenerations(memory, catalog);
+  followCatalog(memory, catalog);
   const ingest = new Ingest({ catalog, memory, clock, timers: simMemory });
   const sealer = new InPlaceSealer(ground.sealEngine, memory.slabs, simMemory.counters);
   let deadline: CrashPoint | undefined;

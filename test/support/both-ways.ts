@@ -288,7 +288,6 @@ export class BothWays {
     };
     const due = new Map([[0 as ShardId, 0 as LogIndex]]);
     const others: RemoteReaders = {
-      shards: 1,
       readers: [],
       pass: async () => due,
       readHere: send,

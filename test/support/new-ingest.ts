@@ -54,7 +54,7 @@ export async function newIngest(
   const log = options.log ?? (await new InMemoryLogs().open('shard-0', { writer: 'test' }));
   const memory = createMemoryStore({ memoryLimitBytes: options.memoryLimitBytes ?? 2 ** 28 });
   await memory.own(0 as ShardId, log);
-  followCatalog(memory, catalog, 1);
+  followCatalog(memory, catalog);
   await catalog.own.createDatabase({ name: 'iot', region: 'us-east-1' });
   const { partitionKey, losses } = options;
   await catalog.own.createTable({

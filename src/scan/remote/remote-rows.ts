@@ -11,7 +11,14 @@ import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, ShardId } from '../../base/brand.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { MemoryStore, RemoteTile, SnapshotRequest, TileSnapshot } from '../../memory/api.ts';
-import { canHold, generationsOf, shardOf, type Tile, type TileIndex } from '../../tiles/api.ts';
+import {
+  canHold,
+  generationsOf,
+  type ShardLayout,
+  shardOf,
+  type Tile,
+  type TileIndex,
+} from '../../tiles/api.ts';
 import {
   type Fragment,
   type FragmentResult,
@@ -56,14 +63,14 @@ export class RemoteRows {
     requested: RequestedRows,
     deps: {
       readonly tiles: TileIndex;
-      readonly shards: number;
+      readonly layout: ShardLayout;
       readonly isLocal: (shard: ShardId) => boolean;
     },
   ): readonly Fragment[] {
     const { scanId, table, request: rows, columns, kernel } = requested;
     const byShard = new Map<ShardId, GenerationSource[]>();
     for (const tile of prunedTiles(deps.tiles, table, rows).tiles) {
-      const shard = shardOf(tile.id, deps.shards);
+      const shard = shardOf(tile.id, deps.layout);
       if (deps.isLocal(shard)) continue;
       const rivals = overlapsIn(tile, rows);
       for (const generation of generationsOf(tile)) {

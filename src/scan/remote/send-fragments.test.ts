@@ -64,7 +64,6 @@ function sent(parts: readonly Fragment[], cluster: Cluster, signal = new AbortCo
   const asked: string[] = [];
   let nowMs = 0;
   const others: RemoteReaders = {
-    shards: 3,
     pass: async () => new Map(),
     isHeld: () => false,
     holdersOf: cluster.holders ?? (() => []),

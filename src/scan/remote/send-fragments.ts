@@ -10,7 +10,7 @@
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
-import type { ShardId } from '../../base/brand.ts';
+import type { LogIndex, ShardId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
   FRAGMENTS_PER_PROCESS_MAX,
@@ -34,7 +34,6 @@ import { RunFailure } from '../run-failure.ts';
 
 /** The other processes of a cluster, in their role as remote readers for this one. */
 export interface RemoteReaders {
-  readonly shards: number;
   /**
    * The read barrier: resolves when the local rows are fresh enough for a query that begins now.
    * Throws ServiceUnavailableException on timeout.
@@ -192,7 +191,8 @@ class FragmentSender {
     return {
       parts,
       account,
-      due: new Map([...shards].map((shard) => [shard, assertDefined(due.get(shard), 'due')])),
+      // A shard that was added after the read barrier has no rows that the query must see.
+      due: new Map([...shards].map((shard) => [shard, due.get(shard) ?? (0 as LogIndex)])),
     };
   }
 

@@ -38,8 +38,10 @@ export interface MetadataModel<State, Rec extends MetadataRecord> {
 }
 
 export interface SnapshotCodec<State> {
-  /** Version of the snapshot format. A snapshot with a newer version fails startup. */
+  /** The newest version of the snapshot format. A snapshot with a newer one fails startup. */
   readonly version: number;
+  /** Returns the oldest version that can express the state; by default `version`. */
+  versionOf?(state: State): number;
   /**
    * Convert the state to and from a JSON value. fromJson gets the version with which it was
    * written.

@@ -85,10 +85,11 @@ export function encodeSnapshot<State>(
 ): { readonly name: string; readonly bytes: Uint8Array } {
   const body = new TextEncoder().encode(`${JSON.stringify(codec.toJson(state))}\n`);
   const checksum = crc32(body);
-  const head = { tessera: SNAPSHOT_FORMAT, version: codec.version, position, crc32: checksum };
+  const version = codec.versionOf?.(state) ?? codec.version;
+  const head = { tessera: SNAPSHOT_FORMAT, version, position, crc32: checksum };
   const name =
     `${String(position).padStart(20, '0')}-${checksum.toString(16).padStart(8, '0')}` +
-    `-v${codec.version}.json`;
+    `-v${version}.json`;
   return { name, bytes: Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), body]) };
 }
 
