@@ -7,7 +7,6 @@
 
 export { Archiver, type ArchiverOptions } from './archiver.ts';
 export { bytesOfChain, type RestorePoint } from './chains.ts';
-export { captureMetadata } from './checkpoint.ts';
 export {
   type Candidate,
   candidateIn,
@@ -27,7 +26,7 @@ export {
   type IdentityStore,
 } from './identity.ts';
 export { newId, objectKey } from './layout.ts';
-export { copyFromAny, fetchCopy, ObjectCopies } from './object-copies.ts';
+export { copyFromAny, copiesIn, failOnLostCopy, fetchCopy, ObjectCopies } from './object-copies.ts';
 export { localProgress, type Progress, readLocalProgress } from './progress.ts';
 export { rekey } from './rekey.ts';
 export {

@@ -12,6 +12,8 @@ import {
   BACKUP_INSPECTION_MS,
   BACKUP_VERIFICATION_MS,
 } from '../base/limits/backup.ts';
+import { FOREGROUND_OBJECTS_MAX } from '../base/limits/manifests.ts';
+import { type CatalogState, storedFiles } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import {
@@ -44,6 +46,8 @@ export interface ArchiveSessionDeps extends ChainWriterDeps, OwnTimelineDeps, Re
   readonly progress: Progress | undefined;
   /** Copies the files in users' buckets, if those are in the data directory. */
   readonly files: FileCopies | undefined;
+  /** The default is FOREGROUND_OBJECTS_MAX. */
+  readonly foregroundObjectsMax?: number;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
@@ -69,6 +73,9 @@ export class ArchiveSession {
   /** `bytes` leaves out what this process has uploaded. */
   #measured: Omit<BackupContents, 'untilMs'> | undefined;
   #lostObjects = 0;
+  /** A verification that runs in the background, and its error until a round has thrown it. */
+  #verifying: Promise<void> | undefined;
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(deps: ArchiveSessionDeps, onChainLost: () => void) {
     this.#deps = deps;
@@ -101,6 +108,7 @@ export class ArchiveSession {
   /** The last round before a stop does only what makes the newest write restorable. */
   async archive({ isLast }: { readonly isLast: boolean }): Promise<void> {
     const { index, files, captureMetadata, copies } = this.#deps;
+    if (!isLast) this.#reportFailure();
     const repository = (this.#target && this.#repository) ?? (await this.#connect());
     if (!index.isComplete) await this.abandonChain();
     const isInspected = isLast || this.#isDue('inspection', BACKUP_INSPECTION_MS);
@@ -274,6 +282,7 @@ export class ArchiveSession {
 
   /** Verifying a backup that has no rows yet would prove nothing. */
   get #isVerificationDue(): boolean {
+    if (this.#verifying !== undefined) return false;
     return this.#hasRows && this.#isDue('verification', BACKUP_VERIFICATION_MS);
   }
 
@@ -286,22 +295,54 @@ export class ArchiveSession {
     checkpoint: Checkpoint,
     { metadata }: PendingCheckpoint,
   ): Promise<void> {
-    const { clock, copies, files, logger, metrics, metadataLog } = this.#deps;
+    const { metrics, metadataLog } = this.#deps;
+    // Expiry could delete what a running verification is about to read.
+    if (this.#verifying !== undefined) return;
     const fromMs = (await this.#expire(repository, checkpoint.chain)) ?? checkpoint.atMs;
     const logs = Object.entries(checkpoint.ranges).filter(([log]) => log !== metadataLog);
-    this.#hasRows ||= metadata.objects.length > 0 || logs.some(([, { durable }]) => durable > 0);
-    let { verifiedMs, bytes } = this.#measured ?? {};
-    if (this.#isVerificationDue) {
-      verifiedMs = clock.nowMs();
-      const sample = { checkpoint, segments: checkpoint.segment, objects: metadata.objects };
-      const repaired = await verifyChain(repository, { ...sample, copies, nowMs: verifiedMs });
-      if (repaired > 0) logger.warn({ objects: repaired }, 'repaired objects in the backup');
-      this.#lastMs.verification = clock.elapsedMs();
-      files?.invalidate();
-      bytes = undefined;
+    const { objects } = metadata.state.tiles.totals;
+    this.#hasRows ||= objects > 0 || logs.some(([, { durable }]) => durable > 0);
+    const inForeground = objects <= (this.#deps.foregroundObjectsMax ?? FOREGROUND_OBJECTS_MAX);
+    if (this.#isVerificationDue && !inForeground) {
+      this.#measured = { bytes: -metrics.bytes.total(), ...this.#measured, fromMs };
+      // Listing millions of objects takes many minutes, during which writes must be archived.
+      this.#verifying = this.#verify(repository, checkpoint, metadata.state).then(
+        () => (this.#verifying = undefined),
+        (error: unknown) => void (this.#failure = { error }),
+      );
+      return;
     }
-    bytes ??= (await repository.objects.bytesOf('')) - metrics.bytes.total();
+    if (this.#isVerificationDue) await this.#verify(repository, checkpoint, metadata.state);
+    const { verifiedMs, bytes = await this.#otherBytes(repository) } = this.#measured ?? {};
     this.#measured = { fromMs, bytes, verifiedMs };
+  }
+
+  async #verify(repository: Repository, checkpoint: Checkpoint, state: CatalogState): Promise<void> {
+    const { clock, copies, files, logger } = this.#deps;
+    const writer = this.#writer;
+    const nowMs = clock.nowMs();
+    const sample = { checkpoint, segments: checkpoint.segment, objects: storedFiles(state) };
+    const repaired = await verifyChain(repository, { ...sample, copies, nowMs });
+    if (repaired > 0) logger.warn({ objects: repaired }, 'repaired objects in the backup');
+    const bytes = await this.#otherBytes(repository);
+    if (this.#writer !== writer) return;
+    this.#lastMs.verification = clock.elapsedMs();
+    files?.invalidate();
+    this.#measured = { fromMs: this.#measured?.fromMs ?? checkpoint.atMs, bytes, verifiedMs: nowMs };
+  }
+
+  /** Returns the size of the repository without what this process has uploaded. */
+  async #otherBytes({ objects }: Repository): Promise<number> {
+    return (await objects.bytesOf('')) - this.#deps.metrics.bytes.total();
+  }
+
+  /** Throws the error of a verification that has failed in the background. */
+  #reportFailure(): void {
+    const failure = this.#failure;
+    if (failure === undefined) return;
+    this.#failure = undefined;
+    this.#verifying = undefined;
+    throw failure.error;
   }
 
   /** Resolves with the time of the chain's oldest restore point. A failure only delays expiry. */
@@ -328,12 +369,7 @@ export class ArchiveSession {
   /** An object that could not be copied matters only as long as a tile has it. */
   async #retryLost(repository: Repository): Promise<void> {
     const { copies, captureMetadata } = this.#deps;
-    if (copies.lost.size > 0) {
-      const live = captureMetadata().objects.filter(({ key }) => copies.lost.has(key));
-      const keys = new Set(live.map(({ key }) => key));
-      for (const key of copies.lost) if (!keys.has(key)) copies.lost.delete(key);
-      await copies.copy(repository, live);
-    }
+    if (copies.lost.size > 0) await copies.copyLost(repository, captureMetadata().state);
     this.#lostObjects = copies.lost.size;
   }
 }

@@ -7,6 +7,7 @@
  * A segment is stored only if its number is free, so two processes cannot both continue a chain.
  */
 import { BACKUP_BUNDLE_BYTES } from '../base/limits/backup.ts';
+import { storedFiles } from '../catalog/api.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
 import { bundleSegments, isBundled, SegmentFiles } from './bundles.ts';
 import {
@@ -14,6 +15,7 @@ import {
   type Checkpoint,
   encodeCheckpoint,
   type LogRange,
+  snapshotOf,
 } from './checkpoint.ts';
 import { checkpointKey, segmentKey } from './layout.ts';
 import { addedObjects } from './metadata-records.ts';
@@ -75,7 +77,7 @@ export class ChainWriter {
   ): Promise<{ readonly writer: ChainWriter; readonly pending: PendingCheckpoint }> {
     const { copies, captureMetadata, index, logs, metadataLog, firstOf } = deps;
     // Most objects are copied first, because the logs cannot be truncated after this step.
-    await copies.copyMissing(repository, captureMetadata().objects);
+    await copies.copyMissing(repository, storedFiles(captureMetadata().state));
     index.retain(new Map(logs.map((log) => [log, 0])));
     const firstEntries = logs.map(async (log) => [log, await firstOf(log)] as const);
     const first = new Map(await Promise.all(firstEntries));
@@ -83,7 +85,7 @@ export class ChainWriter {
     const after = await index.restart(first);
     const watermark = new Map([...first, [metadataLog, metadata.position]]);
     index.retain(watermark);
-    await copies.copyMissing(repository, metadata.objects);
+    await copies.copyMissing(repository, storedFiles(metadata.state));
     const progress: Progress = {
       chain: newName(),
       segment: 0,
@@ -178,7 +180,7 @@ export class ChainWriter {
       atMs: progress.untilMs,
       segment,
       firstNeeded: Math.min(since.segment, ...needed),
-      snapshot: metadata,
+      snapshot: await snapshotOf(metadata),
       ranges,
       // Later objects may be newer than the snapshot, and expiry must not take them for old ones.
       added: since.added,
@@ -191,7 +193,8 @@ export class ChainWriter {
       return checkpoint;
     }
     metrics.bytes.inc(packed.length);
-    const inSnapshot = new Set(metadata.objects.map(({ key }) => key));
+    // Manifests stay in the list, from which expiry learns that they may have its objects.
+    const inSnapshot = new Set(storedFiles(metadata.state).objects.map(({ key }) => key));
     const bundled = progress.small.filter((number) => number < segment - 1);
     this.#progress = {
       ...progress,

@@ -5,10 +5,10 @@
  *   header  StoredHeader
  *   bytes   the metadata snapshot, in the format of the metadata log
  */
-import { type CatalogState, catalogModel, storedObjects } from '../catalog/api.ts';
-import { encodeSnapshot, replayMetadata } from '../substrate/metadata/api.ts';
+import { type CatalogState, catalogModel, namedFilesCodec } from '../catalog/api.ts';
+import { decodeSnapshot, encodeSnapshot, replayMetadata } from '../substrate/metadata/api.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
-import type { TileObject } from '../tiles/api.ts';
+import type { NamedFile } from '../tiles/api.ts';
 import { pack, unpack } from './envelope.ts';
 import { aNumber, arrayOf, aString, objectWith, optional, recordOf } from './json-shape.ts';
 import type { CheckpointName } from './layout.ts';
@@ -28,11 +28,12 @@ export interface MetadataSnapshot {
   readonly bytes: Uint8Array;
 }
 
-export type CopiedObject = Pick<TileObject, 'key' | 'bytes' | 'crc32'>;
+export type CopiedObject = NamedFile;
 
-/** A metadata snapshot, and the objects that it refers to. */
-export interface CapturedMetadata extends MetadataSnapshot {
-  readonly objects: readonly CopiedObject[];
+/** The metadata after the records below `position`. */
+export interface CapturedMetadata {
+  readonly state: CatalogState;
+  readonly position: LogEntry['index'];
 }
 
 export interface Checkpoint extends CheckpointName {
@@ -112,13 +113,14 @@ export async function decodeCheckpoint(name: string, packed: Uint8Array): Promis
   };
 }
 
-export function captureMetadata(metadata: {
-  readonly state: CatalogState;
-  readonly position: LogEntry['index'];
-}): CapturedMetadata {
-  const { state, position } = metadata;
-  const { name, bytes } = encodeSnapshot(catalogModel.snapshot, state, position);
-  return { position, name, bytes, objects: storedObjects(state) };
+export async function snapshotOf({ state, position }: CapturedMetadata): Promise<MetadataSnapshot> {
+  return { position, ...(await encodeSnapshot(catalogModel.snapshot, state, position)) };
+}
+
+/** Returns the checkpoint's manifests, and the objects of its resident tiles. */
+export function filesOf({ snapshot }: Checkpoint): readonly CopiedObject[] {
+  const { name: key, bytes, position } = snapshot;
+  return [...decodeSnapshot(namedFilesCodec, bytes, { key, position })];
 }
 
 /** Returns the checkpoint's metadata, with the given later records applied. */

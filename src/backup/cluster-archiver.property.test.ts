@@ -22,7 +22,6 @@ import {
   ClusterIndex,
   ClusterProgress,
   candidatesAt,
-  captureMetadata,
   listTimelines,
   ObjectCopies,
   openTarget,
@@ -154,7 +153,7 @@ class Cluster {
       readLog,
       progressStore: new ClusterProgress({ timeline: 'abc', ends, entryAt }),
       openTarget: () => openTarget(place, machine),
-      captureMetadata: () => captureMetadata({ state, position }),
+      captureMetadata: () => ({ state, position }),
       copies: new ObjectCopies({ ...machine, ...noObjects }),
     });
     archiver.start();

@@ -11,15 +11,13 @@
 import { forEachLimited } from '../base/for-each-limited.ts';
 import { BACKUP_VERIFICATION_MS } from '../base/limits/backup.ts';
 import { OBJECT_DELETIONS_AT_ONCE_MAX } from '../base/limits/store.ts';
-import { storedObjects } from '../catalog/api.ts';
+import { isManifestKey } from '../magnetic/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import { type Chains, listChains, listKeys, readCheckpoint, readSegments } from './chains.ts';
-import { type Checkpoint, catalogAt } from './checkpoint.ts';
+import { type Chains, listChains, listKeys, readCheckpoint } from './chains.ts';
 import { ifDamaged } from './errors.ts';
 import { removeListings } from './file-copies.ts';
 import {
   BUNDLES,
-  type CheckpointName,
   checkpointKey,
   objectKey,
   parseSegmentRange,
@@ -30,7 +28,7 @@ import {
   timelineOf,
   verificationsOf,
 } from './layout.ts';
-import { addedObjects } from './metadata-records.ts';
+import { type ChainPlan, unneededObjects } from './unneeded-objects.ts';
 import { type Chain, recencyOf, type Timeline } from './timelines.ts';
 
 export interface ExpiryOptions {
@@ -40,13 +38,6 @@ export interface ExpiryOptions {
   readonly retentionMs: number;
   readonly nowMs: number;
   readonly metadataLog: string;
-}
-
-/** The checkpoints of a chain, divided into those to delete and those to keep. */
-interface ChainPlan {
-  readonly chain: string;
-  readonly expired: readonly CheckpointName[];
-  readonly kept: readonly CheckpointName[];
 }
 
 /** Resolves with the time of the oldest restore point that the server's own chain still has. */
@@ -131,7 +122,9 @@ async function execute(
   // A restored copy that has just started relies on the objects that it has found here.
   const known = new Set(plans.map(({ chain }) => chain));
   if (hasOtherChains(await listChains(objects), known)) return;
-  await deleteAll(objects, unneeded);
+  // After an interruption, the manifests still name the objects that are left.
+  await deleteAll(objects, unneeded.filter((key) => !isManifestKey(key)).map(objectKey));
+  await deleteAll(objects, unneeded.filter(isManifestKey).map(objectKey));
   const firstNeeded = new Map<string, number>();
   for (const { chain, kept } of shrinking) {
     const oldest = kept[0] && (await readCheckpoint(objects, kept[0]).catch(ifDamaged));
@@ -155,57 +148,6 @@ async function execute(
 
 function hasOtherChains(chains: Chains, known: ReadonlySet<string>): boolean {
   return [...chains.keys()].some((chain) => !known.has(chain));
-}
-
-/**
- * Objects are never renamed, and never return to a tile. So an object from before a chain's oldest
- * checkpoint is needed by this chain only if that checkpoint has it.
- */
-async function unneededObjects(
-  objects: Objects,
-  plans: readonly ChainPlan[],
-  metadataLog: string,
-): Promise<readonly string[]> {
-  const read = (name: CheckpointName) => readCheckpoint(objects, name).catch(ifDamaged);
-  const unneeded = new Set<string>();
-  const needed = new Set<string>();
-  for (const { expired, kept } of plans) {
-    for (const name of expired) {
-      const checkpoint = await read(name);
-      for (const key of checkpoint ? keysAt(checkpoint) : []) unneeded.add(key);
-      for (const key of checkpoint?.added ?? []) unneeded.add(key);
-    }
-    const last = kept.length === 0 ? expired.at(-1) : undefined;
-    const tail = last && (await addedAfter(objects, last, metadataLog).catch(ifDamaged));
-    for (const key of tail ?? []) unneeded.add(key);
-    for (const name of kept) {
-      const oldest = await read(name);
-      if (oldest === undefined) continue;
-      for (const key of keysAt(oldest)) needed.add(key);
-      const isExact = expired.length > 0 && oldest.retentionMs !== undefined;
-      for (const key of isExact ? oldest.added : []) unneeded.add(key);
-      break;
-    }
-  }
-  return [...unneeded].filter((key) => !needed.has(key)).map(objectKey);
-}
-
-function keysAt(checkpoint: Checkpoint): readonly string[] {
-  return storedObjects(catalogAt(checkpoint)).map(({ key }) => key);
-}
-
-/** Returns the objects that a chain has gained after its last checkpoint. */
-async function addedAfter(
-  objects: Objects,
-  last: CheckpointName,
-  metadataLog: string,
-): Promise<readonly string[]> {
-  const { firstNeeded } = await readCheckpoint(objects, last);
-  const keys: string[] = [];
-  for await (const { logs } of readSegments(objects, last.chain, firstNeeded)) {
-    for (const { key } of addedObjects(logs.get(metadataLog) ?? [])) keys.push(key);
-  }
-  return keys;
 }
 
 function deleteAll(objects: Objects, keys: readonly string[]): Promise<void> {

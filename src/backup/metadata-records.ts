@@ -1,5 +1,5 @@
 /** What the backup has to know about the records of the metadata log. */
-import { type CatalogRecord, catalogModel } from '../catalog/api.ts';
+import { type CatalogRecord, catalogModel, manifestOf } from '../catalog/api.ts';
 import { parseRecord } from '../substrate/metadata/api.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
 import { tileObjectFromJson } from '../tiles/api.ts';
@@ -13,15 +13,18 @@ const MAINTENANCE: ReadonlySet<string> = new Set<CatalogRecord['kind']>([
   'tile-sealed',
   'tile-divided',
   'tiles-merged',
+  'tiles-offloaded',
+  'manifest-inlined',
   'shards-fixed',
   'shards-added',
   'shard-owned',
 ]);
 
-/** Returns the objects that the records add to tiles. */
+/** Returns the objects and manifests that the records add to the tile index. */
 export function addedObjects(records: readonly LogEntry[]): readonly CopiedObject[] {
-  return records.flatMap(({ index, payload }) => {
+  return records.flatMap(({ index, payload }): CopiedObject | readonly CopiedObject[] => {
     const record = parseRecord(payload, index) as CatalogRecord;
+    if (record.kind === 'tiles-offloaded') return manifestOf(record);
     if (record.kind !== 'tile-sealed' && record.kind !== 'rows-changed') return [];
     const tiles = record.kind === 'tile-sealed' ? [record] : record.tiles;
     return tiles.flatMap(({ added, deleted = [] }) =>

@@ -5,13 +5,19 @@
  *   anywhere else                    staged in a local file ─► checksum verified ─► uploaded
  *
  * A damaged object is not uploaded, as it would take the place of a copy that could repair it.
+ *
+ * Manifests are copied like objects. The objects in them are listed from these copies, which remain
+ * when the server replaces a manifest.
  */
 import { forEachLimited } from '../base/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX, BACKUP_VERIFIED_OBJECTS } from '../base/limits/backup.ts';
 import { copyWhole, type Disk, isMissing, removeIfThere } from '../host/disk.ts';
 import { type Random, randomHex } from '../host/random.ts';
-import { fileChecksum } from '../magnetic/api.ts';
-import type { Objects } from '../substrate/objects/api.ts';
+import { type CatalogState, type StoredFiles, storedFiles } from '../catalog/api.ts';
+import { FingerprintSet } from '../base/fingerprint-set.ts';
+import { nextTurn } from '../host/timers.ts';
+import { fileChecksum, type GetObject, type ManifestLost, objectsInManifests, tableOfKey } from '../magnetic/api.ts';
+import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
 import type { CopiedObject } from './checkpoint.ts';
 import { BackupDamaged, ifDamaged } from './errors.ts';
 import { OBJECTS, objectKey } from './layout.ts';
@@ -34,6 +40,7 @@ export interface ObjectCopiesOptions {
 type Destination = Pick<Repository, 'objects' | 'stagingDir'>;
 
 const NAME_BYTES = 12;
+const KEYS_PER_TURN = 2048;
 
 export class ObjectCopies {
   /** The keys of the objects whose last copy failed, because the original is missing or damaged. */
@@ -51,13 +58,35 @@ export class ObjectCopies {
   }
 
   /** Copies those objects that the repository lacks, and resolves with their number. */
-  async copyMissing(repository: Destination, objects: readonly CopiedObject[]): Promise<number> {
-    const missing = new Map(objects.map((object) => [objectKey(object.key), object]));
-    if (missing.size > 0) {
-      for await (const key of repository.objects.list(OBJECTS)) missing.delete(key);
+  async copyMissing(repository: Destination, stored: StoredFiles): Promise<number> {
+    if (stored.objects.length + stored.manifests.length === 0) return 0;
+    const present = new FingerprintSet();
+    let listed = 0;
+    for await (const key of repository.objects.list(OBJECTS)) {
+      present.add(key);
+      if (++listed % KEYS_PER_TURN === 0) await nextTurn();
     }
-    await this.copy(repository, [...missing.values()]);
-    return missing.size;
+    let count = 0;
+    for await (const batch of this.#batches(repository, stored)) {
+      const missing = batch.filter(({ key }) => !present.has(objectKey(key)));
+      await this.copy(repository, missing);
+      count += missing.length;
+    }
+    return count;
+  }
+
+  /** Tries again to copy the lost objects that are still stored, and forgets the others. */
+  async copyLost(repository: Destination, state: CatalogState): Promise<void> {
+    const forgotten = new Set(this.lost);
+    const stored = storedFiles(state, new Set([...this.lost].map(tableOfKey)));
+    for await (const batch of this.#batches(repository, stored)) {
+      await this.copy(
+        repository,
+        batch.filter(({ key }) => forgotten.delete(key)),
+      );
+      if (forgotten.size === 0) break;
+    }
+    for (const key of forgotten) this.lost.delete(key);
   }
 
   /**
@@ -66,25 +95,62 @@ export class ObjectCopies {
    */
   async verify(
     repository: Destination,
-    objects: readonly CopiedObject[],
+    stored: StoredFiles,
     { readsAll }: { readonly readsAll: boolean },
   ): Promise<number> {
     let damaged = 0;
     const repair = async (object: CopiedObject): Promise<void> => {
       if (await this.#isIntact(repository, object)) return;
       damaged += 1;
-      await repository.objects.delete(objectKey(object.key));
-      // The store itself might copy a damaged original again.
-      await this.#copyThroughFile(repository, object);
+      await this.#replace(repository, object);
     };
-    const first = this.#options.random.integer(Math.max(1, objects.length));
-    const rotated = [...objects.slice(first), ...objects.slice(0, first)];
-    await forEachLimited(rotated.slice(0, BACKUP_VERIFIED_OBJECTS), 1, repair);
-    if (readsAll || damaged > 0) {
-      const rest = rotated.slice(BACKUP_VERIFIED_OBJECTS);
+    const manifests = this.#sample(stored.manifests, 1);
+    const candidates: CopiedObject[] = [];
+    for await (const batch of this.#batches(repository, { ...stored, manifests })) {
+      for (const object of batch) candidates.push(object);
+    }
+    const sample = this.#sample(candidates, BACKUP_VERIFIED_OBJECTS);
+    await forEachLimited(sample, 1, repair);
+    if (!readsAll && damaged === 0) return 0;
+    const checked = new Set(sample.map(({ key }) => key));
+    for await (const batch of this.#batches(repository, stored)) {
+      const rest = batch.filter(({ key }) => !checked.has(key));
       await forEachLimited(rest, BACKUP_COPIES_AT_ONCE_MAX, repair);
     }
     return damaged;
+  }
+
+  /** Returns consecutive items from a random position on. */
+  #sample<T>(items: readonly T[], count: number): readonly T[] {
+    if (items.length === 0) return [];
+    const first = this.#options.random.integer(items.length);
+    return [...items.slice(first), ...items.slice(0, first)].slice(0, count);
+  }
+
+  /**
+   * Yields the manifests with the objects of resident tiles, and then the objects of each manifest.
+   * The copy of a manifest is replaced if it is unreadable. If that fails, it is among the lost ones.
+   */
+  async *#batches(
+    repository: Destination,
+    { objects, manifests }: StoredFiles,
+  ): AsyncGenerator<readonly CopiedObject[]> {
+    const named = [...objects, ...manifests];
+    for (let at = 0; at < named.length; at += KEYS_PER_TURN) {
+      if (at > 0) await nextTurn();
+      yield named.slice(at, at + KEYS_PER_TURN);
+    }
+    const get = copiesIn(repository.objects);
+    const unreadable: CopiedObject[] = [];
+    yield* objectsInManifests(get, manifests, ({ manifest }) => void unreadable.push(manifest));
+    for (const manifest of unreadable) await this.#replace(repository, manifest);
+    yield* objectsInManifests(get, unreadable, ({ manifest }) => void this.lost.add(manifest.key));
+  }
+
+  async #replace(repository: Destination, object: CopiedObject): Promise<void> {
+    await repository.objects.delete(objectKey(object.key));
+    // The store itself might copy a damaged original again.
+    await this.#copyThroughFile(repository, object);
   }
 
   async #isIntact({ objects, stagingDir }: Destination, object: CopiedObject): Promise<boolean> {
@@ -127,6 +193,16 @@ export class ObjectCopies {
       await removeIfThere(disk, path);
     }
   }
+}
+
+/** Returns a reader of the repository's copies, by the keys of their originals. */
+export function copiesIn(files: StoredObjects): GetObject {
+  return (key) => files.get(objectKey(key));
+}
+
+/** Passes a manifest that cannot be read on as BackupDamaged. */
+export function failOnLostCopy({ manifest, state }: ManifestLost): never {
+  throw new BackupDamaged(`${objectKey(manifest.key)} is ${state}`);
 }
 
 export function stagingPath(stagingDir: string, random: Random): string {

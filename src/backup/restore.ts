@@ -9,7 +9,7 @@
 import type { GenerationId } from '../base/brand.ts';
 import { forEachLimited } from '../base/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX } from '../base/limits/backup.ts';
-import { type CatalogState, storedObjects, type TableEntry } from '../catalog/api.ts';
+import { type CatalogState, storedFiles, type TableEntry } from '../catalog/api.ts';
 import type { Disk } from '../host/disk.ts';
 import type { Random } from '../host/random.ts';
 import { MalformedEntry, readEntrySize } from '../memory/api.ts';
@@ -17,11 +17,12 @@ import type { StoredObjects } from '../substrate/objects/api.ts';
 import type { Log, LogEntry } from '../substrate/wal/api.ts';
 import { generationsOf } from '../tiles/api.ts';
 import { type RestorePoint, readSegments } from './chains.ts';
-import { catalogAt } from './checkpoint.ts';
+import { isManifestKey, objectsInManifests } from '../magnetic/api.ts';
+import { type CopiedObject, catalogAt } from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';
 import { type CopiedFile, filesAt } from './file-copies.ts';
 import { timelineOf } from './layout.ts';
-import { fetchCopy, stagingPath } from './object-copies.ts';
+import { copiesIn, failOnLostCopy, fetchCopy, stagingPath } from './object-copies.ts';
 import type { BackupFiles } from './target.ts';
 
 export type RestoredLog = Pick<Log, 'append' | 'close'>;
@@ -82,19 +83,24 @@ export interface RestoredLogs extends RestoredMetadata {
 export async function restore(options: RestoreOptions): Promise<RestoreSummary> {
   const { files, into, disk, random, onProgress } = options;
   const restored = await restoreLogs(options, into.openLog);
-  const objects = storedObjects(restored.state);
-  const bytes = objects.reduce((sum, object) => sum + object.bytes, 0);
-  await forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
-    const path = stagingPath(into.stagingDir, random);
-    await fetchCopy(files, object, { disk, path });
-    await into.takeObject(object.key, path);
-    onProgress?.(object.bytes, bytes);
-  });
+  const { objects, manifests } = storedFiles(restored.state);
+  const { objects: count, bytes } = restored.state.tiles.totals;
+  const take = (batch: readonly CopiedObject[]): Promise<void> =>
+    forEachLimited(batch, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
+      const path = stagingPath(into.stagingDir, random);
+      await fetchCopy(files, object, { disk, path });
+      await into.takeObject(object.key, path);
+      if (!isManifestKey(object.key)) onProgress?.(object.bytes, bytes);
+    });
+  await take([...objects, ...manifests]);
+  for await (const batch of objectsInManifests(copiesIn(files), manifests, failOnLostCopy)) {
+    await take(batch);
+  }
   const fileCount = await restoreFiles(options);
   await into.commit(restored);
   const tables = [...restored.state.tables.values()].filter((one) => one.droppedMs === undefined);
   const rows = tables.reduce((sum, table) => sum + storedRows(restored, table), 0);
-  return { tables: tables.length, rows, objects: objects.length, bytes, files: fileCount };
+  return { tables: tables.length, rows, objects: count, bytes, files: fileCount };
 }
 
 /** Writes the entries of the restore point into new logs, and replays its metadata. */
@@ -151,8 +157,9 @@ function countRows(rowsOf: Map<GenerationId, number>, { payload }: LogEntry): vo
 }
 
 function storedRows({ state, rowsOf }: RestoredLogs, { id }: TableEntry): number {
-  let rows = 0;
-  for (const tile of state.tiles.within(id)) {
+  const { tiles, manifests } = state.tiles.entries(id);
+  let rows = manifests.reduce((sum, { totals }) => sum + totals.rows, 0);
+  for (const tile of tiles) {
     for (const object of tile.objects) rows += object.rows;
     for (const generation of generationsOf(tile)) rows += rowsOf.get(generation) ?? 0;
   }

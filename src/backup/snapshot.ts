@@ -2,11 +2,12 @@
  * Stores a snapshot of a data directory or cluster, for `tessera backup create`. A snapshot is a
  * timeline with a single restore point, so it never expires.
  */
+import { storedFiles } from '../catalog/api.ts';
 import type { Random } from '../host/random.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
 import { listKeys } from './chains.ts';
-import { type CapturedMetadata, encodeCheckpoint, type LogRange } from './checkpoint.ts';
+import { type CapturedMetadata, encodeCheckpoint, type LogRange, snapshotOf } from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';
 import type { Identity } from './identity.ts';
 import { chainName, checkpointKey, newId, segmentKey, segmentsOf } from './layout.ts';
@@ -49,9 +50,9 @@ export async function storeSnapshot(
   const chain = chainName(atMs, timeline);
   try {
     const segment = await storeLogs(objects, chain, logs);
-    await copies.copyMissing(repository, metadata.objects);
-    if (repository.hasLeftovers)
-      await copies.verify(repository, metadata.objects, { readsAll: true });
+    const stored = storedFiles(metadata.state);
+    await copies.copyMissing(repository, stored);
+    if (repository.hasLeftovers) await copies.verify(repository, stored, { readsAll: true });
     await copyFiles(timeline);
     if (identity !== undefined) {
       const ancestors = [...identity.ancestors, { timeline: identity.timeline, atMs }];
@@ -67,7 +68,7 @@ export async function storeSnapshot(
     const packed = await encodeCheckpoint({
       ...name,
       firstNeeded: 0,
-      snapshot: metadata,
+      snapshot: await snapshotOf(metadata),
       ranges,
       added: [],
       credentials,

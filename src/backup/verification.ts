@@ -2,7 +2,7 @@
 import { BACKUP_VERIFIED_SEGMENTS } from '../base/limits/backup.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
 import { listKeys, readCheckpoint, readSegments } from './chains.ts';
-import type { CopiedObject } from './checkpoint.ts';
+import type { StoredFiles } from '../catalog/api.ts';
 import { BackupDamaged } from './errors.ts';
 import {
   bundlesOf,
@@ -22,7 +22,7 @@ export interface VerificationOptions {
   /** The number of segments that the chain should have. */
   readonly segments: number;
   /** The objects that the tiles have now. */
-  readonly objects: readonly CopiedObject[];
+  readonly objects: StoredFiles;
   readonly copies: ObjectCopies;
   readonly nowMs: number;
 }

@@ -47,7 +47,7 @@ export type {
   UpdateDatabase,
   UpdateTable,
 } from './catalog.ts';
-export { catalogModel } from './catalog-model.ts';
+export { catalogModel, namedFilesCodec } from './catalog-model.ts';
 export {
   type AccountState,
   type CatalogState,
@@ -101,7 +101,8 @@ export type {
 } from './scheduled-query.ts';
 export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
-export { storedObjects } from './stored-objects.ts';
+export { manifestOf, offloadRecord } from './offloading.ts';
+export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
 export type { SchemaJson } from './table-schema.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,

@@ -1,10 +1,11 @@
 /** Translates a record into the change event that stores, caches and background tasks receive. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
-import { generationsOf, storedIn, type Tile, tileObjectFromJson, withBase } from '../tiles/api.ts';
+import { generationsOf, type IndexEntries, storedIn, type Tile, tileObjectFromJson, withBase } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf } from './catalog-state.ts';
 import type { CatalogRecord, TileRecord, TileSealedRecord } from './records.ts';
+import { tilesOf } from './tile-commit.ts';
 
 /** Undefined for a record that concerns only the catalog itself. */
 export function changeOf(
@@ -19,7 +20,7 @@ export function changeOf(
     }
     case 'table-deleted': {
       const table = tableOf(before, record.id);
-      return { kind: 'table-deleted', table, tiles: removedTiles(before.tiles.within(record.id)) };
+      return { kind: 'table-deleted', table, tiles: removedTiles(before.tiles.entries(record.id)) };
     }
     case 'table-updated':
     case 'table-dropped':
@@ -41,7 +42,9 @@ export function changeOf(
     case 'rows-changed':
     case 'tile-divided':
     case 'tiles-merged':
-      return tileChangeOf(before, record);
+    case 'tiles-offloaded':
+    case 'manifest-inlined':
+      return tileChangeOf(before, after, record);
     case 'shards-added':
       return { kind: 'shards-added', shards: record.shards };
     case 'shard-owned':
@@ -71,8 +74,8 @@ export function changeOf(
   }
 }
 
-function tileChangeOf(before: CatalogState, record: TileRecord): CatalogChange {
-  const change = { kind: 'tiles-changed', tiles: tilesChanged(before, record) } as const;
+function tileChangeOf(before: CatalogState, after: CatalogState, record: TileRecord): CatalogChange {
+  const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
   const droppedMeasure = record.kind === 'rows-changed' ? record.droppedMeasure : undefined;
   return droppedMeasure ? { ...change, droppedMeasure } : change;
 }
@@ -87,16 +90,16 @@ function openedTiles(table: TableId, tiles: readonly TileId[]): TileChanges {
   return { ...NO_CHANGES, touched: tiles, opened };
 }
 
-function removedTiles(tiles: readonly Tile[]): TileChanges {
+function removedTiles({ tiles, manifests }: IndexEntries): TileChanges {
   return {
     ...NO_CHANGES,
     touched: tiles.map(({ id }) => id),
     dropped: tiles.flatMap(generationsOf),
-    retired: tiles.flatMap(storedIn).map(({ key }) => key),
+    retired: [...tiles.flatMap(storedIn), ...manifests].map(({ key }) => key),
   };
 }
 
-function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
+function tilesChanged(before: CatalogState, after: CatalogState, record: TileRecord): TileChanges {
   const tileBefore = (id: TileId): Tile => assertDefined(before.tiles.tile(id), `tile ${id}`);
   switch (record.kind) {
     case 'generation-opened': {
@@ -128,6 +131,14 @@ function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
       return { ...NO_CHANGES, touched: [record.tile, ...record.above] };
     case 'tiles-merged':
       return { ...NO_CHANGES, touched: [record.a, record.b] };
+    case 'tiles-offloaded':
+      return { ...NO_CHANGES, touched: tilesOf(record), retired: record.replaced, isMove: true };
+    case 'manifest-inlined': {
+      const { key } = record;
+      const { table, rectangle } = assertDefined(before.tiles.manifests.get(key), key);
+      const touched = after.tiles.resident(table, rectangle).map(({ id }) => id);
+      return { ...NO_CHANGES, touched, retired: [key], isMove: true };
+    }
     default:
       return assertNever(record, 'tile record');
   }

@@ -14,7 +14,7 @@
  * A state that needs nothing of version 10 is written as version 9, so that earlier releases can
  * read it. Older versions remain readable. Each also lacks what the ones listed above it lack:
  *
- *   9   no added shards
+ *   9   no added shards and no manifests
  *   8   no deletion lists
  *   7   no comments
  *   6   no deleted rows and no mutation history
@@ -26,10 +26,12 @@
  */
 
 import type { DatabaseId, ShardId, TableId } from '../base/brand.ts';
+import { type Lazy, LazyArray } from '../base/lazy-json.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MetadataModel } from '../substrate/metadata/api.ts';
 import {
   type EarlierShards,
+  filesNamedIn,
   type TileIndexJson,
   tileIndexFromJson,
   tileIndexToJson,
@@ -92,8 +94,6 @@ interface CatalogJson extends AccountJson {
   readonly earlierShards?: readonly EarlierShards[];
 }
 
-const EMPTY_ACCOUNT_JSON = accountToJson(EMPTY_ACCOUNT);
-
 export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   initial: EMPTY_CATALOG,
   fold: foldCatalog,
@@ -118,6 +118,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'rows-changed': 1,
     'tile-divided': 1,
     'tiles-merged': 1,
+    'tiles-offloaded': 1,
+    'manifest-inlined': 1,
     'shards-fixed': 1,
     'shards-added': 1,
     'shard-owned': 1,
@@ -136,19 +138,25 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   },
   snapshot: {
     version: 10,
-    versionOf: (state) => (state.earlierShards.length > 0 ? 10 : 9),
+    versionOf: ({ earlierShards, tiles }) => (earlierShards.length + tiles.manifests.size > 0 ? 10 : 9),
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
   },
 };
 
-function toJson(state: CatalogState): CatalogJson {
-  const { [OWN_ACCOUNT]: own = EMPTY_ACCOUNT_JSON, ...others } = Object.fromEntries(
+/** Reads a snapshot only as far as the files that its tile index names directly. */
+export const namedFilesCodec = {
+  version: catalogModel.snapshot.version,
+  fromJson: (json: unknown) => filesNamedIn((json as CatalogJson).tiles),
+};
+
+function toJson(state: CatalogState): Lazy<CatalogJson> {
+  const { [OWN_ACCOUNT]: own = accountToJson(EMPTY_ACCOUNT), ...others } = Object.fromEntries(
     [...state.accounts].map(([key, part]) => [key, accountToJson(part)]),
   );
   return {
     ...own,
-    tables: [...state.tables.values()].map(({ schema, tags, ...table }) => ({
+    tables: LazyArray.of(state.tables.values(), ({ schema, tags, ...table }) => ({
       ...table,
       tags: [...tags],
       schema: schema.toJson(),
@@ -157,7 +165,7 @@ function toJson(state: CatalogState): CatalogJson {
     next: state.next,
     shards: state.shards,
     owners: [...state.owners],
-    accounts: Object.entries(others),
+    accounts: new LazyArray(Object.entries(others)),
     areSeparate: state.areSeparate,
     changes: state.changes,
     epochs: [...state.epochs],
@@ -166,18 +174,18 @@ function toJson(state: CatalogState): CatalogJson {
   };
 }
 
-function accountToJson(part: AccountEntry): AccountJson {
+function accountToJson(part: AccountEntry) {
   return {
     databases: [...part.databases.values()].map(({ tables: _, tags, ...database }) => ({
       ...database,
       tags: [...tags],
     })),
     account: part.settings,
-    scheduledQueries: [...part.scheduledQueries.values()].map(({ tags, ...query }) => ({
+    scheduledQueries: LazyArray.of(part.scheduledQueries.values(), ({ tags, ...query }) => ({
       ...query,
       tags: [...tags],
     })),
-    batchLoads: [...part.batchLoads.values()],
+    batchLoads: new LazyArray(part.batchLoads.values()),
     users: [...part.users.values()],
   };
 }

@@ -132,8 +132,13 @@ export interface TileChanges {
   readonly frozen: readonly GenerationId[];
   /** Generations whose rows are in objects now, or deleted. */
   readonly dropped: readonly GenerationId[];
-  /** Keys of objects that no longer belong to a tile. */
+  /**
+   * Keys of objects and manifests that the index no longer names. The manifests of a deleted table
+   * stand for their objects too.
+   */
   readonly retired: readonly string[];
+  /** Present if the tiles have only moved into or out of a manifest. */
+  readonly isMove?: true;
 }
 
 export interface TileGeneration {

@@ -48,6 +48,8 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     case 'tile-sealed':
     case 'tile-divided':
     case 'tiles-merged':
+    case 'tiles-offloaded':
+    case 'manifest-inlined':
       checkReadSet(state, record);
       return foldTiles(state, record);
     case 'rows-changed':

@@ -3,7 +3,8 @@
  */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { Nanos, TileId } from '../base/brand.ts';
-import { deletedRowsFromJson, type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
+import { deletedRowsFromJson, manifestTreeOf, type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
+import { manifestOf } from './offloading.ts';
 import type { TileRecord, TileSealedRecord } from './records.ts';
 
 /** The part of the catalog's state that records about tiles change. */
@@ -46,6 +47,12 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
     }
     case 'tiles-merged':
       return assertDefined(tiles.withMerge(record), 'tiles that can be merged');
+    case 'tiles-offloaded':
+      return tiles.withOffloaded(manifestOf(record));
+    case 'manifest-inlined': {
+      const manifest = assertDefined(tiles.manifests.get(record.key), `manifest ${record.key}`);
+      return tiles.withInlined(record.key, manifestTreeOf(record.contents, manifest));
+    }
     default:
       return assertNever(record, 'tile record');
   }
@@ -69,6 +76,8 @@ function newIds(record: TileRecord): readonly number[] {
     case 'tile-sealed':
     case 'rows-changed':
     case 'tiles-merged':
+    case 'tiles-offloaded':
+    case 'manifest-inlined':
       return [];
     default:
       return assertNever(record, 'tile record');

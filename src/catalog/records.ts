@@ -7,7 +7,7 @@
  */
 
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
-import type { DeletedRowsJson, TileCuts, TileObjectJson } from '../tiles/api.ts';
+import type { ManifestContents, ManifestJson, DeletedRowsJson, TileCuts, TileObjectJson } from '../tiles/api.ts';
 import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';
@@ -306,6 +306,25 @@ export interface TilesMerged extends TileCommit<'tiles-merged'> {
   readonly b: TileId;
 }
 
+/**
+ * A manifest replaces the tiles in its rectangle, which are those of the read set, and the smaller
+ * manifests there.
+ */
+export interface TilesOffloaded extends TileCommit<'tiles-offloaded'> {
+  readonly read: ReadSet;
+  /** Decimal strings. */
+  readonly rectangle: readonly [spaceLo: string, spaceHi: string, timeLo: string, timeHi: string];
+  readonly manifest: ManifestJson;
+  /** The keys of the smaller manifests. */
+  readonly replaced: readonly string[];
+}
+
+/** The tiles of a manifest become resident. They are in the record, so applying it reads nothing. */
+export interface ManifestInlined extends TileCommit<'manifest-inlined'> {
+  readonly key: string;
+  readonly contents: ManifestContents;
+}
+
 /** Sets the number of shards with which a cluster starts. */
 export interface ShardsFixed extends RecordOf<'shards-fixed'> {
   readonly shards: number;
@@ -335,7 +354,9 @@ export type TileRecord =
   | TileSealedRecord
   | RowsChanged
   | TileDividedRecord
-  | TilesMerged;
+  | TilesMerged
+  | TilesOffloaded
+  | ManifestInlined;
 
 /** Account-scoped records apply to the default account unless wrapped in OfAccount. */
 /** Creates a user, or changes its keys or policies. */

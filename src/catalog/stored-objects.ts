@@ -1,7 +1,27 @@
-/** Lists all objects that the catalog's tiles reference, including those of deleted rows. */
-import { storedIn, type TileObject } from '../tiles/api.ts';
+/** Lists the files that the catalog's tile index names directly. */
+import type { TableId } from '../base/brand.ts';
+import { type Manifest, storedIn, type TileObject } from '../tiles/api.ts';
 import type { CatalogState } from './catalog-state.ts';
 
-export function storedObjects({ tables, tiles }: CatalogState): readonly TileObject[] {
-  return [...tables.keys()].flatMap((table) => tiles.within(table).flatMap(storedIn));
+export interface StoredFiles {
+  /** The objects of resident tiles, including those of deleted rows. */
+  readonly objects: readonly TileObject[];
+  /** Each of these names further objects. */
+  readonly manifests: readonly Manifest[];
+}
+
+export function storedFiles(
+  { tiles }: Pick<CatalogState, 'tiles'>,
+  tables: Iterable<TableId> = tiles.trees.keys(),
+): StoredFiles {
+  const entries = [...tables].map((table) => tiles.entries(table));
+  return {
+    objects: entries.flatMap((each) => each.tiles.flatMap(storedIn)),
+    manifests: entries.flatMap((each) => each.manifests),
+  };
+}
+
+/** Lists all objects of all tiles. Throws ManifestsNeeded unless `tiles` has loaded every manifest. */
+export function storedObjects({ tiles }: Pick<CatalogState, 'tiles'>): readonly TileObject[] {
+  return [...tiles.trees.keys()].flatMap((table) => tiles.within(table).flatMap(storedIn));
 }

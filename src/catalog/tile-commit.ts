@@ -13,6 +13,7 @@ import type { ShardId, TableId, TileId } from '../base/brand.ts';
 import { LOAD_COLUMNS } from '../base/load-column.ts';
 import { storedIn, type TileObject, tileVersion } from '../tiles/api.ts';
 import { type CatalogState, tableOf } from './catalog-state.ts';
+import { isSpanUnchanged } from './offloading.ts';
 import type { EpochKey, ReadSet } from './read-set.ts';
 import type { TileRecord } from './records.ts';
 import { ATTRIBUTE_COLUMN_FIRST } from './table-schema.ts';
@@ -47,6 +48,8 @@ function versionOf({ tiles }: CatalogState, id: TileId): string {
 /** Returns the tiles whose objects or generations the record changes. */
 export function tilesOf(record: TileRecord): readonly TileId[] {
   if (record.kind === 'rows-changed') return record.tiles.map(({ tile }) => tile);
+  if (record.kind === 'tiles-offloaded') return record.read.tiles.map(([id]) => id);
+  if (record.kind === 'manifest-inlined') return [];
   return record.kind === 'tiles-merged' ? [record.a, record.b] : [record.tile];
 }
 
@@ -75,6 +78,9 @@ export function checkReadSet(state: CatalogState, record: TileRecord): void {
   }
   for (const [id, version] of read.tiles) {
     if (versionOf(state, id) !== version) throw new CommitConflict(`tile ${id} has changed`);
+  }
+  if (record.kind === 'tiles-offloaded' && !isSpanUnchanged(state.tiles, record)) {
+    throw new CommitConflict('the tiles to be offloaded have changed');
   }
   for (const object of removedBy(state, record)) {
     if (!isWithinSchema(object, read.schema)) {

@@ -34,6 +34,7 @@ const CONSUMERS = [
   'remote_rows',
   'free_slabs',
   'summary_cache',
+  'manifest_cache',
   'plan_cache',
   'series_cache',
   'open_results',

@@ -2,6 +2,7 @@
  * Timers, through an interface that tests can replace. Except for `sleep`, they do not keep the
  * process alive.
  */
+import type { Steps } from '../base/steps.ts';
 
 export interface Timers {
   /** Calls back once after `delayMs`, unless the returned function is called first. */
@@ -54,4 +55,13 @@ export function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
   });
+}
+
+/** Runs the steps, and yields to the event loop between them. */
+export async function runInTurns<T>(steps: Steps<T>): Promise<T> {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    await nextTurn();
+  }
 }

@@ -50,7 +50,7 @@ import {
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
-import { presentTable, storeRows } from './store-rows.ts';
+import { type RowStoreOptions, presentTable, storeRows } from './store-rows.ts';
 import { NO_REJECTIONS, type Rejections, TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
@@ -69,6 +69,7 @@ export interface IngestOptions {
   readonly losses?: LateLosses;
   /** Checks rows against sealed rows, for callers that request exact per-record outcomes. */
   readonly earlier?: EarlierRows;
+  readonly inlineManifest?: RowStoreOptions['inlineManifest'];
   /** The disk that holds the WAL, or those of the NATS servers. If absent, space is not checked. */
   readonly disk?: LogDisk;
   /** Whether there are members that do not know LOAD_COLUMN_ID; never by default. */
@@ -100,6 +101,7 @@ export class Ingest {
   readonly #metrics: IngestMetrics | undefined;
   readonly #losses: LateLosses | undefined;
   readonly #earlier: EarlierRows | undefined;
+  readonly #inlineManifest: RowStoreOptions['inlineManifest'];
   readonly #disk: LogDisk | undefined;
   readonly #hasOlderMembers: () => boolean;
   readonly #others: OtherOwners | undefined;
@@ -116,6 +118,7 @@ export class Ingest {
     this.#metrics = options.registry && ingestMetrics(options.registry, () => this.#inFlight.total);
     this.#losses = options.losses;
     this.#earlier = options.earlier;
+    this.#inlineManifest = options.inlineManifest;
     this.#disk = options.disk;
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
     this.#others = options.others;
@@ -292,6 +295,7 @@ export class Ingest {
         memory: this.#memory,
         holds: this.#holds,
         earlier: this.#earlier,
+        inlineManifest: this.#inlineManifest,
       },
     );
     if (decoded.isReported) for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;

@@ -2,6 +2,7 @@
  * Writes the accepted rows of a request to the memory store:
  *
  *     route each row ──► tile owned by another process?  skip it (record-outcomes.ts)
+ *          │        ├──► tile in a manifest?  inline it, reroute
  *          │        └──► tile held or without a generation?  wait for its change, reroute
  *          ▼
  *     one batch per generation ──► conflict check, if requested (conflict-checker.ts)
@@ -34,7 +35,7 @@ import {
   TileChanged,
   WouldReplace,
 } from '../memory/api.ts';
-import { shardOf, type Tile } from '../tiles/api.ts';
+import { type Manifest, ManifestsNeeded, shardOf, type Tile } from '../tiles/api.ts';
 import { ConflictChecker, type EarlierRows } from './conflict-checker.ts';
 import type { DecodedWrite } from './decoded-write.ts';
 import { fillBatches } from './fill-batch.ts';
@@ -48,6 +49,8 @@ export interface RowStoreOptions {
   readonly holds: TileHolds;
   /** Absent if no caller needs conflict checks against sealed rows. */
   readonly earlier?: EarlierRows | undefined;
+  /** Makes the tiles of a manifest resident. Absent if no tiles are ever offloaded. */
+  readonly inlineManifest?: ((manifest: Manifest) => Promise<void>) | undefined;
 }
 
 export interface RowTarget {
@@ -79,13 +82,20 @@ export async function storeRows(
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
     if (writes.isOutdated) throw renamedMeanwhile();
-    const unready = fillBatches(decoded, rows, {
-      table,
-      memory,
-      routes: writes.routes(catalog.state.tiles),
-      remoteShard: (tile) => remoteShardOf(tile, store, only),
-      isHeld: (tile) => holds.isHeld(tile.id),
-    });
+    let unready: Tile | undefined;
+    try {
+      unready = fillBatches(decoded, rows, {
+        table,
+        memory,
+        routes: writes.routes(catalog.state.tiles),
+        remoteShard: (tile) => remoteShardOf(tile, store, only),
+        isHeld: (tile) => holds.isHeld(tile.id),
+      });
+    } catch (error) {
+      if (!(error instanceof ManifestsNeeded) || store.inlineManifest === undefined) throw error;
+      for (const manifest of error.manifests) await store.inlineManifest(manifest);
+      continue;
+    }
     if (unready !== undefined) {
       await (holds.released(unready.id) ?? openGeneration(catalog, unready.id));
       continue;

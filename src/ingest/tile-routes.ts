@@ -9,7 +9,7 @@ import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import { compareInt64, fromBigInt } from '../base/int64.ts';
 import type { SpaceCoordinate } from '../memory/api.ts';
-import type { Tile, TileIndex } from '../tiles/api.ts';
+import { ManifestsNeeded, type Tile, type TileIndex } from '../tiles/api.ts';
 
 /** Number of remembered tiles: a busy table is written to in a few tiles side by side in space. */
 const RECENT_TILES_MAX = 16;
@@ -28,7 +28,7 @@ export class TileRoutes {
     this.#tiles = tiles;
   }
 
-  /** The tile of a row whose time is given as halves. */
+  /** The tile of a row whose time is given as halves. Throws ManifestsNeeded if it is offloaded. */
   find(space: SpaceCoordinate, lo: number, hi: number): Tile {
     const recent = this.#recent;
     for (let i = 0; i < recent.length; i++) {
@@ -36,6 +36,8 @@ export class TileRoutes {
     }
     const time = (BigInt(hi) << 32n) | BigInt(lo >>> 0);
     const tile = this.#tiles.at(this.#table, coordinateOf(space), time);
+    const manifest = tile ? undefined : this.#tiles.manifestAt(this.#table, coordinateOf(space), time);
+    if (manifest !== undefined) throw new ManifestsNeeded([manifest]);
     const bounds = new TileBounds(assertDefined(tile, `a tile of table ${this.#table}`));
     recent.unshift(bounds);
     if (recent.length > RECENT_TILES_MAX) recent.pop();

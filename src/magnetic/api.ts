@@ -16,11 +16,18 @@ export {
 export { BloomFilter } from './bloom-filter.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
+export type { SetAsideReason } from './garbage-collector.ts';
+export type { ObjectReferences } from './live-objects.ts';
+export type { ManifestCache } from './manifest-cache.ts';
 export {
-  asideOf as asideKeyOf,
-  type ObjectReferences,
-  type SetAsideReason,
-} from './garbage-collector.ts';
+  type GetObject,
+  isManifestKey,
+  ManifestLost,
+  objectsInManifests,
+  withAllResident,
+} from './manifest-files.ts';
+export { asideOf as asideKeyOf, getEvenIfSetAside, tableOfKey } from './object-keys.ts';
+export type { FoundObjects } from './reconcile-objects.ts';
 export { largeColumnsOf } from './large-columns.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export {

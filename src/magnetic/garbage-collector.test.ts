@@ -56,7 +56,7 @@ class World {
       timers: { ...systemTimers, after },
       clock: this.clock,
     });
-    return { store, ...(await store.collectGarbage({ ...guards, live: async () => this.live })) };
+    return { store, ...(await store.collectGarbage({ ...guards, live: async () => ({ keys: this.live }) })) };
   }
 
   /** Ends the processes that were started before. */

@@ -2,7 +2,7 @@
  * The garbage collector, which is the only code that deletes objects of the magnetic store. It
  * deletes an object only if nothing can refer to it:
  *
- *   a table            the newest metadata do not name it
+ *   a table            neither the newest metadata nor one of their manifests names it
  *   a running commit   a record has removed it, or its table's commits were fenced after it was seen
  *   the backup         has copied the metadata up to the time at which the object was set aside
  *   a reader           here it has no pin; readers elsewhere have had its grace period, or have
@@ -18,6 +18,8 @@
  *
  *   add() ─► moved ─► recorded within minutes ─► deleted when its time is over
  *                 └─► reinstate(), when a tile has it again, as restored metadata says
+ *
+ * A manifest of a deleted table is set aside in place of its objects, and is deleted after them.
  *
  * Objects that a crashed process had not moved or recorded are set aside at the next start.
  * Processes that share the objects each run a collector; deletion is idempotent. Without timers
@@ -44,9 +46,12 @@ import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import { filesNamedIn } from '../tiles/api.ts';
+import { fingerprintsOf, type ObjectReferences, visitLive } from './live-objects.ts';
+import { isManifestKey, type ManifestLost, readUnverified } from './manifest-files.ts';
 import type { MagneticMetrics } from './metrics.ts';
+import { asideOf, getEvenIfSetAside, prefixesOf, SET_ASIDE, tableOfKey } from './object-keys.ts';
 
-const PREFIX = 'set-aside/';
 const NAME_BYTES = 6;
 const PASS_MS = 60_000;
 /**
@@ -90,19 +95,6 @@ interface Entry {
   readonly isBackedUp: () => boolean;
 }
 
-/** What may refer to objects, across all processes. */
-export interface ObjectReferences {
-  /** Resolves with the keys that the latest metadata refer to. */
-  readonly live: () => Promise<ReadonlySet<string>>;
-  /**
-   * Makes all running commits of the table fail. Resolves with false if that is not possible yet,
-   * because some member would ignore it.
-   */
-  readonly fenceCommits?: (table: TableId) => Promise<boolean>;
-  /** Returns a predicate for whether the backup has copied everything committed up to this call. */
-  readonly watchBackup?: () => () => boolean;
-}
-
 export interface GarbageCollectorOptions {
   readonly objects: Objects;
   /** Must provide trusted time, because deletion is irreversible. */
@@ -123,11 +115,20 @@ export class GarbageCollector {
   readonly #entries = new Map<string, Entry>();
   readonly #permits = new Semaphore(OBJECT_DELETIONS_AT_ONCE_MAX);
   readonly #work = new SerialQueue();
-  #references: ObjectReferences = { live: async () => new Set() };
+  references: ObjectReferences = { live: async () => ({ keys: new Set() }) };
   #recordedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
+  }
+
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  /** Returns the deleted tables for whose objects a manifest has been set aside. */
+  tablesInManifests(): readonly TableId[] {
+    return [...this.#entries.values()].filter(standsForObjects).map(({ key }) => tableOfKey(key));
   }
 
   has(key: string): boolean {
@@ -156,28 +157,34 @@ export class GarbageCollector {
   }
 
   /** Loads the objects that any process has set aside, except those that are live again. */
-  async load(references: ObjectReferences, live: ReadonlySet<string>): Promise<void> {
-    this.#references = references;
+  async load(isLive: (key: string) => boolean): Promise<void> {
     const { objects, clock } = this.#options;
     const records: string[] = [];
     const moved: string[] = [];
-    for await (const key of objects.list(PREFIX)) {
-      if (key.endsWith('.json')) records.push(key);
-      else moved.push(key.slice(PREFIX.length));
+    for await (const aside of objects.list(SET_ASIDE)) {
+      const key = aside.slice(SET_ASIDE.length);
+      if (key.includes('/')) moved.push(key);
+      else if (key.endsWith('.json')) records.push(aside);
     }
-    await Promise.all(records.map((key) => this.#permits.run(() => this.#read(key))));
+    const loaded = new Map<string, Entry>();
+    await Promise.all(records.map((key) => this.#permits.run(() => this.#read(key, loaded))));
     const since = { reason: 'orphan', sinceMs: clock.nowMs(), record: undefined } as const;
     const isBackedUp = this.#watchBackup();
-    for (const key of moved)
-      if (!this.has(key)) this.#entries.set(key, { key, ...since, isBackedUp });
-    for (const key of this.#entries.keys()) if (live.has(key)) this.#entries.delete(key);
+    for (const key of moved) if (!loaded.has(key)) loaded.set(key, { key, ...since, isBackedUp });
+    for (const [key, entry] of loaded) {
+      if (!isLive(key) && !this.has(key)) this.#entries.set(key, entry);
+    }
     this.#count();
   }
 
   /** Restores objects that are live again. Returns the keys of those that cannot be found. */
-  async reinstate(missing: Iterable<string>): Promise<readonly string[]> {
+  async reinstate(missing: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const lost: string[] = [];
-    for (const key of missing) if (!(await this.#move(asideOf(key), key))) lost.push(key);
+    for (const key of missing) {
+      signal.throwIfAborted();
+      // The object may have been retired since it was found to be missing.
+      if (!this.has(key) && !(await this.#move(asideOf(key), key))) lost.push(key);
+    }
     return lost;
   }
 
@@ -193,18 +200,24 @@ export class GarbageCollector {
   }
 
   /**
-   * Finds all unreferenced objects under a prefix, whichever process left them. Resolves with a
+   * Finds all unreferenced objects of a table, whichever process left them. Resolves with a
    * function that deletes those that are safe to delete, without a grace period, and reports
    * whether all are gone.
    */
-  async beginErasure(prefix: string): Promise<() => Promise<boolean>> {
+  async beginErasure(table: TableId): Promise<() => Promise<boolean>> {
     const { objects, clock } = this.#options;
+    const get = getEvenIfSetAside(objects);
+    const live = await fingerprintsOf(await this.references.live(new Set([table])), { get });
     const found = new Set<string>();
-    for await (const key of objects.list(prefix)) found.add(key);
-    // Listing in this order misses no file that is moved meanwhile.
-    for await (const key of objects.list(asideOf(prefix))) found.add(key.slice(PREFIX.length));
-    const live = await this.#references.live();
-    const keys = [...found].filter((key) => !live.has(key));
+    for (const prefix of prefixesOf(table)) {
+      for await (const key of objects.list(prefix)) if (!live.has(key)) found.add(key);
+      // Listing in this order misses no file that is moved meanwhile.
+      for await (const aside of objects.list(asideOf(prefix))) {
+        const key = aside.slice(SET_ASIDE.length);
+        if (!live.has(key)) found.add(key);
+      }
+    }
+    const keys = [...found];
     const state = { sinceMs: clock.nowMs(), record: undefined, isBackedUp: this.#watchBackup() };
     // These are not moved, as they may still be committed.
     for (const key of keys)
@@ -256,7 +269,7 @@ export class GarbageCollector {
     return false;
   }
 
-  async #read(record: string): Promise<void> {
+  async #read(record: string, loaded: Map<string, Entry>): Promise<void> {
     const { objects, logger } = this.#options;
     const body = await objects.get(record);
     // Another process may have removed the record just now.
@@ -265,8 +278,8 @@ export class GarbageCollector {
     const isBackedUp = this.#watchBackup();
     for (const entry of entries ?? []) {
       // The object may have been live again in between.
-      const other = this.#entries.get(entry.key)?.sinceMs ?? Number.NEGATIVE_INFINITY;
-      if (entry.sinceMs > other) this.#entries.set(entry.key, { ...entry, isBackedUp });
+      const other = loaded.get(entry.key)?.sinceMs ?? Number.NEGATIVE_INFINITY;
+      if (entry.sinceMs > other) loaded.set(entry.key, { ...entry, isBackedUp });
     }
     if (entries === undefined)
       logger.warn({ record }, 'ignoring a damaged record of objects set aside');
@@ -284,26 +297,37 @@ export class GarbageCollector {
 
   /** Deletes the candidates that are provably unreferenced. */
   async #collect(candidates: readonly Entry[]): Promise<void> {
-    const { live, fenceCommits = async () => true } = this.#references;
-    let entries = candidates.filter((entry) => entry.isBackedUp());
-    const orphans = entries.filter(({ reason }) => reason === 'orphan');
-    for (const table of new Set(orphans.map(({ key }) => tableOfKey(key)))) {
-      if (await fenceCommits(table)) continue;
-      entries = entries.filter(
-        ({ key, reason }) => reason !== 'orphan' || tableOfKey(key) !== table,
-      );
-    }
+    const { live, fenceCommits = async () => true } = this.references;
+    const backedUp = candidates.filter((entry) => entry.isBackedUp());
+    /** The tables whose orphans may still be referenced. */
+    const unproven = new Set<TableId>();
+    const orphanTables = tablesOf(backedUp.filter(({ reason }) => reason === 'orphan'));
+    for (const table of orphanTables) if (!(await fenceCommits(table))) unproven.add(table);
+    const isProven = ({ key, reason }: Entry) =>
+      reason !== 'orphan' || !unproven.has(tableOfKey(key));
+    const entries = backedUp.filter(isProven);
     if (entries.length === 0) return;
-    const keys = await live();
+    const { keys, manifests = [] } = await live(tablesOf(entries));
+    // A record has removed every other candidate from a resident tile, so no manifest has it.
+    const suspects = manifests.filter(({ key }) => {
+      const table = tableOfKey(key);
+      return orphanTables.has(table) && !unproven.has(table);
+    });
+    const referenced = new Set(keys);
+    const onLost = ({ manifest }: ManifestLost) => void unproven.add(tableOfKey(manifest.key));
+    const walk = { get: getEvenIfSetAside(this.#options.objects), onLost };
+    await visitLive({ keys: new Set(), manifests: suspects }, walk, (key) => {
+      if (this.has(key)) referenced.add(key);
+    });
     // Reading the metadata may have shown that an orphan was committed and removed again.
     await this.#deleteAll(
-      entries.filter((entry) => this.#entries.get(entry.key) === entry),
-      keys,
+      entries.filter((entry) => isProven(entry) && this.#entries.get(entry.key) === entry),
+      referenced,
     );
   }
 
   #watchBackup(): () => boolean {
-    return this.#references.watchBackup?.() ?? (() => true);
+    return this.references.watchBackup?.() ?? (() => true);
   }
 
   #ageMs({ sinceMs }: Entry): number {
@@ -326,7 +350,7 @@ export class GarbageCollector {
     ]);
     const json = { v: 1, since, ...Object.fromEntries(lists.filter(([, keys]) => keys?.length)) };
     // Keys become names of files, which cannot have colons on some systems.
-    const record = `${PREFIX}${since.replaceAll(':', '-')}_${randomHex(random, NAME_BYTES)}.json`;
+    const record = `${SET_ASIDE}${since.replaceAll(':', '-')}_${randomHex(random, NAME_BYTES)}.json`;
     await objects.putIfAbsent(record, new TextEncoder().encode(`${JSON.stringify(json)}\n`));
     for (const entry of entries) entry.record = record;
   }
@@ -334,7 +358,7 @@ export class GarbageCollector {
   /** Selects objects to delete early on a nearly full disk: oldest first, until enough is free. */
   async #evictableOnFullDisk(): Promise<readonly Entry[]> {
     const { objects, logger } = this.#options;
-    const directory = objects.localPath(PREFIX.slice(0, -1));
+    const directory = objects.localPath(SET_ASIDE.slice(0, -1));
     if (directory === undefined || this.#entries.size === 0) return [];
     const { freeBytes, totalBytes } = await freeSpace(parentDirectory(directory));
     const freeBytesMin = Math.min(SET_ASIDE_FREE_BYTES_MIN, totalBytes * SET_ASIDE_FREE_SHARE_MIN);
@@ -357,7 +381,7 @@ export class GarbageCollector {
   async #deleteAll(entries: readonly Entry[], live: ReadonlySet<string>): Promise<void> {
     const deletions = entries.map(async (entry) => {
       if (live.has(entry.key)) this.#entries.delete(entry.key);
-      else await this.#permits.run(() => this.#delete(entry));
+      else await this.#permits.run(() => this.#delete(entry, live));
     });
     await Promise.all(deletions);
     this.#count();
@@ -368,9 +392,11 @@ export class GarbageCollector {
     }
   }
 
-  async #delete({ key }: Entry): Promise<void> {
+  async #delete(entry: Entry, live: ReadonlySet<string>): Promise<void> {
     const { objects, metrics, logger } = this.#options;
+    const { key } = entry;
     try {
+      if (standsForObjects(entry) && !(await this.#deleteObjectsOf(key, live))) return;
       // The object may still be at its original path, if it was not moved or a power failure undid
       // the move.
       if (objects.localPath(key) !== undefined) await objects.delete(asideOf(key));
@@ -382,16 +408,33 @@ export class GarbageCollector {
       logger.warn({ err: error, key }, 'an object of the magnetic store was not deleted');
     }
   }
+
+  /**
+   * Deletes the objects in a manifest of a deleted table. Resolves with false if one is still being
+   * read. Those of an unreadable manifest become orphans.
+   */
+  async #deleteObjectsOf(manifest: string, live: ReadonlySet<string>): Promise<boolean> {
+    const { objects, metrics } = this.#options;
+    const table = tableOfKey(manifest);
+    // Restored metadata may have the table again.
+    if (!this.references.isTableGone?.(table)) return true;
+    const contents = await readUnverified(getEvenIfSetAside(objects), manifest);
+    const keys = contents === undefined ? [] : [...filesNamedIn(contents)].map(({ key }) => key);
+    if (keys.some((key) => live.has(key))) return false;
+    for (const key of keys.filter((each) => tableOfKey(each) === table)) {
+      await objects.delete(key);
+      metrics.objectsDeleted.inc();
+    }
+    return true;
+  }
 }
 
-/** Objects of tiles have keys of the form `tiles/<table id>/<name>`. */
-export function tableOfKey(key: string): TableId {
-  return Number(key.split('/')[1]) as TableId;
+function standsForObjects({ key, reason }: Entry): boolean {
+  return reason === 'dropped' && isManifestKey(key);
 }
 
-/** Returns the key under which an unreferenced object is set aside. */
-export function asideOf(key: string): string {
-  return `${PREFIX}${key}`;
+function tablesOf(entries: readonly Entry[]): ReadonlySet<TableId> {
+  return new Set(entries.map(({ key }) => tableOfKey(key)));
 }
 
 /** Parses a record. Returns undefined if it is corrupt; its objects are then set aside again. */

@@ -117,7 +117,7 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
     ['b', 1n, 2],
     ['c', 2n, 30],
   ]);
-  const found = await store.collectGarbage({ live: async () => new Set([newer.key]) });
+  const found = await store.collectGarbage({ live: async () => ({ keys: new Set([newer.key]) }) });
   expect(found).toEqual({ orphans: 0, lost: [] });
 });
 

@@ -179,7 +179,7 @@ describe('magnetic store startup', () => {
     expect(await readdir(`${after.directory}/magnetic/drafts`)).toEqual([]);
     const { key: fresh } = await put(after, 'fresh');
     const found = await after.store.collectGarbage({
-      live: async () => new Set([live, 'tiles/5/lost']),
+      live: async () => ({ keys: new Set([live, 'tiles/5/lost']) }),
     });
     expect(found).toEqual({ orphans: 1, lost: ['tiles/5/lost'] });
     expect(await keysOf(after.objects)).toEqual(['metadata/x', ...[live, fresh].toSorted()]);

@@ -7,15 +7,19 @@
  *
  *   <directory>/drafts/<random>.parquet   staging files; emptied at open()
  *   <directory>/files/                    local copies of remote objects (object-files.ts)
- *   tiles/<table id>/<random>.parquet     key of an object; names are never reused
+ *
+ * Manifests have the same life as objects, but are read through a cache (manifest-cache.ts).
  *
  * An object is durable when put() resolves. The caller must then either commit a record that refers
  * to it, or retire it. A crash in between leaves an orphan, which collectGarbage() finds at the
  * next start. A retired object is set aside (garbage-collector.ts) when its last pin is released,
  * and must not be pinned again.
  */
+import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
+import { MANIFEST_CACHE_BYTES_MAX, MANIFESTS_IN_USE_BYTES_MAX } from '../base/limits/manifests.ts';
+import type { StoredFiles } from '../catalog/api.ts';
 import { type Clock, systemClock } from '../host/clock.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
@@ -23,23 +27,34 @@ import { type Random, randomHex } from '../host/random.ts';
 import { emptyDirectory } from '../host/scratch-directory.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import { type TileObject, withBase } from '../tiles/api.ts';
-import { fileChecksum } from './file-checksum.ts';
 import {
-  GarbageCollector,
-  type ObjectReferences,
-  type SetAsideReason,
-  tableOfKey,
-} from './garbage-collector.ts';
+  type Manifest,
+  type ManifestContents,
+  type NamedFile,
+  type TileObject,
+  withBase,
+} from '../tiles/api.ts';
+import { fileChecksum } from './file-checksum.ts';
+import { GarbageCollector, type SetAsideReason } from './garbage-collector.ts';
+import type { ObjectReferences } from './live-objects.ts';
+import { ManifestCache, type ManifestLimits } from './manifest-cache.ts';
+import {
+  isManifestKey,
+  MANIFESTS,
+  ManifestLost,
+  objectsInManifests,
+  readManifest,
+} from './manifest-files.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
 import { ObjectFiles, type ObjectPin } from './object-files.ts';
+import { getEvenIfSetAside, OBJECTS, tableOfKey } from './object-keys.ts';
 import { ObjectScrubber } from './object-scrubber.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { addSummary } from './read-summary.ts';
+import { type FoundObjects, reconcileObjects } from './reconcile-objects.ts';
 import { spanOfSummary } from './summary-format.ts';
 
-const PREFIX = 'tiles/';
 /** Names have 96 random bits, so no two objects of a table get the same one. */
 const NAME_BYTES = 12;
 
@@ -66,17 +81,12 @@ export interface MagneticStoreOptions {
   readonly logger: Pick<Logger, 'warn'>;
   /** Returns the name of a table, for messages to people. */
   readonly tableName?: (id: TableId) => string | undefined;
-}
-
-/** The result of reconciling the stored objects with the metadata at startup. */
-export interface FoundObjects {
-  /** The number of unreferenced objects that were not set aside before. */
-  readonly orphans: number;
-  /** Keys of referenced objects that do not exist. */
-  readonly lost: readonly string[];
+  /** The defaults are the largest limits. */
+  readonly manifestLimits?: ManifestLimits;
 }
 
 export class MagneticStore {
+  readonly manifests: ManifestCache;
   readonly #options: MagneticStoreOptions;
   readonly #objects: Objects;
   readonly #disk: Disk;
@@ -91,11 +101,9 @@ export class MagneticStore {
   readonly #pins = new Map<string, number>();
   /** Why each retired object was retired, by key. They wait for their last pin to be released. */
   readonly #retired = new Map<string, SetAsideReason>();
-  /**
-   * Keys of objects that this process has put and not retired. The caller knows whether a record
-   * names them yet.
-   */
-  readonly #put = new Set<string>();
+  /** Keys of objects that this process has put and not retired, until collectGarbage() has ended. */
+  #put: Set<string> | undefined = new Set();
+  readonly #closing = new AbortController();
   readonly #leases = new Set<{ readonly table: TableId }>();
 
   private constructor(
@@ -113,6 +121,13 @@ export class MagneticStore {
     this.#checks = checks;
     const { clock = systemClock, timers } = options;
     this.#collector = new GarbageCollector({ ...options, clock, timers });
+    this.manifests = new ManifestCache({
+      idleBytesMax: MANIFEST_CACHE_BYTES_MAX,
+      heldBytesMax: MANIFESTS_IN_USE_BYTES_MAX,
+      ...options.manifestLimits,
+      read: (manifest) => this.#readManifest(manifest),
+      onLost: ({ manifest, state }) => checks.settle(manifest, state),
+    });
   }
 
   static async open(options: MagneticStoreOptions): Promise<MagneticStore> {
@@ -120,7 +135,7 @@ export class MagneticStore {
     await emptyDirectory(`${directory}/drafts`);
     const tableOf = (key: string) => tableName?.(tableOfKey(key));
     const checks = await ObjectChecks.open({ clock: systemClock, ...options, tableOf });
-    const isLocal = objects.localPath(`${PREFIX}any`) !== undefined;
+    const isLocal = objects.localPath(`${OBJECTS}any`) !== undefined;
     if (isLocal) return new MagneticStore(options, checks, undefined);
     await options.disk.makeDirectory(`${directory}/files`);
     const files = await ObjectFiles.open({
@@ -134,12 +149,12 @@ export class MagneticStore {
 
   /** The directories that an engine must be allowed to read and write. */
   get engineDirs(): readonly string[] {
-    return [this.#stagingDir, this.#files?.directory ?? this.#localPath(PREFIX.slice(0, -1))];
+    return [this.#stagingDir, this.#files?.directory ?? this.#localPath(OBJECTS.slice(0, -1))];
   }
 
   /** Returns a path where no file exists yet, for the engine to write to. */
   newStagingPath(): string {
-    return `${this.#stagingDir}/${this.#newName()}`;
+    return `${this.#stagingDir}/${this.#newName()}.parquet`;
   }
 
   /** Removes a staging file that will not become an object. The file need not exist. */
@@ -156,22 +171,58 @@ export class MagneticStore {
     const summarySpanNanos = summary === undefined ? 0n : spanOfSummary(summary);
     if (summary !== undefined) await addSummary(this.#disk, stagingPath, summary);
     const sum = await fileChecksum(this.#disk, stagingPath);
-    const key = `${PREFIX}${table}/${this.#newName()}`;
-    this.#put.add(key);
+    const key = `${OBJECTS}${table}/${this.#newName()}.parquet`;
+    this.#put?.add(key);
     await this.#files?.add({ key, ...sum }, stagingPath);
+    await this.#retireIfFailed(key, this.#objects.putFileIfAbsent(key, stagingPath));
+    this.#checks.trust(this.path(key));
+    this.#metrics.objectsWritten.inc();
+    this.#metrics.bytesWritten.inc(sum.bytes);
+    return { key, ...sum, summarySpanNanos };
+  }
+
+  /** Like put(), for a manifest. */
+  async putManifest(table: TableId, contents: ManifestContents): Promise<NamedFile> {
+    const body = Buffer.from(`${JSON.stringify(contents)}\n`);
+    const key = `${MANIFESTS}${table}/${this.#newName()}.json`;
+    this.#put?.add(key);
+    await this.#retireIfFailed(key, this.#objects.putIfAbsent(key, body));
+    return { key, bytes: body.length, crc32: crc32(body) };
+  }
+
+  /** Names are random, so one that exists was stored by an attempt whose response was lost. */
+  async #retireIfFailed(key: string, upload: Promise<unknown>): Promise<void> {
     try {
-      // The name is random, so if it exists, an earlier attempt stored it and the response was
-      // lost.
-      await this.#objects.putFileIfAbsent(key, stagingPath);
+      await upload;
     } catch (error) {
       // The upload may have landed, or may still land, but no record will ever name it.
       this.retire([key]);
       throw error;
     }
-    this.#checks.trust(this.path(key));
-    this.#metrics.objectsWritten.inc();
-    this.#metrics.bytesWritten.inc(sum.bytes);
-    return { key, ...sum, summarySpanNanos };
+  }
+
+  /**
+   * Reads a manifest without the cache. If it is lost, this throws ServiceError if `isNeeded` says
+   * that the index still has it, and otherwise resolves with undefined.
+   */
+  async readManifest(
+    manifest: Manifest,
+    isNeeded: () => Promise<boolean>,
+  ): Promise<ManifestContents | undefined> {
+    try {
+      return await this.#readManifest(manifest);
+    } catch (error) {
+      if (!(error instanceof ManifestLost)) throw error;
+      if (await isNeeded()) this.#checks.settle(manifest, error.state);
+      return undefined;
+    }
+  }
+
+  async #readManifest(manifest: Manifest): Promise<ManifestContents> {
+    this.#metrics.manifestsRead.inc();
+    const contents = await readManifest(getEvenIfSetAside(this.#objects), manifest);
+    this.#checks.note(manifest, 'whole');
+    return contents;
   }
 
   /** Returns the path at which the engine reads the object, once it is pinned and fetched. */
@@ -237,37 +288,46 @@ export class MagneticStore {
   /** Retires objects that no tile refers to, and that no future snapshot will refer to. */
   retire(keys: readonly string[], reason: SetAsideReason = 'replaced'): void {
     for (const key of keys) {
-      this.#put.delete(key);
+      this.#put?.delete(key);
+      if (isManifestKey(key)) this.manifests.forget(key);
       this.#metrics.objectsRetired.inc();
       this.#retired.set(key, reason);
     }
     this.#setAsideUnpinned(keys);
   }
 
+  /** The number of unreferenced objects that are in their grace period. */
+  get setAsideCount(): number {
+    return this.#collector.size;
+  }
+
   /**
-   * Sets aside orphans left by an earlier process: unreferenced objects that this process did not
-   * put. Restores objects that were set aside but are live again. The references are checked again
-   * before each deletion.
+   * Reconciles the stored objects with the metadata (reconcile-objects.ts), and then starts the
+   * garbage collector, which checks the references again before each deletion. The store may be
+   * used meanwhile. After a failure, it may be called again.
    */
   async collectGarbage(references: ObjectReferences): Promise<FoundObjects> {
-    const { live } = references;
-    const orphans: string[] = [];
-    const liveKeys = await live();
-    const missing = new Set(liveKeys);
-    await this.#files?.dropStrays(() => [...liveKeys, ...this.#put]);
-    const liveOrPinned = async () => new Set([...(await live()), ...this.#pins.keys()]);
-    await this.#collector.load({ ...references, live: liveOrPinned }, liveKeys);
-    for await (const key of this.#objects.list(PREFIX)) {
-      missing.delete(key);
-      if (!liveKeys.has(key) && !this.#put.has(key) && !this.#pins.has(key)) orphans.push(key);
-    }
-    const lost = await this.#collector.reinstate(missing);
-    for (const key of lost) this.#checks.note({ key }, 'missing');
-    const found = orphans.filter((key) => !this.#collector.has(key)).length;
-    this.#collector.add(orphans, 'orphan');
-    this.#collector.start();
-    await this.#collector.settled();
-    return { orphans: found, lost };
+    const collector = this.#collector;
+    collector.references = {
+      ...references,
+      live: async (tables) => {
+        const live = await references.live(tables);
+        return { ...live, keys: new Set([...live.keys, ...this.#pins.keys()]) };
+      },
+    };
+    const found = await reconcileObjects({
+      objects: this.#objects,
+      references,
+      collector,
+      checks: this.#checks,
+      files: this.#files,
+      isInUse: (key) => this.#put?.has(key) === true || this.#pins.has(key),
+      signal: this.#closing.signal,
+    });
+    this.#put = undefined;
+    collector.start();
+    await collector.settled();
+    return found;
   }
 
   /**
@@ -292,31 +352,51 @@ export class MagneticStore {
       !leases.some((lease) => this.#leases.has(lease));
   }
 
-  /** Removes the local copies of all objects but these. */
-  async dropCopiesExcept(keys: Iterable<string>): Promise<void> {
-    await this.#files?.dropStrays(() => keys);
+  /** Removes the local copies of a table's objects, except for these. */
+  async dropCopiesOf(table: TableId, kept: readonly StoredFile[]): Promise<void> {
+    const keys = new Set(kept.map(({ key }) => key));
+    await this.#files?.dropStrays((key) => tableOfKey(key) !== table || keys.has(key));
   }
 
   /** See GarbageCollector.beginErasure(). No process may read the objects any more. */
   beginErasure(table: TableId): Promise<() => Promise<boolean>> {
-    return this.#collector.beginErasure(`${PREFIX}${table}/`);
+    return this.#collector.beginErasure(table);
   }
 
   /**
    * Removes the local copies of deleted objects, in a process that does not follow the metadata.
    */
   async dropStrayCopies(): Promise<void> {
-    await this.#files?.dropStrays(() => this.#objects.list(PREFIX));
+    const strays = new Set(this.#files?.keys);
+    if (strays.size === 0) return;
+    for await (const key of this.#objects.list(OBJECTS)) strays.delete(key);
+    await this.#files?.dropStrays((key) => !strays.has(key));
   }
 
   /**
-   * Starts background scrubbing if the objects are local files. `live` returns the referenced ones.
+   * Starts background scrubbing if the objects are local files. `stored` returns the referenced ones.
    */
-  patrol(live: () => readonly StoredFile[]): void {
-    const { clock = systemClock, timers } = this.#options;
+  patrol(stored: () => StoredFiles): void {
+    const { clock = systemClock, timers, logger } = this.#options;
     if (this.#files !== undefined || timers === undefined) return;
-    const pathOf = (key: string) => this.#localPath(key);
-    this.#scrubber = new ObjectScrubber({ checks: this.#checks, pathOf, live, clock, timers });
+    const get = getEvenIfSetAside(this.#objects);
+    this.#scrubber = new ObjectScrubber({
+      checks: this.#checks,
+      pathOf: (key) => this.#localPath(key),
+      async *live() {
+        const { objects, manifests } = stored();
+        yield [...objects, ...manifests];
+        // The first batch has reported the manifests that are lost.
+        yield* objectsInManifests(get, manifests, () => {});
+      },
+      isRetired: (key) =>
+        this.#retired.has(key) ||
+        this.#collector.has(key) ||
+        this.#collector.references.isTableGone?.(tableOfKey(key)) === true,
+      onError: (err) => logger.warn({ err }, 'scrubbing objects failed'),
+      clock,
+      timers,
+    });
     this.#scrubber.start();
   }
 
@@ -325,6 +405,17 @@ export class MagneticStore {
     await this.#collector.settled();
     await this.#files?.settled();
     await this.#scrubber?.settled();
+  }
+
+  /** Whether close() has been called. */
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  /** Cancels collectGarbage(), and resolves as settled() does. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.settled();
   }
 
   #unpin(objects: readonly StoredFile[]): void {
@@ -355,6 +446,6 @@ export class MagneticStore {
   }
 
   #newName(): string {
-    return `${randomHex(this.#random, NAME_BYTES)}.parquet`;
+    return randomHex(this.#random, NAME_BYTES);
   }
 }

@@ -5,6 +5,8 @@ import type { Registry } from '../host/metrics.ts';
 export interface MagneticUsage {
   readonly objects: number;
   readonly bytes: number;
+  readonly manifests?: number;
+  readonly offloadedTiles?: number;
 }
 
 export interface MagneticMetrics {
@@ -12,6 +14,7 @@ export interface MagneticMetrics {
   readonly bytesWritten: Counter;
   readonly objectsFetched: Counter;
   readonly bytesFetched: Counter;
+  readonly manifestsRead: Counter;
   readonly objectsRetired: Counter;
   readonly objectsDeleted: Counter;
   readonly objectsLost: Gauge;
@@ -26,6 +29,8 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
   const gauges: readonly (readonly [name: string, help: string, value: keyof MagneticUsage])[] = [
     ['objects', 'Objects that belong to tiles.', 'objects'],
     ['bytes', 'Bytes of the objects that belong to tiles.', 'bytes'],
+    ['manifests', 'Manifests, which hold the cold part of the tile index.', 'manifests'],
+    ['offloaded_tiles', 'Tiles that are in manifests instead of memory.', 'offloadedTiles'],
   ];
   for (const [name, help, value] of gauges) {
     new Gauge({
@@ -33,7 +38,7 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
       help,
       registers,
       collect() {
-        this.set(usage()[value]);
+        this.set(usage()[value] ?? 0);
       },
     });
   }
@@ -47,6 +52,10 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
       'Objects downloaded for reading; 0 if objects are stored locally.',
     ),
     bytesFetched: counter('fetched_bytes', 'Bytes of the objects copied to be read.'),
+    manifestsRead: counter(
+      'manifests_read',
+      'Manifests read for statements, late rows and maintenance, because they were not cached.',
+    ),
     objectsRetired: counter('objects_retired', 'Objects that became unreferenced.'),
     objectsDeleted: counter(
       'objects_deleted',

@@ -72,7 +72,11 @@ it('the patrol finds what a disk has lost without a word', async () => {
     },
   };
   const pathOf = () => path;
-  new ObjectScrubber({ checks, pathOf, live: () => [OBJECT], clock, timers }).start();
+  async function* live() {
+    yield [OBJECT];
+  }
+  const handlers = { isRetired: () => false, onError: (error: unknown) => expect.unreachable(`${error}`) };
+  new ObjectScrubber({ checks, pathOf, live, ...handlers, clock, timers }).start();
   const step = async () => {
     waiting.shift()?.();
     while (waiting.length === 0) await setTimeout(1);

@@ -139,18 +139,17 @@ export class ObjectFiles {
     if (file !== undefined && isIdle(file)) this.#remove(file);
   }
 
-  /**
-   * Removes the idle files of objects that are not in `stored`, which is called only if there are
-   * idle files.
-   */
-  async dropStrays(stored: () => AsyncIterable<string> | Iterable<string>): Promise<void> {
-    const strays = new Map([...this.#files].filter(([, file]) => isIdle(file)));
-    if (strays.size === 0) return;
-    for await (const key of stored()) strays.delete(nameOf(key));
-    for (const [name, file] of strays) {
-      if (this.#files.get(name) === file && isIdle(file)) this.#remove(file);
+  /** Removes the idle files of objects that are not live. */
+  async dropStrays(isLive: (key: string) => boolean): Promise<void> {
+    for (const [name, file] of [...this.#files]) {
+      if (isIdle(file) && !isLive(keyOf(name))) this.#remove(file);
     }
     await this.settled();
+  }
+
+  /** The keys of the objects that have a copy. */
+  get keys(): readonly string[] {
+    return [...this.#files.keys()].map(keyOf);
   }
 
   /** Resolves when all removals that have begun are done. */
@@ -275,6 +274,11 @@ export class ObjectFiles {
 
 function nameOf(key: string): string {
   return key.replaceAll('/', '-');
+}
+
+/** The keys of objects have no hyphens. */
+function keyOf(name: string): string {
+  return name.replaceAll('-', '/');
 }
 
 function markUnchecked(file: LocalFile): void {

@@ -20,8 +20,11 @@ const REST_PER_WORK = 49;
 export interface ObjectScrubberOptions {
   readonly checks: ObjectChecks;
   readonly pathOf: (key: string) => string;
-  /** Returns the objects that tiles have now. */
-  readonly live: () => readonly StoredFile[];
+  /** Yields the objects that tiles have now, in batches. */
+  readonly live: () => AsyncIterable<readonly StoredFile[]>;
+  /** Whether an object has left its tile since it was yielded. */
+  readonly isRetired: (key: string) => boolean;
+  readonly onError: (error: unknown) => void;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after'>;
 }
@@ -30,14 +33,16 @@ export class ObjectScrubber {
   readonly #options: ObjectScrubberOptions;
   /** Objects that are still to be checked in this round; the last one is next. */
   #due: StoredFile[] = [];
+  /** The further batches of this round. */
+  #batches: AsyncIterator<readonly StoredFile[]> | undefined;
 
   constructor(options: ObjectScrubberOptions) {
     this.#options = options;
   }
 
   start(): void {
-    const { timers } = this.#options;
-    new BackgroundTask({ timers, intervalMs: REST_MS_MIN, run: () => this.#step() }).start();
+    const { timers, onError } = this.#options;
+    new BackgroundTask({ timers, onError, intervalMs: REST_MS_MIN, run: () => this.#step() }).start();
   }
 
   /** Waits until the list of verified files has been persisted. */
@@ -45,26 +50,37 @@ export class ObjectScrubber {
     await this.#options.checks.save();
   }
 
-  /** Checks one object, or begins a round. Resolves with the pause before the next step. */
+  /** Checks one object, or takes the next batch. Resolves with the pause before the next step. */
   async #step(): Promise<number> {
-    const { checks, pathOf, live, clock } = this.#options;
+    const { checks, pathOf, isRetired, clock } = this.#options;
+    const startMs = clock.elapsedMs();
     const next = this.#due.pop();
     if (next === undefined) {
-      this.#due = this.#overdue();
-      await checks.save();
-      return this.#due.length === 0 ? ROUND_MS : REST_MS_MIN;
+      if (!(await this.#takeBatch())) return ROUND_MS;
+    } else {
+      const state = await checks.check(pathOf(next.key), next);
+      // An object that has left its tile in the meantime may be missing.
+      if (state === 'whole' || !isRetired(next.key)) checks.note(next, state);
     }
-    const startMs = clock.elapsedMs();
-    const state = await checks.check(pathOf(next.key), next);
-    // An object that has left its tile in the meantime may be missing.
-    if (state === 'whole' || live().some(({ key }) => key === next.key)) checks.note(next, state);
     return Math.max(REST_MS_MIN, (clock.elapsedMs() - startMs) * REST_PER_WORK);
   }
 
-  #overdue(): StoredFile[] {
-    const { checks, pathOf, live, clock } = this.#options;
+  /** Resolves with false at the end of a round. */
+  async #takeBatch(): Promise<boolean> {
+    const { checks, live } = this.#options;
+    this.#batches ??= live()[Symbol.asyncIterator]();
+    const { done, value } = await this.#batches.next();
+    if (done) {
+      this.#batches = undefined;
+      await checks.save();
+    } else this.#due = this.#overdue(value);
+    return !done;
+  }
+
+  #overdue(objects: readonly StoredFile[]): StoredFile[] {
+    const { checks, pathOf, clock } = this.#options;
     const sinceMs = clock.nowMs() - OBJECT_RECHECK_MS;
-    return live()
+    return objects
       .map((object) => ({ object, checkedMs: checks.checkedMs(pathOf(object.key)) }))
       .filter(({ checkedMs }) => checkedMs < sinceMs)
       .sort((a, b) => b.checkedMs - a.checkedMs)

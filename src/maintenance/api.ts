@@ -10,3 +10,5 @@ export { tableChanges } from './table-changes.ts';
 export { TableRestores } from './table-restores.ts';
 export { TileScheduler, type TileSchedulerOptions } from './tile-scheduler.ts';
 export { type TileSettings, tileSettings } from './tile-settings.ts';
+export { inlineManifest } from './inline-manifest.ts';
+export { TileOffloader } from './tile-offloader.ts';

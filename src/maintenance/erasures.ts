@@ -20,7 +20,7 @@ import {
   type Erasure,
   type ErasureParty,
   erasureOf,
-  storedObjects,
+  storedFiles,
 } from '../catalog/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
@@ -38,7 +38,7 @@ const TABLES_MS = 60_000;
 export interface ErasuresOptions {
   readonly catalog: Catalog;
   readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'releaseEntries' | 'isOwned'>;
-  readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesExcept' | 'beginErasure'>;
+  readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesOf' | 'beginErasure'>;
   readonly scheduler: Pick<TileScheduler, 'between'>;
   readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
   /** The name of this member. */
@@ -145,7 +145,8 @@ export class Erasures {
     const shards = this.#shards().filter((shard) => isDue(`shard ${shard}`));
     const by = (await this.#truncateLogs(shards)).map((shard): ErasureParty => `shard ${shard}`);
     if (isDue(`member ${member}`) && (await this.#until(areReadersDone))) {
-      await magnetic.dropCopiesExcept(storedObjects(catalog.state).map(({ key }) => key));
+      // Copies of offloaded objects go too, which costs less than reading every manifest.
+      await magnetic.dropCopiesOf(table, storedFiles(catalog.state, [table]).objects);
       by.push(`member ${member}`);
     }
     if (by.length > 0) await catalog.recordErasure({ table, request: requested, by });
@@ -202,7 +203,7 @@ export class Erasures {
   #hotTiles(): readonly Tile[] {
     const { catalog, memory } = this.#options;
     const { tables, tiles } = catalog.state;
-    const all = [...tables.keys()].flatMap((table) => tiles.within(table));
+    const all = [...tables.keys()].flatMap((table) => tiles.resident(table));
     return all.filter(
       (tile) =>
         memory.isOwned(shardOf(tile.id, catalog.state)) &&

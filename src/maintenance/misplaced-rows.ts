@@ -28,7 +28,7 @@ export async function waitForRepair(deps: {
     );
   for (let waitedMs = 0; waitedMs < REPAIR_WAIT_MS_MAX; waitedMs += REPAIR_POLL_MS) {
     const { tables, tiles } = catalog.state;
-    if (![...tables.keys()].some((table) => tiles.within(table).some(isDamaged))) return;
+    if (![...tables.keys()].some((table) => tiles.resident(table).some(isDamaged))) return;
     await timers.sleep(REPAIR_POLL_MS);
   }
 }

@@ -27,7 +27,7 @@ export function deletedRowsOf(
   { tiles }: CatalogState,
   { table }: RowsChange,
 ): readonly DeletedRows[] {
-  return tiles.within(table.id).flatMap(({ deleted = [] }) => deleted);
+  return tiles.resident(table.id).flatMap(({ deleted = [] }) => deleted);
 }
 
 function digest(text: string): string {

@@ -13,7 +13,7 @@ import { assertDefined } from '../base/assert.ts';
 import { REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { type CatalogState, missingTable, type TileRecord } from '../catalog/api.ts';
 import type { MutationStep, RowsChange } from '../query/execute/api.ts';
-import { prunedTiles } from '../scan/api.ts';
+import { prunedEntries, prunedTiles } from '../scan/api.ts';
 import {
   canHold,
   type DeletedRows,
@@ -53,13 +53,15 @@ type TileDifference = Extract<TileRecord, { kind: 'rows-changed' }>['tiles'][num
 /** The time and mutation ID stored with deleted rows. */
 type Stamp = Omit<DeletedRows, 'object'>;
 
-/** Throws ResourceNotFoundException if the table has been deleted. */
+/** Throws ResourceNotFoundException if the table has been deleted, or ManifestsNeeded. */
 export function tilesOf(
   { tables, tiles }: CatalogState,
-  { table, request }: RowsChange,
+  { table, request, steps }: RowsChange,
 ): readonly Tile[] {
   if (!tables.has(table.id)) throw missingTable(table.name);
-  return prunedTiles(tiles, table, request).tiles;
+  // Tiles with deleted rows are always resident.
+  const onlyRestores = steps.every(({ kind }) => kind === 'undelete');
+  return (onlyRestores ? prunedEntries : prunedTiles)(tiles, table, request).tiles;
 }
 
 /** Returns the inputs that lack an outcome, for the first step that has any. */

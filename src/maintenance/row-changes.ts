@@ -6,6 +6,8 @@
  *   each object that may match ─► its outcome (mutation-steps.ts, changed-objects.ts)
  *   all outcomes known ─► commit ──(objects replaced concurrently)──► recompute those, retry
  *
+ * Offloaded tiles are read from their manifests, of which only those that change are inlined.
+ *
  * Background maintenance continues between the steps. Nothing is visible before the commit, and a
  * crash leaves only unreferenced objects.
  *
@@ -14,6 +16,7 @@
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
+import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
 import {
   CHANGE_BYTES_MAX,
   CHANGE_REPEATED_MS_MAX,
@@ -39,12 +42,13 @@ import {
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
-import { RunFailure, TableSnapshot } from '../scan/api.ts';
-import { generationsOf, type Tile, tileObjectToJson } from '../tiles/api.ts';
+import { prunedEntries, RunFailure, TableSnapshot } from '../scan/api.ts';
+import { generationsOf, type LoadedManifests, type Manifest, type Tile, tileObjectToJson } from '../tiles/api.ts';
 import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
 import type { ReachCrashPoint } from './crash-points.ts';
+import { inlineManifest } from './inline-manifest.ts';
 import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
-import { differenceOf, pendingInputs, type StepInput, type StepOutcome } from './mutation-steps.ts';
+import { differenceOf, pendingInputs, type StepInput, type StepOutcome, tilesOf } from './mutation-steps.ts';
 
 export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
@@ -83,6 +87,7 @@ class Mutation {
   readonly #change: RowsChange;
   readonly #signal: AbortSignal;
   readonly #objects: ChangedObjects;
+  readonly #loaded: LoadedManifests;
   /** The computed outcomes, keyed by StepInput.basis. */
   readonly #outcomes = new Map<string, StepOutcome>();
   /** Estimated size of the commit record. */
@@ -98,6 +103,7 @@ class Mutation {
     this.#options = options;
     this.#change = change;
     this.#signal = signal;
+    this.#loaded = options.magnetic.manifests.newReader();
     this.#sinceMs = options.clock.nowMs() - CHANGE_REPEATED_MS_MAX;
     this.#objects = new ChangedObjects(options, change, (input) =>
       this.#pending(options.catalog.state).some(({ basis }) => basis === input.basis),
@@ -114,8 +120,10 @@ class Mutation {
       await this.#sealHotRows();
       for (let tries = 0; decision === undefined; tries++) {
         if (tries === CHANGE_TRIES_MAX) throw busyError();
-        await this.#computeOutcomes();
-        decision = await this.#commit();
+        decision = await this.#options.magnetic.manifests.reading(async () => {
+          await this.#computeOutcomes();
+          return await this.#commit();
+        });
       }
       this.#options.reached('change: recorded');
       await this.#options.catalogBarrier();
@@ -139,9 +147,19 @@ class Mutation {
   /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
   #pending(state: CatalogState): readonly StepInput[] {
     if (this.#earlierResult(state) !== undefined) return [];
-    const pending = pendingInputs(state, this.#change, this.#outcomes);
+    const pending = pendingInputs(this.#withManifests(state), this.#change, this.#outcomes);
     this.#checkTargets(state);
     return pending;
+  }
+
+  #withManifests(state: CatalogState): CatalogState {
+    return { ...state, tiles: state.tiles.reading(this.#loaded) };
+  }
+
+  /** Returns the tiles that may have both hot rows and rows of the statement. */
+  #residentTiles(): readonly Tile[] {
+    const { table, request } = this.#change;
+    return prunedEntries(this.#options.catalog.state.tiles, table, request).tiles;
   }
 
   /** Throws ValidationException if a column or a mutation that the statement names is gone. */
@@ -179,7 +197,7 @@ class Mutation {
     const onlyRestores = this.#change.steps.every(({ kind }) => kind === 'undelete');
     const hot = new Set<GenerationId>();
     const snapshot = new TableSnapshot(this.#options);
-    for (const tile of snapshot.tilesOf(this.#change)) {
+    for (const tile of this.#residentTiles()) {
       // UNDELETE only affects tiles that have deleted rows.
       if (onlyRestores && tile.deleted === undefined) continue;
       if (isOwned(tile.id) && !snapshot.hasHotRows(tile, this.#change.request)) continue;
@@ -187,7 +205,7 @@ class Mutation {
     }
     for (;;) {
       this.#checkSignal();
-      const tiles = new TableSnapshot(this.#options).tilesOf(this.#change);
+      const tiles = this.#residentTiles();
       const next = tiles.filter((tile) => generationsOf(tile).some((one) => hot.has(one)));
       if (next.length === 0) return;
       for (const { id } of next) {
@@ -229,9 +247,7 @@ class Mutation {
     const objects = [...added, ...deleted].map(tileObjectToJson);
     this.#recordBytes +=
       JSON.stringify(objects).length + TILE_BYTES + deleted.length * DELETION_BYTES;
-    if (this.#recordBytes <= CHANGE_BYTES_MAX) return;
-    const advice = 'Divide it into several statements, each for a part of the time.';
-    throw validation(`The statement changes rows all over a very large table. ${advice}`);
+    if (this.#recordBytes > CHANGE_BYTES_MAX) throw tooLargeError();
   }
 
   /** Resolves with undefined after a conflict, or if there are objects whose outcome is not known. */
@@ -239,8 +255,11 @@ class Mutation {
     const { catalog } = this.#options;
     const { table, schema, epochs } = assertDefined(this.#read, 'a read set');
     let decision: Decision | undefined;
+    let offloaded: readonly Manifest[] = [];
     const isCommitted = await catalog.changeTiles((state) => {
       decision = this.#decide(state);
+      offloaded = this.#manifestsChangedBy(decision?.record, state);
+      if (offloaded.length > 0) decision = undefined;
       const record = decision?.record;
       this.#isCommitting = record !== undefined;
       if (record === undefined) return undefined;
@@ -248,7 +267,20 @@ class Mutation {
       return { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
     });
     this.#isCommitting = false;
+    for (const manifest of offloaded) await inlineManifest(this.#options, manifest);
     return isCommitted || decision?.record === undefined ? decision : undefined;
+  }
+
+  /** Throws ValidationException if they are too many. */
+  #manifestsChangedBy(record: Decision['record'], state: CatalogState): readonly Manifest[] {
+    const ids = new Set(record?.tiles.map(({ tile }) => tile).filter((id) => !state.tiles.tile(id)));
+    if (ids.size === 0) return [];
+    const changed = tilesOf(this.#withManifests(state), this.#change).filter(({ id }) => ids.has(id));
+    const manifests = new Set(
+      changed.flatMap(({ table, rectangle }) => state.tiles.entries(table, rectangle).manifests),
+    );
+    if (manifests.size > MUTATION_MANIFESTS_MAX) throw tooLargeError();
+    return [...manifests];
   }
 
   #decide(state: CatalogState): Decision | undefined {
@@ -260,11 +292,12 @@ class Mutation {
     const { droppedMeasure, request } = this.#change;
     if (droppedMeasure !== undefined) {
       const snapshot = new TableSnapshot(this.#options);
-      const owned = snapshot.tilesOf(this.#change).filter(({ id }) => this.#options.isOwned(id));
+      const owned = this.#residentTiles().filter(({ id }) => this.#options.isOwned(id));
       if (owned.some((tile) => snapshot.hasHotRows(tile, request)))
         throw measureInUse(droppedMeasure);
     }
-    return decide(state, this.#change, this.#outcomes, this.#options.clock.nowMs());
+    const atMs = this.#options.clock.nowMs();
+    return decide(this.#withManifests(state), this.#change, this.#outcomes, atMs);
   }
 
   /** Retires the new objects that the record does not reference. */
@@ -344,6 +377,11 @@ function frozenRecord(
 ): TileRecord | undefined {
   const isHot = tile?.active !== undefined && generations.has(tile.active);
   return isHot ? { v: 1, kind: 'generation-frozen', tile: tile.id } : undefined;
+}
+
+function tooLargeError(): ServiceError {
+  const advice = 'Divide it into several statements, each for a part of the time.';
+  return validation(`The statement changes rows all over a very large table. ${advice}`);
 }
 
 function busyError(): ServiceError {

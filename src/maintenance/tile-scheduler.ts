@@ -124,7 +124,7 @@ export class TileScheduler {
   start(): void {
     const { catalog } = this.#options;
     for (const table of catalog.state.tables.keys()) {
-      for (const tile of catalog.state.tiles.within(table)) {
+      for (const tile of catalog.state.tiles.resident(table)) {
         this.#watch(tile.id);
         for (const generation of generationsOf(tile)) this.#stats.track(generation);
       }
@@ -219,7 +219,7 @@ export class TileScheduler {
     const { now, expiryNow } = this.#times();
     for (const table of state.tables.values()) {
       const { kept } = horizons({ now, expiryNow, retention: table.retention });
-      for (const tile of state.tiles.within(table.id)) {
+      for (const tile of state.tiles.resident(table.id)) {
         if (tile.rectangle.timeHi <= kept || tile.active !== undefined) this.#watch(tile.id);
       }
     }
@@ -228,7 +228,7 @@ export class TileScheduler {
   #follow(change: CatalogChange): void {
     switch (change.kind) {
       case 'table-updated':
-        for (const tile of this.#options.catalog.state.tiles.within(change.table.id)) {
+        for (const tile of this.#options.catalog.state.tiles.resident(change.table.id)) {
           this.#watch(tile.id);
         }
         return;
@@ -373,7 +373,7 @@ export class TileScheduler {
     for (const { id, retention } of catalog.state.tables.values()) {
       const { kept } = horizons({ now, expiryNow, retention });
       const timeHi = horizons({ now, expiryNow: now, retention }).kept as Nanos;
-      for (const tile of catalog.state.tiles.within(id, { timeHi })) {
+      for (const tile of catalog.state.tiles.resident(id, { timeHi })) {
         if (tile.rectangle.timeHi > timeHi || !hasRows(tile)) continue;
         if (tile.rectangle.timeHi <= kept) this.#watch(tile.id);
         else keptTiles++;
@@ -388,7 +388,7 @@ export class TileScheduler {
     const times: number[] = [];
     for (const { id, updatedMs } of catalog.state.tables.values()) {
       times.push(updatedMs);
-      for (const tile of catalog.state.tiles.within(id)) {
+      for (const tile of catalog.state.tiles.resident(id)) {
         const hot = generationsOf(tile).map((one) => memory.extentOf(one)?.newest);
         const newest = [...hot, ...tile.objects.map(({ maxTime }) => maxTime)];
         times.push(...newest.map((nanos) => (nanos === undefined ? 0 : Number(nanos) / 1e6)));

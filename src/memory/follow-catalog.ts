@@ -13,7 +13,7 @@ import type { MemoryStore } from './contract.ts';
  */
 export function openGenerations(memory: MemoryStore, { state }: Catalog): void {
   for (const table of state.tables.keys()) {
-    for (const tile of state.tiles.within(table)) {
+    for (const tile of state.tiles.resident(table)) {
       const shard = shardOf(tile.id, state);
       for (const generation of generationsOf(tile)) memory.openGeneration(generation, table, shard);
       for (const generation of tile.frozen) void memory.freeze(generation);

@@ -135,7 +135,9 @@ export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type MemorySource,
   type Overlap,
+  prunedEntries,
   prunedTiles,
+  withAllManifests,
   type TileSources,
 } from './tile-sources.ts';
 export { type SqlRowsFragment, type TopValues, topTiles } from './top-values.ts';

@@ -10,6 +10,8 @@
  * could see a row twice or not at all. A snapshot owns the hot rows and the object pins that were
  * taken through it until it is released.
  *
+ * Reading offloaded tiles throws ManifestsNeeded, so callers open snapshots in ManifestCache.reading().
+ *
  * This file does not deduplicate rows (tile-sources.ts) or choose the members that send them
  * (remote/send-fragments.ts).
  */
@@ -40,7 +42,7 @@ import { prunedTiles, type SourcesDeps, type TileSources, tileSources } from './
 export interface SnapshotDeps {
   readonly catalog: { readonly state: Pick<CatalogState, 'tables' | 'tiles'> };
   readonly memory: Pick<MemoryStore, 'snapshot'>;
-  readonly magnetic: Pick<MagneticStore, 'pin'>;
+  readonly magnetic: Pick<MagneticStore, 'pin' | 'manifests'>;
 }
 
 /** What a cluster member needs to fetch the hot rows that other members hold. */
@@ -103,7 +105,7 @@ export class TableSnapshot {
   /** Without `remoteRows`, the snapshot has only the hot rows of the local memory store. */
   constructor(deps: SnapshotDeps, remoteRows?: RemoteRows) {
     const { tiles, tables } = deps.catalog.state;
-    this.tiles = tiles;
+    this.tiles = deps.magnetic.manifests.view(tiles);
     this.#tables = tables;
     this.#deps = deps;
     this.#remoteRows = remoteRows;
@@ -164,8 +166,11 @@ export class TableSnapshot {
 
   /** Whether an object of the table has rows at or after this time. */
   hasSealedRowsFrom(table: TableId, time: Nanos): boolean {
-    const tiles = this.tiles.within(table, { timeLo: time });
-    return tiles.some(({ objects }) => objects.some(({ maxTime }) => maxTime >= time));
+    const { tiles, manifests } = this.tiles.entries(table, { timeLo: time });
+    return (
+      manifests.some(({ totals: { times } }) => times !== undefined && times.newest >= time) ||
+      tiles.some(({ objects }) => objects.some(({ maxTime }) => maxTime >= time))
+    );
   }
 
   /** Whether the generation's rows, or groups of them, came from another member. */

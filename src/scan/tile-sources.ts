@@ -28,6 +28,8 @@ import type { RemoteTile, SnapshotRequest, TileSnapshot } from '../memory/api.ts
 import {
   canHold,
   generationsOf,
+  type IndexEntries,
+  ManifestsNeeded,
   overlap,
   type SpaceRange,
   spaceRangesOf,
@@ -147,7 +149,7 @@ function overlapsLastValues(
 
 /**
  * Returns the tiles that can have rows for a scan, and the space that it reads. If `candidates` are
- * given, no other tiles are considered.
+ * given, no other tiles are considered. Throws ManifestsNeeded.
  */
 export function prunedTiles(
   index: TileIndex,
@@ -155,20 +157,53 @@ export function prunedTiles(
   request: SnapshotRequest,
   candidates?: readonly Tile[],
 ): { readonly tiles: readonly Tile[]; readonly space: TileSources['space'] } {
+  const { space, ranges } = rangesOf(table, request);
+  if (candidates !== undefined) {
+    const isRequested = ({ rectangle }: Tile) => ranges.some((range) => overlap(range, rectangle));
+    const isEmpty = request.fromTime >= request.untilTime;
+    return { tiles: isEmpty ? [] : candidates.filter(isRequested), space };
+  }
+  if (space === undefined) return { tiles: index.within(table.id, ranges[0]), space };
+  try {
+    return { tiles: [...new Set(ranges.flatMap((range) => index.within(table.id, range)))], space };
+  } catch (error) {
+    throw withAllManifests(error, index, () => [{ table, request }]);
+  }
+}
+
+/** Like prunedTiles(), but returns manifests instead of the tiles in them. */
+export function prunedEntries(
+  index: TileIndex,
+  table: TableEntry,
+  request: SnapshotRequest,
+): IndexEntries {
+  const all = rangesOf(table, request).ranges.map((range) => index.entries(table.id, range));
+  if (all.length === 1) return all[0]!;
+  return {
+    tiles: [...new Set(all.flatMap(({ tiles }) => tiles))],
+    manifests: [...new Set(all.flatMap(({ manifests }) => manifests))],
+  };
+}
+
+/** Widens ManifestsNeeded to those of all scans, so that they are loaded in one round. */
+export function withAllManifests(
+  error: unknown,
+  index: TileIndex,
+  scans: () => readonly { readonly table: TableEntry; readonly request: SnapshotRequest }[],
+): unknown {
+  if (!(error instanceof ManifestsNeeded)) return error;
+  const all = scans().flatMap(({ table, request }) => prunedEntries(index, table, request).manifests);
+  return new ManifestsNeeded([...error.manifests, ...all]);
+}
+
+function rangesOf(table: TableEntry, request: SnapshotRequest) {
   const keys = partitionKeys(table, request);
   const space = keys && keys.length <= PARTITION_KEYS_PRUNED_MAX ? spaceRangesOf(keys) : undefined;
-  const times = { timeLo: request.fromTime, timeHi: request.untilTime };
-  if (candidates !== undefined) {
-    const ranges = (space ?? [WHOLE_PLANE]).map((range) => ({ ...range, ...times }));
-    const isRequested = ({ rectangle }: Tile) => ranges.some((range) => overlap(range, rectangle));
-    return { tiles: times.timeLo < times.timeHi ? candidates.filter(isRequested) : [], space };
-  }
-  if (space === undefined) return { tiles: index.within(table.id, times), space };
-  const found = new Map<number, Tile>();
-  for (const range of space) {
-    for (const tile of index.within(table.id, { ...times, ...range })) found.set(tile.id, tile);
-  }
-  return { tiles: [...found.values()], space };
+  const { fromTime: timeLo, untilTime: timeHi } = request;
+  const ranges = (space ?? [WHOLE_PLANE]).map(({ spaceLo, spaceHi }) => {
+    return { spaceLo, spaceHi, timeLo, timeHi };
+  });
+  return { space, ranges };
 }
 
 /** Returns the partition key values that requested rows can have; undefined if unrestricted. */

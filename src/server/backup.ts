@@ -4,7 +4,6 @@ import {
   Archiver,
   type BackupMetrics,
   type BackupStatus,
-  captureMetadata,
   clusterIdentity,
   copyFromAny,
   directoryIdentity,
@@ -126,7 +125,7 @@ export class ServerBackup {
       openTarget: () => platform.openBackupTarget(location),
       hasData: () => metadata.state.tables.size > 0,
       trimLogs: () => rows.memory.trimLogs(),
-      captureMetadata: () => captureMetadata(metadata),
+      captureMetadata: () => ({ state: metadata.state, position: metadata.position }),
       readCredentials: () => readCredentialsFile(disk, config.dataDir),
     };
   }

@@ -3,7 +3,7 @@
  * a member, and the members do not notice it. The ends of the shards' logs count only if the
  * metadata have not changed while they were read.
  */
-import { captureMetadata, type SourceState } from '../backup/api.ts';
+import { type SourceState } from '../backup/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
@@ -70,7 +70,7 @@ export async function openCopiedCluster(options: {
       }
       return {
         atMs,
-        metadata: captureMetadata({ state, position }),
+        metadata: { state, position },
         metadataLog: METADATA_LOG,
         logs: new Map(ranges),
         credentials: undefined,

@@ -1,13 +1,17 @@
 /** Opens the magnetic store, and notifies it of objects that the catalog no longer references. */
+import { FOREGROUND_OBJECTS_MAX, MANIFEST_CACHE_BYTES_MAX, MANIFEST_CACHE_SHARE, MANIFESTS_IN_USE_BYTES_MAX, MANIFESTS_IN_USE_SHARE } from '../base/limits/manifests.ts';
 import {
   type Catalog,
   type CatalogChange,
   type CatalogState,
-  storedObjects,
+  storedFiles,
   type TileChanges,
 } from '../catalog/api.ts';
+import type { Logger } from '../host/logger.ts';
+import { cacheInHeap } from '../host/memory-budget.ts';
 import type { Registry } from '../host/metrics.ts';
 import {
+  type FoundObjects,
   type MagneticMetrics,
   MagneticStore,
   magneticMetrics,
@@ -21,8 +25,14 @@ import type { CatalogMetadata } from './open-metadata.ts';
 import type { Storage } from './storage.ts';
 
 export function newMagneticMetrics(registry: Registry, catalog: Catalog): MagneticMetrics {
-  return magneticMetrics(registry, () => catalog.state.tiles.totals);
+  return magneticMetrics(registry, () => {
+    const { totals, manifests, residentTiles } = catalog.state.tiles;
+    return { ...totals, manifests: manifests.size, offloadedTiles: totals.tiles - residentTiles.size };
+  });
 }
+
+/** Pause before a comparison that has failed in the background is repeated. */
+const RECONCILE_AGAIN_MS = 60_000;
 
 interface Dependencies {
   readonly catalog: Catalog;
@@ -39,6 +49,7 @@ export async function openMagneticStore(
 ): Promise<MagneticStore> {
   const { catalog, metrics } = dependencies;
   const { disk, random, timers } = platform;
+  const { processBytesMax } = config;
   const keptIn = config.inMemory ? {} : { keptIn: { disk, directory: config.dataDir } };
   const magnetic = await MagneticStore.open({
     objects: storage.objects,
@@ -55,8 +66,30 @@ export async function openMagneticStore(
       const table = catalog.tableById(id);
       return table && `${table.database}.${table.name}`;
     },
+    manifestLimits: {
+      idleBytesMax: Math.min(MANIFEST_CACHE_BYTES_MAX, processBytesMax * MANIFEST_CACHE_SHARE),
+      heldBytesMax: Math.min(MANIFESTS_IN_USE_BYTES_MAX, processBytesMax * MANIFESTS_IN_USE_SHARE),
+    },
   });
-  const { orphans, lost } = await magnetic.collectGarbage(referencesOf(storage, dependencies));
+  platform.memoryBudget?.add(cacheInHeap('manifest_cache', magnetic.manifests));
+  const references = referencesOf(storage, dependencies);
+  const reconcile = async () => logFindings(logger, await magnetic.collectGarbage(references));
+  const inBackground = (): void =>
+    void reconcile().catch((err: unknown) => {
+      if (magnetic.isClosed) return;
+      logger.warn({ err }, 'the objects could not be compared with the metadata; retrying later');
+      timers.after(RECONCILE_AGAIN_MS, inBackground);
+    });
+  if (catalog.state.tiles.totals.objects > FOREGROUND_OBJECTS_MAX) inBackground();
+  else await reconcile();
+  magnetic.patrol(() => storedFiles(catalog.state));
+  catalog.onChange((change) => {
+    if ('tiles' in change) magnetic.retire(change.tiles.retired, reasonOf(change, catalog.state));
+  });
+  return magnetic;
+}
+
+function logFindings(logger: Logger, { orphans, lost }: FoundObjects): void {
   if (orphans > 0) {
     const note =
       'objects that no tile has were found and set aside, below set-aside/, where they stay for a ' +
@@ -68,11 +101,6 @@ export async function openMagneticStore(
       'objects of tiles are missing; queries that need them fail until they are restored';
     logger.error({ objects: lost.length }, note);
   }
-  magnetic.patrol(() => storedObjects(catalog.state));
-  catalog.onChange((change) => {
-    if ('tiles' in change) magnetic.retire(change.tiles.retired, reasonOf(change, catalog.state));
-  });
-  return magnetic;
 }
 
 function referencesOf(
@@ -81,10 +109,13 @@ function referencesOf(
 ): ObjectReferences {
   const progress = backup?.index ?? cluster?.backupWatermark;
   return {
-    async live() {
+    async live(tables) {
       await catalog.catchUp();
-      return new Set(storedObjects(catalog.state).map(({ key }) => key));
+      const { objects, manifests } = storedFiles(catalog.state, tables);
+      return { keys: new Set([...objects, ...manifests].map(({ key }) => key)), manifests };
     },
+    // Ids ascend, so a higher one may be that of a table which this process does not know yet.
+    isTableGone: (table) => table < catalog.state.next.table && !catalog.state.tables.has(table),
     async fenceCommits(table) {
       if (!areFencesHonored()) return false;
       await catalog.fenceCommits(table);
@@ -99,9 +130,9 @@ function referencesOf(
 
 /** Why objects were retired. If their tile still has objects, they were replaced. */
 function reasonOf(
-  { kind, tiles: { touched } }: Extract<CatalogChange, { readonly tiles: TileChanges }>,
+  { kind, tiles: { touched, isMove } }: Extract<CatalogChange, { readonly tiles: TileChanges }>,
   { tiles }: CatalogState,
 ): SetAsideReason {
   if (kind === 'table-deleted') return 'dropped';
-  return touched.some((id) => tiles.tile(id)?.objects.length) ? 'replaced' : 'expired';
+  return isMove || touched.some((id) => tiles.tile(id)?.objects.length) ? 'replaced' : 'expired';
 }

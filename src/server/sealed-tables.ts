@@ -7,12 +7,15 @@
 import { AuditLog } from '../access/api.ts';
 import {
   type BackupFiles,
+  copiesIn,
+  failOnLostCopy,
   fetchCopy,
   objectKey,
   type RestoreSource,
   restoreLogs,
 } from '../backup/api.ts';
 import { MAGNETIC_RETENTION_DAYS_MAX } from '../base/limits/catalog.ts';
+import { RESIDENT_TILES_MAX } from '../base/limits/manifests.ts';
 import { type CatalogState, onlyTables, storedObjects, type TableEntry } from '../catalog/api.ts';
 import { singleCell } from '../cells/api.ts';
 import { readConfig } from '../host/config/config.ts';
@@ -21,6 +24,7 @@ import { copyWhole } from '../host/disk.ts';
 import { createLogger } from '../host/logger.ts';
 import { machineMemory } from '../host/memory-limit.ts';
 import { nodeDisk } from '../host/node-disk.ts';
+import { withAllResident } from '../magnetic/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { generationsOf, type TileIndex, type TileObject } from '../tiles/api.ts';
 import { objectDirOf } from './data-directory.ts';
@@ -56,14 +60,18 @@ export async function sealTables(
   const prepare = async () => {
     const restored = await restoreLogs(source, into.openLog);
     const tables = await select(restored.state);
+    const ids = tables.map(({ id }) => id);
+    const get = copiesIn(source.files);
+    const tiles = await withAllResident(restored.state.tiles, ids, get, failOnLostCopy);
+    const state = { ...restored.state, tiles };
     // Whether rows have expired is for the receiving server to decide.
     const unexpiring = tables.map((table) => {
       const retention = { ...table.retention, magneticDays: MAGNETIC_RETENTION_DAYS_MAX };
       return { ...table, retention, magneticWrites: { enabled: true } };
     });
-    const reduced = onlyTables(restored.state, unexpiring);
+    const reduced = onlyTables(state, unexpiring);
     await into.commit({ ...restored, state: reduced, credentials: undefined });
-    return { ...restored, tables, reduced };
+    return { ...restored, state, tables, reduced };
   };
   const { state, tables, reduced, rowsOf } = await prepare().finally(() => into.close());
   const archived = new Map(storedObjects(reduced).map((object) => [object.key, object]));
@@ -88,6 +96,7 @@ async function sealInMember(
     auth: 'none',
     'keep-deleted': KEEP_DELETED_HOURS,
     'query-workers': '1',
+    'resident-tiles': String(RESIDENT_TILES_MAX),
     'request-threads': '0',
   };
   const config = readConfig({

@@ -87,7 +87,7 @@ export async function openStores(
     async close() {
       // Closing the metadata waits for a snapshot that is in progress.
       void saving.stop();
-      await magnetic.settled();
+      await magnetic.close();
       await rows.close();
       await metadata.close();
       close();

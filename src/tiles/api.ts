@@ -3,6 +3,8 @@
  * index that finds the tiles for a point or a predicate, and object pruning. Everything here is
  * pure and immutable.
  */
+export { type Manifest, ManifestsNeeded, manifestTotalsOf } from './manifest.ts';
+export { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
 export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
 export { allShards, type EarlierShards, type ShardLayout, shardOf } from './shard.ts';
 export {
@@ -26,10 +28,15 @@ export type {
   TileSealed,
 } from './tile-changes.ts';
 export { sealed } from './tile-changes.ts';
-export { TileIndex } from './tile-index.ts';
+export { type IndexEntries, type LoadedManifests, TileIndex } from './tile-index.ts';
 export {
   cutsOf,
   emptyTree,
+  filesNamedIn,
+  type ManifestContents,
+  manifestContentsOf,
+  manifestTreeOf,
+  type NamedFile,
   type TileCuts,
   type TileIndexJson,
   type TileIndexJsonV1,
@@ -46,3 +53,5 @@ export {
   tileObjectFromJson,
   tileObjectToJson,
 } from './tile-object-json.ts';
+export { offloadableSpans, type TileSpan } from './tile-spans.ts';
+export { entriesOf, type TileTree } from './tile-tree.ts';

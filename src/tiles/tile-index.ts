@@ -2,10 +2,14 @@
  * An immutable in-memory index of the tiles of all tables, which finds the tiles that can hold rows
  * for a predicate. It is part of the catalog's state and changes only by applying metadata records.
  * Looking up or changing one tile costs O(log tiles).
+ *
+ * Cold tiles may have been offloaded to manifests (manifest.ts). within() returns all requested tiles
+ * or throws, so no reader can overlook them. All other methods know only the resident tiles.
  */
 import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
+import { isOffloadable, type Manifest, ManifestsNeeded } from './manifest.ts';
 import {
   generationsOf,
   overlap,
@@ -29,37 +33,62 @@ import {
   withGenerationOpened,
 } from './tile-changes.ts';
 import {
+  entriesOf,
   joined,
   leaf,
+  leafAt,
   mergeNeighbours,
   type Neighbours,
   neighbourAbove,
+  objectsIn,
   partitioned,
   replaceLeaf,
+  subtreeOf,
   type TileTree,
-  tileAt,
-  visitTiles,
+  tilesIn,
+  visitLeaves,
 } from './tile-tree.ts';
 
-/** Totals over the objects of all tiles. */
-interface ObjectTotals {
+/** Totals over all tiles, including those in manifests. */
+interface IndexTotals {
+  readonly tiles: number;
   readonly objects: number;
+  /** The size of the objects. */
   readonly bytes: number;
 }
 
-export class TileIndex {
-  readonly #trees: PersistentMap<TableId, TileTree>;
-  readonly #tiles: PersistentMap<TileId, Tile>;
-  /** Maintained incrementally, because there may be hundreds of thousands of objects. */
-  readonly totals: ObjectTotals;
+/** Resident tiles, and manifests. */
+export interface IndexEntries {
+  readonly tiles: readonly Tile[];
+  readonly manifests: readonly Manifest[];
+}
 
-  private constructor(
-    trees: PersistentMap<TableId, TileTree>,
-    tiles: PersistentMap<TileId, Tile>,
-    totals: ObjectTotals,
-  ) {
+/** Returns the tree of a manifest if it has been loaded. */
+export type LoadedManifests = (manifest: Manifest) => TileTree | undefined;
+
+interface IndexState {
+  readonly trees: PersistentMap<TableId, TileTree>;
+  readonly tiles: PersistentMap<TileId, Tile>;
+  readonly manifests: PersistentMap<string, Manifest>;
+  readonly totals: IndexTotals;
+}
+
+const NO_ENTRIES: IndexEntries = { tiles: [], manifests: [] };
+const NO_TOTALS: IndexTotals = { tiles: 0, objects: 0, bytes: 0 };
+
+export class TileIndex {
+  readonly #trees: IndexState['trees'];
+  readonly #tiles: IndexState['tiles'];
+  readonly #manifests: IndexState['manifests'];
+  readonly #loaded: LoadedManifests | undefined;
+  /** Maintained incrementally, because there may be millions of objects. */
+  readonly totals: IndexTotals;
+
+  private constructor({ trees, tiles, manifests, totals }: IndexState, loaded?: LoadedManifests) {
     this.#trees = trees;
     this.#tiles = tiles;
+    this.#manifests = manifests;
+    this.#loaded = loaded;
     this.totals = totals;
   }
 
@@ -70,44 +99,104 @@ export class TileIndex {
 
   static fromTrees(trees: Iterable<readonly [TableId, TileTree]>): TileIndex {
     const all = PersistentMap.of(trees);
-    const tiles: (readonly [TileId, Tile])[] = [];
-    for (const tree of all.values()) {
-      visitTiles(tree, WHOLE_PLANE, (tile) => tiles.push([tile.id, tile]));
-    }
-    const totals = totalsOf(tiles.map(([, tile]) => tile));
-    return new TileIndex(all, PersistentMap.of(tiles), totals);
+    const entries = [...all.values()].map((tree) => entriesOf(tree));
+    const tiles = entries.flatMap((each) => each.tiles);
+    const manifests = entries.flatMap((each) => each.manifests);
+    return new TileIndex({
+      trees: all,
+      tiles: PersistentMap.of(tiles.map((tile) => [tile.id, tile] as const)),
+      manifests: PersistentMap.of(manifests.map((manifest) => [manifest.key, manifest] as const)),
+      totals: withEntries(NO_TOTALS, { tiles, manifests }, 1),
+    });
   }
 
   get trees(): ReadonlyMap<TableId, TileTree> {
     return this.#trees;
   }
 
+  /** The number of all tiles, including those in manifests. */
   get tileCount(): number {
-    return this.#tiles.size;
+    return this.totals.tiles;
+  }
+
+  /** The tiles that are not in manifests, by id. */
+  get residentTiles(): ReadonlyMap<TileId, Tile> {
+    return this.#tiles;
+  }
+
+  /** The manifests of all tables, by key. */
+  get manifests(): ReadonlyMap<string, Manifest> {
+    return this.#manifests;
   }
 
   tile(id: TileId): Tile | undefined {
     return this.#tiles.get(id);
   }
 
-  /** Returns the tile of the table that holds the point, or undefined for an unknown table. */
+  /** Returns the resident tile of the table that holds the point, if there is one. */
   at(table: TableId, space: bigint, time: bigint): Tile | undefined {
     const tree = this.#trees.get(table);
-    return tree === undefined ? undefined : tileAt(tree, space, time);
+    const node = tree && leafAt(tree, space, time);
+    return node?.kind === 'leaf' ? node.tile : undefined;
+  }
+
+  /** Returns the manifest of the table that holds the point, if there is one. */
+  manifestAt(table: TableId, space: bigint, time: bigint): Manifest | undefined {
+    const tree = this.#trees.get(table);
+    const node = tree && leafAt(tree, space, time);
+    return node?.kind === 'manifest' ? node.manifest : undefined;
+  }
+
+  /** Returns the numbers of a table's tiles and objects, including those in manifests. */
+  sizeOf(table: TableId): { readonly tiles: number; readonly objects: number } {
+    const tree = this.#trees.get(table);
+    return { tiles: tree ? tilesIn(tree) : 0, objects: tree ? objectsIn(tree) : 0 };
   }
 
   /**
    * Returns the table's tiles that intersect the range, or all of them without a range. They are in
    * tree order: at every cut, the lower side comes first. The tiles of one series therefore ascend
    * in time; across series they ascend in time or in space, depending on how the table was cut.
+   *
+   * Throws ManifestsNeeded if some are in manifests that this view has not loaded.
    */
   within(table: TableId, range: Partial<Rectangle> = {}): readonly Tile[] {
     const tiles: Tile[] = [];
     const tree = this.#trees.get(table);
     const whole = { ...WHOLE_PLANE, ...range };
     if (tree === undefined || !overlap(whole, WHOLE_PLANE)) return tiles;
-    visitTiles(tree, whole, (tile) => tiles.push(tile));
+    visitLeaves(tree, whole, (node) => {
+      if (node.kind === 'leaf') return void tiles.push(node.tile);
+      const loaded = this.#loaded?.(node.manifest);
+      if (loaded === undefined) throw new ManifestsNeeded(entriesOf(tree, whole).manifests);
+      tiles.push(...entriesOf(loaded, whole).tiles);
+    });
     return tiles;
+  }
+
+  /** Like within(), but returns manifests instead of the tiles in them. */
+  entries(table: TableId, range: Partial<Rectangle> = {}): IndexEntries {
+    const tree = this.#trees.get(table);
+    const whole = { ...WHOLE_PLANE, ...range };
+    return tree !== undefined && overlap(whole, WHOLE_PLANE) ? entriesOf(tree, whole) : NO_ENTRIES;
+  }
+
+  /** Like within(), but without the tiles in manifests, which have neither hot nor deleted rows. */
+  resident(table: TableId, range?: Partial<Rectangle>): readonly Tile[] {
+    return this.entries(table, range).tiles;
+  }
+
+  /** Returns a view of this index in which within() finds the tiles of loaded manifests. */
+  reading(loaded: LoadedManifests): TileIndex {
+    if (this.#manifests.size === 0) return this;
+    const [trees, tiles, manifests] = [this.#trees, this.#tiles, this.#manifests];
+    return new TileIndex({ trees, tiles, manifests, totals: this.totals }, loaded);
+  }
+
+  /** Returns the tree of a span (tile-spans.ts), or undefined if the rectangle is no span. */
+  spanAt(table: TableId, rectangle: Rectangle): TileTree | undefined {
+    const tree = this.#trees.get(table);
+    return tree && subtreeOf(tree, rectangle)?.tree;
   }
 
   /** Returns the tile right above this one in time, if withMerge() would merge the two. */
@@ -123,34 +212,42 @@ export class TileIndex {
    * number.
    */
   withTable(table: TableId, id: TileId): TileIndex {
-    assert(!this.#trees.has(table), `table ${table} has tiles already`);
-    assert(!this.#tiles.has(id), `tile ${id} exists already`);
     const active = id as number as GenerationId;
     const tile: Tile = { id, table, rectangle: WHOLE_PLANE, frozen: [], active, objects: [] };
-    const trees = this.#trees.with(table, leaf(tile));
-    return new TileIndex(trees, this.#tiles.with(id, tile), this.totals);
+    return this.withTree(table, leaf(tile));
   }
 
   /** Adds a table with all tiles of this tree. */
   withTree(table: TableId, tree: TileTree): TileIndex {
     assert(!this.#trees.has(table), `table ${table} has tiles already`);
-    const tiles: Tile[] = [];
-    visitTiles(tree, WHOLE_PLANE, (tile) => tiles.push(tile));
-    for (const { id } of tiles) assert(!this.#tiles.has(id), `tile ${id} exists already`);
-    return new TileIndex(
-      this.#trees.with(table, tree),
-      this.#tiles.withAll(tiles.map((tile) => [tile.id, tile] as const)),
-      changed(this.totals, [], tiles),
-    );
+    return this.#changed(this.#trees.with(table, tree), NO_ENTRIES, entriesOf(tree));
   }
 
   withoutTable(table: TableId): TileIndex {
-    const tiles = this.within(table);
-    return new TileIndex(
-      this.#trees.without(table),
-      this.#tiles.withoutAll(tiles.map(({ id }) => id)),
-      changed(this.totals, tiles, []),
-    );
+    return this.#changed(this.#trees.without(table), this.entries(table), NO_ENTRIES);
+  }
+
+  /** Replaces the tiles and manifests in the manifest's rectangle, which must be a span. */
+  withOffloaded(manifest: Manifest): TileIndex {
+    return this.#withSpan(manifest, { kind: 'manifest', manifest });
+  }
+
+  /** Replaces a manifest by its tree. */
+  withInlined(key: string, tree: TileTree): TileIndex {
+    return this.#withSpan(assertDefined(this.#manifests.get(key), `manifest ${key}`), tree);
+  }
+
+  #withSpan({ table, rectangle }: Manifest, replacement: TileTree): TileIndex {
+    const span = assertDefined(subtreeOf(this.#treeOf({ table }), rectangle), 'a span of tiles');
+    const removed = entriesOf(span.tree);
+    assert(removed.tiles.every(isOffloadable), 'a tile with hot or deleted rows stays resident');
+    const trees = this.#trees.with(table, span.replacedBy(replacement));
+    const after = this.#changed(trees, removed, entriesOf(replacement));
+    const { tiles, objects, bytes } = after.totals;
+    const { totals } = this;
+    const isSame = tiles === totals.tiles && objects === totals.objects && bytes === totals.bytes;
+    assert(isSame, 'a manifest has exactly the tiles and objects of its rectangle');
+    return after;
   }
 
   withGeneration({ tile: id, generation }: GenerationOpened): TileIndex {
@@ -192,11 +289,8 @@ export class TileIndex {
     const neighbours = this.#neighbours(a, b);
     if (neighbours === undefined) return undefined;
     const union = merged(a, b);
-    return new TileIndex(
-      this.#trees.with(a.table, mergeNeighbours(neighbours, union)),
-      this.#tiles.without(b.id).with(a.id, union),
-      this.totals,
-    );
+    const trees = this.#trees.with(a.table, mergeNeighbours(neighbours, union));
+    return this.#changed(trees, { tiles: [a, b], manifests: [] }, { tiles: [union], manifests: [] });
   }
 
   #neighbours(a: Tile, b: Tile): Neighbours | undefined {
@@ -214,49 +308,49 @@ export class TileIndex {
 
   /** Replaces a tile by its parts. The first part has the id of the tile. */
   #withParts(tree: TileTree, parts: readonly Tile[]): TileIndex {
-    const [kept, ...added] = parts;
-    const ids = new Set(parts.map(({ id }) => id));
-    assert(ids.size === parts.length, 'new tiles have ids of their own');
-    for (const { id } of added) assert(!this.#tiles.has(id), `tile ${id} exists already`);
-    return this.#replaced(this.#known(kept!.id), tree, parts);
+    return this.#replaced(this.#known(parts[0]!.id), tree, parts);
   }
 
   #replaced(tile: Tile, replacement: TileTree, tiles: readonly Tile[]): TileIndex {
-    return new TileIndex(
-      this.#trees.with(tile.table, replaceLeaf(this.#treeOf(tile), tile, replacement)),
-      this.#tiles.withAll(tiles.map((part) => [part.id, part] as const)),
-      changed(this.totals, [tile], tiles),
-    );
+    const trees = this.#trees.with(tile.table, replaceLeaf(this.#treeOf(tile), tile, replacement));
+    return this.#changed(trees, { tiles: [tile], manifests: [] }, { tiles, manifests: [] });
+  }
+
+  #changed(trees: IndexState['trees'], removed: IndexEntries, added: IndexEntries): TileIndex {
+    const others = this.#tiles.withoutAll(removed.tiles.map(({ id }) => id));
+    for (const { id } of added.tiles) assert(!others.has(id), `tile ${id} exists already`);
+    const tiles = others.withAll(added.tiles.map((tile) => [tile.id, tile] as const));
+    assert(tiles.size === others.size + added.tiles.length, 'new tiles have ids of their own');
+    const manifests = this.#manifests
+      .withoutAll(removed.manifests.map(({ key }) => key))
+      .withAll(added.manifests.map((manifest) => [manifest.key, manifest] as const));
+    const totals = withEntries(withEntries(this.totals, removed, -1), added, 1);
+    return new TileIndex({ trees, tiles, manifests, totals });
   }
 
   #known(id: TileId): Tile {
     return assertDefined(this.#tiles.get(id), `tile ${id}`);
   }
 
-  #treeOf({ table }: Tile): TileTree {
+  #treeOf({ table }: Pick<Tile, 'table'>): TileTree {
     return assertDefined(this.#trees.get(table), `the tiles of table ${table}`);
   }
 }
 
-function totalsOf(tiles: readonly Tile[]): ObjectTotals {
-  return changed({ objects: 0, bytes: 0 }, [], tiles);
-}
-
-function changed(
-  totals: ObjectTotals,
-  removed: readonly Tile[],
-  added: readonly Tile[],
-): ObjectTotals {
-  let { objects, bytes } = totals;
-  for (const object of removed.flatMap(storedIn)) {
-    objects -= 1;
-    bytes -= object.bytes;
+/** Adds the entries to the totals, or subtracts them. */
+function withEntries(totals: IndexTotals, entries: IndexEntries, sign: 1 | -1): IndexTotals {
+  let { tiles, objects, bytes } = totals;
+  tiles += sign * entries.tiles.length;
+  for (const object of entries.tiles.flatMap(storedIn)) {
+    objects += sign;
+    bytes += sign * object.bytes;
   }
-  for (const object of added.flatMap(storedIn)) {
-    objects += 1;
-    bytes += object.bytes;
+  for (const manifest of entries.manifests) {
+    tiles += sign * manifest.totals.tiles;
+    objects += sign * manifest.totals.objects;
+    bytes += sign * manifest.totals.bytes;
   }
-  return { objects, bytes };
+  return { tiles, objects, bytes };
 }
 
 const EMPTY = TileIndex.fromTrees([]);

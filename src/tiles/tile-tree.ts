@@ -8,6 +8,8 @@
  *                  └─ above: tile 3          └──────┴───────────────┘
  *                                                   s
  *
+ * A leaf is a tile, or a manifest (manifest.ts) that stands for the tiles of its rectangle.
+ *
  * Invariants, by construction:
  *   - The leaves cover the plane and do not overlap: a leaf is only ever replaced by a partition of
  *     its own rectangle, or two neighbours by their union.
@@ -20,7 +22,16 @@
  * root.
  */
 import { assert } from '../base/assert.ts';
-import type { Axis, Cut, Rectangle, Tile } from './tile.ts';
+import type { Manifest } from './manifest.ts';
+import {
+  type Axis,
+  above as aboveCut,
+  below as belowCut,
+  type Cut,
+  type Rectangle,
+  type Tile,
+  WHOLE_PLANE,
+} from './tile.ts';
 
 export interface TileLeaf {
   readonly kind: 'leaf';
@@ -33,9 +44,28 @@ export interface TileFork extends Cut {
   readonly above: TileTree;
   /** The height of the run that starts here, in cuts of its own axis. */
   readonly height: number;
+  /** The numbers of tiles and objects in both parts, including those in manifests. */
+  readonly tiles: number;
+  readonly objects: number;
 }
 
-export type TileTree = TileLeaf | TileFork;
+/** Stands for the tree of the manifest's rectangle. */
+export interface ManifestLeaf {
+  readonly kind: 'manifest';
+  readonly manifest: Manifest;
+}
+
+export type TileTree = TileLeaf | ManifestLeaf | TileFork;
+
+export function tilesIn(tree: TileTree): number {
+  if (tree.kind === 'leaf') return 1;
+  return tree.kind === 'fork' ? tree.tiles : tree.manifest.totals.tiles;
+}
+
+export function objectsIn(tree: TileTree): number {
+  if (tree.kind === 'leaf') return tree.tile.objects.length;
+  return tree.kind === 'fork' ? tree.objects : tree.manifest.totals.objects;
+}
 
 export function leaf(tile: Tile): TileLeaf {
   return { kind: 'leaf', tile };
@@ -74,24 +104,42 @@ export function partitioned(
   );
 }
 
-/** Returns the tile that holds the point. */
-export function tileAt(tree: TileTree, space: bigint, time: bigint): Tile {
+/** Returns the leaf that holds the point. */
+export function leafAt(tree: TileTree, space: bigint, time: bigint): TileLeaf | ManifestLeaf {
   let node = tree;
   while (node.kind === 'fork') {
     const coordinate = node.axis === 'space' ? space : time;
     node = coordinate < node.at ? node.below : node.above;
   }
-  return node.tile;
+  return node;
 }
 
-/** Calls `visit` for every tile that intersects `range`, the lower side of each cut first. */
-export function visitTiles(tree: TileTree, range: Rectangle, visit: (tile: Tile) => void): void {
+/** Returns the tiles and the manifests that intersect `range`, each in tree order. */
+export function entriesOf(
+  tree: TileTree,
+  range = WHOLE_PLANE,
+): { readonly tiles: readonly Tile[]; readonly manifests: readonly Manifest[] } {
+  const tiles: Tile[] = [];
+  const manifests: Manifest[] = [];
+  visitLeaves(tree, range, (node) => {
+    if (node.kind === 'leaf') tiles.push(node.tile);
+    else manifests.push(node.manifest);
+  });
+  return { tiles, manifests };
+}
+
+/** Calls `visit` for every leaf that intersects `range`, the lower side of each cut first. */
+export function visitLeaves(
+  tree: TileTree,
+  range: Rectangle,
+  visit: (node: TileLeaf | ManifestLeaf) => void,
+): void {
   const { spaceLo, spaceHi, timeLo, timeHi } = range;
   if (spaceLo >= spaceHi || timeLo >= timeHi) return;
   const waiting: TileTree[] = [tree];
   for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
-    if (node.kind === 'leaf') {
-      visit(node.tile);
+    if (node.kind !== 'fork') {
+      visit(node);
       continue;
     }
     const alongSpace = node.axis === 'space';
@@ -103,6 +151,51 @@ export function visitTiles(tree: TileTree, range: Rectangle, visit: (tile: Tile)
 /** Puts `replacement`, a tree of the same rectangle, where the leaf of `tile` is. */
 export function replaceLeaf(tree: TileTree, tile: Tile, replacement: TileTree): TileTree {
   return grafted(pathTo(tree, tile), tile, replacement);
+}
+
+/** The part of a tree that covers one rectangle. */
+export interface Subtree {
+  readonly tree: TileTree;
+  /** Returns the whole tree with another tree of the same rectangle in place of this one. */
+  replacedBy(replacement: TileTree): TileTree;
+}
+
+/** Returns undefined unless the rectangle consists of consecutive parts of a run of time cuts. */
+export function subtreeOf(tree: TileTree, rectangle: Rectangle): Subtree | undefined {
+  const path: TileFork[] = [];
+  let [node, outer] = [tree, WHOLE_PLANE];
+  while (node.kind === 'fork') {
+    const isLower = isBelow({ rectangle }, node);
+    if (isLower && rectangle[node.axis === 'space' ? 'spaceHi' : 'timeHi'] > node.at) break;
+    path.push(node);
+    outer = isLower ? belowCut(outer, node) : aboveCut(outer, node);
+    node = isLower ? node.below : node.above;
+  }
+  if (outer.spaceLo !== rectangle.spaceLo || outer.spaceHi !== rectangle.spaceHi) return undefined;
+  const start = { axis: 'time', at: rectangle.timeLo } as const;
+  const end = { axis: 'time', at: rectangle.timeHi } as const;
+  const [earlier, rest] = start.at === outer.timeLo ? [undefined, node] : split(node, start.at);
+  if (rest === undefined) return undefined;
+  const [inner, later] = end.at === outer.timeHi ? [rest, undefined] : split(rest, end.at);
+  if (inner === undefined) return undefined;
+  return {
+    tree: inner,
+    replacedBy(replacement) {
+      const upper = later === undefined ? replacement : joined(end, replacement, later);
+      return grafted(path, { rectangle }, earlier ? joined(start, earlier, upper) : upper);
+    },
+  };
+}
+
+/** Returns the two sides of a cut in the run of time cuts, or nothing if the run lacks that cut. */
+function split(tree: TileTree, at: bigint): readonly [TileTree, TileTree] | readonly [] {
+  if (tree.kind !== 'fork' || tree.axis !== 'time') return [];
+  if (at === tree.at) return [tree.below, tree.above];
+  const [low, high] = split(at < tree.at ? tree.below : tree.above, at);
+  if (low === undefined || high === undefined) return [];
+  return at < tree.at
+    ? [low, joined(tree, high, tree.above)]
+    : [joined(tree, tree.below, low), high];
 }
 
 /** Two adjacent leaves of one run, and the paths to them. */
@@ -119,7 +212,7 @@ export interface Neighbours {
 
 /**
  * Returns the leaf that follows `low` in its run along the axis, or undefined if the next node is
- * cut further.
+ * cut further or is a manifest.
  */
 export function neighbourAbove(tree: TileTree, low: Tile, axis: Axis): Neighbours | undefined {
   const path = pathTo(tree, low);
@@ -131,7 +224,7 @@ export function neighbourAbove(tree: TileTree, low: Tile, axis: Axis): Neighbour
   const highSide: TileFork[] = [];
   let node = parting.above;
   for (; node.kind === 'fork' && node.axis === axis; node = node.below) highSide.push(node);
-  if (node.kind === 'fork') return undefined;
+  if (node.kind !== 'leaf') return undefined;
   const root = path.slice(0, start);
   return { low, high: node.tile, root, lowSide: path.slice(start + 1), highSide };
 }
@@ -159,12 +252,13 @@ function pathTo(tree: TileTree, tile: Tile): readonly TileFork[] {
     path.push(node);
     node = isBelow(tile, node) ? node.below : node.above;
   }
-  assert(node.tile.id === tile.id, `tile ${tile.id} is not where its rectangle says`);
+  const isThere = node.kind === 'leaf' && node.tile.id === tile.id;
+  assert(isThere, `tile ${tile.id} is not where its rectangle says`);
   return path;
 }
 
 /** Copies the forks of `path`, which leads to the tile, and attaches `part` at its end. */
-function grafted(path: readonly TileFork[], tile: Tile, part: TileTree): TileTree {
+function grafted(path: readonly TileFork[], tile: Pick<Tile, 'rectangle'>, part: TileTree): TileTree {
   return path.reduceRight(
     (grown, node) =>
       isBelow(tile, node) ? joined(node, grown, node.above) : joined(node, node.below, grown),
@@ -172,7 +266,7 @@ function grafted(path: readonly TileFork[], tile: Tile, part: TileTree): TileTre
   );
 }
 
-function isBelow(tile: Tile, { axis, at }: Cut): boolean {
+function isBelow(tile: Pick<Tile, 'rectangle'>, { axis, at }: Cut): boolean {
   return (axis === 'space' ? tile.rectangle.spaceLo : tile.rectangle.timeLo) < at;
 }
 
@@ -186,7 +280,9 @@ function heightAlong(axis: Axis, tree: TileTree): number {
 
 function fork({ axis, at }: Cut, below: TileTree, above: TileTree): TileFork {
   const height = 1 + Math.max(heightAlong(axis, below), heightAlong(axis, above));
-  return { kind: 'fork', axis, at, below, above, height };
+  const tiles = tilesIn(below) + tilesIn(above);
+  const objects = objectsIn(below) + objectsIn(above);
+  return { kind: 'fork', axis, at, below, above, height, tiles, objects };
 }
 
 /** Returns a balanced fork for parts whose heights differ by two at most. */
@@ -196,14 +292,14 @@ function rebalanced(cut: Cut, below: TileTree, above: TileTree): TileFork {
   const upper = heightAlong(axis, above);
   if (below.kind === 'fork' && lower > upper + 1) {
     const inner = below.above;
-    if (inner.kind === 'leaf' || heightAlong(axis, inner) <= heightAlong(axis, below.below)) {
+    if (inner.kind !== 'fork' || heightAlong(axis, inner) <= heightAlong(axis, below.below)) {
       return fork(below, below.below, fork(cut, inner, above));
     }
     return fork(inner, fork(below, below.below, inner.below), fork(cut, inner.above, above));
   }
   if (above.kind === 'fork' && upper > lower + 1) {
     const inner = above.below;
-    if (inner.kind === 'leaf' || heightAlong(axis, inner) <= heightAlong(axis, above.above)) {
+    if (inner.kind !== 'fork' || heightAlong(axis, inner) <= heightAlong(axis, above.above)) {
       return fork(above, fork(cut, below, inner), above.above);
     }
     return fork(inner, fork(cut, below, inner.below), fork(above, inner.above, above.above));

@@ -179,7 +179,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     metrics,
     logger,
   });
-  await magnetic.collectGarbage({ live: async () => objectKeys(catalog) });
+  await magnetic.collectGarbage({ live: async () => ({ keys: objectKeys(catalog) }) });
   catalog.onChange((change) => {
     if (!('tiles' in change)) return;
     magnetic.retire(change.tiles.retired);

@@ -9,6 +9,7 @@
  * but still in a file, and rows on a deletion list, go into a position delete file.
  */
 
+import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -138,13 +139,17 @@ export class TableFiles {
   }
 
   async take({ name }: TableEntry): Promise<TakenFiles> {
-    const { hasCapacity, magnetic, shared } = this.#deps;
+    const { catalog, hasCapacity, magnetic, shared } = this.#deps;
     if (!hasCapacity()) {
       throw new ServiceError('ServiceUnavailableException', 'The disk is too full for a snapshot.');
     }
-    const taken = shared
-      ? await takeClusterSnapshot({ ...shared, magnetic }, () => this.#reader(name))
-      : takeLocalSnapshot(this.#deps, this.#reader(name).open);
+    const { manifests } = catalog.state.tiles.entries(this.#table);
+    checkFileCount(sumOf(manifests, ({ totals }) => totals.tiles + totals.objects));
+    const taken = await magnetic.manifests.reading(() =>
+      shared
+        ? takeClusterSnapshot({ ...shared, magnetic }, () => this.#reader(name))
+        : takeLocalSnapshot(this.#deps, this.#reader(name).open),
+    );
     const { snapshot, table, atMs, oldest, tiles } = taken;
     const made: MadeFile[] = [];
     try {
@@ -263,10 +268,7 @@ export class TableFiles {
       const text = 'The objects of this table take more than half of --disk-cache-limit.';
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
-    if (objects.length + contents.length > SNAPSHOT_FILES_MAX) {
-      const text = `The table has more than ${SNAPSHOT_FILES_MAX} files, which is too many.`;
-      throw new ServiceError('ServiceQuotaExceededException', text);
-    }
+    checkFileCount(objects.length + contents.length);
   }
 
   #isFresh({ key }: TileObject): boolean {
@@ -355,6 +357,12 @@ export class TableFiles {
     const bytes = await file.size().finally(() => file.close());
     return this.#new({ bytes, rows, columns: new Map(), paths: [path] });
   }
+}
+
+function checkFileCount(files: number): void {
+  if (files <= SNAPSHOT_FILES_MAX) return;
+  const text = `The table has more than ${SNAPSHOT_FILES_MAX} files, which is too many.`;
+  throw new ServiceError('ServiceQuotaExceededException', text);
 }
 
 function tooManyRows(): ServiceError {

@@ -101,7 +101,7 @@ export class TableSnapshots {
     // Of rows that were deleted permanently, only the statement is known.
     const isPurged = changes.some(({ purged, atMs }) => purged === table && atMs >= takenMs);
     const isLate = ({ atMs }: { readonly atMs: number }) => atMs >= takenMs;
-    return isPurged || tiles.within(table).some(({ deleted = [] }) => deleted.some(isLate));
+    return isPurged || tiles.resident(table).some(({ deleted = [] }) => deleted.some(isLate));
   }
 
   #begin(table: TableId): Kept {

@@ -86,6 +86,8 @@ export const METADATA_RECORD_BYTES_MAX = 1024 * 1024;
  * second.
  */
 export const METADATA_SNAPSHOT_RECORDS = 10_000;
+/** Bytes of records after which a snapshot is written too. They are replayed in a second or two. */
+export const METADATA_SNAPSHOT_BYTES = 32 * 1024 * 1024;
 /**
  * A snapshot is also written after this time if anything has changed. It is all that remains of the
  * metadata if every disk that holds the metadata log is lost.

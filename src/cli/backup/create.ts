@@ -1,6 +1,5 @@
 /** `tessera backup create`: stores a snapshot of a data directory or cluster, which may be in use. */
 import {
-  captureMetadata,
   clusterIdentity,
   copyFromAny,
   directoryIdentity,
@@ -202,7 +201,7 @@ async function captureDirectory(stored: StoredDirectory): Promise<SourceState> {
   const entries = readStoredLog(nodeDisk, rows, rows.first as LogIndex);
   return {
     atMs,
-    metadata: captureMetadata({ state, position }),
+    metadata: { state, position },
     metadataLog: METADATA_LOG,
     logs: new Map([[SHARD_LOG, { first: rows.first, durable: rows.next, entries }]]),
     credentials: await readCredentialsFile(nodeDisk, stored.dataDir),

@@ -31,11 +31,15 @@ async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGen
   );
   let databaseCount = 0;
   let tables = 0;
+  const lost: string[] = [];
   for (const { account, database } of databases) {
     const matching = tablesOf(state, database, flags.table);
     if (flags.table !== undefined && matching.length === 0) continue;
     yield databaseItem(account, database);
-    for (const table of matching) yield tableItem(table, state.tiles.within(table.id));
+    for (const table of matching) {
+      const tiles = await directory.allTiles(state, [table.id], (one) => void lost.push(one.message));
+      yield tableItem(table, tiles.resident(table.id));
+    }
     databaseCount += 1;
     tables += matching.length;
   }
@@ -47,6 +51,7 @@ async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGen
     const { message } = new LogCorruption(damage, damage.why);
     throw new CommandError(EXIT.failed, `${message}; showing the catalog up to that point`);
   }
+  if (lost.length > 0) throw new CommandError(EXIT.failed, `${lost.join(', ')}; tiles are left out`);
   if (flags.database !== undefined && databases.length === 0) {
     throw new CommandError(EXIT.failed, `there is no database '${flags.database}'`);
   }

@@ -14,12 +14,13 @@
  */
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import type { CatalogState } from '../../catalog/api.ts';
+import { type CatalogState, storedFiles } from '../../catalog/api.ts';
 import { isMissing } from '../../host/disk.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { objectDirOf } from '../../server/data-directory.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
-import { storedIn, type TileObject } from '../../tiles/api.ts';
+import { fileChecksum, isManifestKey } from '../../magnetic/api.ts';
+import type { NamedFile, TileObject } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectObjectsFlags } from '../flags.ts';
 import { type CheckedObject, ObjectChecker } from './object-check.ts';
@@ -39,7 +40,7 @@ export async function inspectObjects(path: string, flags: InspectObjectsFlags): 
  * cannot be read.
  */
 export async function lostObjects(stored: StoredDirectory): Promise<string | undefined> {
-  const known = objectsOf((await stored.catalog()).state);
+  const known = await objectsOf(stored, (await stored.catalog()).state);
   const directory = objectDirOf(stored.dataDir);
   const counts = { missing: 0, damaged: 0 };
   for await (const { state } of foundObjects({ stored, directory, known, checker: undefined })) {
@@ -56,11 +57,14 @@ function lossText(counts: { readonly missing: number; readonly damaged: number }
 
 type ObjectState = 'live' | 'damaged' | 'missing' | 'orphan' | 'aside' | 'other' | 'unknown';
 
+/** A manifest has no rows. */
+type KnownObject = NamedFile & Partial<Pick<TileObject, 'rows' | 'base'>>;
+
 interface FoundObject {
   readonly key: string;
   readonly file: Stats | undefined;
   /** The object as the tile index knows it. */
-  readonly known: TileObject | undefined;
+  readonly known: KnownObject | undefined;
   readonly checked: CheckedObject | undefined;
   readonly state: ObjectState;
   /** Why the object is damaged. */
@@ -95,7 +99,7 @@ async function* objectItems(path: string, flags: InspectObjectsFlags): AsyncGene
   if (loss !== undefined) throw new CommandError(EXIT.failed, loss);
 }
 
-type KnownObjects = ReadonlyMap<string, TileObject>;
+type KnownObjects = ReadonlyMap<string, KnownObject>;
 
 /**
  * The objects that the catalog names; undefined when it cannot be read, since sizes and ages are
@@ -104,7 +108,7 @@ type KnownObjects = ReadonlyMap<string, TileObject>;
 async function knownObjects(directory: StoredDirectory): Promise<KnownObjects | undefined> {
   try {
     const { state, damage } = await directory.catalog();
-    if (damage === undefined) return objectsOf(state);
+    if (damage === undefined) return await objectsOf(directory, state);
     remark('objects are not compared with the tiles, as the metadata is damaged');
   } catch (error) {
     const { message } = explain(error);
@@ -113,9 +117,11 @@ async function knownObjects(directory: StoredDirectory): Promise<KnownObjects | 
   return undefined;
 }
 
-function objectsOf({ tables, tiles }: CatalogState): KnownObjects {
-  const objects = [...tables.keys()].flatMap((table) => tiles.within(table).flatMap(storedIn));
-  return new Map(objects.map((object) => [object.key, object]));
+/** The objects of a manifest that cannot be read appear as orphans. */
+async function objectsOf(directory: StoredDirectory, state: CatalogState): Promise<KnownObjects> {
+  const tiles = await directory.allTiles(state, state.tables.keys(), () => {});
+  const files = [...storedFiles({ tiles }).objects, ...state.tiles.manifests.values()];
+  return new Map(files.map((file) => [file.key, file]));
 }
 
 /** All objects that exist, in the order of their keys, followed by those that are missing. */
@@ -134,7 +140,10 @@ async function* foundObjects(deps: {
     seen.add(key);
     const isOfTile = key.startsWith(TILE_OBJECTS);
     const checked = isOfTile ? await ifExists(async () => checker?.check(path)) : undefined;
-    yield classify({ key, file, known: known?.get(key), checked }, known !== undefined);
+    const crc32 = isManifestKey(key)
+      ? await ifExists(async () => (await fileChecksum(nodeDisk, path)).crc32)
+      : checked?.crc32;
+    yield classify({ key, file, known: known?.get(key), checked, crc32 }, known !== undefined);
   }
   const unseen = [...(known?.values() ?? [])].filter(({ key }) => !seen.has(key));
   if (unseen.length === 0) return;
@@ -147,13 +156,19 @@ async function* foundObjects(deps: {
   }
 }
 
+interface StoredFacts {
+  readonly file: Stats;
+  /** Undefined if the file has not been read. */
+  readonly crc32: number | undefined;
+}
+
 function classify(
-  found: Pick<FoundObject, 'key' | 'known' | 'checked'> & { readonly file: Stats },
+  found: Pick<FoundObject, 'key' | 'known' | 'checked'> & StoredFacts,
   isCompared: boolean,
 ): FoundObject {
   const { key, known } = found;
   if (key.startsWith(SET_ASIDE)) return { ...found, state: 'aside', why: undefined };
-  if (!key.startsWith(TILE_OBJECTS)) return { ...found, state: 'other', why: undefined };
+  if (!key.startsWith(TILE_OBJECTS) && !isManifestKey(key)) return { ...found, state: 'other', why: undefined };
   if (!isCompared) return { ...found, state: 'unknown', why: undefined };
   if (known === undefined) return { ...found, state: 'orphan', why: undefined };
   const why = mismatchOf(known, found);
@@ -161,17 +176,17 @@ function classify(
 }
 
 function mismatchOf(
-  known: TileObject,
-  { file, checked }: { readonly file: Stats; readonly checked: CheckedObject | undefined },
+  known: KnownObject,
+  { file, checked, crc32 }: StoredFacts & Pick<FoundObject, 'checked'>,
 ): string | undefined {
   if (file.size !== known.bytes) return `it has ${file.size} bytes instead of ${known.bytes}`;
-  if (checked === undefined) return undefined;
-  if (checked.crc32 !== known.crc32) {
-    return `its checksum is ${hex(checked.crc32)} instead of ${hex(known.crc32)}`;
+  if (crc32 !== undefined && crc32 !== known.crc32) {
+    return `its checksum is ${hex(crc32)} instead of ${hex(known.crc32)}`;
   }
+  if (checked === undefined) return undefined;
   if (typeof checked.footer === 'string') return checked.footer;
   // A deletion list has one row for each row deleted from the object.
-  const rows = known.base === undefined ? known.rows : known.base.rows - known.rows;
+  const rows = known.base === undefined ? known.rows : known.base.rows - (known.rows ?? 0);
   if (checked.footer.rows === rows) return undefined;
   return `it has ${checked.footer.rows} rows instead of ${rows}`;
 }

@@ -2,6 +2,9 @@
  * Read-only, lock-free access to a data directory for `tessera inspect`. If a server is running, it
  * prints a note that the output is a point-in-time view.
  */
+import type { TableId } from '../../base/brand.ts';
+import { getEvenIfSetAside, type ManifestLost, withAllResident } from '../../magnetic/api.ts';
+import type { TileIndex } from '../../tiles/api.ts';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { LogIndex } from '../../base/brand.ts';
@@ -119,6 +122,16 @@ export class StoredDirectory {
       if (!(error instanceof MetadataDamaged) || log.damage === undefined) throw error;
       throw new LogCorruption(log.damage, log.damage.why);
     }
+  }
+
+  /** Reads the manifests of these tables. Throws ManifestLost, unless `onLost` takes it. */
+  allTiles(
+    { tiles }: CatalogState,
+    tables: Iterable<TableId>,
+    onLost?: (lost: ManifestLost) => void,
+  ): Promise<TileIndex> {
+    const objects = new ReadOnlyDirectoryObjects(nodeDisk, objectDirOf(this.dataDir));
+    return withAllResident(tiles, tables, getEvenIfSetAside(objects), onLost);
   }
 }
 

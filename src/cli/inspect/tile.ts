@@ -4,6 +4,8 @@
  *
  * WAL rows are counted as written, so an overwritten row counts twice.
  */
+import type { TableId } from '../../base/brand.ts';
+import type { TileIndex } from '../../tiles/api.ts';
 import type { GenerationId, Nanos } from '../../base/brand.ts';
 import { LogCorruption } from '../../substrate/wal/api.ts';
 import { type Tile, type TileObject, WHOLE_PLANE } from '../../tiles/api.ts';
@@ -22,8 +24,10 @@ export async function inspectTile(path: string, flags: InspectTileFlags): Promis
 async function* tileItems(path: string, flags: InspectTileFlags): AsyncGenerator<Item> {
   const directory = await StoredDirectory.open(path);
   const catalog = await directory.catalog();
-  const tiles = tilesOf(catalog, flags);
   const failures: string[] = [];
+  const tiles = await tilesOf(catalog, flags, (tables) =>
+    directory.allTiles(catalog.state, tables, ({ message }) => void failures.push(message)),
+  );
   if (catalog.damage !== undefined) {
     failures.push(new LogCorruption(catalog.damage, catalog.damage.why).message);
   }
@@ -44,7 +48,7 @@ interface NamedTile {
   readonly tile: Tile;
 }
 
-function tilesOf({ state }: StoredCatalog, flags: InspectTileFlags): readonly NamedTile[] {
+async function tilesOf({ state }: StoredCatalog, flags: InspectTileFlags, load: (tables: readonly TableId[]) => Promise<TileIndex>): Promise<readonly NamedTile[]> {
   if (flags.tile !== undefined && !/^\d{1,15}$/.test(flags.tile)) {
     throw new CommandError(EXIT.usage, `--tile is '${flags.tile}'; expected a number`);
   }
@@ -56,8 +60,9 @@ function tilesOf({ state }: StoredCatalog, flags: InspectTileFlags): readonly Na
     const what = `there is no table '${flags.table}'; name it as database.table`;
     throw new CommandError(EXIT.failed, what);
   }
+  const index = await load(tables.map(({ id }) => id));
   const tiles = tables
-    .flatMap(({ id, name }) => state.tiles.within(id).map((tile) => ({ table: name, tile })))
+    .flatMap(({ id, name }) => index.resident(id).map((tile) => ({ table: name, tile })))
     .filter(({ tile }) => flags.tile === undefined || tile.id === Number(flags.tile));
   if (flags.tile !== undefined && tiles.length === 0) {
     throw new CommandError(EXIT.failed, `there is no tile ${flags.tile}`);

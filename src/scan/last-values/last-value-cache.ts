@@ -9,6 +9,7 @@
  * An entry cannot be stale. It is a function of immutable objects, in which a deletion list has a
  * key of its own, and find() compares them with the statement's tile index. Hot rows are never
  * cached, so writes invalidate nothing. Updates happen in the background and affect only speed.
+ * Only objects of resident tiles are added.
  */
 import { LRUCache } from 'lru-cache';
 import type { TableId } from '../../base/brand.ts';
@@ -132,6 +133,8 @@ export class LastValueCache {
   #follow(change: CatalogChange): void {
     if (!('tiles' in change) || this.#entries.size === 0) return;
     if (change.kind === 'table-deleted') this.#entries.delete(change.table.id);
+    // Adding the objects of an inlined manifest would read hundreds that no statement has wanted.
+    if (change.tiles.isMove) return;
     for (const id of change.tiles.touched) {
       const tile = this.#options.catalog.state.tiles.tile(id);
       if (tile && this.#entries.has(tile.table)) this.#enqueue(tile.table, tile.objects, []);
@@ -181,7 +184,7 @@ export class LastValueCache {
     for (const column of entry?.columns ?? []) wanted.columns.set(column.id, column);
     const columns = [...wanted.columns.values()].filter((one) => !table.schema.isDropped(one.id));
     const previous = entry?.hasColumns(columns) ? entry : undefined;
-    const objects = tiles.within(id).flatMap((tile) => tile.objects);
+    const objects = tiles.resident(id).flatMap((tile) => tile.objects);
     const kept = objects.filter((object) => previous?.covers(object));
     const missing = objects
       .filter((object) => wanted.keys.has(object.key) || entry?.covers(object))
@@ -245,7 +248,7 @@ export class LastValueCache {
 
   #areReadable(table: TableId, objects: readonly TileObject[]): boolean {
     const { catalog, magnetic } = this.#options;
-    const tiles = catalog.state.tiles.within(table);
+    const tiles = catalog.state.tiles.resident(table);
     const keys = new Set(tiles.flatMap((tile) => tile.objects.map(({ key }) => key)));
     return objects.every((object) => keys.has(object.key) && magnetic.isAvailableLocally(object));
   }

@@ -7,7 +7,7 @@ import { larger } from '../../base/arithmetic.ts';
 import type { TableId } from '../../base/brand.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
 import type { RemoteTile, SnapshotRequest, SnapshotStatistics } from '../../memory/api.ts';
-import { generationsOf, type Tile, type TileIndex, type TileObject } from '../../tiles/api.ts';
+import { generationsOf, type IndexEntries, type Tile, type TileIndex, type TileObject } from '../../tiles/api.ts';
 import type { TimeSpan } from '../fragment/fragment.ts';
 import type { CachedObject } from '../object-cache/cached-object.ts';
 import type { LastValues } from '../tile-sources.ts';
@@ -68,7 +68,7 @@ export class LastValueEntry {
     const tree = index.trees.get(this.#table);
     // If a cached row is too new, the scan needs an earlier row of its series.
     if (tree === undefined || maxTime === undefined || maxTime >= untilTime) return undefined;
-    const comparison = this.#comparisons.get(tree) ?? this.#compare(index.within(this.#table));
+    const comparison = this.#comparisons.get(tree) ?? this.#compare(index.entries(this.#table));
     this.#comparisons.set(tree, comparison);
     const { isValid, uncoveredTimeMax, hotTiles } = comparison;
     if (!isValid) return undefined;
@@ -86,11 +86,12 @@ export class LastValueEntry {
     );
   }
 
-  #compare(tiles: readonly Tile[]): Comparison {
+  #compare({ tiles, manifests }: IndexEntries): Comparison {
     const objects = tiles.flatMap((tile) => tile.objects);
     const times = objects.flatMap((object): bigint[] =>
       this.covers(object) ? [] : [object.maxTime],
     );
+    for (const { totals } of manifests) if (totals.times) times.push(totals.times.newest);
     return {
       isValid: this.spansWithout(objects.filter(this.covers)).length === 0,
       uncoveredTimeMax: times.length === 0 ? undefined : times.reduce(larger),

@@ -52,7 +52,7 @@ export class Overlaps {
     this.#options = options;
     const { catalog } = options;
     for (const table of catalog.state.tables.keys()) {
-      for (const { id } of catalog.state.tiles.within(table)) this.#prefetch(id);
+      for (const { id } of catalog.state.tiles.resident(table)) this.#prefetch(id);
     }
     catalog.onChange((change) => {
       if ('tiles' in change) for (const id of change.tiles.touched) this.#prefetch(id);

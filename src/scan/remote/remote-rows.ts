@@ -28,7 +28,7 @@ import {
   type TimeSpan,
 } from '../fragment/fragment.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
-import { prunedTiles } from '../tile-sources.ts';
+import { prunedEntries } from '../tile-sources.ts';
 
 /** Says which rows and columns a scan reads of its table. */
 export interface RequestedRows {
@@ -69,7 +69,7 @@ export class RemoteRows {
   ): readonly Fragment[] {
     const { scanId, table, request: rows, columns, kernel } = requested;
     const byShard = new Map<ShardId, GenerationSource[]>();
-    for (const tile of prunedTiles(deps.tiles, table, rows).tiles) {
+    for (const tile of prunedEntries(deps.tiles, table, rows).tiles) {
       const shard = shardOf(tile.id, deps.layout);
       if (deps.isLocal(shard)) continue;
       const rivals = overlapsIn(tile, rows);
@@ -93,7 +93,7 @@ export class RemoteRows {
   hasOutdatedGroups({ scanId, table, request }: RequestedRows, tiles: TileIndex): boolean {
     const grouped = [...this.#rows.values()].filter((rows) => rows.scanId === scanId && !rows.tile);
     if (grouped.length === 0) return false;
-    const found = prunedTiles(tiles, table, request).tiles;
+    const found = prunedEntries(tiles, table, request).tiles;
     return grouped.some(({ generation, statistics }) => {
       const tile = found.find((each) => generationsOf(each).includes(generation));
       return tile === undefined || hasOverlaps(statistics, overlapsIn(tile, request));

@@ -26,7 +26,7 @@ export {
   replayMetadata,
   retryWhileTruncated,
 } from './read-metadata.ts';
-export { encodeSnapshot, parseRecord } from './record-codec.ts';
+export { decodeSnapshot, encodeSnapshot, parseRecord } from './record-codec.ts';
 export {
   type LostMetadata,
   restartFromSnapshot,

@@ -17,6 +17,7 @@ import type { LogIndex } from '../../base/brand.ts';
 import {
   METADATA_CHANGE_TRIES_MAX,
   METADATA_RESEND_MS,
+  METADATA_SNAPSHOT_BYTES,
   METADATA_SNAPSHOT_RECORDS,
 } from '../../base/limits/substrate.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
@@ -106,6 +107,8 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   /** Appends whose outcome is unknown. All of them target the current position. */
   readonly #inDoubt: InDoubtAppend[] = [];
   #snapshot: Promise<void> | undefined;
+  /** Bytes of the records since the last mark, or since this process last began a snapshot. */
+  #unsavedBytes = 0;
   #open = true;
 
   constructor(options: OpenMetadataOptions<State, Rec>, start: ReplayStart<State>) {
@@ -271,7 +274,9 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
       append.isAppended = Buffer.compare(append.payload, payload) === 0;
     }
     this.#position = (index + 1) as LogIndex;
+    this.#unsavedBytes += payload.length;
     if (isMark(record)) {
+      this.#unsavedBytes = 0;
       if (record.position >= (this.#mark?.position ?? 0)) this.#mark = record;
       return;
     }
@@ -292,7 +297,10 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     const every = this.#every;
     const since = this.#position - (this.#mark?.position ?? 0);
     // If snapshots keep failing, another one is tried only after `every` further records.
-    if (since < every || since % every !== 0 || this.#snapshot !== undefined) return;
+    const areMany = since >= every && since % every === 0;
+    const areLarge = this.#unsavedBytes >= METADATA_SNAPSHOT_BYTES;
+    if (!(areMany || areLarge) || this.#snapshot !== undefined) return;
+    this.#unsavedBytes = 0;
     this.takeSnapshot().catch((error) => this.#options.onSnapshotFailed(error));
   }
 
@@ -301,7 +309,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     const position = this.#position;
     const previous = this.#mark;
     if (previous?.position === position) return;
-    const { name, bytes } = encodeSnapshot(model.snapshot, this.#state, position);
+    const { name, bytes } = await encodeSnapshot(model.snapshot, this.#state, position);
     const key = `${prefix}/${name}`;
     await objects.putIfAbsent(key, bytes);
     await this.#change(() => snapshotMark(key, position));

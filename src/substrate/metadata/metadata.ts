@@ -43,8 +43,8 @@ export interface SnapshotCodec<State> {
   /** Returns the oldest version that can express the state; by default `version`. */
   versionOf?(state: State): number;
   /**
-   * Convert the state to and from a JSON value. fromJson gets the version with which it was
-   * written.
+   * Convert the state to and from a JSON value. toJson should return long arrays as LazyArray.
+   * fromJson gets the version with which the value was written.
    */
   toJson(state: State): unknown;
   fromJson(json: unknown, version: number): State;

@@ -12,7 +12,9 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
+import { jsonPieces } from '../../base/lazy-json.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../../base/limits/substrate.ts';
+import { nextTurn } from '../../host/timers.ts';
 import {
   MetadataDamaged,
   type MetadataModel,
@@ -24,6 +26,8 @@ import {
 const MARK_KIND = '$snapshot';
 const MARK_VERSION = 1;
 const SNAPSHOT_FORMAT = 'metadata-snapshot';
+/** Serializing this much takes a few milliseconds. */
+const SNAPSHOT_CHARS_PER_TURN = 64 * 1024;
 
 export interface SnapshotMark extends MetadataRecord {
   readonly kind: typeof MARK_KIND;
@@ -76,21 +80,36 @@ export function decodeRecord<Rec extends MetadataRecord>(
 }
 
 /**
- * Returns the snapshot's bytes, and a name that distinguishes it from others at the same position.
+ * Resolves with the snapshot's bytes, and a name that distinguishes it from others at the same
+ * position. A large state is written over many turns of the event loop, which is safe because it is
+ * immutable.
  */
-export function encodeSnapshot<State>(
+export async function encodeSnapshot<State>(
   codec: SnapshotCodec<State>,
   state: State,
   position: LogIndex,
-): { readonly name: string; readonly bytes: Uint8Array } {
-  const body = new TextEncoder().encode(`${JSON.stringify(codec.toJson(state))}\n`);
-  const checksum = crc32(body);
+): Promise<{ readonly name: string; readonly bytes: Uint8Array }> {
+  const body: Buffer[] = [];
+  let [text, checksum] = ['', 0];
+  const flush = (): void => {
+    const bytes = Buffer.from(text);
+    body.push(bytes);
+    [text, checksum] = ['', crc32(bytes, checksum)];
+  };
+  for (const piece of jsonPieces(codec.toJson(state))) {
+    text += piece;
+    if (text.length < SNAPSHOT_CHARS_PER_TURN) continue;
+    flush();
+    await nextTurn();
+  }
+  text += '\n';
+  flush();
   const version = codec.versionOf?.(state) ?? codec.version;
   const head = { tessera: SNAPSHOT_FORMAT, version, position, crc32: checksum };
   const name =
     `${String(position).padStart(20, '0')}-${checksum.toString(16).padStart(8, '0')}` +
     `-v${version}.json`;
-  return { name, bytes: Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), body]) };
+  return { name, bytes: Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...body]) };
 }
 
 /** Reads the position from the snapshot's name. */
@@ -99,7 +118,7 @@ export function snapshotPosition(name: string): number {
 }
 
 export function decodeSnapshot<State>(
-  codec: SnapshotCodec<State>,
+  codec: Pick<SnapshotCodec<State>, 'version' | 'fromJson'>,
   bytes: Uint8Array,
   mark: Pick<SnapshotMark, 'key' | 'position'>,
 ): State {

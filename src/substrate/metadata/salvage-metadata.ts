@@ -66,7 +66,7 @@ export async function restartFromSnapshot<State, Rec extends MetadataRecord>(
 ): Promise<void> {
   let position = log.first;
   for await (const { index } of log.read(log.first)) position = (index + 1) as LogIndex;
-  const { name, bytes } = encodeSnapshot(model.snapshot, state, position);
+  const { name, bytes } = await encodeSnapshot(model.snapshot, state, position);
   const key = `${prefix}/${name}`;
   await objects.putIfAbsent(key, bytes);
   // A conflict means that another process has done the same, or has already moved on.

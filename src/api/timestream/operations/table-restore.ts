@@ -58,7 +58,7 @@ export function createTableRestore(deps: Deps): Handler {
       tags: tagsFrom(Tags ?? []),
       definition: parseDefinition(Definition),
     });
-    const [first] = account.state.tiles.within(id);
+    const [first] = account.state.tiles.resident(id);
     return JSON.stringify({ RestoreId: id, FirstTile: first?.id });
   };
 }

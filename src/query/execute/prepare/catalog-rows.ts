@@ -11,7 +11,7 @@ import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import { generationsOf, type Tile, WHOLE_PLANE, withBase } from '../../../tiles/api.ts';
+import { generationsOf, type Manifest, type Rectangle, type Tile, WHOLE_PLANE, withBase } from '../../../tiles/api.ts';
 import {
   arrayOf,
   CATALOG,
@@ -177,7 +177,7 @@ const MUTATION_COLUMNS = columnsOf({ mutation_id: 'varchar', time: 'timestamp', 
 /** Lists the mutations whose deleted rows are still kept, the newest first. */
 function showMutations({ tiles }: AccountState, table: TableEntry): FixedResult {
   const mutations = new Map<string, { readonly atMs: number; readonly rows: number }>();
-  for (const { deleted = [] } of tiles.within(table.id)) {
+  for (const { deleted = [] } of tiles.resident(table.id)) {
     for (const { mutationId, atMs, object } of deleted) {
       if (mutationId === undefined) continue;
       const rows = (mutations.get(mutationId)?.rows ?? 0) + object.rows;
@@ -218,17 +218,37 @@ const COLUMNS = columnsOf({
  *   oldest, newest            times of its rows; NULL without rows
  *   hot_rows, hot_bytes       in the memory store of this process
  *   objects, object_rows, object_bytes        in the magnetic store
+ *
+ * The tiles of a manifest share one row, whose `tile` is NULL. Such rows come first.
  */
 function showTiles(
   { tiles }: AccountState,
   table: TableEntry,
   hot: HotTiles | undefined,
 ): FixedResult {
-  return { columns: COLUMNS, rows: tiles.within(table.id).map((tile) => tileRow(tile, hot)) };
+  const { tiles: resident, manifests } = tiles.entries(table.id);
+  const rows = [...manifests.map(manifestRow), ...resident.map((tile) => tileRow(tile, hot))];
+  return { columns: COLUMNS, rows };
+}
+
+function manifestRow({ rectangle, totals }: Manifest): readonly FixedValue[] {
+  const { times, objects, rows, bytes } = totals;
+  const extent = [times?.oldest, times?.newest].map((time) =>
+    time === undefined ? null : formatTimestamp(time),
+  );
+  return [null, ...boundsOf(rectangle), ...extent, ...[0, 0, objects, rows, bytes].map(String)];
+}
+
+function boundsOf({ spaceLo, spaceHi, timeLo, timeHi }: Rectangle): readonly FixedValue[] {
+  return [
+    share(spaceLo),
+    share(spaceHi),
+    timeLo === WHOLE_PLANE.timeLo ? null : formatTimestamp(timeLo),
+    timeHi === WHOLE_PLANE.timeHi ? null : formatTimestamp(timeHi),
+  ];
 }
 
 function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
-  const { spaceLo, spaceHi, timeLo, timeHi } = tile.rectangle;
   const used = generationsOf(tile).flatMap((generation) => {
     const usage = hot?.usageOf(generation);
     return usage === undefined || usage.rows === 0 ? [] : [{ generation, usage }];
@@ -238,10 +258,7 @@ function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
   const newest = [...tile.objects.map(({ maxTime }) => maxTime), ...extents.map((e) => e.newest)];
   return [
     String(tile.id),
-    share(spaceLo),
-    share(spaceHi),
-    timeLo === WHOLE_PLANE.timeLo ? null : formatTimestamp(timeLo),
-    timeHi === WHOLE_PLANE.timeHi ? null : formatTimestamp(timeHi),
+    ...boundsOf(tile.rectangle),
     oldest.length === 0 ? null : formatTimestamp(oldest.reduce((a, b) => (b < a ? b : a))),
     newest.length === 0 ? null : formatTimestamp(newest.reduce((a, b) => (b > a ? b : a))),
     String(sumOf(used, ({ usage }) => usage.rows)),

@@ -140,7 +140,7 @@ export function reportOf(
 ): ScanReport {
   const { plan, table, request } = scanned;
   const { hot, objects } = kindsOf(sources);
-  const all = index.within(table.id);
+  const all = index.sizeOf(table.id);
   const sum = (of: 'rows' | 'bytes' | 'series'): number =>
     sumOf(hot, ({ statistics }) => statistics[of]);
   const { tiles } = prunedTiles(index, table, request);
@@ -153,10 +153,10 @@ export function reportOf(
     ...facts,
     times: request,
     space: sources.space,
-    tiles: { read: ids.length, all: all.length, ids: ids.sort((a, b) => a - b) },
+    tiles: { read: ids.length, all: all.tiles, ids: ids.sort((a, b) => a - b) },
     objects: {
       read: objects.length + lastValues,
-      all: sumOf(all, (tile) => tile.objects.length),
+      all: all.objects,
     },
     lastValues,
     merged: sources.overlaps.length,

@@ -22,6 +22,7 @@ import {
   type TableSnapshot,
   takeClusterSnapshot,
   takeLocalSnapshot,
+  withAllManifests,
 } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
@@ -82,7 +83,7 @@ export interface PreparedQuery {
 
 /**
  * Prepares a statement in a process that has all hot rows. Plans it unless `planned` is given and
- * still valid. Throws ValidationException if the statement is invalid.
+ * still valid. Throws ValidationException if the statement is invalid, or ManifestsNeeded.
  */
 export function prepareStatement(
   sql: string,
@@ -140,7 +141,12 @@ function opened(
   const { unload, query, explained, times, fastPaths } = planned;
   const { uses } = planned.lookup;
   const scans = new OpenScans(deps, snapshot, fastPaths);
-  const whole = statementOf(planned, scans);
+  let whole: ReturnType<typeof statementOf>;
+  try {
+    whole = statementOf(planned, scans);
+  } catch (error) {
+    throw withAllManifests(error, snapshot.tiles, () => readsOf(planned));
+  }
   if (whole === undefined) return undefined;
   const { statement, own } =
     deps.readers && fastPaths.allows('parallel_scan')

@@ -8,6 +8,7 @@
  *
  * A query has a limited time for all of its pages. open-runs.ts limits how many can be open.
  */
+import { ManifestsNeeded } from '../../../tiles/api.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MIN } from '../../../base/limits/query.ts';
@@ -227,21 +228,31 @@ class Queries implements LocalQueryService {
     const longStartMs = isLong(request.sql) ? clock.elapsedMs() : undefined;
     try {
       const preparing = this.#prepareAsync(request);
-      const prepared = preparing && (await preparing);
-      // The client may have retried the call while the statement was being prepared.
-      const earlier = prepared && this.#earlier(request);
-      if (earlier !== undefined) {
-        if (prepared?.kind === 'query') prepared.release();
-        return earlier;
+      try {
+        return this.#join(request, preparing && (await preparing), longStartMs);
+      } catch (error) {
+        if (!(error instanceof ManifestsNeeded)) throw error;
       }
-      const run = this.#start(request, prepared, longStartMs ?? clock.elapsedMs());
-      if (request.clientToken !== undefined)
-        this.#clientTokens.remember(request, run.facts.queryId);
-      return { run, page: 0 };
+      const { isBusy } = this.#runs;
+      const startMs = clock.elapsedMs();
+      const prepared = await this.#preparer.prepareOffloaded(request, request.signal(), isBusy);
+      return this.#join(request, prepared, startMs);
     } catch (error) {
       metrics.queries.inc({ outcome: 'refused' });
       throw error;
     }
+  }
+
+  /** Starts the run, unless the client has retried the call while it was being prepared. */
+  #join(request: QueryRequest, prepared?: PreparedStatement, startMs?: number): RunPage {
+    const earlier = prepared && this.#earlier(request);
+    if (earlier !== undefined) {
+      if (prepared?.kind === 'query') prepared.release();
+      return earlier;
+    }
+    const run = this.#start(request, prepared, startMs ?? this.#options.clock.elapsedMs());
+    if (request.clientToken !== undefined) this.#clientTokens.remember(request, run.facts.queryId);
+    return { run, page: 0 };
   }
 
   /** Returns undefined if the statement can be prepared synchronously. */

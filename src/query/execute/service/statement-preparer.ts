@@ -126,10 +126,19 @@ export class StatementPreparer {
 
   /**
    * Prepares a statement over local rows. While other queries are running, each statement uses one
-   * thread: splitting it would cost more CPU time and delay the others.
+   * thread: splitting it would cost more CPU time and delay the others. Throws ManifestsNeeded.
    */
   prepare(request: StatementRequest, isBusy: boolean): PreparedStatement {
     return prepareStatement(request.sql, this.#depsFor(request, isBusy));
+  }
+
+  /** Like prepare(), but loads the manifests that the statement needs. */
+  prepareOffloaded(
+    request: StatementRequest,
+    signal: AbortSignal,
+    isBusy: boolean,
+  ): Promise<PreparedStatement> {
+    return this.#local(request, signal, this.#depsFor(request, isBusy));
   }
 
   /** Prepares a statement in a cluster, with hot rows that are sufficiently up to date. */
@@ -154,7 +163,7 @@ export class StatementPreparer {
     await shared?.others.pass();
     const planned = await this.#long.run(planUntilCurrent(sql, deps), caller.accountId, signal);
     if (planned.kind !== 'query') return planned;
-    if (shared === undefined) return prepareStatement(sql, deps, planned);
+    if (shared === undefined) return await this.#local(request, signal, deps, planned);
     return await this.#shared(request, signal, deps, planned);
   }
 
@@ -176,7 +185,7 @@ export class StatementPreparer {
     signal: AbortSignal,
   ): Promise<PreparedStatement> {
     const { sharing: _, ...alone } = this.#depsFor(request, true);
-    if (this.#options.shared === undefined) return prepareStatement(request.sql, alone, planned);
+    if (this.#options.shared === undefined) return await this.#local(request, signal, alone, planned);
     return await this.#shared(request, signal, alone, planned);
   }
 
@@ -191,7 +200,16 @@ export class StatementPreparer {
     };
   }
 
-  async #shared(
+  #local(
+    { sql }: StatementRequest,
+    signal: AbortSignal,
+    deps: StatementDeps,
+    planned?: PlannedQuery,
+  ): Promise<PreparedStatement> {
+    return this.#withManifests(() => prepareStatement(sql, deps, planned), signal);
+  }
+
+  #shared(
     { sql, caller }: StatementRequest,
     signal: AbortSignal,
     deps: StatementDeps,
@@ -199,9 +217,16 @@ export class StatementPreparer {
   ): Promise<PreparedStatement> {
     const { others, metrics } = assertDefined(this.#options.shared, 'a cluster');
     const cluster = { ...this.#options, others, metrics, signal, account: caller.accountId };
+    return this.#withManifests(() => prepareShared(sql, deps, cluster, planned), signal);
+  }
+
+  async #withManifests(
+    prepare: () => PreparedStatement | Promise<PreparedStatement>,
+    signal: AbortSignal,
+  ): Promise<PreparedStatement> {
     let prepared: PreparedStatement | undefined;
     try {
-      prepared = await prepareShared(sql, deps, cluster, planned);
+      prepared = await this.#options.magnetic.manifests.reading(prepare);
     } catch (error) {
       if (!signal.aborted) throw error;
     }

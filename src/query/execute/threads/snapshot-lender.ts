@@ -15,6 +15,7 @@ import {
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
 import { hasLocalRows, TableSnapshot } from '../../../scan/api.ts';
+import { ManifestsNeeded } from '../../../tiles/api.ts';
 import type { TableRef } from '../../analyse/schema-lookup.ts';
 import { CatalogLookup, type Use } from '../prepare/catalog-lookup.ts';
 import { takeSources } from '../prepare/scan-sources.ts';
@@ -110,6 +111,9 @@ export class SnapshotLender {
       this.#loans.set(queryId, { snapshot, uses, bytesScanned, waiting: [] });
       isLent = true;
       return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned, fastPaths };
+    } catch (error) {
+      if (error instanceof ManifestsNeeded) return undefined;
+      throw error;
     } finally {
       if (!isLent) snapshot.release();
     }
