@@ -26,7 +26,8 @@ import type { BackupMetrics } from './status.ts';
 
 /** What is archived: the logs and the metadata of a server or cluster. */
 export interface ArchiveSource {
-  readonly logs: readonly string[];
+  /** Returns the names of the logs. A cluster gets more of them when shards are added. */
+  readonly logs: () => readonly string[];
   readonly metadataLog: string;
   /** Returns the oldest entry that the log still has. */
   readonly firstOf: (log: string) => Promise<number>;
@@ -76,8 +77,8 @@ export class ChainWriter {
     const { copies, captureMetadata, index, logs, metadataLog, firstOf } = deps;
     // Most objects are copied first, because the logs cannot be truncated after this step.
     await copies.copyMissing(repository, captureMetadata().objects);
-    index.retain(new Map(logs.map((log) => [log, 0])));
-    const firstEntries = logs.map(async (log) => [log, await firstOf(log)] as const);
+    index.retain(new Map(logs().map((log) => [log, 0])));
+    const firstEntries = logs().map(async (log) => [log, await firstOf(log)] as const);
     const first = new Map(await Promise.all(firstEntries));
     const metadata = captureMetadata();
     const after = await index.restart(first);

@@ -1,6 +1,7 @@
 /**
  * Members of a cluster archive the same logs in turns, or for a while concurrently, and some crash.
- * Every restore point must be a state that the cluster has had, and the last one must be complete.
+ * Shards are added meanwhile. Every restore point must be a state that the cluster has had, and the
+ * last one must be complete.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -63,14 +64,14 @@ class Cluster {
   nowMs = Date.parse('2026-01-01T00:00:00Z');
   /** How many rows there were at each time. */
   readonly counts: { readonly atMs: number; readonly rows: number }[] = [];
-  readonly logs: ReadonlyMap<string, Log>;
+  readonly logs: Map<string, Log>;
   readonly #metadata: Awaited<ReturnType<typeof shareCatalog>>['metadata'];
   /** What each log may trim up to, as the members have heard it last. */
   #wanted: ReadonlyMap<string, number> = new Map();
   #rows = 0;
 
   private constructor(
-    logs: ReadonlyMap<string, Log>,
+    logs: Map<string, Log>,
     metadata: Awaited<ReturnType<typeof shareCatalog>>['metadata'],
   ) {
     this.logs = logs;
@@ -90,10 +91,15 @@ class Cluster {
   async write(): Promise<void> {
     this.nowMs += 1 + random.integer(20 * MINUTE);
     for (let count = random.integer(4); count > 0; count--) {
-      const log = assertDefined(this.logs.get(SHARDS[random.integer(SHARDS.length)]!), 'a log');
+      const log = assertDefined([...this.logs.values()][random.integer(this.logs.size)], 'a log');
       await log.append(Buffer.from(`${this.#rows++}`));
     }
     this.counts.push({ atMs: this.nowMs, rows: this.#rows });
+  }
+
+  async addShard(): Promise<void> {
+    const name = `shard-${this.logs.size}`;
+    this.logs.set(name, await new InMemoryLogs({}).open(name, { writer: 'test' }));
   }
 
   /** Deletes entries that are copied, as the owners of logs do. */
@@ -137,7 +143,7 @@ class Cluster {
     const retain = (wanted: ReadonlyMap<string, number>) => {
       this.#wanted = wanted;
     };
-    const logs = [METADATA, ...SHARDS];
+    const logs = () => [METADATA, ...this.logs.keys()];
     const changeToken = () => `${this.#rows}`;
     const index = new ClusterIndex({ ...machine, logs, changeToken, ends, firstOf, retain });
     const entryAt = async (log: string, index: number) => {
@@ -191,6 +197,7 @@ it(`has only states that the cluster had (seed ${testSeed})`, async () => {
   let copying = [cluster.startCopying()];
   await copying[0]!.copy();
   for (let step = 0; step < STEPS; step++) {
+    if (step % 50 === 25) await cluster.addShard();
     await cluster.write();
     for (const member of copying) member.look();
     await cluster.trim();

@@ -21,7 +21,7 @@ import type { Timers } from '../host/timers.ts';
 import type { IndexedAdvance, IndexPosition, RestorePointIndex } from './restore-point-index.ts';
 
 export interface ClusterIndexOptions {
-  readonly logs: readonly string[];
+  readonly logs: () => readonly string[];
   /** Returns a string that changes within a second after anything is stored. */
   readonly changeToken: () => string;
   /** Returns the index after the last entry of each log. Together they form one state. */
@@ -107,7 +107,7 @@ export class ClusterIndex implements RestorePointIndex {
 
   async sync(): Promise<void> {
     const { logs, firstOf } = this.#options;
-    const first = logs.map(async (log) => [log, await firstOf(log)] as const);
+    const first = logs().map(async (log) => [log, await firstOf(log)] as const);
     this.#first = new Map(await Promise.all(first));
     await this.#poll();
   }

@@ -43,3 +43,11 @@ test('a late heartbeat does not move the watermark of the backup leader back', (
   deliver(late);
   expect(watermark.retainedFrom('metadata')).toBe(10);
 });
+
+test('the log of an added shard is retained until it is archived or all logs are released', () => {
+  const { watermark } = newMember();
+  watermark.retain(new Map([['shard-0', 10]]));
+  expect(watermark.retainedFrom('shard-1')).toBe(0);
+  watermark.retain(new Map());
+  expect(watermark.retainedFrom('shard-1')).toBe(Number.POSITIVE_INFINITY);
+});

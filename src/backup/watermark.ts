@@ -108,8 +108,7 @@ export class BackupWatermark {
   /** Returns the index from which the log must not be truncated. */
   retainedFrom(log: string): number {
     if (this.#isBacklogTooLarge) return Number.POSITIVE_INFINITY;
-    if (this.#watermark === undefined) return 0;
-    return this.#watermark.get(log) ?? Number.POSITIVE_INFINITY;
+    return this.#firstNeeded(log);
   }
 
   /** Adds entries that this member has written to the backlog. */
@@ -122,13 +121,19 @@ export class BackupWatermark {
     } else {
       steps.push({ before: durable, bytes });
     }
-    const archived = this.#watermark === undefined ? 0 : (this.#watermark.get(log) ?? durable);
+    const archived = Math.min(this.#firstNeeded(log), durable);
     while ((steps[0]?.before ?? archived + 1) <= archived) steps.shift();
   }
 
   stop(): void {
     this.resign();
     this.#stopWatching();
+  }
+
+  /** The watermark lacks the log of an added shard until its first entries have been archived. */
+  #firstNeeded(log: string): number {
+    if (this.#watermark?.size === 0) return Number.POSITIVE_INFINITY;
+    return this.#watermark?.get(log) ?? 0;
   }
 
   get #isBacklogTooLarge(): boolean {

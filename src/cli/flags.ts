@@ -62,6 +62,11 @@ export interface RestoreFlags extends BackupFlags, EndpointFlags {
 export interface ClusterDevFlags {
   readonly data: string;
   readonly port: string;
+  readonly roles?: boolean;
+}
+
+export interface AddShardsFlags extends EndpointFlags {
+  readonly total: string;
 }
 
 export interface InspectFlags {

@@ -11,6 +11,7 @@ import { COMPLETE_COMMAND, SCRIPTS, type Shell } from './completion/scripts.ts';
 import { dataFlag, withEndpoint } from './endpoint-flags.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 import {
+  type AddShardsFlags,
   type ClusterDevFlags,
   type DemoFlags,
   type EndpointFlags,
@@ -202,9 +203,10 @@ function addClock(program: Command): void {
 }
 
 function addCluster(program: Command): void {
-  program
+  const cluster = program
     .command('cluster')
-    .description('run a local development cluster')
+    .description('run a local development cluster, or add shards to a cluster');
+  cluster
     .command('dev')
     .description('run a three-zone cluster on this machine; requires nats-server')
     .addHelpText(
@@ -217,9 +219,18 @@ function addCluster(program: Command): void {
       'port of the first gateway; other processes use the following ports; 0 picks free ports',
       '8453',
     )
+    .option('--roles', 'run an ingest member and a query member in each zone, and no workers')
     .action(async (flags: ClusterDevFlags) => {
       const { clusterDev } = await import('./cluster/dev.ts');
       await clusterDev(flags);
+    });
+  withEndpoint(cluster.command('add-shards'))
+    .description('add shards to a running cluster; they cannot be removed again')
+    .addHelpText('before', examples('tessera cluster add-shards --total 12'))
+    .requiredOption('--total <shards>', 'number of shards that the cluster has afterwards')
+    .action(async (flags: AddShardsFlags) => {
+      const { addShards } = await import('./cluster/add-shards.ts');
+      await addShards(flags);
     });
 }
 

@@ -23,6 +23,8 @@ export {
   type PeersOptions,
 } from './peers.ts';
 export { ReadBarrier } from './read-barrier.ts';
+export { isMeantFor, membersFor, WORKLOADS, type Workload } from './roles.ts';
 export { ShardController } from './shard-controller.ts';
+export { raiseShardCount } from './shard-count.ts';
 export { ShardLoads } from './shard-loads.ts';
 export { ShardReplicas } from './shard-replicas.ts';

@@ -1,6 +1,7 @@
 /**
  * The remote processes that read query fragments (scan/remote/send-fragments.ts). Members serve hot
- * rows. Objects are read by dedicated workers, or by members if there are no workers.
+ * rows. Objects are read by dedicated workers, or by members if there are no workers. Ingest
+ * members are asked only for what no other member can read.
  *
  *   POST <process>/member/parts?format=1     fragments of a query ──► groups and rows
  *
@@ -31,6 +32,7 @@ import {
 import { formatOf, type Member, type Members } from './members.ts';
 import { postWhileAlive } from './post-while-alive.ts';
 import { Presence } from './presence.ts';
+import { isMeantFor, membersFor } from './roles.ts';
 
 export const MEMBER_FRAGMENTS_PATH = '/member/parts';
 
@@ -74,14 +76,16 @@ export class ClusterReaders implements RemoteReaders {
     const members = this.#options.members.present.filter(
       ({ isLeaving, partsFormat }) => !isLeaving && partsFormat === FRAGMENT_FORMAT,
     );
-    return members.map(({ name }) => name);
+    return membersFor('query', members).map(({ name }) => name);
   }
 
   holdersOf(shard: ShardId): readonly string[] {
     const { present, self } = this.#options.members;
     // Fetching groups from another zone transfers less than fetching raw rows from this one.
-    const distance = ({ zone, partsFormat }: Member): number =>
-      (partsFormat === FRAGMENT_FORMAT ? 0 : 2) + (zone === self.zone ? 0 : 1);
+    const distance = (member: Member): number =>
+      (isMeantFor('query', member) ? 0 : 4) +
+      (member.partsFormat === FRAGMENT_FORMAT ? 0 : 2) +
+      (member.zone === self.zone ? 0 : 1);
     return present
       .filter(({ name, holds }) => name !== self.name && holds.has(shard))
       .sort((a, b) => distance(a) - distance(b))

@@ -1,6 +1,6 @@
 /**
- * Load balancing for a gateway (api/timestream/gateway.ts). It prefers members in the gateway's
- * zone, and among those the one with the fewest in-flight requests.
+ * Load balancing for a gateway (api/timestream/gateway.ts). Among the members whose role fits the
+ * request, it prefers those in the gateway's zone, and then the fewest in-flight requests.
  *
  * A member with a skewed clock gets no requests, because it would reject their signatures and
  * validate their timestamps against the wrong time.
@@ -16,6 +16,7 @@ import type { Bus } from '../substrate/bus/api.ts';
 import { isSkewed } from './clock-differences.ts';
 import { MEMBER_ROLE, type Member, memberOf } from './members.ts';
 import { Presence } from './presence.ts';
+import { isMeantFor, type Workload, withEffectiveRoles } from './roles.ts';
 
 export interface MemberChoiceOptions {
   readonly bus: Bus;
@@ -38,7 +39,8 @@ export class MemberChoice {
   readonly #inFlight = new Map<string, Set<InFlightRequest>>();
   /** The time until which each member is avoided, by member URL. */
   readonly #avoided = new Map<string, number>();
-  #turn = 0;
+  /** Counted for each workload, or alternating writes and queries would skip members. */
+  readonly #turns = new Map<Workload | undefined, number>();
 
   constructor(options: MemberChoiceOptions) {
     this.#options = options;
@@ -51,10 +53,12 @@ export class MemberChoice {
   }
 
   /** Returns undefined if there are no other members than those in `except`. */
-  choose(except: ReadonlySet<string>): Member | undefined {
-    const others = this.#known.filter(({ url }) => !except.has(url));
+  choose(except: ReadonlySet<string>, workload?: Workload): Member | undefined {
+    const others = this.#membersFor(workload).filter(({ url }) => !except.has(url));
     // Round-robin among members of equal rank and load.
-    const first = this.#turn++ % Math.max(1, others.length);
+    const turn = this.#turns.get(workload) ?? 0;
+    this.#turns.set(workload, turn + 1);
+    const first = turn % Math.max(1, others.length);
     return [...others.slice(first), ...others.slice(0, first)].sort(
       (a, b) => this.#rank(a) - this.#rank(b) || this.#load(a) - this.#load(b),
     )[0];
@@ -80,6 +84,14 @@ export class MemberChoice {
     this.#presence.stop();
   }
 
+  /** Returns all members unless one with the right role is serving. */
+  #membersFor(workload: Workload | undefined): readonly Member[] {
+    if (workload === undefined) return this.#known;
+    const meant = this.#known.filter((member) => isMeantFor(workload, member));
+    const isServed = meant.some(({ isStarting, isLeaving }) => !isStarting && !isLeaving);
+    return isServed ? meant : this.#known;
+  }
+
   #rank({ url, zone, isLeaving }: Member): number {
     const { zone: own } = this.#options;
     return (isLeaving || this.#avoided.has(url) ? 2 : 0) + (own === '' || zone === own ? 0 : 1);
@@ -92,7 +104,7 @@ export class MemberChoice {
   #refresh(): void {
     const nowMs = this.#options.clock.elapsedMs();
     for (const [url, untilMs] of this.#avoided) if (untilMs < nowMs) this.#avoided.delete(url);
-    const heard = this.#presence.present.map(memberOf);
+    const heard = withEffectiveRoles(this.#presence.present.map(memberOf));
     if (heard.length === 0) return;
     const clocks = this.#presence.clockDifferences;
     this.#known = heard.filter(({ name }) => !isSkewed(clocks.get(name) ?? 0));

@@ -8,11 +8,13 @@ import type { ShardId } from '../base/brand.ts';
 import { MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
 import { RECORDS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
+import type { MemberRole } from '../host/config/config.ts';
 import type { Timers } from '../host/timers.ts';
 import { FRAGMENT_FORMAT } from '../scan/api.ts';
 import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
 import { isSkewed } from './clock-differences.ts';
 import { Presence } from './presence.ts';
+import { withEffectiveRoles } from './roles.ts';
 
 /** The bus role that all members share. */
 export const MEMBER_ROLE = 'memory';
@@ -23,6 +25,10 @@ export interface Member {
   readonly zone: string;
   /** The address for other members: `http://host:port`. */
   readonly url: string;
+  /** Undefined for older versions, which have no roles. */
+  readonly role?: MemberRole | undefined;
+  /** Whether the member is still loading its replicas. Older versions do not report it. */
+  readonly isStarting: boolean;
   /** Whether the member is shutting down. If so, it takes over no more shards. */
   readonly isLeaving: boolean;
   /** The shards for which it accepts rows, with the load of each (shard-loads.ts). */
@@ -51,7 +57,7 @@ export interface MembersOptions {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'version'>;
+  readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'version' | 'role'>;
   /** Returns this member's current `owns`; `held` returns its `holds`. */
   readonly owned: () => ReadonlyMap<ShardId, number>;
   readonly held: () => readonly ShardId[];
@@ -62,18 +68,21 @@ export class Members {
   readonly #options: MembersOptions;
   readonly #presence: Presence;
   readonly #startMs: number;
+  #isStarting = true;
   #isLeaving = false;
 
   constructor(options: MembersOptions) {
     this.#options = options;
     this.#startMs = options.clock.elapsedMs();
-    const { name: member, zone, url, version = '' } = options.self;
+    const { name: member, zone, url, version = '', role = 'all' } = options.self;
     const self = () => ({
       member,
       status: {
         zone,
         url,
         version,
+        role,
+        isStarting: this.#isStarting,
         isLeaving: this.#isLeaving,
         partsFormat: FRAGMENT_FORMAT,
         recordsFormat: RECORDS_FORMAT,
@@ -92,12 +101,18 @@ export class Members {
     return this.#presence.known.map(memberOf).filter(({ name }) => name !== this.self.name);
   }
 
-  /** All live members, including this one, sorted by name. */
+  /** All live members, including this one, sorted by name and with their effective roles. */
   get present(): readonly Member[] {
     const others = this.#presence.present
       .map(memberOf)
       .filter(({ name }) => name !== this.self.name);
-    return [this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1));
+    return withEffectiveRoles([this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1)));
+  }
+
+  /** The live members that are not leaving and whose clocks are right. */
+  get staying(): readonly Member[] {
+    const wrong = this.#withWrongClocks;
+    return this.present.filter(({ isLeaving, name }) => !isLeaving && !wrong.has(name));
   }
 
   /** Whether this member has listened long enough to have heard from every live member. */
@@ -127,11 +142,12 @@ export class Members {
 
   get self(): Member {
     const { self, owned, held } = this.#options;
-    const isLeaving = this.#isLeaving;
+    const { role = 'all' } = self;
+    const [isStarting, isLeaving] = [this.#isStarting, this.#isLeaving];
     const holds = new Set(held());
     const applied = this.#applied;
     const formats = { partsFormat: FRAGMENT_FORMAT, recordsFormat: RECORDS_FORMAT };
-    return { ...self, ...formats, isLeaving, owns: owned(), holds, applied };
+    return { ...self, ...formats, role, isStarting, isLeaving, owns: owned(), holds, applied };
   }
 
   get #applied(): ReadonlyMap<ShardId, number> {
@@ -145,7 +161,7 @@ export class Members {
   }
 
   /** Names of the members whose clocks are skewed from the majority. */
-  get withWrongClocks(): ReadonlySet<string> {
+  get #withWrongClocks(): ReadonlySet<string> {
     const wrong = [...this.#presence.clockDifferences].filter(([, aheadMs]) => isSkewed(aheadMs));
     return new Set(wrong.map(([name]) => name));
   }
@@ -153,6 +169,11 @@ export class Members {
   /** Returns undefined if the member is down or unknown. */
   find(name: string): Member | undefined {
     return this.present.find((member) => member.name === name);
+  }
+
+  /** Announces that this member has loaded its replicas. */
+  started(): void {
+    this.#isStarting = false;
   }
 
   /** Signals the other members to take over this member's shards. */
@@ -181,6 +202,8 @@ function readMember(heartbeat: Heartbeat): Member {
     name,
     zone: String(status['zone']),
     url: String(status['url']),
+    role: status['role'] as MemberRole | undefined,
+    isStarting: status['isStarting'] === true,
     isLeaving: status['isLeaving'] === true,
     owns: ownedOf(status['owns']),
     applied: ownedOf(status['applied']),

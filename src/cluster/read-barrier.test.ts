@@ -1,5 +1,5 @@
 /** Tests what a query waits for before it reads rows. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { InProcessBus } from '../../test/support/in-process-bus.ts';
 import {
   batchOf,
@@ -9,6 +9,7 @@ import {
   TABLE,
   TILE,
 } from '../../test/support/memory-model.ts';
+import type { ShardId } from '../base/brand.ts';
 import type { Catalog } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';
@@ -18,7 +19,11 @@ import { CatalogBarrier } from './catalog-barrier.ts';
 import { Members } from './members.ts';
 import { ReadBarrier } from './read-barrier.ts';
 
-const stateWith = (tile: number) => ({ owners: new Map([[SHARD, 'owner']]), next: { tile } });
+const stateWith = (tile: number) => ({
+  shards: 1,
+  owners: new Map([[SHARD, 'owner']]),
+  next: { tile },
+});
 
 it('does not wait for a copy that lags, because other members have the rows', async () => {
   const bus = new InProcessBus(systemTimers);
@@ -27,7 +32,6 @@ it('does not wait for a copy that lags, because other members have the rows', as
     const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
     memory.openGeneration(TILE, TABLE, SHARD);
     const barrier = new ReadBarrier({
-      shards: 1,
       self,
       bus,
       memory,
@@ -61,7 +65,6 @@ it('knows all generations that the owner knows, before it asks others for their 
   const catalogs = { owner: { state: stateWith(2) }, other: lagging };
   const barriers = Object.entries(catalogs).map(([self, catalog]) => {
     return new ReadBarrier({
-      shards: 1,
       self,
       bus,
       memory,
@@ -99,7 +102,6 @@ it('lets a member that was silent read what others have recorded meanwhile', asy
   await memory.own(SHARD, await new InMemoryLogs().open('shard-0', { writer: 'silent' }));
   const barrier = new ReadBarrier({
     ...deps,
-    shards: 1,
     self: 'owner',
     memory,
     isHeld: () => true,
@@ -110,4 +112,56 @@ it('lets a member that was silent read what others have recorded meanwhile', asy
   await barrier.pass();
   expect(known).toBe(1);
   for (const each of [barrier, catalogBarrier, ...members]) each.stop();
+});
+
+const ADDED = 1 as ShardId;
+
+/** Returns the barriers of the owners of the first and of an added shard, and of a third member. */
+async function withAddedShard(knowing: readonly string[], addedOwner: string | undefined) {
+  const bus = new InProcessBus(systemTimers);
+  const before = { ...stateWith(1), earlierShards: [] };
+  const owners = new Map(before.owners);
+  if (addedOwner !== undefined) owners.set(ADDED, addedOwner);
+  const after = { ...before, owners, shards: 2, earlierShards: [{ belowTile: 1, shards: 1 }] };
+  const barrierOf = async (self: string, owned?: ShardId) => {
+    const catalog = {
+      state: knowing.includes(self) ? after : before,
+      async catchUp() {
+        this.state = after;
+      },
+    };
+    const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
+    const log = await new InMemoryLogs().open('shard', { writer: self });
+    if (owned !== undefined) await memory.own(owned, log);
+    const barrier = new ReadBarrier({
+      self,
+      bus,
+      memory,
+      clock: systemClock,
+      timers: systemTimers,
+      isHeld: () => true,
+      isOurs: async () => true,
+      catalog: catalog as unknown as Catalog,
+      untilCurrent: () => undefined,
+    });
+    onTestFinished(() => barrier.stop());
+    return { barrier, catalog };
+  };
+  return await Promise.all([
+    barrierOf('owner', SHARD),
+    barrierOf('second', ADDED),
+    barrierOf('third'),
+  ]);
+}
+
+it('waits for an added shard that only other members have heard of', async () => {
+  const [, , third] = await withAddedShard(['owner', 'second'], 'second');
+  expect([...(await third.barrier.pass()).keys()]).toEqual([SHARD, ADDED]);
+});
+
+it('gives an added shard no owner until the owner of the first shard knows of it', async () => {
+  const [first, second] = await withAddedShard(['second'], undefined);
+  expect(await second.barrier.isAnnounced(ADDED)).toBe(false);
+  await first.catalog.catchUp();
+  expect(await second.barrier.isAnnounced(ADDED)).toBe(true);
 });

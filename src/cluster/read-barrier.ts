@@ -13,6 +13,9 @@
  * A member that was partitioned may have missed deletions of tables and rows. It catches up with
  * the metadata log before it runs a query (catalog-barrier.ts).
  *
+ * A member may not know yet that shards were added. Owners therefore report the number of shards,
+ * and an added shard accepts no rows until the owner of the first shard knows of it.
+ *
  * An unresponsive owner may have failed after acknowledging writes that are not applied locally, so
  * the barrier retries with the shard's next owner. If none responds, the query fails rather than
  * risk missing rows.
@@ -31,6 +34,7 @@ import { abortAfter, nextTurn, type Timers, within } from '../host/timers.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { DueRows } from '../scan/api.ts';
 import { type Bus, BusError } from '../substrate/bus/api.ts';
+import { allShards, FIRST_SHARD } from '../tiles/api.ts';
 import { MEMBER_ROLE } from './members.ts';
 
 /**
@@ -40,7 +44,6 @@ import { MEMBER_ROLE } from './members.ts';
 const CONFIRM_MS_MAX = OWNER_RESPONSE_MS_MAX / 2;
 
 export interface ReadBarrierOptions {
-  readonly shards: number;
   readonly self: string;
   readonly bus: Bus;
   readonly memory: MemoryStore;
@@ -59,10 +62,10 @@ export interface ReadBarrierOptions {
 }
 
 /**
- * For each shard with confirmed ownership: its applied index, and the next tile or generation id in
- * the owner's catalog. Older versions omit the id.
+ * For each shard with confirmed ownership: its applied index, and from the owner's catalog the next
+ * tile or generation id and the number of shards. Older versions omit the last one or two.
  */
-type Applied = readonly (readonly [ShardId, LogIndex, number?])[];
+type Applied = readonly (readonly [ShardId, LogIndex, number?, number?])[];
 
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
@@ -97,20 +100,34 @@ export class ReadBarrier {
     return this.#next;
   }
 
+  /**
+   * Whether every query that begins from now on will wait for the shard, on any member. Only then
+   * may it get its first owner. All later owners of the first shard know what this one knows,
+   * because they record their ownership in the same metadata log.
+   */
+  async isAnnounced(shard: ShardId): Promise<boolean> {
+    const { owners, earlierShards } = this.#options.catalog.state;
+    const isAdded = shard >= (earlierShards[0]?.shards ?? Number.POSITIVE_INFINITY);
+    if (!isAdded || owners.has(shard)) return true;
+    const owner = owners.get(FIRST_SHARD);
+    const applied = owner === undefined ? [] : await this.#appliedAt(owner, 0);
+    return applied.some(([owned, , , shards = 0]) => owned === FIRST_SHARD && shard < shards);
+  }
+
   async #pass(): Promise<DueRows> {
     const { clock, timers, catalog } = this.#options;
     const due = new Map<ShardId, LogIndex>();
     const startMs = clock.elapsedMs();
     const untilMs = startMs + READ_BARRIER_MS_MAX;
-    const left = new Set(this.#shards());
-    while (left.size > 0) {
+    const unanswered = () => allShards(catalog.state).filter((shard) => !due.has(shard));
+    for (;;) {
+      const left = new Set(unanswered());
       const owners = new Set([...left].map((shard) => catalog.state.owners.get(shard)));
       await Promise.all([...owners].map((owner) => this.#syncWith(owner, { left, due }, startMs)));
-      if (left.size === 0) break;
-      if (clock.elapsedMs() > untilMs) throw this.#unavailableError([...left]);
+      if (due.size === catalog.state.shards) return due;
+      if (clock.elapsedMs() > untilMs) throw this.#unavailableError(unanswered());
       await timers.sleep(SHARD_WATCH_MS);
     }
-    return due;
   }
 
   /**
@@ -122,25 +139,26 @@ export class ReadBarrier {
     { left, due }: { readonly left: Set<ShardId>; readonly due: Map<ShardId, LogIndex> },
     startMs: number,
   ): Promise<void> {
-    const { clock, timers, memory, isHeld } = this.#options;
+    const { clock, timers, memory, isHeld, catalog } = this.#options;
     if (owner === undefined) return;
     const applied = await this.#appliedAt(owner, clock.elapsedMs() - startMs);
     const signal = abortAfter(timers, REPLICA_LAG_MS_MAX);
     await Promise.all(
-      applied.map(async ([shard, index, nextTile]) => {
+      applied.map(async ([shard, index, nextTile = Number.POSITIVE_INFINITY, shards = 0]) => {
         if (!left.has(shard)) return;
+        if (catalog.state.shards < shards && !(await this.#catchesUp())) return;
         const isHere = isHeld(shard) && (await memory.waitApplied(shard, index, signal));
-        if (!isHere && !(await this.#hasTilesBelow(nextTile))) return;
+        const mayLackTiles = !isHere && catalog.state.next.tile < nextTile;
+        if (mayLackTiles && !(await this.#catchesUp())) return;
         left.delete(shard);
         due.set(shard, index);
       }),
     );
   }
 
-  /** Whether the local catalog has all tiles and generations below this id, or catches up soon. */
-  async #hasTilesBelow(nextTile = Number.POSITIVE_INFINITY): Promise<boolean> {
+  /** Whether the local catalog catches up with the metadata log soon. */
+  async #catchesUp(): Promise<boolean> {
     const { catalog, timers } = this.#options;
-    if (catalog.state.next.tile >= nextTile) return true;
     const known = catalog.catchUp().then(() => true);
     return await within(timers, { limitMs: REPLICA_LAG_MS_MAX, late: () => false }, known);
   }
@@ -177,16 +195,13 @@ export class ReadBarrier {
 
   async #confirmedIndexes(agoMs: number): Promise<Applied> {
     const { catalog, memory, isOurs, timers } = this.#options;
-    const owned = this.#shards().filter((shard) => memory.isOwned(shard));
+    const owned = allShards(catalog.state).filter((shard) => memory.isOwned(shard));
     const limit = { limitMs: CONFIRM_MS_MAX, late: () => false };
     const ours = await Promise.all(
       owned.map((shard) => within(timers, limit, isOurs(shard, agoMs))),
     );
-    const { tile } = catalog.state.next;
-    return owned.filter((_, at) => ours[at]).map((shard) => [shard, memory.applied(shard), tile]);
-  }
-
-  #shards(): readonly ShardId[] {
-    return Array.from({ length: this.#options.shards }, (_, shard) => shard as ShardId);
+    const { next, shards } = catalog.state;
+    const confirmed = owned.filter((_, at) => ours[at]);
+    return confirmed.map((shard) => [shard, memory.applied(shard), next.tile, shards]);
   }
 }

@@ -13,6 +13,8 @@
  * stops a partitioned member, to which all others appear down, from taking the WAL. It also blocks
  * takeovers while the metadata log has no leader and cannot be written.
  *
+ * A query member owns shards only while no other member is available (roles.ts).
+ *
  * A member with a skewed clock owns no shards, because it would run scheduled queries and seal rows
  * at the wrong times.
  *
@@ -42,8 +44,10 @@ import {
   type SharedLog,
   StaleWriter,
 } from '../substrate/wal/api.ts';
+import { allShards } from '../tiles/api.ts';
 import type { Member, Members } from './members.ts';
 import { type Fits, placeOwners, placeShards } from './placement.ts';
+import { membersFor } from './roles.ts';
 
 /**
  * Polling interval for the metadata leader's zone, which changes only when a zone fails or
@@ -55,7 +59,6 @@ const LEADER_WATCH_MS = 2000;
 const LOST_RETRY_MS = 30_000;
 
 export interface ShardControllerOptions {
-  readonly shards: number;
   readonly logs: FollowedLogs;
   readonly logName: (shard: ShardId) => string;
   readonly memory: MemoryStore;
@@ -66,6 +69,8 @@ export interface ShardControllerOptions {
   /** Resolves with the metadata leader's zone, if known. */
   readonly metadataZone: () => Promise<string | undefined>;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
+  /** As in ReadBarrier. */
+  readonly isAnnounced: (shard: ShardId) => Promise<boolean>;
   /** Called when the shard's rows have diverged from its WAL. */
   readonly onDiverged: (shard: ShardId) => void;
 }
@@ -131,10 +136,10 @@ export class ShardController {
 
   /** Waits until other members have taken over the shards of this one, or until `untilMs`. */
   async handOver(untilMs: number): Promise<void> {
-    const { members, clock, timers, memory, shards } = this.#options;
+    const { members, clock, timers, memory, catalog } = this.#options;
     members.leave();
-    const all = Array.from({ length: shards }, (_, shard) => shard as ShardId);
-    while (clock.elapsedMs() < untilMs && all.some((shard) => memory.isOwned(shard))) {
+    const ownsAny = () => allShards(catalog.state).some((shard) => memory.isOwned(shard));
+    while (clock.elapsedMs() < untilMs && ownsAny()) {
       if (members.present.every(({ isLeaving }) => isLeaving)) return;
       await timers.sleep(SHARD_WATCH_MS);
     }
@@ -148,11 +153,11 @@ export class ShardController {
   }
 
   #reconcile(): void {
-    const { members, shards, memory, catalog, clock } = this.#options;
+    const { members, memory, catalog, clock } = this.#options;
     // Until the first heartbeats arrive, every shard would appear to have no owner.
     if (clock.elapsedMs() - this.#startMs < MEMBER_SILENCE_MS) return;
     const requested = this.#shardsToTakeOver();
-    for (let shard = 0 as ShardId; shard < shards; shard = (shard + 1) as ShardId) {
+    for (const shard of allShards(catalog.state)) {
       const isOurs = catalog.state.owners.get(shard) === members.self.name;
       if (requested.has(shard)) this.#change(shard, () => this.#takeOver(shard));
       else if (memory.isOwned(shard) && !isOurs) this.#change(shard, () => this.#release(shard));
@@ -161,20 +166,22 @@ export class ShardController {
 
   /** Returns the shards that this member does not own and should take over now. */
   #shardsToTakeOver(): ReadonlySet<ShardId> {
-    const { members, shards, memory, catalog, clock } = this.#options;
-    const wrong = members.withWrongClocks;
-    const staying = members.present.filter(({ isLeaving, name }) => !isLeaving && !wrong.has(name));
-    const candidates = this.#candidates(staying);
+    const { members, memory, catalog, clock } = this.#options;
+    const { staying, self } = members;
+    const ingesting = membersFor('ingest', staying);
+    const candidates = this.#candidates(ingesting);
     const names = candidates.join(' ');
     if (names !== this.#present.names) this.#present = { names, sinceMs: clock.elapsedMs() };
     const isSettled = clock.elapsedMs() - this.#present.sinceMs > SHARD_MOVE_AFTER_MS;
-    const { owners } = catalog.state;
+    const { shards, owners } = catalog.state;
     const loadOf = (shard: ShardId) => loadAmong(staying, shard);
-    const placement = { shards, members: candidates, owners, loadOf, fits: this.#fits(staying) };
+    const placement = { shards, members: candidates, owners, loadOf, fits: this.#fits(ingesting) };
     const requested = new Set<ShardId>();
     for (const [shard, should] of placeOwners(placement)) {
-      if (should !== members.self.name || memory.isOwned(shard)) continue;
-      if (isSettled || this.#isOrphan(shard, staying)) requested.add(shard);
+      if (should !== self.name || memory.isOwned(shard)) continue;
+      // A healthy owner keeps the shard until its rows are here, or writes would wait for them.
+      const canMove = isSettled && self.holds.has(shard);
+      if (canMove || this.#isOrphan(shard, staying)) requested.add(shard);
     }
     return requested;
   }
@@ -208,7 +215,7 @@ export class ShardController {
    * because it is assigned its zone's replica.
    */
   #fits(staying: readonly Member[]): readonly Fits[] {
-    const { shards } = this.#options;
+    const { shards } = this.#options.catalog.state;
     const byName = new Map(staying.map((member) => [member.name, member]));
     const homes = new Map(
       [...new Set(staying.map(({ zone }) => zone))].map((zone) => {
@@ -255,8 +262,9 @@ export class ShardController {
   }
 
   async #takeOver(shard: ShardId): Promise<void> {
-    const { logs, logName, members, catalog, memory, clock, logger } = this.#options;
+    const { logs, logName, members, catalog, memory, clock, logger, isAnnounced } = this.#options;
     await catalog.catchUp();
+    if (!(await isAnnounced(shard))) return;
     const startMs = clock.elapsedMs();
     const writer = members.self.name;
     // An owner that recovers in time keeps the shard. After a while the metadata may be stale, so

@@ -73,7 +73,7 @@ it('reads all rows again when some of them were not those of the log', async () 
   });
   const logger = { info: vi.fn(), warn: vi.fn() };
   const deps = { logs, memory, members, clock, timers, logger };
-  const copies = new ShardReplicas({ shards: 1, logName: () => 'shard-0', ...deps });
+  const copies = new ShardReplicas({ shards: () => 1, logName: () => 'shard-0', ...deps });
   cleanups.push(() => members.stop());
   cleanups.push(() => copies.stop());
   copies.start();

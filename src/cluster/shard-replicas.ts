@@ -1,6 +1,7 @@
 /**
  * Maintains this member's shard replicas. Each zone has one replica of every shard, and divides the
- * replicas among its members.
+ * replicas among its members. With roles, a zone's ingest members share one replica, for failover,
+ * and its query members share another.
  *
  *     assigned here ──► WAL replayed from its oldest entry ──► held, once it has caught up with
  *                                                              the WAL's end as of the start
@@ -25,11 +26,14 @@ import {
   LogDiverged,
   type LogFollower,
 } from '../substrate/wal/api.ts';
+import { allShards } from '../tiles/api.ts';
 import type { Member, Members } from './members.ts';
 import { placeShards } from './placement.ts';
+import { isMeantFor, WORKLOADS } from './roles.ts';
 
 export interface ShardReplicasOptions {
-  readonly shards: number;
+  /** Returns the current number of shards. */
+  readonly shards: () => number;
   readonly logs: FollowedLogs;
   readonly logName: (shard: ShardId) => string;
   readonly memory: MemoryStore;
@@ -53,6 +57,7 @@ export class ShardReplicas {
   readonly #replicas = new Map<ShardId, Replica>();
   #stopWatching = (): void => {};
   #startMs = 0;
+  #hasAssignment = false;
   /** The members that share this zone's replicas, and when that set last changed. */
   #zone = { names: '', sinceMs: 0 };
 
@@ -94,7 +99,7 @@ export class ShardReplicas {
    * the other members' heartbeats.
    */
   get isComplete(): boolean {
-    return this.#replicas.size > 0 && this.missing === 0;
+    return this.#hasAssignment && this.missing === 0;
   }
 
   /** The number of assigned shards whose replicas have not caught up yet. */
@@ -112,17 +117,22 @@ export class ShardReplicas {
     if (clock.elapsedMs() - this.#startMs < MEMBER_SILENCE_MS) return;
     const { self } = members;
     const zone = members.present.filter((one) => one.zone === self.zone && !one.isLeaving);
-    const names = zone.map(({ name }) => name);
-    if (`${names}` !== this.#zone.names) {
-      this.#zone = { names: `${names}`, sinceMs: clock.elapsedMs() };
+    const groups = WORKLOADS.map((workload) =>
+      zone.filter((member) => isMeantFor(workload, member)),
+    ).filter((group) => group.some(({ name }) => name === self.name));
+    const names = groups.map((group) => group.map(({ name }) => name));
+    if (names.join(' ') !== this.#zone.names) {
+      this.#zone = { names: names.join(' '), sinceMs: clock.elapsedMs() };
     }
     const isSettled = clock.elapsedMs() - this.#zone.sinceMs > SHARD_MOVE_AFTER_MS;
     // A member that is leaving keeps its rows, because others may still read them.
     if (self.isLeaving || (!isSettled && this.#replicas.size > 0)) return;
-    for (const [shard, member] of placeShards(shards, names)) {
-      if (member === self.name) this.#begin(shard);
-      else this.#drop(shard, zone);
+    const placements = names.map((group) => placeShards(shards(), group));
+    for (const shard of allShards({ shards: shards() })) {
+      if (placements.some((placed) => placed.get(shard) === self.name)) this.#begin(shard);
+      else this.#drop(shard, groups);
     }
+    this.#hasAssignment = true;
   }
 
   #begin(shard: ShardId): void {
@@ -139,11 +149,13 @@ export class ShardReplicas {
     void this.#awaitCatchUp(shard, replica);
   }
 
-  /** Drops the shard's rows if another member of the zone holds them. */
-  #drop(shard: ShardId, zone: readonly Member[]): void {
+  /** Drops the shard's rows if another member holds them, in each group that shares a replica. */
+  #drop(shard: ShardId, groups: readonly (readonly Member[])[]): void {
     const { memory, members, logger } = this.#options;
     if (memory.isOwned(shard) || memory.applied(shard) === 0) return;
-    if (!zone.some(({ name, holds }) => name !== members.self.name && holds.has(shard))) return;
+    const isOtherHolder = ({ name, holds }: Member) =>
+      name !== members.self.name && holds.has(shard);
+    if (!groups.every((group) => group.some(isOtherHolder))) return;
     void this.#end(shard).then(() => {
       if (!this.#replicas.has(shard) && memory.forget(shard)) {
         logger.info({ shard }, 'another member of the zone holds the shard now');

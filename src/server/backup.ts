@@ -143,7 +143,7 @@ export class ServerBackup {
       progress,
       progressStore: localProgress(common.disk, backupDirOf(this.#deps.config.dataDir)),
       files: new FileCopies({ ...common, directory: bucketDir, onCopied }),
-      logs: [METADATA_LOG, SHARD_LOG],
+      logs: () => [METADATA_LOG, SHARD_LOG],
       firstOf: (log) => logs.firstOf(log),
       readLog: (log, from) => logs.read(log, from as LogIndex),
     });

@@ -98,7 +98,7 @@ export class ClusterBackup {
     const watermark = this.#watermark;
     const readers = new LogReaders(cluster.logs);
     const source = {
-      logs: [METADATA_LOG, ...this.#shardLogs],
+      logs: () => [METADATA_LOG, ...this.#shardLogs],
       ends: () => this.#consistentEnds(rowEnds),
       firstOf: async (log: string) =>
         log === METADATA_LOG ? metadata.position : (await boundsOf(cluster.logs, log)).first,

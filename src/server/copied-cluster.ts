@@ -5,7 +5,6 @@
  */
 import { captureMetadata, type SourceState } from '../backup/api.ts';
 import { assertDefined } from '../base/assert.ts';
-import type { ShardId } from '../base/brand.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { catalogModel } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
@@ -19,6 +18,7 @@ import {
   type LogFollower,
   LogTrimmed,
 } from '../substrate/wal/api.ts';
+import { allShards } from '../tiles/api.ts';
 import { METADATA_LOG, shardLogName } from './data-directory.ts';
 import { storageOfCluster } from './restored-cluster.ts';
 
@@ -61,7 +61,7 @@ export async function openCopiedCluster(options: {
       const shape = { log: metadata, objects, model: catalogModel, prefix: METADATA_LOG };
       const { state, position } = await readMetadata(shape);
       const atMs = systemClock.nowMs();
-      const shards = Array.from({ length: state.shards }, (_, shard) => shard as ShardId);
+      const shards = allShards(state);
       const ranges = await Promise.all(shards.map((shard) => rangeOf(shardLogName(shard))));
       // A record may say that rows have moved into an object.
       await metadata.catchUp();

@@ -130,6 +130,9 @@ export interface ClusterUsage {
   readonly clockAheadMs: number;
   /** Live members by zone; 0 for a zone whose members have stopped sending heartbeats. */
   readonly members: ReadonlyMap<string, number>;
+  /** Live members that are meant for ingestion and for queries. */
+  readonly membersByRole: ReadonlyMap<string, number>;
+  readonly isRoleSuspended: boolean;
   /** Whether each NATS server has all metadata. */
   readonly natsServers: ReadonlyMap<string, boolean>;
   /** The status that the NATS servers report. */
@@ -147,6 +150,11 @@ export function clusterMetrics(registry: Registry, usage: () => ClusterUsage): v
       'clock_ahead_seconds',
       "How far this machine's clock is ahead of most members; negative if behind.",
       () => usage().clockAheadMs / 1000,
+    ],
+    [
+      'role_suspended',
+      '1 while this member ignores its role, because a member of a release without roles is live.',
+      () => Number(usage().isRoleSuspended),
     ],
     ['shards_owned', 'Shards that this member owns.', () => usage().shardsOwned],
     [
@@ -194,6 +202,12 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
         'zone',
         'Live members by zone, as seen by this member and including it.',
         () => usage().members,
+      ],
+      [
+        'role_members',
+        'role',
+        'Live members for ingest and for query, as seen by this member. The role all counts for both.',
+        () => usage().membersByRole,
       ],
       [
         'nats_server_ready',

@@ -10,18 +10,23 @@ import { MUTATIONS_FORMAT, SNAPSHOT_10_FORMAT } from '../catalog/api.ts';
 import {
   CatalogBarrier,
   ClusterReaders,
+  isMeantFor,
   type KnownMember,
   Members,
+  membersFor,
   memberTag,
   Peers,
   type PeersOptions,
   ReadBarrier,
   type ReadFragments,
+  raiseShardCount,
   ShardController,
   ShardLoads,
   ShardReplicas,
+  WORKLOADS,
 } from '../cluster/api.ts';
 import type { Clock } from '../host/clock.ts';
+import type { MemberRole } from '../host/config/config.ts';
 import type { HttpPost } from '../host/http-post.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
@@ -38,6 +43,7 @@ import {
 import type { MemberReport } from '../query/execute/api.ts';
 import type { RemoteReaders } from '../scan/api.ts';
 import type { Logs } from '../substrate/wal/api.ts';
+import { allShards, FIRST_SHARD } from '../tiles/api.ts';
 import { SHARD_LOG, shardLogName } from './data-directory.ts';
 import { type ClusterUsage, clusterMetrics } from './metrics.ts';
 import type { ClusterSubstrate } from './storage.ts';
@@ -59,6 +65,10 @@ export interface Rows {
    * metadata, so none may be written otherwise.
    */
   allReadVersion10(): boolean;
+  /** Adds shards up to this total; undefined for a single server. */
+  readonly raiseShardCount: ((total: number) => Promise<void>) | undefined;
+  /** Whether this process is the one that runs scheduled queries. */
+  runsSchedules(): boolean;
   /** Describes the processes that store rows. */
   members(): readonly MemberReport[];
   /**
@@ -94,9 +104,6 @@ interface RowsOptions {
   readonly logger: Logger;
 }
 
-/** The only shard of a single server. */
-const FIRST_SHARD = 0 as ShardId;
-
 /** Whether this process runs the cluster-wide singleton tasks, as the owner of the first shard. */
 export function isFirst(memory: MemoryStore): boolean {
   return memory.isOwned(FIRST_SHARD);
@@ -120,6 +127,8 @@ export async function ownRows(
     others: undefined,
     olderMembers: () => [],
     allReadVersion10: () => true,
+    raiseShardCount: undefined,
+    runsSchedules: () => isFirst(memory),
     members: () => [report],
     clockAheadMs: undefined,
     written: undefined,
@@ -141,6 +150,7 @@ const NO_ROWS: RecoverySummary = { entries: 0, rows: 0, bytes: 0, skippedEntries
 
 export interface SharedRowsOptions extends RowsOptions {
   readonly self: { readonly name: string; readonly zone: string; readonly url: string };
+  readonly role: MemberRole;
   /** The number of shards that a new cluster gets. An existing one keeps its own. */
   readonly shards: number;
   readonly clock: Clock;
@@ -160,17 +170,17 @@ export async function shareRows(
   const { clock, timers } = options;
   // Listing the logs takes as long as their slowest server, and members can start without it.
   logs.list().catch((err: unknown) => logger.error({ err }, 'listing the WAL streams failed'));
-  const shards = await catalog.fixShards(options.shards);
+  await catalog.fixShards(options.shards);
   const memory = createMemoryStore({
     memoryLimitBytes,
     registry,
     catchUp: () => catalog.catchUp(),
     onLost: (shard) => sharing.scheduler.lost(shard),
   });
-  const sharing = shareShards(substrate, { ...options, shards, memory });
+  const sharing = shareShards(substrate, { ...options, memory });
   const { members, copies, scheduler, barrier, catalogBarrier, isHeld } = sharing;
   clusterMetrics(registry, () =>
-    usageOf({ shards, memory, members, copies, natsServers, natsState }),
+    usageOf({ shards: catalog.state.shards, memory, members, copies, natsServers, natsState }),
   );
   const pass = () => barrier.pass();
   const deps = { bus, clock, timers, members, post };
@@ -186,6 +196,9 @@ export async function shareRows(
     olderMembers: (format = MUTATIONS_FORMAT) => members.olderThan(format),
     allReadVersion10: () =>
       members.hasHeardAll && members.olderThan(SNAPSHOT_10_FORMAT).length === 0,
+    raiseShardCount: (total) =>
+      raiseShardCount(total, { catalog, members, logs, logName: shardLogName, untilOwned: pass }),
+    runsSchedules: () => runsSchedules(members, memory),
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
     written: { changeToken: () => changeTokenOf(members, clock), ends: pass },
@@ -201,6 +214,7 @@ export async function shareRows(
         onProgress?.({ ...NO_ROWS, rows: memory.usage().rows });
         await timers.sleep(SHARD_WATCH_MS);
       }
+      members.started();
       return { ...NO_ROWS, rows: memory.usage().rows };
     },
     leave: () => scheduler.handOver(clock.elapsedMs() + LEAVE_MS_MAX),
@@ -220,30 +234,40 @@ function shareShards(
   { bus, logs, metadataZone }: ClusterSubstrate,
   options: SharedRowsOptions & { readonly memory: MemoryStore },
 ) {
-  const { shards, memory, catalog, self, logger, clock, timers } = options;
+  const { memory, catalog, self, role, logger, clock, timers } = options;
   let copies: ShardReplicas | undefined;
   const isHeld = (shard: ShardId): boolean => copies?.isHeld(shard) === true;
-  const all = Array.from({ length: shards }, (_, shard) => shard as ShardId);
+  const all = () => allShards(catalog.state);
   const loads = new ShardLoads(memory, clock);
   const owned = () =>
-    new Map(all.filter((shard) => memory.isOwned(shard)).map((shard) => [shard, loads.of(shard)]));
+    new Map(
+      all()
+        .filter((shard) => memory.isOwned(shard))
+        .map((shard) => [shard, loads.of(shard)]),
+    );
   const members = new Members({
     bus,
     clock,
     timers,
     owned,
-    held: () => all.filter(isHeld),
+    held: () => all().filter(isHeld),
     applied: (shard) => memory.applied(shard),
-    self: { ...self, version: VERSION },
+    self: { ...self, role, version: VERSION },
   });
   const deps = { logs, logName: shardLogName, memory, members, clock, timers, logger };
-  const ownCopies = new ShardReplicas({ shards, ...deps });
+  const ownCopies = new ShardReplicas({ shards: () => catalog.state.shards, ...deps });
   copies = ownCopies;
   const onDiverged = (shard: ShardId): void => ownCopies.reread(shard);
-  const scheduler = new ShardController({ shards, catalog, metadataZone, onDiverged, ...deps });
+  const isAnnounced = (shard: ShardId): Promise<boolean> => barrier.isAnnounced(shard);
+  const scheduler = new ShardController({
+    catalog,
+    metadataZone,
+    onDiverged,
+    isAnnounced,
+    ...deps,
+  });
   const catalogBarrier = new CatalogBarrier({ bus, members, catalog, clock, timers });
   const barrier = new ReadBarrier({
-    shards,
     self: self.name,
     bus,
     memory,
@@ -255,6 +279,16 @@ function shareShards(
     untilCurrent: () => catalogBarrier.untilCurrent(),
   });
   return { members, copies: ownCopies, scheduler, barrier, catalogBarrier, isHeld };
+}
+
+/**
+ * With roles, the query member whose name sorts first runs scheduled queries. Two members may
+ * briefly disagree about that, as in any failover, and the scheduler records each run only once.
+ */
+function runsSchedules(members: Members, memory: MemoryStore): boolean {
+  if (members.present.every(({ role }) => role === 'all')) return isFirst(memory);
+  const serving = members.staying.filter(({ isStarting }) => !isStarting);
+  return membersFor('query', serving)[0]?.name === members.self.name;
 }
 
 function changeTokenOf({ present }: Members, clock: Clock): string {
@@ -283,14 +317,20 @@ function usageOf({
   for (const { member, isPresent } of members.all) {
     byZone.set(member.zone, (byZone.get(member.zone) ?? 0) + (isPresent ? 1 : 0));
   }
-  const owned = new Set(members.present.flatMap(({ owns }) => [...owns.keys()]));
+  const { present, self } = members;
+  const owned = new Set(present.flatMap(({ owns }) => [...owns.keys()]));
+  const byRole = WORKLOADS.map(
+    (role) => [role, present.filter((member) => isMeantFor(role, member)).length] as const,
+  );
   return {
     clockAheadMs: members.clockAheadMs,
     members: byZone,
+    membersByRole: new Map(byRole),
+    isRoleSuspended: members.find(self.name)?.role !== self.role,
     natsServers: natsServers(),
     natsState: natsState(),
-    shardsOwned: members.self.owns.size,
-    shardsWithoutOwner: shards - owned.size,
+    shardsOwned: self.owns.size,
+    shardsWithoutOwner: allShards({ shards }).filter((shard) => !owned.has(shard)).length,
     copiesMissing: copies.missing,
     copiesBehind: entriesBehind(members, memory, copies),
   };

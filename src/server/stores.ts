@@ -107,6 +107,7 @@ function openRows(
     ...options,
     ...cluster,
     self: memberOf(cluster, member.url),
+    role: cluster.role === 'ingest' || cluster.role === 'query' ? cluster.role : 'all',
     // Membership uses the system clock, even if the user-facing clock is manual.
     clock: platform.clock,
     timers: platform.timers,

@@ -83,7 +83,13 @@ export function startWriting(
   limitSeriesCaches();
   const isOurs = (): boolean => isFirst(memory);
   const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
-  const schedules = newSchedules({ ...deps, queries, notifications, reports: sink });
+  const schedules = newSchedules({
+    ...deps,
+    isOurs: rows.runsSchedules,
+    queries,
+    notifications,
+    reports: sink,
+  });
   const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
   const erasures = newErasures(context, stores, scheduler);
   const loads = new BatchLoadScheduler({
@@ -227,12 +233,20 @@ function newSealer(
 
 /** When tiles are cut and sealed. */
 export function tileSettingsOf({ config }: ServerDeps, { catalog }: Stores): TileSettings {
-  return tileSettings({
-    hotRowsMax: config.tileRows,
-    shards: catalog.state.shards,
-    storeBytesMax: config.memoryStoreBytesMax,
-    keepDeletedMs: config.keepDeletedMs,
-  });
+  const current = () =>
+    tileSettings({
+      hotRowsMax: config.tileRows,
+      shards: catalog.state.shards,
+      storeBytesMax: config.memoryStoreBytesMax,
+      keepDeletedMs: config.keepDeletedMs,
+    });
+  return {
+    ...current(),
+    // It depends on the number of shards, which can grow.
+    get splitPartsMax() {
+      return current().splitPartsMax;
+    },
+  };
 }
 
 function newTileScheduler(

@@ -4,7 +4,7 @@
  * pure and immutable.
  */
 export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
-export { allShards, type EarlierShards, type ShardLayout, shardOf } from './shard.ts';
+export { allShards, type EarlierShards, FIRST_SHARD, type ShardLayout, shardOf } from './shard.ts';
 export {
   type Axis,
   type Cut,

@@ -17,6 +17,9 @@ export interface EarlierShards {
   readonly shards: number;
 }
 
+/** The only shard of a single server. In a cluster, its owner runs the singleton tasks. */
+export const FIRST_SHARD = 0 as ShardId;
+
 export function shardOf(tile: TileId, layout: ShardLayout): ShardId {
   for (const { belowTile, shards } of layout.earlierShards) {
     if (tile < belowTile) return (tile % shards) as ShardId;

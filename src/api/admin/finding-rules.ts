@@ -220,6 +220,28 @@ const CLUSTER_RULES: readonly Rule[] = [
         ]),
   },
   {
+    name: 'role-out',
+    runbook: 'role-out',
+    isShared: true,
+    find: (values) =>
+      values
+        .labelled('tessera_cluster_role_members', 'role', (members) => members === 0)
+        .map((role) => [
+          `No ${role} member is running, so the other members do that work too.`,
+          `Start a member with --role ${role}.`,
+        ]),
+  },
+  {
+    name: 'role-suspended',
+    runbook: 'role-out',
+    isShared: true,
+    find(values) {
+      if (values.of('tessera_cluster_role_suspended') === 0) return NOTHING;
+      const text = 'Roles are ignored, because a member of a release without roles is running.';
+      return [[text, 'Upgrade all members; SHOW MEMBERS lists their versions.']];
+    },
+  },
+  {
     name: 'shards-without-owner',
     runbook: 'nats-majority-lost',
     isShared: true,

@@ -8,6 +8,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { InProcessBus } from '../../../test/support/in-process-bus.ts';
 import { MemberChoice, Members } from '../../cluster/api.ts';
 import { systemClock } from '../../host/clock.ts';
+import type { MemberRole } from '../../host/config/config.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { Outgoing } from '../../host/outgoing.ts';
 import { systemTimers } from '../../host/timers.ts';
@@ -23,7 +24,11 @@ afterEach(async () => {
 });
 
 /** Members in the zones a, b, c, and a gateway in a. */
-async function newCluster(...outcomes: readonly Behaviour[]) {
+function newCluster(...outcomes: readonly Behaviour[]) {
+  return withRoles([], outcomes);
+}
+
+async function withRoles(roles: readonly MemberRole[], outcomes: readonly Behaviour[]) {
   const deps = { bus: new InProcessBus(systemTimers), clock: systemClock, timers: systemTimers };
   const choice = new MemberChoice({ ...deps, zone: 'a' });
   cleanups.push(() => choice.stop());
@@ -38,9 +43,10 @@ async function newCluster(...outcomes: readonly Behaviour[]) {
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const self = { name: zone, zone, url };
+    const self = { name: zone, zone, url, role: roles[at] };
     urls.push(url);
     members.set(zone, new Members({ ...deps, self, owned: () => new Map(), held: () => [] }));
+    members.get(zone)?.started();
     cleanups.push(() => {
       members.get(zone)?.stop();
       server.close();
@@ -63,7 +69,7 @@ async function newCluster(...outcomes: readonly Behaviour[]) {
     outgoing.close();
   });
   const others = new Set(urls.slice(0, -1));
-  await expect.poll(() => choice.choose(others)).toBeDefined();
+  await expect.poll(() => choice.choose(others)?.isStarting).toBe(false);
   const url = `http://127.0.0.1:${port}`;
   const call = async (operation: string) => {
     const headers = { 'X-Amz-Target': `Timestream_20181101.${operation}` };
@@ -237,5 +243,26 @@ describe('a gateway that relays a streamed result', () => {
     const { reader, reply } = await begin();
     await Promise.all([once(reply, 'close'), reader.cancel()]);
     expect(reply.writableEnded).toBe(false);
+  });
+});
+
+describe('a gateway to members with roles', () => {
+  const ROLES = ['ingest', 'query'] as const;
+
+  it('prefers the right role to its own zone', async () => {
+    const { call, asked } = await withRoles(ROLES, [answers, answers]);
+    for (const operation of ['WriteRecords', 'Query', 'ListTables']) await call(operation);
+    expect(asked).toEqual(['a', 'b', 'a']);
+  });
+
+  it('does not give ingest members the queries that query members reject', async () => {
+    const overloaded: Behaviour = (_, reply) => void reply.writeHead(503).end('overloaded');
+    const { call, asked } = await withRoles(ROLES, [answers, overloaded]);
+    expect([await call('Query'), asked]).toEqual([{ status: 503, text: 'overloaded' }, ['b']]);
+  });
+
+  it('gives them the queries that no query member responds to', async () => {
+    const { call, asked } = await withRoles(ROLES, [answers, breaks]);
+    expect([await call('Query'), asked]).toEqual([{ status: 200, text: 'done' }, ['b', 'a']]);
   });
 });

@@ -6,6 +6,9 @@
  *        │                 └─ member failed: is it safe to retry? ────────┤
  *        └───────────────────────────────────────────────────────── yes ──┴── no ──► an error
  *
+ * Writes go to ingest members and queries to query members. A request goes to the other kind only
+ * if none of them responds at all, so that an overload of one kind does not spread to the other.
+ *
  * A client that disconnects and retries is routed to the member that is still running its query.
  *
  * Arrow and Parquet results are relayed as they arrive, and are not retried once they have begun.
@@ -35,6 +38,7 @@ import type { RouteHandler } from '../../http/route.ts';
 import { RESULTS_PATH } from '../results/result-request.ts';
 import { relay } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
+import { workloadOf } from './workload.ts';
 
 export interface GatewayOptions {
   readonly members: MemberChoice;
@@ -96,12 +100,14 @@ export class Gateway implements RouteHandler {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
+    const workload = workloadOf(call.request);
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
     let earlier = this.#earlier(call);
     while (!call.signal.aborted) {
-      const member = earlier ?? members.choose(tried);
+      let member = earlier ?? members.choose(tried, workload);
+      if (lastRejection === undefined) member ??= members.choose(tried);
       earlier = undefined;
       if (member === undefined) {
         if (lastRejection !== undefined) return lastRejection;

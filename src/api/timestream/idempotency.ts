@@ -8,10 +8,9 @@
  * only an UPDATE without a token is not retried.
  */
 import type { HttpRequest } from '../../http/messages.ts';
-import { OPERATIONS } from './operations/table.ts';
+import { OPERATIONS, operationOf } from './operations/table.ts';
 
 const NO_BODY = new Uint8Array();
-const TARGET = /^Timestream_\d+\.(\w+)$/;
 /**
  * The InfluxDB and Prometheus paths are idempotent: duplicate rows are harmless, and a database is
  * created only once. The Trino path only plans a statement, and /v1/query is read-only.
@@ -29,10 +28,10 @@ export function isIdempotent(
   if (method !== 'POST') return method === 'GET' || method === 'HEAD';
   const target = headers['x-amz-target'];
   if (target === undefined) return OTHER_PATHS.test(url);
-  const name = TARGET.exec(String(target))?.[1] ?? '';
-  if (name === 'Query') {
+  const operation = operationOf(String(target));
+  if (operation === OPERATIONS['Query']) {
     const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
     if (UPDATE.test(text) && !CLIENT_TOKEN.test(text)) return false;
   }
-  return OPERATIONS[name]?.isIdempotent === true;
+  return operation?.isIdempotent === true;
 }

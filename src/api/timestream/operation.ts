@@ -34,6 +34,8 @@ export interface OperationDeps {
   readonly peers: Peers | undefined;
   /** Propagates changes to the other members; undefined for a single server. */
   readonly catalogBarrier: CatalogBarrier | undefined;
+  /** Adds shards up to this total; absent for a single server. */
+  readonly raiseShardCount?: ((total: number) => Promise<void>) | undefined;
 }
 
 export type Needs<Name extends keyof OperationDeps> = Pick<OperationDeps, Name>;

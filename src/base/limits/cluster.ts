@@ -2,6 +2,11 @@
 
 // --- members of a cluster ---
 
+/**
+ * Shards of a cluster. Each has two NATS streams, and every query waits for the owners of all of
+ * them. @public
+ */
+export const SHARDS_MAX = 64;
 /** Interval between the heartbeats of a member. */
 export const MEMBER_HEARTBEAT_MS = 100;
 /**

@@ -7,13 +7,14 @@
  *   <data>/a/  b/  c/            data, logs and PID files of the zone's NATS server and member;
  *                                two zones also have a worker, and two a gateway
  *
+ * With `--roles`, each zone has an ingest member and a query member, and there are no workers.
+ *
  * A process that exits or is killed is restarted after a delay, so that the failover can be
  * observed.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { assertDefined } from '../../base/assert.ts';
-import type { ClusterConfig } from '../../host/config/config.ts';
 import { type AccessKey, credentialsFileOf, openCredentials } from '../../host/credentials.ts';
 import { createLogger, type Logger } from '../../host/logger.ts';
 import { VERSION } from '../../host/version.ts';
@@ -39,6 +40,8 @@ import { openObjectStore } from './object-store.ts';
 
 const ZONES = ['a', 'b', 'c'] as const;
 type Zone = (typeof ZONES)[number];
+/** A process's value of `--role`, after which its files are named. */
+type Role = 'member' | 'ingest' | 'query' | 'worker' | 'gateway';
 const WORKER_ZONES: readonly Zone[] = ['b', 'c'];
 const GATEWAY_ZONES: readonly Zone[] = ['a', 'b'];
 /** Gateways have the first ports, and members the ones after them. */
@@ -67,19 +70,24 @@ export async function clusterDev(flags: ClusterDevFlags): Promise<void> {
   }
   const format = process.stderr.isTTY ? 'pretty' : 'json';
   const logger = createLogger({ level: 'info', format });
-  await runUntilSignal(() => startZones(resolve(flags.data), port, logger), logger);
+  const [directory, hasRoles] = [resolve(flags.data), flags.roles === true];
+  await runUntilSignal(() => startZones({ directory, port, hasRoles, logger }), logger);
 }
 
 /** The settings shared by all processes. */
 interface Plan {
   readonly directory: string;
+  readonly hasRoles: boolean;
   readonly nats: ReadonlyMap<Zone, NatsPorts>;
   readonly gateways: ReadonlyMap<Zone, number>;
   readonly members: ReadonlyMap<Zone, number>;
   readonly logger: Logger;
 }
 
-async function startZones(directory: string, port: number, logger: Logger): Promise<Started> {
+async function startZones(
+  options: Pick<Plan, 'directory' | 'hasRoles' | 'logger'> & { readonly port: number },
+): Promise<Started> {
+  const { directory, port, hasRoles, logger } = options;
   const startedMs = performance.now();
   const program = findNatsServer();
   if (program === undefined) {
@@ -91,7 +99,7 @@ async function startZones(directory: string, port: number, logger: Logger): Prom
   try {
     const held = await holdDirectory(directory, logger);
     const { keys } = openCredentials(directory);
-    const plan = { directory, logger, ...(await choosePorts(port)) };
+    const plan = { directory, hasRoles, logger, ...(await choosePorts(port)) };
     const store = await openObjectStore({
       directory: join(directory, 'store'),
       region: REGION,
@@ -100,12 +108,15 @@ async function startZones(directory: string, port: number, logger: Logger): Prom
     });
     const servers = await Promise.all(ZONES.map((zone) => startNats(plan, zone, program)));
     const { endpoint } = store;
+    const startIn = (zones: readonly Zone[], role: Role) =>
+      zones.map((zone) => startRole(plan, zone, role, endpoint));
     const [gateways, members] = await Promise.all([
-      Promise.all(GATEWAY_ZONES.map((zone) => startRole(plan, zone, 'gateway', endpoint))),
-      Promise.all([
-        ...ZONES.map((zone) => startRole(plan, zone, 'member', endpoint)),
-        ...WORKER_ZONES.map((zone) => startRole(plan, zone, 'worker', endpoint)),
-      ]),
+      Promise.all(startIn(GATEWAY_ZONES, 'gateway')),
+      Promise.all(
+        hasRoles
+          ? [...startIn(ZONES, 'ingest'), ...startIn(ZONES, 'query')]
+          : [...startIn(ZONES, 'member'), ...startIn(WORKER_ZONES, 'worker')],
+      ),
     ]);
     const readyMs = performance.now() - startedMs;
     return {
@@ -159,12 +170,15 @@ async function startNats(plan: Plan, zone: Zone, program: string): Promise<Super
 async function startRole(
   plan: Plan,
   zone: Zone,
-  role: ClusterConfig['role'],
+  role: Role,
   store: string,
 ): Promise<SupervisedProcess> {
-  const ports = { gateway: plan.gateways, member: plan.members, worker: undefined }[role];
+  const { gateways: gateway, members: member } = plan;
+  const ports = { gateway, member, ingest: member, query: undefined, worker: undefined }[role];
   const kind = serverProcess({
     ...MEMORY,
+    // Twice as many members hold rows.
+    ...(plan.hasRoles && { 'memory-store-limit': '8%' }),
     role,
     host: HOST,
     port: String(ports?.get(zone) ?? 0),
@@ -216,7 +230,7 @@ function clusterBanner(
   return [
     `tessera ${VERSION}   3 zones ready in ${(readyMs / 1000).toFixed(1)} s`,
     `  API        ${listed(plan.gateways)}; gateways, which route to healthy members`,
-    `  Members    ${listed(plan.members)}`,
+    `  Members    ${listed(plan.members)}${plan.hasRoles ? '; ingest members, each beside a query member' : ''}`,
     `  Console    ${url}/console`,
     `  Buckets    ${endpoint}   an S3 store, for files that are exchanged with the cluster`,
     `  Data       ${plan.directory}   with the logs of all processes`,
@@ -227,8 +241,9 @@ function clusterBanner(
     NEXT_STEPS,
     `  Inject a failure; killed processes restart after ${RESTART_PAUSE_MS / 1000} s:`,
     `    kill a zone          kill -9 ${pids('c')}`,
-    `    kill its member      kill -9 ${pids('c', 'member')}`,
-    `    kill its worker      kill -9 ${pids('c', 'worker')}`,
+    ...(plan.hasRoles ? ['ingest', 'query'] : ['member', 'worker']).map(
+      (role) => `    ${`kill its ${role}`.padEnd(20)} kill -9 ${pids('c', role)}`,
+    ),
     `    freeze a zone        kill -STOP ${pids('b')}   until: kill -CONT …`,
   ];
 }

@@ -78,7 +78,7 @@ export interface ClusterConfig {
   readonly nats: NatsConfig;
   /** Letters and digits that distinguish cells which share NATS servers or the bucket. */
   readonly space: string;
-  readonly role: 'member' | 'worker' | 'gateway';
+  readonly role: MemberRole | 'worker' | 'gateway';
   /** Empty for a gateway that is in no zone. */
   readonly zone: string;
   /** Without it, the member is named after its address. */
@@ -89,6 +89,9 @@ export interface ClusterConfig {
   /** Empty for a gateway, which needs no bucket. */
   readonly bucket: string;
 }
+
+/** The work that a member does; see cluster/roles.ts. */
+export type MemberRole = 'all' | 'ingest' | 'query';
 
 /** An S3-compatible store. */
 export interface StoreConfig {
@@ -303,9 +306,10 @@ function bucketGrants(text: string): readonly BucketGrant[] {
 
 function clusterConfig(value: (name: OptionName) => string): ClusterConfig | undefined {
   const nats = natsConfig(value);
-  const role = choice('role', value('role')) as ClusterConfig['role'];
+  const chosen = choice('role', value('role'));
+  const role = (chosen === 'member' ? 'all' : chosen) as ClusterConfig['role'];
   if (nats === undefined) {
-    if (role !== 'member') {
+    if (role !== 'all') {
       throw new ConfigError(`role is '${role}'; it is for a cluster, which needs nats`);
     }
     if (value('bucket') === '') return undefined;

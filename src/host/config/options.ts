@@ -4,6 +4,7 @@
  *
  * Precedence: flag, then environment, then default.
  */
+import { SHARDS_MAX } from '../../base/limits/cluster.ts';
 import { BACKUP_OPTIONS } from './backup-options.ts';
 
 interface OptionBase {
@@ -364,11 +365,12 @@ export const OPTIONS = [
   {
     name: 'role',
     type: 'choice',
-    choices: ['member', 'worker', 'gateway'],
-    default: 'member',
+    choices: ['all', 'ingest', 'query', 'worker', 'gateway', 'member'],
+    default: 'all',
     description:
-      'in a cluster: a member stores rows and serves clients; a worker only reads older rows for ' +
-      'queries of members; a gateway forwards requests of clients to healthy members',
+      'in a cluster: all (or member) takes writes and runs queries; ingest and query each do one ' +
+      'of the two; a worker only reads older rows for queries of members; a gateway forwards ' +
+      'requests of clients to healthy members',
   },
   {
     name: 'zone',
@@ -392,10 +394,11 @@ export const OPTIONS = [
     name: 'shards',
     type: 'integer',
     min: 1,
-    max: 64,
+    max: SHARDS_MAX,
     default: 6,
     description:
-      'number of shards that a new cluster divides its hot rows into; it cannot be changed later',
+      'number of shards that a new cluster divides its hot rows into; tessera cluster add-shards ' +
+      'raises it later',
   },
   {
     name: 'bucket',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { newCatalog } from '../../../../test/support/new-catalog.ts';
 import { accountOwner } from '../../../access/api.ts';
+import { ServiceError } from '../../../base/errors.ts';
 import { singleCell } from '../../../cells/api.ts';
 import type { OperationDeps, RequestContext } from '../operation.ts';
 import { describeEndpoints } from './describe-endpoints.ts';
@@ -523,5 +524,25 @@ describe('DescribeEndpoints', () => {
       Endpoints: [{ Address: 'localhost', CachePeriodInMinutes: 1440 }],
     });
     expect((await endpoints('Boto3/1.43')).Endpoints[0].Address).toBe('http://localhost:8453');
+  });
+});
+
+describe('UpdateShardCount', () => {
+  test('is rejected by a single server', async () => {
+    const { call } = await newPlane();
+    await expect(call('UpdateShardCount', { ShardCount: 2 })).rejects.toThrow('only to a cluster');
+  });
+
+  test("is denied to all but the administrators of the server's own account", async () => {
+    const { catalog } = await newPlane();
+    const update = OPERATIONS['UpdateShardCount']!.make({ catalog } as OperationDeps);
+    const body = Buffer.from('{"ShardCount":2}');
+    const tenant = { accountId: '111111111111', caller: accountOwner('111111111111') };
+    const require = (): never => {
+      throw new ServiceError('AccessDeniedException', 'no policy allows it');
+    };
+    for (const by of [tenant, { caller: { ...context.caller, require } }]) {
+      await expect(update(body, { ...context, ...by })).rejects.toThrow('Only an administrator');
+    }
   });
 });

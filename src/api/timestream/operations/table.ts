@@ -5,6 +5,7 @@
 import { ServiceError } from '../../../base/errors.ts';
 import { WRITE_RESPONSE_MS_MAX } from '../../../base/limits/write.ts';
 import type { CellDirectory } from '../../../cells/api.ts';
+import type { Workload } from '../../../cluster/api.ts';
 import { fanOut } from '../fan-out.ts';
 import { forwardToQueryOwner } from '../forward-to-query-owner.ts';
 import { knownToMembers, withLatestCatalog } from '../latest-catalog.ts';
@@ -52,6 +53,7 @@ import { updateAccountSettings } from './update-account-settings.ts';
 import { updateDatabase } from './update-database.ts';
 import { updateSavedView } from './update-saved-view.ts';
 import { updateScheduledQuery } from './update-scheduled-query.ts';
+import { updateShardCount } from './update-shard-count.ts';
 import { updateTable } from './update-table.ts';
 import { writeRecords } from './write-records.ts';
 
@@ -62,6 +64,8 @@ interface OperationEntry {
    * unknown. A second execution must change nothing and return the same response.
    */
   readonly isIdempotent: boolean;
+  /** Gateways send it to members with this role; by default to any member. */
+  readonly workload?: Workload;
   /** Any cell serves it, not only the cell of the caller's account. */
   readonly inAnyCell?: true;
   /** Calls that refer to a query are served by the member that runs it. */
@@ -94,8 +98,13 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   // A second restore would stay hidden, and be removed later.
   CreateTableRestore: { make: createTableRestore, isIdempotent: false },
   UpdateTableRestore: { make: updateTableRestore, isIdempotent: true },
-  UploadRestoredChunk: { make: uploadRestoredChunk, isIdempotent: true },
-  CompleteTableRestore: { make: completeTableRestore, isIdempotent: true, knownToMembers: true },
+  UploadRestoredChunk: { make: uploadRestoredChunk, isIdempotent: true, workload: 'ingest' },
+  CompleteTableRestore: {
+    make: completeTableRestore,
+    isIdempotent: true,
+    workload: 'ingest',
+    knownToMembers: true,
+  },
   DeleteTableRestore: { make: deleteTableRestore, isIdempotent: false },
   // Policies may depend on tags.
   TagResource: { make: tagResource, isIdempotent: true, knownToMembers: true },
@@ -103,6 +112,7 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   ListTagsForResource: { make: listTagsForResource, isIdempotent: true },
   DescribeAccountSettings: { make: describeAccountSettings, isIdempotent: true },
   UpdateAccountSettings: { make: updateAccountSettings, isIdempotent: true },
+  UpdateShardCount: { make: updateShardCount, isIdempotent: true, inAnyCell: true },
   ListSavedViews: { make: listSavedViews, isIdempotent: true },
   UpdateSavedView: { make: updateSavedView, isIdempotent: true },
   DeleteSavedView: { make: deleteSavedView, isIdempotent: true },
@@ -110,24 +120,42 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   WriteRecords: {
     make: writeRecords,
     isIdempotent: true,
+    workload: 'ingest',
     queue: 'writes',
     responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
-  LoadColumns: { make: loadColumns, isIdempotent: true, responseMsMax: WRITE_RESPONSE_MS_MAX },
+  LoadColumns: {
+    make: loadColumns,
+    isIdempotent: true,
+    workload: 'ingest',
+    responseMsMax: WRITE_RESPONSE_MS_MAX,
+  },
   LoadRows: {
     make: loadRows,
     isIdempotent: true,
+    workload: 'ingest',
     responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
   ListRejections: { make: listRejections, isIdempotent: true, asksAllMembers: true },
   // A result page is kept until the next one is requested.
-  Query: { make: query, isIdempotent: true, forwardToQueryOwner: true, asksAllMembers: true },
+  Query: {
+    make: query,
+    isIdempotent: true,
+    workload: 'query',
+    forwardToQueryOwner: true,
+    asksAllMembers: true,
+  },
   // The response differs if the query was already cancelled.
-  CancelQuery: { make: cancelQuery, isIdempotent: true, forwardToQueryOwner: true },
-  PrepareQuery: { make: prepareQuery, isIdempotent: true },
+  CancelQuery: {
+    make: cancelQuery,
+    isIdempotent: true,
+    workload: 'query',
+    forwardToQueryOwner: true,
+  },
+  PrepareQuery: { make: prepareQuery, isIdempotent: true, workload: 'query' },
   CreateScheduledQuery: { make: createScheduledQuery, isIdempotent: false },
   DescribeScheduledQuery: { make: describeScheduledQuery, isIdempotent: true },
-  ExecuteScheduledQuery: { make: executeScheduledQuery, isIdempotent: false },
+  ExecuteScheduledQuery: { make: executeScheduledQuery, isIdempotent: false, workload: 'query' },
   UpdateScheduledQuery: { make: updateScheduledQuery, isIdempotent: true },
   DeleteScheduledQuery: { make: deleteScheduledQuery, isIdempotent: false },
   ListScheduledQueries: { make: listScheduledQueries, isIdempotent: true },
@@ -138,6 +166,13 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   // A retry would fail because the task is no longer waiting.
   ResumeBatchLoadTask: { make: resumeBatchLoadTask, isIdempotent: false },
 };
+
+const TARGET = /^Timestream_\d+\.(\w+)$/;
+
+/** Returns the operation that an X-Amz-Target header names. */
+export function operationOf(target: string): OperationEntry | undefined {
+  return OPERATIONS[TARGET.exec(target)?.[1] ?? ''];
+}
 
 /** Builds all operations from one server's dependencies. */
 export function makeOperations(deps: OperationDeps): readonly Operation[] {
