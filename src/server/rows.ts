@@ -348,13 +348,14 @@ function entriesBehind(members: Members, memory: MemoryStore, copies: ShardRepli
 
 /** Describes a member for SHOW MEMBERS. */
 function reportOf({ member, isPresent, silentMs }: KnownMember): MemberReport {
-  const { name, zone, url, isLeaving, owns, version } = member;
+  const { name, zone, url, isLeaving, owns, version, role = 'all' } = member;
   return {
     name,
     zone,
     url,
     silentMs,
     version,
+    role,
     state: isPresent ? (isLeaving ? 'leaving' : 'running') : isLeaving ? 'left' : 'silent',
     // Others take over the shards of one that is gone.
     shards: isPresent ? owns.size : 0,
@@ -363,7 +364,16 @@ function reportOf({ member, isPresent, silentMs }: KnownMember): MemberReport {
 
 function reportOfOnly(url: string): MemberReport {
   const { host: name } = new URL(url);
-  return { name, zone: '', url, state: 'running', shards: 1, silentMs: 0, version: VERSION };
+  return {
+    name,
+    zone: '',
+    url,
+    state: 'running',
+    shards: 1,
+    silentMs: 0,
+    version: VERSION,
+    role: 'all',
+  };
 }
 
 function isPassed(passing: Promise<unknown>): Promise<boolean> {

@@ -92,7 +92,7 @@ describe('members of one zone', () => {
     });
     const another = ['another-a', 'a', members[1].url, 'running', expect.any(String)];
     expect((await report()).toSorted()).toEqual(
-      [[...another, expect.any(String)], ...expected].map((row) => [...row, version]),
+      [[...another, expect.any(String)], ...expected].map((row) => [...row, version, 'all']),
     );
   });
 

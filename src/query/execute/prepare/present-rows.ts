@@ -24,6 +24,7 @@ export interface MemberReport {
   readonly silentMs: number;
   /** Undefined if the member is too old to report its version. */
   readonly version: string | undefined;
+  readonly role: 'all' | 'ingest' | 'query';
 }
 
 /** See backup/status.ts for the meaning of the fields. */
@@ -66,6 +67,7 @@ export const MEMBERS: FixedResult = {
     shards: 'bigint',
     last_seen: 'timestamp',
     version: 'varchar',
+    role: 'varchar',
   }),
   rows: [],
 };
@@ -120,7 +122,7 @@ export function withPresentRows(
 }
 
 function memberRow(now: bigint) {
-  return ({ name, zone, url, state, shards, silentMs, version }: MemberReport) => [
+  return ({ name, zone, url, state, shards, silentMs, version, role }: MemberReport) => [
     name,
     zone || null,
     url,
@@ -128,6 +130,7 @@ function memberRow(now: bigint) {
     String(shards),
     formatTimestamp(now - BigInt(Math.round(silentMs)) * 1_000_000n),
     version ?? null,
+    role,
   ];
 }
 
