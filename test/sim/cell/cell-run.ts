@@ -17,6 +17,7 @@ import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
 import { MutationWorkload } from './mutation-workload.ts';
 import { RestoredTable } from './restored-table.ts';
+import { rolesOf, Scaling } from './scaling.ts';
 import { ScheduleWatcher } from './schedule-watcher.ts';
 import { RECOVERY_MS_MAX, SimCell } from './sim-cell.ts';
 import { besides, type CellGround, leaveGround, newGround } from './sim-ground.ts';
@@ -45,6 +46,9 @@ export interface CellReport {
   readonly tables: number;
   /** Rows that were compared after the restore of a table. */
   readonly restoredRows: number;
+  /** As in Scaling; both are 0 unless the run scales. */
+  readonly stepsWithRoles: number;
+  readonly addedShardEntries: number;
 }
 
 export interface CellRunOptions {
@@ -55,6 +59,8 @@ export interface CellRunOptions {
   readonly faults?: readonly string[] | undefined;
   /** With false the shared table is left alone, which makes a run several times cheaper. */
   readonly mutates?: boolean | undefined;
+  /** Whether the members have roles, and shards are added. */
+  readonly scales?: boolean | undefined;
   /** Receives the event trace, line by line. */
   readonly tell?: (line: string) => void;
 }
@@ -93,6 +99,7 @@ class CellRun {
   readonly #dropped: DroppedTable;
   readonly #restored: RestoredTable;
   readonly #auditor: StoreAuditor;
+  readonly #scaling: Scaling | undefined;
   readonly #violations: string[] = [];
   #phase = 'in the original cell';
 
@@ -100,7 +107,7 @@ class CellRun {
     this.#options = options;
     this.#ground = ground;
     this.#random = seededRandom(options.seed);
-    this.#cell = new SimCell(ground, this.#tell);
+    this.#cell = new SimCell(ground, this.#tell, options.scales ? rolesOf(options.seed) : {});
     this.#auditor = new StoreAuditor(this.#cell);
     const sdk = this.#sdkOf(this.#cell);
     this.#table = new TableClients(sdk);
@@ -108,6 +115,7 @@ class CellRun {
     this.#dropped = new DroppedTable(sdk);
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.schedule = new ScheduleWatcher(sdk);
+    this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
 
   readonly #tell = (line: string): void => {
@@ -147,6 +155,7 @@ class CellRun {
     for (const client of this.#clients) await this.#within(client.begin());
     for (let step = 1; step <= this.#options.steps; step++) {
       this.#startClients();
+      if (this.#scaling) this.#inBackground(this.#scaling.act(step));
       time.after(this.#random.integer(STEP_MS), () => this.#tell(faults.happen()));
       await this.#within(time.sleep(STEP_MS));
       this.#auditor.checkPlacement();
@@ -156,6 +165,7 @@ class CellRun {
     faults.end();
     this.#tell('the faults end');
     await this.#cell.settle();
+    if (this.#scaling) await this.#within(this.#scaling.settled());
     await this.#readAll();
     await this.#awaitErasures();
     await this.#restore();
@@ -169,6 +179,8 @@ class CellRun {
       runs: this.schedule.runs,
       tables: this.#dropped.lives,
       restoredRows: this.#restored.rowsCompared,
+      stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
+      addedShardEntries: this.#scaling?.addedShardEntries ?? 0,
     };
   }
 

@@ -17,6 +17,7 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   const report = await runCell({
     seed: testSeed,
     steps,
+    scales: true,
     tell: (line) => {
       lines.push(line);
       if (isVerbose) process.stderr.write(`${line}\n`);
@@ -29,6 +30,8 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
   expect(report.rowsCompared).toBeGreaterThan(steps);
   expect(report.restoredRows).toBeGreaterThan(0);
+  expect(report.stepsWithRoles).toBeGreaterThan(0);
+  expect(report.addedShardEntries).toBeGreaterThan(0);
 });
 
 test('a seed produces the same trace each time', { timeout: 600_000 }, async () => {

@@ -65,7 +65,9 @@ for (let seed = first; seed < first + lives; seed++) {
   const tell = lives === 1 ? write : (line: string): void => void trace.push(line);
   try {
     const startMs = process.cpuUsage().user / 1000;
-    const report = await runCell({ seed, steps, bug, faults: options.fault, tell });
+    // Injected bugs are tuned to cells without roles, which also keep every fourth seed.
+    const scales = bug === undefined && seed % 4 !== 0;
+    const report = await runCell({ seed, steps, bug, faults: options.fault, scales, tell });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
     write(`seed ${seed}: no violation, in ${seconds} s of CPU time`);
     write(textOf(report));

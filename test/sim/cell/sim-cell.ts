@@ -1,6 +1,7 @@
 /** The processes of a simulated cell: a member and a gateway in each zone, which can be killed. */
 
 import { isSkewed } from '../../../src/cluster/api.ts';
+import type { MemberRole } from '../../../src/host/config/config.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { type ApiDoor, doorOf, SimGateway } from './sim-gateway.ts';
 import type { CellGround } from './sim-ground.ts';
@@ -9,6 +10,8 @@ import { SimMachine, SimProcess } from './sim-process.ts';
 
 export const ZONES = ['a', 'b', 'c'] as const;
 export type Zone = (typeof ZONES)[number];
+/** The role of each zone's member; `all` by default. */
+export type Roles = Readonly<Partial<Record<Zone, MemberRole>>>;
 /** The longest that a cell takes to serve again after the last fault. */
 export const RECOVERY_MS_MAX = 60_000;
 /** The delay before a process supervisor restarts a server that has exited. */
@@ -18,14 +21,16 @@ export class SimCell {
   readonly ground: CellGround;
   readonly machines: ReadonlyMap<Zone, SimMachine>;
   readonly tell: (line: string) => void;
+  readonly roles: Roles;
   readonly #processes = new Map<Zone, SimProcess>();
   readonly #members = new Map<Zone, SimMember>();
   readonly #gateways = new Map<Zone, SimGateway>();
   #hasEnded = false;
   #startFailure = 'no start has failed';
 
-  constructor(ground: CellGround, tell: (line: string) => void) {
+  constructor(ground: CellGround, tell: (line: string) => void, roles: Roles = {}) {
     this.ground = ground;
+    this.roles = roles;
     this.tell = tell;
     this.machines = new Map(ZONES.map((zone) => [zone, new SimMachine(ground.time)]));
     for (const zone of ZONES) {
@@ -70,7 +75,7 @@ export class SimCell {
         if (this.processOf(zone) === process && !this.#hasEnded) this.start(zone);
       });
     };
-    openMember({ ground, name, zone, process, exit }).then(
+    openMember({ ground, name, zone, process, exit }, this.roles[zone]).then(
       (member) => {
         if (!process.isAlive) return;
         this.tell(`${name} serves`);

@@ -9,7 +9,7 @@ import { AuditLog } from '../../../src/access/api.ts';
 import { Readiness } from '../../../src/api/admin/api.ts';
 import { BackupWatermark } from '../../../src/backup/api.ts';
 import { singleCell } from '../../../src/cells/api.ts';
-import { type Config, readConfig } from '../../../src/host/config/config.ts';
+import { type Config, type MemberRole, readConfig } from '../../../src/host/config/config.ts';
 import type { Logger } from '../../../src/host/logger.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { bucketDirOf, magneticDirOf, spillDirOf } from '../../../src/server/data-directory.ts';
@@ -31,7 +31,8 @@ import { type MemberContext, simPlatform } from './sim-platform.ts';
 import { simRequestThread } from './sim-request-thread.ts';
 import { StoreClient } from './sim-store.ts';
 
-const SHARDS = 4;
+/** The number of shards with which a cell starts. */
+export const SHARDS = 4;
 /** Tiles are so small that a few hundred rows are enough for cuts, seals and compactions. */
 const TILE_ROWS = 200;
 const SNAPSHOT_RECORDS = 60;
@@ -44,11 +45,14 @@ export interface SimMember extends Member {
 }
 
 /** Resolves when the member serves. */
-export async function openMember(context: MemberContext): Promise<SimMember> {
+export async function openMember(
+  context: MemberContext,
+  role: MemberRole = 'all',
+): Promise<SimMember> {
   const { ground, name, process } = context;
   const place = ground.network.join(name, process);
   const parts: ServerDeps = {
-    config: configOf(context),
+    config: configOf(context, role),
     logger: loggerOf(ground, name),
     registry: new Registry(),
     readiness: new Readiness(),
@@ -68,13 +72,14 @@ export async function openMember(context: MemberContext): Promise<SimMember> {
   return { ...member, name };
 }
 
-function configOf({ ground, name, zone }: MemberContext): Config {
+function configOf({ ground, name, zone }: MemberContext, role: MemberRole): Config {
   const flags = {
     data: `${ground.directory}/${name}`,
     auth: 'none',
     'account-id': ACCOUNT,
     nats: UNUSED_ADDRESS,
     zone,
+    role,
     member: name,
     shards: `${SHARDS}`,
     bucket: 'objects',

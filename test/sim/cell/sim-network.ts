@@ -51,7 +51,7 @@ export class SimNetwork {
   lostOneIn = 0;
   /**
    * This member sends heartbeats as older versions do. Others therefore request rows from it
-   * instead of groups, and do not learn its log positions.
+   * instead of groups, and do not learn its log positions or its role. Nor does it learn theirs.
    */
   older: string | undefined;
   /** The maximum processing time of a request by node, as with a slow disk. */
@@ -113,20 +113,22 @@ export class SimNetwork {
   /** Heartbeats are broadcast through the NATS servers, and are not resent. */
   beat(from: string, sent: Heartbeat): void {
     if (this.isCut(from, 'nats')) return;
-    const { partsFormat: _, applied: __, ...status } = sent.status;
+    const { partsFormat: _, applied: __, ...status } = withoutRole(sent).status;
     const heartbeat = from === this.older ? { ...sent, status } : sent;
     const delayMs = this.#delayMs();
-    const inTime: Place[] = [];
+    const inTime: (() => void)[] = [];
     for (const [name, place] of this.#places) {
       if (!place.watchers.has(heartbeat.role) || this.isCut(name, 'nats')) continue;
+      const heard = name === this.older ? withoutRole(heartbeat) : heartbeat;
+      const deliver = (): void => hear(place, heard);
       for (let times = this.#copies(); times > 0; times--) {
         const lateMs = this.#isLucky() ? 0 : this.#random.integer(LATE_MS);
-        if (lateMs === 0) inTime.push(place);
-        else this.#time.after(delayMs + lateMs, () => hear(place, heartbeat));
+        if (lateMs === 0) inTime.push(deliver);
+        else this.#time.after(delayMs + lateMs, deliver);
       }
     }
     this.#time.after(delayMs, () => {
-      for (const place of inTime) hear(place, heartbeat);
+      for (const deliver of inTime) deliver();
     });
   }
 
@@ -282,4 +284,9 @@ function hear({ process, watchers }: Place, heartbeat: Heartbeat): void {
 
 function pair(one: string, other: string): string {
   return [one, other].sort().join(' ');
+}
+
+function withoutRole(heartbeat: Heartbeat): Heartbeat {
+  const { role: _, ...status } = heartbeat.status;
+  return { ...heartbeat, status };
 }
