@@ -180,6 +180,7 @@ type ResultRow = Texts[number];
 const MEMBER_COLUMNS: readonly FactColumn<ResultRow>[] = [
   { head: 'Zone', cell: ([, zone]) => zone },
   { head: 'Member', kind: 'name', cell: ([name]) => name },
+  { head: 'Role', cell: ([, , , , , , , role]) => role },
   { head: 'Address', cell: ([, , address]) => address },
   {
     head: 'State',
