@@ -1,0 +1,116 @@
+/** A cluster of ingest and query members, which gets more shards while clients write and read. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
+import { expect, onTestFinished, test } from 'vitest';
+import { startCommonParts } from '../support/cluster.ts';
+import { rowsOf } from '../support/rows.ts';
+import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { Traffic } from './traffic.ts';
+
+const SOON = { timeout: 60_000, interval: 250 };
+const TABLE = { DatabaseName: 'plant', TableName: 'rows' };
+const BACKUP = 's3://backups/plant';
+
+/** Returns the sum of the samples that begin with this string. */
+async function metricOf({ url }: Tessera, start: string): Promise<number> {
+  const lines = (await (await fetch(`${url}/metrics`)).text()).split('\n');
+  const values = lines
+    .filter((line) => line.startsWith(start))
+    .map((line) => line.split(' ').pop());
+  return values.reduce((sum, value) => sum + Number(value), 0);
+}
+
+function runAt({ url, accessKeyId, secretAccessKey }: Tessera, ...args: readonly string[]) {
+  const key = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
+  return runCommand([...args, '--endpoint', url], key);
+}
+
+async function startCell() {
+  const parts = await startCommonParts();
+  onTestFinished(() => parts.dispose());
+  const { endpoint, credentials } = parts.s3;
+  await parts.s3.newBucket('backups');
+  const environment = {
+    TESSERA_BACKUP_ENDPOINT: endpoint,
+    TESSERA_BACKUP_ACCESS_KEY: credentials.accessKeyId,
+    TESSERA_BACKUP_SECRET_KEY: credentials.secretAccessKey,
+  };
+  const flags = [
+    ...['--shards', '1', '--tile-rows', '100', '--backup', BACKUP, '--backup-endpoint', endpoint],
+    ...['--backup-access-key', credentials.accessKeyId],
+    ...['--backup-secret-key', credentials.secretAccessKey],
+  ];
+  const start = (role: string) => parts.startProcess(role, 'a', ['--role', role, ...flags]);
+  const ingest = await start('ingest');
+  const [query, gateway] = await Promise.all([
+    start('query'),
+    parts.startProcess('gateway', 'a', ['--role', 'gateway']),
+  ]);
+  return { ingest, query, gateway, environment };
+}
+
+async function restored(environment: Record<string, string>, ...at: readonly string[]) {
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-roles-'));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const dataDir = `${directory}/data`;
+  const args = ['backup', 'restore', BACKUP, '--into', dataDir, ...at];
+  const { code, stderr } = await runCommand(args, environment);
+  expect(code, stderr).toBe(0);
+  const server = await startTessera({ dataDir });
+  onTestFinished(() => server.kill());
+  return server;
+}
+
+test('roles divide the work, and added shards are used and backed up', {
+  timeout: 300_000,
+}, async () => {
+  const { ingest, query, gateway, environment } = await startCell();
+  await gateway.write.send(new CreateDatabaseCommand(TABLE));
+  await gateway.write.send(new CreateTableCommand(TABLE));
+  const clients = { members: () => [gateway], database: 'plant', table: 'rows', writers: 2 };
+  const early = new Traffic(clients);
+  await expect.poll(() => early.acknowledged.size, SOON).toBeGreaterThan(200);
+  await early.stop();
+  const requests = (member: Tessera, operation: string) =>
+    metricOf(member, `tessera_http_requests_total{operation="${operation}"`);
+  expect([await requests(ingest, 'Query'), await requests(query, 'WriteRecords')]).toEqual([0, 0]);
+  expect(await requests(ingest, 'WriteRecords')).toBeGreaterThan(0);
+  expect(await requests(query, 'Query')).toBeGreaterThan(0);
+  await expect.poll(() => metricOf(ingest, 'tessera_backup_lag_seconds'), SOON).toBe(0);
+  const before = new Date().toISOString();
+
+  await gateway.write.send(new CreateTableCommand({ ...TABLE, TableName: 'later' }));
+  const late = new Traffic({ ...clients, table: 'later' });
+  const added = await runAt(gateway, 'cluster', 'add-shards', '--total', '3');
+  expect(added.stdout, added.stderr).toBe('The cluster has 3 shards.\n');
+  const lowered = await runAt(gateway, 'cluster', 'add-shards', '--total', '2');
+  expect(lowered.stderr).toContain('their number cannot be lowered');
+  const entriesOf = (log: string) => metricOf(ingest, `tessera_wal_entries_total{log="${log}"`);
+  await expect.poll(() => entriesOf('shard-1'), SOON).toBeGreaterThan(0);
+  await expect.poll(() => entriesOf('shard-2'), SOON).toBeGreaterThan(0);
+  const placement = async () =>
+    (await rowsOf(gateway.query, 'SHOW MEMBERS')).map((row) => [row.at(-1), row[4]]);
+  await expect.poll(placement, SOON).toEqual([
+    ['ingest', '3'],
+    ['query', '0'],
+  ]);
+
+  // The query member stands in for the only ingest member.
+  await ingest.kill();
+  const { size } = late.acknowledged;
+  await expect.poll(() => late.acknowledged.size, SOON).toBeGreaterThan(size + 100);
+  await late.stop();
+  expect([...early.stale, ...late.stale, ...(await late.faultsAt(gateway))]).toEqual([]);
+  expect((await runAt(gateway, 'doctor')).stdout).toContain('No ingest member is running');
+
+  expect(await query.stop()).toBe(0);
+  const [old, current] = await Promise.all([
+    restored(environment, '--at', before),
+    restored(environment),
+  ]);
+  expect(await early.faultsAt(old)).toEqual([]);
+  expect(await rowsOf(old.query, 'SHOW TABLES FROM plant')).toEqual([['rows']]);
+  expect([...(await early.faultsAt(current)), ...(await late.faultsAt(current))]).toEqual([]);
+});
