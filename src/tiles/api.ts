@@ -6,7 +6,7 @@
 export { type Manifest, ManifestsNeeded, manifestTotalsOf } from './manifest.ts';
 export { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
 export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
-export { allShards, type EarlierShards, type ShardLayout, shardOf } from './shard.ts';
+export { allShards, type EarlierShards, FIRST_SHARD, type ShardLayout, shardOf } from './shard.ts';
 export {
   type Axis,
   type Cut,
