@@ -351,6 +351,10 @@ export interface MemoryStore {
    * are gone.
    */
   releaseEntries(): Promise<() => boolean>;
+  /** Returns the generations that have got rows since the last call. Only maintenance calls it. */
+  takeChanged(): readonly GenerationId[];
+  /** For each shard, the generation that needs the oldest entry of its WAL. */
+  oldestGenerations(): readonly GenerationId[];
   /** Undefined when the generation is not open. */
   usageOf(generation: GenerationId): GenerationUsage | undefined;
   /**

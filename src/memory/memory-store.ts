@@ -37,6 +37,7 @@ import type {
   TimeExtent,
   WriteOutcome,
 } from './contract.ts';
+import { GenerationTotals } from './generation-totals.ts';
 import { outcomeIn } from './log/batch-check.ts';
 import { EntryEncoder } from './log/entry-encoder.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
@@ -87,8 +88,8 @@ class HotTiles implements MemoryStore {
   readonly #encoder = new EntryEncoder();
   readonly #metrics: MemoryMetrics | undefined;
   readonly #generations = new Map<GenerationId, OpenTile>();
-  /** Number of chunks replaced in generations that were dropped since. */
-  #replacedBefore = 0;
+  readonly #totals = new GenerationTotals();
+  readonly #changed = new Set<GenerationId>();
 
   constructor(options: MemoryStoreOptions) {
     this.#configuredLimitBytes = options.memoryLimitBytes;
@@ -98,13 +99,17 @@ class HotTiles implements MemoryStore {
       onLost: options.onLost,
       isFull: () => this.isFull(),
       empty: (generation) => this.#empty(generation),
+      onApplied: (tile) => {
+        this.#totals.touch(tile);
+        this.#changed.add(tile.id);
+      },
     };
     this.#metrics =
       options.registry &&
       createMemoryMetrics(
         options.registry,
         () => this.usage(),
-        () => this.#chunksReplaced(),
+        () => this.#totals.current.replaced,
       );
   }
 
@@ -138,7 +143,9 @@ class HotTiles implements MemoryStore {
   }
 
   resolveSeries(generation: GenerationId, definition: SeriesDefinition): number {
-    return this.#get(generation).writer.tile.series.resolve(definition);
+    const { tile } = this.#get(generation).writer;
+    this.#totals.touch(tile);
+    return tile.series.resolve(definition);
   }
 
   async write(
@@ -235,6 +242,7 @@ class HotTiles implements MemoryStore {
     const open = this.#generations.get(generation);
     if (open === undefined) return;
     this.#generations.delete(generation);
+    this.#changed.delete(generation);
     open.shard.remove(generation);
     this.#end(open.writer);
   }
@@ -257,7 +265,7 @@ class HotTiles implements MemoryStore {
   }
 
   #end(writer: TileWriter): void {
-    this.#replacedBefore += writer.tile.chunks.replaced;
+    this.#totals.remove(writer.tile);
     writer.tile.drop();
     writer.refuseWaiting(tableIsGone());
     // Otherwise, rows rejected by a lost WAL would block a freeze forever.
@@ -286,13 +294,7 @@ class HotTiles implements MemoryStore {
   }
 
   usage(): MemoryUsage {
-    let series = 0;
-    let rows = 0;
-    for (const { writer } of this.#generations.values()) {
-      const { tile } = writer;
-      series += tile.series.count;
-      rows += tile.chunks.rows;
-    }
+    const { series, rows } = this.#totals.current;
     return {
       usedBytes: this.#arena.usedBytes,
       limboBytes: this.#arena.limboBytes,
@@ -304,6 +306,16 @@ class HotTiles implements MemoryStore {
       series,
       rows,
     };
+  }
+
+  takeChanged(): readonly GenerationId[] {
+    const changed = [...this.#changed];
+    this.#changed.clear();
+    return changed;
+  }
+
+  oldestGenerations(): readonly GenerationId[] {
+    return [...this.#shards.values()].flatMap((shard) => shard.oldestGeneration ?? []);
   }
 
   usageOf(generation: GenerationId): GenerationUsage | undefined {
@@ -365,12 +377,6 @@ class HotTiles implements MemoryStore {
       this.#shards.set(id, shard);
     }
     return shard;
-  }
-
-  #chunksReplaced(): number {
-    let replaced = this.#replacedBefore;
-    for (const { writer } of this.#generations.values()) replaced += writer.tile.chunks.replaced;
-    return replaced;
   }
 }
 

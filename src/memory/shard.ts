@@ -16,6 +16,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { GenerationId, LogIndex, ShardId } from '../base/brand.ts';
+import { PriorityQueue } from '../base/priority-queue.ts';
 import {
   type Log,
   type LogEntry,
@@ -29,6 +30,7 @@ import { decodeEntry, MalformedEntry, readEntryOwner } from './log/batch-format.
 import { RecoveryProgress } from './log/recovery-progress.ts';
 import { ReplayPasses } from './log/replay-passes.ts';
 import { SeriesBinding } from './series/series-binding.ts';
+import type { HotTile } from './tile/hot-tile.ts';
 import type { LoggedBytes, TileLog, TileWriter } from './tile/tile-writer.ts';
 
 /** Thrown when a write is rejected because another process owns the shard, or is about to. */
@@ -51,6 +53,8 @@ export interface ShardOptions {
   readonly isFull: () => boolean;
   /** Drops the rows of a generation, which stays open. */
   readonly empty: (generation: GenerationId) => void;
+  /** Called when an entry has been applied to a generation. */
+  readonly onApplied: (tile: HotTile) => void;
 }
 
 interface AppliedWaiter {
@@ -63,6 +67,8 @@ export class Shard implements TileLog {
   readonly logged: LoggedBytes = { bytes: 0 };
   readonly #options: ShardOptions;
   readonly #writers = new Map<GenerationId, TileWriter>();
+  /** The generations that have entries, by their first one. */
+  readonly #firstEntries = new PriorityQueue<GenerationId>();
   /** Series bindings of the generations whose entries are read from the WAL. */
   readonly #bindings = new Map<GenerationId, SeriesBinding>();
   /**
@@ -123,14 +129,29 @@ export class Shard implements TileLog {
     return this.#applied;
   }
 
+  /** The generation that needs the oldest entry. */
+  get oldestGeneration(): GenerationId | undefined {
+    return this.#firstEntries.first;
+  }
+
+  retain(generation: GenerationId, entry: LogIndex): void {
+    this.#firstEntries.set(generation, entry);
+  }
+
+  changed(tile: HotTile): void {
+    this.#options.onApplied(tile);
+  }
+
   add(writer: TileWriter): void {
     const { id } = writer.tile;
     this.#writers.set(id, writer);
+    this.#firstEntries.delete(id);
     if (id > this.#lastKnownGeneration) this.#lastKnownGeneration = id;
   }
 
   remove(generation: GenerationId): void {
     this.#writers.delete(generation);
+    this.#firstEntries.delete(generation);
     this.#bindings.delete(generation);
   }
 
@@ -246,11 +267,7 @@ export class Shard implements TileLog {
   /** Truncates the WAL up to the oldest entry that an open generation needs. */
   async trim(): Promise<void> {
     if (this.#log === undefined || this.#refusal !== undefined) return;
-    let needed = this.#log.durable;
-    for (const { firstEntry } of this.#writers.values()) {
-      if (firstEntry !== undefined && firstEntry < needed) needed = firstEntry;
-    }
-    await this.#log.trim(needed);
+    await this.#log.trim(Math.min(this.#log.durable, this.#firstEntries.lowest) as LogIndex);
   }
 
   /**
@@ -400,6 +417,7 @@ export class Shard implements TileLog {
     const entry = decodeEntry(payload);
     const series = binding.bind(entry, { mayLack: this.#lost !== undefined });
     tile.apply(entry, series);
+    this.changed(tile);
     return series.reduce((rows, id) => (id < 0 ? rows : rows + 1), 0);
   }
 }

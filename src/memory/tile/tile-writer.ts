@@ -16,7 +16,7 @@
  * neither applied nor forgotten, and all waiting and later writes are rejected, until the shard
  * releases the WAL (shard.ts).
  */
-import type { LogIndex } from '../../base/brand.ts';
+import type { GenerationId, LogIndex } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { TILE_WAITING_WRITES_MAX } from '../../base/limits/store.ts';
 import { LOG_DEFINITIONS_BYTES, LOG_SERIES_BYTES } from '../../base/limits/substrate.ts';
@@ -57,6 +57,10 @@ export interface TileLog {
   /** Reports that an append has begun. `ended()` follows, whatever the result. */
   began(): void;
   ended(): void;
+  /** Reports the oldest entry that a generation needs. */
+  retain(generation: GenerationId, entry: LogIndex): void;
+  /** Reports that an entry has been applied to a generation. */
+  changed(tile: HotTile): void;
   /** Records that all entries below `next` are applied. */
   advance(next: LogIndex): void;
   /** Reports a WAL failure, which stops writes to all tiles. Returns the error for this write. */
@@ -111,7 +115,10 @@ export class TileWriter {
     const { logged } = this.#shard;
     // The WAL may have rejected the first counted entry, and another owner's entry may precede it.
     const isFirst = this.#first === undefined || entry < this.#first.entry;
-    if (isFirst) this.#first = { entry, bytesBefore: logged.bytes };
+    if (isFirst) {
+      this.#first = { entry, bytesBefore: logged.bytes };
+      this.#shard.retain(this.tile.id, entry);
+    }
     logged.bytes += bytes;
   }
 
@@ -236,7 +243,10 @@ export class TileWriter {
     } finally {
       shard.ended();
     }
-    if (!this.tile.isDropped) this.tile.apply(encoded.entry, encoded.entry.series);
+    if (!this.tile.isDropped) {
+      this.tile.apply(encoded.entry, encoded.entry.series);
+      shard.changed(this.tile);
+    }
     shard.advance((next + 1) as LogIndex);
     this.#complete(encoded);
   }
