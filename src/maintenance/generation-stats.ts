@@ -1,5 +1,6 @@
 /** What the maintenance policy needs to know about generations: their age, rate and time extent. */
 import type { GenerationId } from '../base/brand.ts';
+import { PriorityQueue } from '../base/priority-queue.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
 import type { MemoryStore, TimeExtent } from '../memory/api.ts';
 
@@ -20,6 +21,8 @@ type Deps = { readonly clock: Clock; readonly memory: Pick<MemoryStore, 'usageOf
 export class GenerationStats {
   readonly #deps: Deps;
   readonly #stats = new Map<GenerationId, Stats>();
+  /** The generations that have got rows, by the time of their first mention. */
+  readonly #written = new PriorityQueue<GenerationId>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -30,18 +33,25 @@ export class GenerationStats {
     this.#statsOf(generation);
   }
 
+  /** Records that the generation has got rows. */
+  written(generation: GenerationId): void {
+    this.#written.lower(generation, this.#statsOf(generation).sinceElapsedMs);
+  }
+
   forget(generation: GenerationId): void {
+    this.#written.delete(generation);
     this.#stats.delete(generation);
   }
 
   /** The age of the oldest generation that has rows. */
   oldestMs(): number {
     const nowMs = this.#deps.clock.elapsedMs();
-    let sinceMs = nowMs;
-    for (const [generation, { sinceElapsedMs }] of this.#stats) {
-      if (this.#rowsOf(generation) > 0) sinceMs = Math.min(sinceMs, sinceElapsedMs);
+    const written = this.#written;
+    // A member discards the rows of a shard that it no longer replicates.
+    while (written.first !== undefined && this.#rowsOf(written.first) === 0) {
+      written.delete(written.first);
     }
-    return nowMs - sinceMs;
+    return Math.max(0, nowMs - written.lowest);
   }
 
   /** In nanoseconds. `now` is the time of the wall clock. */
@@ -75,9 +85,17 @@ export class GenerationStats {
     return stats.extent;
   }
 
-  /** Makes the next call of `extentOf` exact for every generation. */
-  expireExtents(): void {
-    for (const stats of this.#stats.values()) stats.extentRows = -1;
+  /** When the cached extent will be computed again; infinite if it is exact. */
+  extentRefreshMs(generation: GenerationId): number {
+    const { extentRows, extentMs } = this.#statsOf(generation);
+    const isExact = extentRows < 0 || extentRows === this.#rowsOf(generation);
+    return isExact ? Number.POSITIVE_INFINITY : extentMs + EXTENT_MS;
+  }
+
+  /** Makes the next call of `extentOf` exact. */
+  expireExtent(generation: GenerationId): void {
+    const stats = this.#stats.get(generation);
+    if (stats !== undefined) stats.extentRows = -1;
   }
 
   #rowsOf(generation: GenerationId): number {

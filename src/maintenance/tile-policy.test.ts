@@ -263,10 +263,11 @@ describe('a tile of objects alone', () => {
   });
   const many = (count: number, rows: number) =>
     Array.from({ length: count }, (_, at) => objectOf(800 + at, 801 + at, rows));
-  test('is compacted when sixteen small ones can be one', () => {
-    const small = many(16, 1);
-    expect(need(...small.slice(1))).toBeUndefined();
-    expect(need(...small)).toEqual(compact(...small));
+  test('is compacted when eight small ones can be one, but sixteen at most', () => {
+    const small = many(20, 1);
+    expect(need(...small.slice(0, 7))).toBeUndefined();
+    expect(need(...small.slice(0, 8))).toEqual(compact(...small.slice(0, 8)));
+    expect(need(...small)).toEqual(compact(...small.slice(0, 16)));
   });
 
   test('or fewer that have half the rows of one', () => {
@@ -284,9 +285,9 @@ describe('a tile of objects alone', () => {
   });
 
   test('keeps a larger object when few late rows come', () => {
-    const late = many(16, 1);
+    const late = many(8, 1);
     expect(need(objectOf(800, 803, 100), ...late)).toEqual(compact(...late));
-    expect(need(objectOf(800, 803, 100), ...many(15, 1))).toBeUndefined();
+    expect(need(objectOf(800, 803, 100), ...many(7, 1))).toBeUndefined();
     expect(need(objectOf(800, 803, 400), ...many(3, 1))).toBeUndefined();
   });
 
@@ -326,13 +327,19 @@ describe('a tile of objects alone', () => {
       ['that are empty are merged', both([], []), merge],
       ['that are small are merged', both(at(848, 100), at(851, 10)), merge],
       ['of which one is empty are merged', both([], at(851, 250)), merge],
-      ['or the other', both(at(848, 250), []), merge],
+      ['or the other', both(at(848, 250), [], 872), merge],
+      ['unless that would delay its expiry', both(at(848, 250), [], 872.1), undefined],
       ['of which one has a large object are left', both(at(848, 10), at(851, 125)), undefined],
       ['or the other one', both(at(848, 125), at(851, 10)), undefined],
       ['whose rows span too long are left', both(at(820, 10), at(851, 10)), undefined],
-      ['of which one is still in memory are left', both([], [], 988.001), undefined],
+      ['within the memory retention are merged', both([], [], NOW), merge],
     ])('%s', (_, found, expected) => {
       expect(found).toEqual(expected);
+    });
+
+    test('that takes all future rows are left', () => {
+      const above = tileOf({ id: 2 as TileId, from: 850 });
+      expect(needOf(tileOf({ from: 800, until: 850 }), { above })).toBeUndefined();
     });
   });
 });

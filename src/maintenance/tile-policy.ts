@@ -13,11 +13,11 @@
  * queries.
  */
 
-import { sumOf } from '../base/arithmetic.ts';
+import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import { memoryHorizon, type Retention, retentionHorizon } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
-import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
+import { generationsOf, storedIn, type Tile, type TileObject, WHOLE_PLANE } from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { objectWeight } from './object-size.ts';
 import type { TileSettings } from './tile-settings.ts';
@@ -34,10 +34,13 @@ export type TileTask =
   | { readonly kind: 'compact'; readonly keys: readonly string[] }
   | { readonly kind: 'merge'; readonly above: TileId };
 
-export interface TileFacts {
+export interface Times {
   readonly now: Nanos;
   /** The time used for retention. It lags `now` while the clock-skew guard is active. */
   readonly expiryNow: Nanos;
+}
+
+export interface TileFacts extends Times {
   readonly retention: Retention;
   readonly settings: TileSettings;
   usageOf(generation: GenerationId): GenerationUsage;
@@ -64,10 +67,19 @@ const SMALL_HOT_SHARE = 1 / 8;
  * so each row is written once or twice.
  */
 const LARGE_SHARE = 1 / 4;
-/** Small objects are compacted once there are this many, or they total half the target size. */
+/**
+ * Small objects are compacted once there are this many of similar size, or they total half the
+ * target size. The second number is the maximum per compaction.
+ */
+const SMALL_OBJECTS_MIN = 8;
 const SMALL_OBJECTS_MAX = 16;
-/** Objects are in the same size tier if their sizes differ by less than this factor. */
-const TIER_RATIO_MAX = 8;
+/**
+ * Objects below this fraction of the target size all count as similar in size, because rewriting
+ * one costs about as much as opening it.
+ */
+const TINY_SHARE = 1 / 64;
+/** Objects of a merged tile, including those of deleted rows. Each change to a tile lists them. */
+const MERGED_OBJECTS_MAX = 256;
 /** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
 const OVERLAPPING_MIN = 4;
 const OVERLAPPING_MAX = 8;
@@ -91,6 +103,39 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
     );
   }
   return deletionListTask(tile) ?? coldTask(tile, facts);
+}
+
+/** The times at which a tile without a task may get one, although it has not changed. */
+export interface TileDeadlines {
+  /** The next time of the wall clock at which some of its rows leave the memory retention. */
+  readonly retention: bigint | undefined;
+  /** Nanoseconds until its active generation has buffered late rows for long enough. */
+  readonly lateAge: bigint | undefined;
+  /** The trusted time at which its oldest deleted rows can no longer be restored. */
+  readonly deletion: bigint | undefined;
+}
+
+/** Covers every way in which nextTileTask() depends on time, except for the tile's expiry. */
+export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
+  const { active, deleted = [], rectangle } = tile;
+  const { now, settings } = facts;
+  const earliest = (times: readonly bigint[]) => (times.length ? times.reduce(smaller) : undefined);
+  const deletion = earliest(deleted.map(({ atMs }) => nanosOf(atMs + settings.keepDeletedMs)));
+  if (active === undefined) return { retention: undefined, lateAge: undefined, deletion };
+  const { memory } = horizons(facts);
+  const extent = facts.extentOf(active);
+  const rowTimes = extent ? [extent.oldest, newestOf(storedIn(tile), extent.newest)] : [];
+  const ends = [rectangle.timeHi, ...rowTimes.map((time) => time + 1n)];
+  const waitsForAge = ends.some((end) => end <= memory) && !isOld(active, facts);
+  return {
+    retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
+    lateAge: waitsForAge ? nanosOf(settings.lateAgeMs) - facts.ageOf(active) : undefined,
+    deletion,
+  };
+}
+
+function nanosOf(ms: number): bigint {
+  return BigInt(Math.ceil(ms)) * 1_000_000n;
 }
 
 /** An object with a deletion list wastes space on deleted rows and has no usable summary. */
@@ -132,7 +177,7 @@ function lateTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask 
 
 /** Whether the generation has reached the maximum age for buffering late rows. */
 function isOld(generation: GenerationId, { ageOf, settings }: TileFacts): boolean {
-  return ageOf(generation) >= BigInt(settings.lateAgeMs) * 1_000_000n;
+  return ageOf(generation) >= nanosOf(settings.lateAgeMs);
 }
 
 function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask | undefined {
@@ -171,7 +216,7 @@ function isLong({ oldest, newest }: TimeExtent, bytes: number, facts: TileFacts)
  * after.
  */
 function newestOf(objects: readonly TileObject[], hot: bigint): bigint {
-  return objects.reduce((newest, { maxTime }) => (maxTime > newest ? maxTime : newest), hot);
+  return objects.reduce((newest, { maxTime }) => larger(maxTime, newest), hot);
 }
 
 /**
@@ -213,30 +258,29 @@ function compactionTask(objects: readonly TileObject[]): TileTask | undefined {
 }
 
 /**
- * Size-tiered compaction: returns small objects of similar size, if there are enough for a larger
- * one. A row is therefore rewritten once per tier, and not whenever a few late rows arrive.
+ * Size-tiered compaction: returns the smallest objects, if there are enough and none outweighs all
+ * the others. Each rewrite thus at least doubles the object that a row is in, unless it is tiny,
+ * and a few late rows never cause a larger object to be rewritten.
  */
 function smallObjects(
   objects: readonly TileObject[],
   settings: TileSettings,
 ): readonly TileObject[] {
+  const { objectRowsMax } = settings;
   const weightOf = (object: TileObject): number => objectWeight(object, settings);
-  let found: TileObject[] = [];
-  for (const object of objects.toSorted((a, b) => weightOf(a) - weightOf(b))) {
-    if (isLargeObject(object, settings) || areEnough(found, settings)) break;
-    const isSameTier =
-      found[0] === undefined || weightOf(object) < TIER_RATIO_MAX * weightOf(found[0]);
-    if (isSameTier) found.push(object);
-    else found = [object];
+  const smallest = objects
+    .filter((object) => !isLargeObject(object, settings))
+    .sort((a, b) => weightOf(a) - weightOf(b))
+    .slice(0, SMALL_OBJECTS_MAX);
+  let count = 0;
+  let total = 0;
+  for (const [at, weight] of smallest.map(weightOf).entries()) {
+    const isSimilar = weight <= Math.max(total, objectRowsMax * TINY_SHARE);
+    total += weight;
+    if (total >= objectRowsMax / 2) return smallest.slice(0, at + 1);
+    if (isSimilar && at + 1 >= SMALL_OBJECTS_MIN) count = at + 1;
   }
-  return areEnough(found, settings) ? found : [];
-}
-
-function areEnough(objects: readonly TileObject[], settings: TileSettings): boolean {
-  return (
-    objects.length >= SMALL_OBJECTS_MAX ||
-    totalWeight(objects, settings) >= settings.objectRowsMax / 2
-  );
+  return smallest.slice(0, count);
 }
 
 function isLargeObject(object: TileObject, settings: TileSettings): boolean {
@@ -288,32 +332,29 @@ function divisionOf(objects: readonly TileObject[], settings: TileSettings): rea
  * Whether two neighbouring tiles can be merged. Their objects are not rewritten until there are
  * enough small ones. A tile with a large object is complete, so later objects collect in another
  * tile. The time span is limited so that newer rows do not delay the expiry of older ones.
+ *
+ * Tiles within the memory retention are merged too, because each mutation and each flush under
+ * memory pressure leaves one behind. No merged tile is heavy enough to be divided again.
  */
-function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
-  const { memory } = horizons(facts);
-  if (high.rectangle.timeHi > memory) return false;
-  if (low.objects.length === 0 || high.objects.length === 0) return true;
+function canMerge(low: Tile, high: Tile, { settings, retention }: TileFacts): boolean {
+  // The tile for future rows never ends, and so would never expire.
+  if (high.rectangle.timeHi === WHOLE_PLANE.timeHi) return false;
+  const [below, above] = [storedIn(low), storedIn(high)];
+  if (below.length === 0) return true;
+  const oldest = below.map(({ minTime }): bigint => minTime).reduce(smaller);
+  if (above.length === 0) return high.rectangle.timeHi - oldest <= spanMax(retention);
   const objects = [...low.objects, ...high.objects];
-  const { settings, retention } = facts;
-  if (objects.some((object) => isLargeObject(object, settings))) return false;
   return (
+    !objects.some((object) => isLargeObject(object, settings)) &&
     totalWeight(objects, settings) <= settings.objectRowsMax &&
-    spanOf(objects) <= spanMax(retention)
+    below.length + above.length <= MERGED_OBJECTS_MAX &&
+    newestOf(above, oldest) - oldest <= spanMax(retention)
   );
 }
 
 function spanMax({ magneticDays }: Retention): bigint {
   const sixteenth = (BigInt(magneticDays) * DAY) / 16n;
   return sixteenth > DAY ? sixteenth : DAY;
-}
-
-function spanOf(objects: readonly TileObject[]): bigint {
-  const first = objects.reduce(
-    (t, { minTime }) => (minTime < t ? minTime : t),
-    objects[0]!.minTime,
-  );
-  const last = objects.reduce((t, { maxTime }) => (maxTime > t ? maxTime : t), objects[0]!.maxTime);
-  return last - first;
 }
 
 function totalWeight(objects: readonly TileObject[], settings: TileSettings): number {

@@ -1,0 +1,301 @@
+/**
+ * Finds the tiles that have a maintenance task. Nothing is polled: the policy (tile-policy.ts)
+ * examines a tile only after an event that may give it a task.
+ *
+ *   a metadata record ──────┐                  ┌─► has a task: task-queue.ts
+ *   new hot rows ───────────┤                  │
+ *   a deadline has passed ──┼─► examine ───────┼─► has none: waits for its next deadline
+ *   its shard is now ours ──┘                  └─► belongs to another process: waits for its shard
+ *
+ * The cost is therefore proportional to what happens, and not to the number of tables or tiles.
+ * Only a start, and a change of a table's settings, list tiles that have not changed.
+ */
+import { assertDefined } from '../base/assert.ts';
+import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
+import { PriorityQueue } from '../base/priority-queue.ts';
+import type { Catalog, CatalogChange, Retention } from '../catalog/api.ts';
+import { type Clock, nowNanos } from '../host/clock.ts';
+import type { MemoryStore } from '../memory/api.ts';
+import { generationsOf, shardOf, type Tile } from '../tiles/api.ts';
+import { dueMsOf, nowMsOf } from './due-time.ts';
+import { ExpiringTiles } from './expiring-tiles.ts';
+import type { ExpiryClock } from './expiry-clock.ts';
+import { FlushCandidates } from './flush-candidates.ts';
+import { GenerationStats } from './generation-stats.ts';
+import { TaskQueue } from './task-queue.ts';
+import {
+  deadlinesOf,
+  nextTileTask,
+  type TileFacts,
+  type TileTask,
+  type Times,
+} from './tile-policy.ts';
+import type { TileSettings } from './tile-settings.ts';
+
+export interface DueTilesOptions {
+  readonly catalog: Catalog;
+  readonly memory: MemoryStore;
+  readonly settings: TileSettings;
+  readonly clock: Clock;
+  readonly expiry: Pick<ExpiryClock, 'now' | 'keep'>;
+  readonly isOwned: (tile: TileId) => boolean;
+  /** Called if the policy throws. The tile is examined again only after an event or a backoff. */
+  readonly onError: (tile: TileId, error: unknown) => void;
+}
+
+/** Tiles that are examined at once, so that a start or a failover does not stall the event loop. */
+const EXAMINED_AT_ONCE_MAX = 500;
+
+export class DueTiles {
+  readonly #options: DueTilesOptions;
+  readonly #stats: GenerationStats;
+  readonly #expiring: ExpiringTiles;
+  readonly #flushes: FlushCandidates;
+  readonly #tasks = new TaskQueue();
+  readonly #tileOf = new Map<GenerationId, TileId>();
+  readonly #unexamined = new Set<TileId>();
+  /** Tiles without a task, by their next deadline on the wall, trusted and monotonic clock. */
+  readonly #byClock = new PriorityQueue<TileId>();
+  readonly #byTrusted = new PriorityQueue<TileId>();
+  readonly #byElapsed = new PriorityQueue<TileId>();
+  /** Tiles on which no task may run, until a time of the monotonic clock. */
+  readonly #backoffs = new PriorityQueue<TileId>();
+  /** Tiles of other processes that have a task or hot rows. */
+  readonly #foreign = new Map<ShardId, Set<TileId>>();
+  /** Tiles that have hot rows, deleted rows or a task. */
+  readonly #watched = new Set<TileId>();
+
+  constructor(options: DueTilesOptions) {
+    this.#options = options;
+    this.#stats = new GenerationStats(options);
+    this.#expiring = new ExpiringTiles(options.catalog);
+    this.#flushes = new FlushCandidates({
+      ...options,
+      tileOf: (generation) => this.#tileOf.get(generation),
+      isAvailable: (id) => !this.#backoffs.has(id) && options.isOwned(id),
+      onRemoved: (id) => this.#unexamined.add(id),
+    });
+  }
+
+  /** Whether update() has left tiles for its next call. */
+  get isBehind(): boolean {
+    return this.#unexamined.size > 0;
+  }
+
+  usage(): { readonly watched: number; readonly due: number; readonly oldestMs: number } {
+    this.#collectWrites();
+    return { watched: this.#watched.size, due: this.#tasks.size, oldestMs: this.#stats.oldestMs() };
+  }
+
+  /** Begins with all tiles, and follows the catalog until the returned function is called. */
+  watch(): () => void {
+    const { catalog } = this.#options;
+    for (const table of catalog.state.tables.keys()) {
+      for (const tile of this.#reset(table)) {
+        for (const generation of generationsOf(tile)) {
+          this.#track(generation, tile.id);
+          this.#stats.written(generation);
+        }
+      }
+    }
+    return catalog.onChange((change) => this.#follow(change));
+  }
+
+  /** Finds the candidates for a flush during WAL replay, which may precede watch(). */
+  weighAll(): void {
+    const { tables, tiles } = this.#options.catalog.state;
+    for (const table of tables.keys()) {
+      for (const { id } of tiles.within(table)) this.#flushes.weigh(id);
+    }
+  }
+
+  /** Keeps tasks off the tile for a while. */
+  backOff(id: TileId, delayMs: number): void {
+    this.#backoffs.set(id, this.#options.clock.elapsedMs() + delayMs);
+    this.#tasks.delete(id);
+  }
+
+  /** Ends all backoffs, and makes the next examinations use exact time extents. */
+  hurry(): void {
+    const { tiles } = this.#options.catalog.state;
+    this.#collectWrites();
+    for (const queue of [this.#backoffs, this.#byElapsed]) {
+      for (const id of queue.takeUpTo(Number.POSITIVE_INFINITY)) this.#unexamined.add(id);
+    }
+    for (const id of this.#unexamined) {
+      const active = tiles.tile(id)?.active;
+      if (active !== undefined) this.#stats.expireExtent(active);
+    }
+  }
+
+  /** Examines the tiles that have had an event. */
+  update(): void {
+    const { clock, expiry } = this.#options;
+    const times = this.#times();
+    this.#collectWrites();
+    const due = [
+      this.#byClock.takeUpTo(nowMsOf(times.now)),
+      this.#byTrusted.takeUpTo(nowMsOf(times.expiryNow)),
+      this.#byElapsed.takeUpTo(clock.elapsedMs()),
+      this.#backoffs.takeUpTo(clock.elapsedMs()),
+      this.#expiring.take(times),
+      this.#takenOver(),
+    ];
+    for (const id of due.flat()) this.#unexamined.add(id);
+    expiry.keep(this.#expiring.keptTiles);
+    let examined = 0;
+    for (const id of this.#unexamined) {
+      if (examined++ === EXAMINED_AT_ONCE_MAX) return;
+      this.#unexamined.delete(id);
+      this.#examine(id, times);
+    }
+  }
+
+  /** Returns the tile to seal early, if memory or a WAL is too full. */
+  nextFlush(): TileId | undefined {
+    return this.#flushes.next();
+  }
+
+  /** Returns the next task of a kind that may run. Its tile is examined again afterwards. */
+  nextTask(mayRun: (kind: TileTask['kind']) => boolean): readonly [TileId, TileTask] | undefined {
+    for (let id = this.#tasks.take(mayRun); id !== undefined; id = this.#tasks.take(mayRun)) {
+      // The task is picked again, because the tile or its owner may have changed while it waited.
+      const task = this.#examine(id, this.#times());
+      if (task === undefined || !mayRun(task.kind)) continue;
+      this.#tasks.delete(id);
+      this.#unexamined.add(id);
+      return [id, task];
+    }
+    return undefined;
+  }
+
+  #follow(change: CatalogChange): void {
+    if (change.kind === 'table-updated') this.#reset(change.table.id);
+    if (change.kind === 'table-deleted') this.#expiring.reset(change.table.id);
+    if (!('tiles' in change)) return;
+    const { tiles } = this.#options.catalog.state;
+    for (const id of change.tiles.touched) {
+      this.#unexamined.add(id);
+      const tile = tiles.tile(id);
+      // The tile below it in time may now be merged with it.
+      const lower =
+        tile && tiles.at(tile.table, tile.rectangle.spaceLo, tile.rectangle.timeLo - 1n);
+      if (lower !== undefined) this.#unexamined.add(lower.id);
+    }
+    for (const { generation, tile } of change.tiles.opened) this.#track(generation, tile);
+    for (const generation of change.tiles.dropped) {
+      this.#tileOf.delete(generation);
+      this.#stats.forget(generation);
+    }
+  }
+
+  /** Has all tiles of a table examined, and returns them. */
+  #reset(table: TableId): readonly Tile[] {
+    const tiles = this.#options.catalog.state.tiles.within(table);
+    for (const { id } of tiles) this.#unexamined.add(id);
+    this.#expiring.reset(table);
+    return tiles;
+  }
+
+  #track(generation: GenerationId, tile: TileId): void {
+    this.#tileOf.set(generation, tile);
+    this.#stats.track(generation);
+  }
+
+  #collectWrites(): void {
+    for (const generation of this.#options.memory.takeChanged()) {
+      const tile = this.#tileOf.get(generation);
+      if (tile === undefined) continue;
+      this.#stats.written(generation);
+      this.#unexamined.add(tile);
+      this.#flushes.weigh(tile);
+    }
+  }
+
+  /** Returns the waiting tiles of the shards that this process has come to own. */
+  #takenOver(): readonly TileId[] {
+    return [...this.#foreign].flatMap(([shard, tiles]) => {
+      const [any] = tiles;
+      if (any !== undefined && !this.#options.isOwned(any)) return [];
+      this.#foreign.delete(shard);
+      return [...tiles];
+    });
+  }
+
+  /** Moves the tile to the queue where it belongs. Returns its task, if that may run now. */
+  #examine(id: TileId, times: Times): TileTask | undefined {
+    const { catalog, onError } = this.#options;
+    const tile = catalog.state.tiles.tile(id);
+    const table = tile && catalog.tableById(tile.table);
+    this.#flushes.weigh(id);
+    for (const queue of [this.#byClock, this.#byTrusted, this.#byElapsed]) queue.delete(id);
+    this.#foreign.get(shardOf(id, catalog.state))?.delete(id);
+    this.#watched.delete(id);
+    try {
+      // The tiles of a table that is being restored must stay as they are until it is complete.
+      const isOpen = tile !== undefined && table !== undefined && !table.isRestoring;
+      const task = isOpen ? this.#taskOf(tile, this.#factsOf(table.retention, times)) : undefined;
+      if (tile === undefined || task === undefined) this.#tasks.delete(id);
+      else this.#tasks.add(id, tile.table, task.kind);
+      return task;
+    } catch (error) {
+      onError(id, error);
+      return undefined;
+    }
+  }
+
+  /** Returns the task that may run on a tile now, or makes the tile wait for the next event. */
+  #taskOf(tile: Tile, facts: TileFacts): TileTask | undefined {
+    const { catalog, memory, isOwned } = this.#options;
+    const { id } = tile;
+    const generations = generationsOf(tile);
+    this.#expiring.expect(tile, facts.retention, facts);
+    // The policy needs all hot rows, and WAL replay may have deferred some.
+    const isOurs = isOwned(id) && !generations.some((each) => memory.usageOf(each)?.isDeferred);
+    const isUnknown = !isOurs && generations.length > 0;
+    const task = isUnknown ? undefined : nextTileTask(tile, facts);
+    if (generations.length > 0 || tile.deleted || task) this.#watched.add(id);
+    if (task === undefined && !isUnknown) this.#awaitDeadlines(tile, facts);
+    else if (isOurs) return this.#backoffs.has(id) ? undefined : task;
+    else {
+      const shard = shardOf(id, catalog.state);
+      this.#foreign.set(shard, (this.#foreign.get(shard) ?? new Set<TileId>()).add(id));
+    }
+    return undefined;
+  }
+
+  #awaitDeadlines(tile: Tile, facts: TileFacts): void {
+    const { id, active } = tile;
+    const { retention, lateAge, deletion } = deadlinesOf(tile, facts);
+    const waitMs = dueMsOf(lateAge);
+    // A generation ages by whichever clock advances more.
+    this.#byClock.set(id, Math.min(dueMsOf(retention), nowMsOf(facts.now) + waitMs));
+    this.#byElapsed.set(id, this.#options.clock.elapsedMs() + waitMs);
+    this.#byTrusted.set(id, dueMsOf(deletion));
+    if (active !== undefined) this.#byElapsed.lower(id, this.#stats.extentRefreshMs(active));
+  }
+
+  #factsOf(retention: Retention, { now, expiryNow }: Times): TileFacts {
+    const { catalog, memory, settings } = this.#options;
+    const { tiles } = catalog.state;
+    return {
+      now,
+      expiryNow,
+      retention,
+      settings,
+      usageOf: (generation) =>
+        assertDefined(memory.usageOf(generation), `generation ${generation}`),
+      extentOf: (generation) => this.#stats.extentOf(generation),
+      ageOf: (generation) => this.#stats.ageOf(generation, now),
+      rateOf: (generation) => this.#stats.rateOf(generation),
+      neighbourOf: (id) => {
+        const above = tiles.mergeable(id);
+        return above === undefined ? undefined : tiles.tile(above);
+      },
+    };
+  }
+
+  #times(): Times {
+    return { now: nowNanos(this.#options.clock), expiryNow: this.#options.expiry.now() };
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Finds the tiles that have passed their table's retention. Each table waits in a queue until the
+ * earliest time at which one of its tiles can expire; only then are its oldest tiles listed.
+ *
+ * Tiles expire by the trusted time (expiry-clock.ts). A second queue follows the system clock, in
+ * order to count the tiles that the clock-skew guard keeps from expiring.
+ */
+import { smaller } from '../base/arithmetic.ts';
+import type { Nanos, TableId, TileId } from '../base/brand.ts';
+import { PriorityQueue } from '../base/priority-queue.ts';
+import { type Catalog, type Retention, retentionHorizon } from '../catalog/api.ts';
+import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
+import { dueMsOf, nowMsOf } from './due-time.ts';
+import type { Times } from './tile-policy.ts';
+
+const CLOCKS = ['now', 'expiryNow'] as const;
+
+export class ExpiringTiles {
+  readonly #catalog: Pick<Catalog, 'state'>;
+  readonly #tables = { now: new PriorityQueue<TableId>(), expiryNow: new PriorityQueue<TableId>() };
+  /** The number of tiles that the guard keeps, for each table that has any. */
+  readonly #kept = new Map<TableId, number>();
+  #keptTiles = 0;
+  #lastNow = 0n;
+
+  constructor(catalog: Pick<Catalog, 'state'>) {
+    this.#catalog = catalog;
+  }
+
+  /** The number of tiles that would have expired if the system clock were trusted. */
+  get keptTiles(): number {
+    return this.#keptTiles;
+  }
+
+  /** Lists the table at the next call of take(), because it is new, changed or gone. */
+  reset(table: TableId): void {
+    this.#tables.now.set(table, Number.NEGATIVE_INFINITY);
+  }
+
+  /** Makes sure that the table is listed when this tile expires. */
+  expect({ table, rectangle }: Tile, retention: Retention, times: Times): void {
+    for (const clock of CLOCKS) {
+      const left = rectangle.timeHi - retentionHorizon(retention, times[clock]);
+      if (left > 0n) this.#tables[clock].lower(table, dueMsOf(times[clock] + left));
+    }
+  }
+
+  /** Returns the expired tiles of the tables that are due. */
+  take(times: Times): readonly TileId[] {
+    const due = CLOCKS.flatMap((clock) => this.#tables[clock].takeUpTo(nowMsOf(times[clock])));
+    // A clock that was ahead may have been corrected.
+    const corrected = times.now < this.#lastNow ? this.#kept.keys() : [];
+    this.#lastNow = times.now;
+    return [...new Set([...due, ...corrected])].flatMap((table) => this.#list(table, times));
+  }
+
+  #list(table: TableId, times: Times): readonly TileId[] {
+    const { tables, tiles } = this.#catalog.state;
+    const retention = tables.get(table)?.retention;
+    for (const clock of CLOCKS) this.#tables[clock].delete(table);
+    this.#keptTiles -= this.#kept.get(table) ?? 0;
+    this.#kept.delete(table);
+    if (retention === undefined) return [];
+    const byClock = retentionHorizon(retention, times.now);
+    const byTrusted = retentionHorizon(retention, smaller(times.expiryNow, times.now));
+    // The range includes the tiles that reach across the horizon. All later ones end after these.
+    const timeHi = (byClock < WHOLE_PLANE.timeLo ? WHOLE_PLANE.timeLo : byClock) + 1n;
+    const expired: TileId[] = [];
+    let kept = 0;
+    for (const tile of tiles.within(table, { timeHi: timeHi as Nanos })) {
+      this.expect(tile, retention, times);
+      if (tile.rectangle.timeHi > byClock || !hasRows(tile)) continue;
+      if (tile.rectangle.timeHi <= byTrusted) expired.push(tile.id);
+      else kept += 1;
+    }
+    if (kept > 0) this.#kept.set(table, kept);
+    this.#keptTiles += kept;
+    return expired;
+  }
+}
+
+function hasRows(tile: Tile): boolean {
+  return tile.objects.length > 0 || tile.deleted !== undefined || generationsOf(tile).length > 0;
+}
