@@ -61,6 +61,10 @@ function agreesWithMap<K extends string | number>(changes: readonly ChangeOf<K>[
     const keys = [...naive.keys()];
     expect(keys.map((key) => copy.get(key))).toEqual(keys.map((key) => expected.get(key)));
     expect(keys.map((key) => copy.has(key))).toEqual(keys.map((key) => expected.has(key)));
+    const changed = [...keys, ...expected.keys()].filter(
+      (key) => expected.get(key) !== naive.get(key),
+    );
+    expect(map.changedKeys(copy)).toEqual(new Set(changed));
   }
 }
 

@@ -109,6 +109,27 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
     return change.added === 0 ? this : new PersistentMap(root, this.size + change.added);
   }
 
+  /**
+   * The keys that only one of the maps has, or whose values are not identical. Parts that the maps
+   * share are skipped, so comparing a map with an earlier version costs as much as the changes.
+   */
+  changedKeys(earlier: PersistentMap<K, V>): ReadonlySet<K> {
+    const changed = new Set<K>();
+    const compare = (a: Trie<K, V> | undefined, b: Trie<K, V> | undefined): void => {
+      if (a === b) return;
+      if (a?.kind === 'branch' && b?.kind === 'branch') {
+        for (let slot = 0; slot < WIDTH; slot++) compare(a.children[slot], b.children[slot]);
+        return;
+      }
+      for (const key of [...bucketsOf(a), ...bucketsOf(b)].flatMap(({ keys }) => keys)) {
+        const isSame = this.get(key) === earlier.get(key) && this.has(key) === earlier.has(key);
+        if (!isSame) changed.add(key);
+      }
+    };
+    compare(this.#root, earlier.#root);
+    return changed;
+  }
+
   /** The keys in ascending order: numbers by value, texts by UTF-16 code unit. */
   get sortedKeys(): readonly K[] {
     this.#sortedKeys ??= [...this.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
