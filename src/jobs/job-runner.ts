@@ -12,8 +12,9 @@ export class JobRunner {
   /** The latest run of each active job, by job ID. */
   readonly #running = new Map<string, Promise<void>>();
   readonly #shares: Shares;
-  /** Accounts that have had a run, least recently served first. */
-  readonly #served = new Set<string>();
+  /** For each account that has had a run, the number of its latest one among all runs. */
+  readonly #served = new Map<string, number>();
+  #runs = 0;
   #ending = new AbortController();
   #isStopped = false;
   #stopPolling = (): void => {};
@@ -37,8 +38,7 @@ export class JobRunner {
 
   /** Returns the accounts in the order in which they may begin runs. */
   inTurn<T extends { readonly accountId: string }>(accounts: readonly T[]): readonly T[] {
-    const order = [...this.#served];
-    const turn = ({ accountId }: T): number => order.indexOf(accountId);
+    const turn = ({ accountId }: T): number => this.#served.get(accountId) ?? 0;
     return [...accounts].sort((a, b) => turn(a) - turn(b));
   }
 
@@ -54,8 +54,7 @@ export class JobRunner {
   add(id: string, accountId: string, run: () => Promise<void>, onEnd?: () => void): Promise<void> {
     const before = this.#running.get(id);
     if (before === undefined) this.#shares.take(accountId);
-    this.#served.delete(accountId);
-    this.#served.add(accountId);
+    this.#served.set(accountId, ++this.#runs);
     const running = (before ?? Promise.resolve()).then(run);
     this.#running.set(id, running);
     return running.finally(() => {

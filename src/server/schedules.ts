@@ -45,6 +45,7 @@ export function newSchedules({ config, ingest, platform, ...deps }: ScheduleDeps
   };
   return new QueryScheduler({
     ...deps,
+    queryWorkers: config.queryWorkers,
     random: platform.random,
     timers: platform.timers,
     write: async (request, caller) => {

@@ -63,10 +63,10 @@ export const SCHEDULED_QUERIES_PAGE_MAX = 1000;
 /** Failed runs that DescribeScheduledQuery lists. @public */
 export const SCHEDULED_FAILURES_KEPT = 5;
 /**
- * Scheduled queries that run at once. They share the query workers with the queries of clients.
- * @public
+ * Scheduled queries that run at once, or one for each query worker if there are more of those. They
+ * share the workers with the queries of clients. @public
  */
-export const SCHEDULED_RUNS_AT_ONCE_MAX = 2;
+export const SCHEDULED_RUNS_AT_ONCE_MIN = 2;
 /** Missed runs that a server catches up on, counting back from the latest. @public */
 export const SCHEDULED_RUNS_MISSED_MAX = 100;
 /**

@@ -1,6 +1,7 @@
 /** When runs are made, and what happens to those that were missed, stopped or not recorded. */
+import { setImmediate } from 'node:timers/promises';
 import { Registry } from 'prom-client';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { ACCOUNT, newCatalog, OWNER, START_MS } from '../../../test/support/new-catalog.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -50,6 +51,7 @@ function scheduler(
     catalog,
     clock: by,
     isOurs,
+    queryWorkers: 1,
     timers: systemTimers,
     random: seededRandom(1),
     queries: { query } as unknown as QueryService,
@@ -108,6 +110,55 @@ describe('QueryScheduler', () => {
     await expect.poll(() => runs).toHaveLength(90);
     expect(runs).toEqual([1, 2, 3].flatMap((minute) => Array(30).fill(minute)));
     expect(await waiting()).toMatch(/ 0$/);
+  });
+
+  test.each([
+    [1, 2],
+    [8, 8],
+  ])('with %i query workers, runs %i queries at once', async (queryWorkers, atOnce) => {
+    for (let at = 0; at < 20; at++) await everyMinute(`query-${at}`);
+    clock.advance(MINUTE);
+    const running = { now: 0, most: 0 };
+    delay = async () => {
+      running.most = Math.max(running.most, ++running.now);
+      await setImmediate();
+      running.now -= 1;
+    };
+    await scheduler(() => true, clock, { queryWorkers }).settle();
+    expect([runs.length, running.most]).toEqual([20, atOnce]);
+  });
+
+  test('does not look at queries that are not due', async () => {
+    const nowMs = vi.fn(() => clock.nowMs());
+    const schedules = scheduler(() => true, { nowMs, elapsedMs: () => 0 });
+    const readingsPerPoll = async (first: number, last: number) => {
+      for (let at = first; at <= last; at++) await everyMinute(`query-${at}`);
+      await schedules.settle();
+      nowMs.mockClear();
+      await schedules.settle();
+      return nowMs.mock.calls.length;
+    };
+    expect(await readingsPerPoll(1, 1)).toBe(await readingsPerPoll(2, 200));
+    clock.advance(MINUTE);
+    await schedules.settle();
+    expect(runs).toHaveLength(200);
+  });
+
+  test('follows queries that are enabled, and a turn that comes back, while it runs', async () => {
+    const [{ id }, other] = [await everyMinute(), await everyMinute('other')];
+    let isOurs = true;
+    const schedules = scheduler(() => isOurs);
+    const runsAfter = async (change: () => unknown) => {
+      await change();
+      clock.advance(MINUTE);
+      await schedules.settle();
+      return runs.splice(0);
+    };
+    expect(await runsAfter(() => catalog.own.switchScheduledQuery(id, false))).toEqual([1]);
+    expect(await runsAfter(() => catalog.own.deleteScheduledQuery(other.id))).toEqual([]);
+    expect(await runsAfter(() => catalog.own.switchScheduledQuery(id, true))).toEqual([3]);
+    expect(await runsAfter(() => (isOurs = false))).toEqual([]);
+    expect(await runsAfter(() => (isOurs = true))).toEqual([4, 5]);
   });
 
   test('makes none while a query is disabled, nor up for it later', async () => {

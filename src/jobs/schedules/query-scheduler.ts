@@ -3,26 +3,19 @@
  * query at once. Runs missed during downtime are caught up; if there are many, only the most recent
  * ones.
  *
- *   every second: due? ──► queue ──► run, as soon as another has ended ──► recorded in the catalog
- *                            ▲                                                     │
- *                            └───────────────────── due again? ◄───────────────────┘
- *
- * A clock that ran ahead leaves runs recorded at future times. The schedule does not wait for those
- * times: once the clock has stayed behind them for a few minutes, it follows the clock again.
+ *   due-times.ts ──► due-queries.ts ──► run, when there is capacity ──► recorded in the catalog
+ *        ▲                                                                     │
+ *        └─────────────────────────────────────────────────────────────────────┘
  *
  * If several processes share the catalog, only one runs the queries. A failover may execute a run
  * twice. The second run overwrites the records of the first, and only one is recorded and notified.
  */
-import { assertDefined } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
   SCHEDULED_RUN_TRIES_MAX,
-  SCHEDULED_RUNS_AT_ONCE_MAX,
-  SCHEDULED_RUNS_MISSED_MAX,
+  SCHEDULED_RUNS_AT_ONCE_MIN,
   SCHEDULED_RUNS_WAITING_MAX,
 } from '../../base/limits/catalog.ts';
-import { CLOCK_BEHIND_WAIT_MS_MAX, CLOCK_STEP_MS_MAX } from '../../base/limits/time.ts';
-import { nextRun, parseSchedule, type Schedule } from '../../base/schedule.ts';
 import { Shares } from '../../base/shares.ts';
 import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
@@ -36,6 +29,7 @@ import {
 } from '../metrics.ts';
 import { eventOfRun, type QueryNotifications } from '../notifications/query-notifications.ts';
 import { DueQueries } from './due-queries.ts';
+import { DueTimes, nextRunOf } from './due-times.ts';
 import {
   type RunContext,
   type RunOutcome,
@@ -43,7 +37,6 @@ import {
   type ScheduledRunDeps,
 } from './scheduled-run.ts';
 
-const MINUTE_MS = 60_000;
 /** Delay before retrying a run that could not be executed or recorded. */
 const RETRY_MS = 30_000;
 
@@ -51,6 +44,8 @@ export interface QuerySchedulerOptions extends ScheduledRunDeps {
   readonly catalog: Catalog;
   /** Whether this process is the one that runs scheduled queries. */
   readonly isOurs: () => boolean;
+  /** The number of query workers, with which the number of concurrent runs grows. */
+  readonly queryWorkers: number;
   readonly notifications: QueryNotifications;
   readonly timers: Timers;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
@@ -60,17 +55,9 @@ export interface QuerySchedulerOptions extends ScheduledRunDeps {
 export class QueryScheduler {
   readonly #options: QuerySchedulerOptions;
   readonly #runs: ScheduledRunCounter;
-  readonly #running = new JobRunner(() => this.#poll(), SCHEDULED_RUNS_AT_ONCE_MAX);
+  readonly #running: JobRunner;
+  readonly #times: DueTimes;
   readonly #waiting = new DueQueries();
-  /**
-   * The next due time of each query. Changing a query creates a new catalog entry, and so a new
-   * key.
-   */
-  readonly #due = new WeakMap<ScheduledQueryEntry, { afterMs: number; dueMs: number }>();
-  /** When a query was first seen whose last run is in the future, by both clocks. */
-  readonly #ahead = new WeakMap<ScheduledQueryEntry, { elapsedMs: number; clockMs: number }>();
-  /** When to retry each query, on the monotonic clock. */
-  readonly #retryMs = new WeakMap<ScheduledQueryEntry, number>();
   /** How often the next run of a query has failed because of the server. */
   readonly #tries = new WeakMap<ScheduledQueryEntry, number>();
   /** Manual runs that are queued or running. */
@@ -78,6 +65,9 @@ export class QueryScheduler {
 
   constructor(options: QuerySchedulerOptions) {
     this.#options = options;
+    const atOnceMax = Math.max(SCHEDULED_RUNS_AT_ONCE_MIN, options.queryWorkers);
+    this.#running = new JobRunner(() => this.#poll(), atOnceMax);
+    this.#times = new DueTimes(options);
     this.#runs = scheduledRunCounter(options.registry);
     scheduleBacklogGauges(options.registry, () => {
       const nowMs = options.clock.elapsedMs();
@@ -111,38 +101,36 @@ export class QueryScheduler {
   }
 
   #poll(): void {
-    const { catalog, isOurs } = this.#options;
-    if (isOurs()) {
-      for (const { accountId, state } of catalog.accounts()) {
-        for (const query of state.scheduledQueries.values()) this.#queueIfDue(accountId, query);
-      }
+    if (this.#options.isOurs()) {
+      for (const { accountId, id } of this.#times.take()) this.#queueIfDue(accountId, id);
     }
     this.#startWaiting();
   }
 
-  #queueIfDue(accountId: string, query: ScheduledQueryEntry | undefined): void {
-    if (query === undefined || !this.#isDue(query)) return;
-    this.#waiting.add(accountId, query.id, this.#options.clock.elapsedMs());
+  #queueIfDue(accountId: string, id: string): void {
+    if (this.#dueEntry(accountId, id) === undefined) return;
+    this.#waiting.add(accountId, id, this.#options.clock.elapsedMs());
   }
 
-  #isDue(query: ScheduledQueryEntry): boolean {
-    const { clock } = this.#options;
-    if (!query.isEnabled || this.#running.has(query.id)) return false;
-    if (this.#nextOf(query, this.#doneUntil(query)) > clock.nowMs()) return false;
-    return (this.#retryMs.get(query) ?? 0) <= clock.elapsedMs();
+  /** Returns the query if it is due. One that is running is checked again when its run ends. */
+  #dueEntry(accountId: string, id: string): ScheduledQueryEntry | undefined {
+    const query = this.#running.has(id) ? undefined : this.#entryOf(accountId, id);
+    return query !== undefined && this.#times.isDue(accountId, query) ? query : undefined;
   }
 
   #startWaiting(): void {
-    const { clock, isOurs } = this.#options;
-    if (!isOurs() || this.#running.signal.aborted) this.#waiting.clear();
+    if (!this.#options.isOurs() || this.#running.signal.aborted) {
+      this.#waiting.clear();
+      this.#times.clear();
+    }
     for (const { accountId } of this.#running.inTurn(this.#waiting.accounts())) {
       while (this.#running.isOpenFor(accountId)) {
         const id = this.#waiting.take(accountId);
         if (id === undefined) break;
         // The query may have been changed, deleted or run by hand while it waited.
-        const query = this.#entryOf(accountId, id);
-        if (query === undefined || !this.#isDue(query)) continue;
-        const invocationMs = oldestDueRun(query, this.#doneUntil(query), clock.nowMs());
+        const query = this.#dueEntry(accountId, id);
+        if (query === undefined) continue;
+        const invocationMs = this.#times.oldestDueRun(query);
         void this.#run(query, { trigger: 'AUTO', invocationMs, accountId });
       }
     }
@@ -152,37 +140,12 @@ export class QueryScheduler {
     return this.#options.catalog.forAccount(accountId).state.scheduledQueries.get(id);
   }
 
-  /** Returns the time up to which the schedule's runs are over. */
-  #doneUntil(query: ScheduledQueryEntry): number {
-    const { clock } = this.#options;
-    const { scheduledMs, lastRun } = query;
-    const [elapsedMs, clockMs] = [clock.elapsedMs(), clock.nowMs()];
-    if (scheduledMs <= clockMs + CLOCK_STEP_MS_MAX) {
-      this.#ahead.delete(query);
-      return scheduledMs;
-    }
-    const hasRunSince = lastRun?.runStatus.startsWith('AUTO') && lastRun.invocationMs <= clockMs;
-    if (lastRun !== undefined && hasRunSince) return lastRun.invocationMs;
-    const seen = this.#ahead.get(query) ?? { elapsedMs, clockMs };
-    this.#ahead.set(query, seen);
-    return elapsedMs - seen.elapsedMs < CLOCK_BEHIND_WAIT_MS_MAX ? scheduledMs : seen.clockMs;
-  }
-
-  #nextOf(query: ScheduledQueryEntry, afterMs: number): number {
-    const last = this.#due.get(query);
-    if (last?.afterMs === afterMs) return last.dueMs;
-    const { createdMs } = query;
-    const dueMs = nextRun(scheduleOf(query), { afterMs, createdMs }) ?? Number.POSITIVE_INFINITY;
-    this.#due.set(query, { afterMs, dueMs });
-    return dueMs;
-  }
-
   #run(query: ScheduledQueryEntry, occasion: Omit<RunContext, 'signal'>): Promise<void> {
     const { accountId } = occasion;
     const onEnd = (): void => {
       // A run that was not recorded waits for the next poll, so it is never repeated in a loop.
-      const recorded = this.#entryOf(accountId, query.id);
-      if (recorded !== query) this.#queueIfDue(accountId, recorded);
+      if (this.#entryOf(accountId, query.id) === query) this.#times.recheck(accountId, query.id);
+      else this.#queueIfDue(accountId, query.id);
       this.#startWaiting();
     };
     return this.#running.add(query.id, accountId, () => this.#runNow(query, occasion), onEnd);
@@ -190,7 +153,7 @@ export class QueryScheduler {
 
   /** Executes one run. Never throws: failures are recorded or logged. */
   async #runNow({ id }: ScheduledQueryEntry, occasion: Omit<RunContext, 'signal'>): Promise<void> {
-    const { clock, logger } = this.#options;
+    const { logger } = this.#options;
     const catalog = this.#options.catalog.forAccount(occasion.accountId);
     const { signal } = this.#running;
     // The query may have changed while it waited for another run.
@@ -215,7 +178,7 @@ export class QueryScheduler {
       else logger.info(fields, 'scheduled query ran');
     } catch (err) {
       if (signal.aborted) return;
-      this.#retryMs.set(query, clock.elapsedMs() + RETRY_MS);
+      this.#times.backOff(query, RETRY_MS);
       logger.error({ err, query: id }, 'a run of a scheduled query failed unexpectedly');
     }
   }
@@ -227,7 +190,7 @@ export class QueryScheduler {
   #isTriedAgain(query: ScheduledQueryEntry): boolean {
     const tries = (this.#tries.get(query) ?? 0) + 1;
     this.#tries.set(query, tries);
-    this.#retryMs.set(query, this.#options.clock.elapsedMs() + RETRY_MS);
+    this.#times.backOff(query, RETRY_MS);
     return tries < SCHEDULED_RUN_TRIES_MAX;
   }
 
@@ -238,42 +201,11 @@ export class QueryScheduler {
   ): void {
     const { notifications } = this.#options;
     const { invocationMs: afterMs, runStatus } = run;
-    const { createdMs } = query;
     const hasNext = runStatus === 'AUTO_TRIGGER_SUCCESS';
-    const nextMs = hasNext ? nextRun(scheduleOf(query), { afterMs, createdMs }) : undefined;
+    const nextMs = hasNext ? nextRunOf(query, afterMs) : undefined;
     notifications.notify(query, eventOfRun(run, nextMs), { accountId });
     if (!disables) return;
     const event = { type: 'SCHEDULED_QUERY_UPDATED', state: 'DISABLED' } as const;
     notifications.notify(query, event, { accountId });
   }
-}
-
-function scheduleOf({ definition }: ScheduledQueryEntry): Schedule {
-  return assertDefined(
-    parseSchedule(definition.scheduleConfiguration.scheduleExpression),
-    'a schedule',
-  );
-}
-
-/**
- * Returns the time of the oldest run to catch up on. Very many may be due, so the search goes
- * backwards from now.
- */
-function oldestDueRun(query: ScheduledQueryEntry, afterMs: number, nowMs: number): number {
-  for (let agoMs = SCHEDULED_RUNS_MISSED_MAX * MINUTE_MS; ; agoMs *= 2) {
-    const fromMs = Math.max(afterMs, nowMs - agoMs);
-    const missed = runsBetween(query, fromMs, nowMs);
-    if (missed.length < SCHEDULED_RUNS_MISSED_MAX && fromMs > afterMs) continue;
-    return assertDefined(missed.slice(-SCHEDULED_RUNS_MISSED_MAX)[0], 'a run that is due');
-  }
-}
-
-function runsBetween(query: ScheduledQueryEntry, fromMs: number, nowMs: number): readonly number[] {
-  const schedule = scheduleOf(query);
-  const { createdMs } = query;
-  const next = (afterMs: number): number =>
-    nextRun(schedule, { afterMs, createdMs }) ?? Number.POSITIVE_INFINITY;
-  const missed: number[] = [];
-  for (let at = next(fromMs); at <= nowMs; at = next(at)) missed.push(at);
-  return missed;
 }
