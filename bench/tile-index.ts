@@ -1,199 +1,208 @@
 /**
- * `npm run bench -- tile-index`
+ * `npm run bench -- tile-index [--tiles N]`
  *
- * Measures the tile index of a table with a million tiles, each with one sealed object.
+ * Runs a real server on a table of 100,000, one million and ten million synthetic tiles, each with
+ * one object (tile-index/synthetic-index.ts). The largest size needs 1.5 GB of disk.
  *
- *   fold       building the index from cut and seal records, as at startup without a snapshot
- *   look-up    finding the tiles and objects for one partition key and one hour
- *   change     applying one more record of each type
- *   snapshot   serialising to JSON and back; the loaded index is serialised again, because it
- *              shares its lists
+ *   restart     from the start of the process until it serves
+ *   reconcile   until the objects have been compared with the metadata, which reads all manifests
+ *   plan        EXPLAIN of one hour of all series: the last hour, an old hour whose manifests have to
+ *               be loaded, and the same hour again
+ *   late row    a write to an old hour, which inlines a manifest
+ *   stall       the longest response time of /health during all of this, during the offloading of
+ *               the inlined tiles, and during a checkpoint
+ *   heap        the peak of the main thread's heap and buffers, with garbage
  *
- * Look-ups use wall-clock time. All other times are CPU time of this process, including garbage
- * collection.
+ * The objects do not exist, so the server reports them as missing, and no query is run.
  */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
-import type { GenerationId, Nanos, TableId, TileId } from '../src/base/brand.ts';
-import {
-  canHold,
-  spaceRangesOf,
-  TileIndex,
-  type TileIndexJson,
-  type TileObject,
-  tileIndexFromJson,
-  tileIndexToJson,
-  tileObjectFromJson,
-  tileObjectToJson,
-} from '../src/tiles/api.ts';
-import { cpuMs, describeMachine, median } from './lib/machine.ts';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import { MANIFEST_TILES_MAX, OBJECTS_RECONCILED_MAX } from '../src/base/limits/manifests.ts';
+import { METADATA_SNAPSHOT_RECORDS } from '../src/base/limits/substrate.ts';
+import { numberFlag } from './lib/flags.ts';
+import { describeMachine, median } from './lib/machine.ts';
+import { BenchServer } from './lib/server.ts';
+import { type History, TILE_MS, writeHistory } from './tile-index/synthetic-index.ts';
 
-const TABLE = 1 as TableId;
-/** The key space has 1000 strips, and each strip has 1000 consecutive tiles of six hours. */
-const STRIPS = 1000;
-const TILES_PER_STRIP = 1000;
-const TILE_NANOS = 6n * 3_600_000_000_000n;
-const HOUR_NANOS = 3_600_000_000_000n;
-const FROM_NANOS = 1_600_000_000_000_000_000n;
-const LOOKUPS = 1000;
-const CHANGES = 1000;
+const TABLE = { DatabaseName: 'bench', TableName: 'cpu' };
+const FLAGS = ['--clock', 'manual', '--log-level', 'fatal'];
+const HOUR_MS = 3_600_000;
+/** The smallest table has 20 manifests after one another. */
+const OLD_HOURS = 20;
+const WARM_UP_QUERIES = 200;
+const LATE_ROWS = 40;
 
-setFlagsFromString('--expose-gc');
-const collectGarbage: () => void = runInNewContext('gc');
-
+const chosen = numberFlag('tiles', 0);
+const sizes = chosen > 0 ? [chosen] : [100_000, 1_000_000, 10_000_000];
 console.log(`machine   ${describeMachine()}`);
-measureSnapshotRead(measureIndex());
-
-/** Returns only the serialised snapshot, so that the index can be garbage-collected. */
-function measureIndex(): string {
-  const emptyMegabytes = usedMegabytes();
-  const index = fold();
-  console.log(`memory    ${Math.round(usedMegabytes() - emptyMegabytes)} MB after the fold`);
-  measureLookups(index);
-  measureChanges(index);
-  return measureSnapshotWrite(index);
-}
-
-function fold(): TileIndex {
-  const startMs = cpuMs();
-  let next = 2;
-  let records = 0;
-  let folded = TileIndex.empty.withTable(TABLE, 1 as TileId);
-  const spaceCuts = Array.from({ length: STRIPS - 1 }, (_, i) => {
-    return ((BigInt(i) + 1n) << 64n) / BigInt(STRIPS);
-  });
-  const strips = [...spaceCuts, undefined].map(() => next++ as TileId);
-  const at = FROM_NANOS as Nanos;
-  folded = folded.withCut({ tile: 1 as TileId, at, spaceCuts, above: strips });
-  for (let row = 0; row < TILES_PER_STRIP; row++) {
-    const fromNanos = FROM_NANOS + TILE_NANOS * BigInt(row);
-    const at = (fromNanos + TILE_NANOS) as Nanos;
-    for (const [strip, tile] of strips.entries()) {
-      const above = next++ as TileId;
-      folded = folded.withCut({ tile, at, spaceCuts: [], above: [above] });
-      const json = tileObjectToJson(newObject(tile, strip, fromNanos));
-      const added = [tileObjectFromJson(JSON.parse(JSON.stringify(json)))];
-      const generations = [tile as number as GenerationId];
-      folded = folded.withSealed({ tile, generations, removed: [], added });
-      strips[strip] = above;
-      records += 2;
+const results: Record<string, Readonly<Record<string, number>>> = {};
+for (const tiles of sizes) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+  try {
+    for (const [name, value] of Object.entries(await measure(dataDir, tiles))) {
+      results[name] = {
+        ...results[name],
+        [`${tiles.toLocaleString('en')} tiles`]: Number(value.toPrecision(3)),
+      };
     }
+  } finally {
+    rmSync(dataDir, { recursive: true, force: true });
   }
-  const seconds = (cpuMs() - startMs) / 1000;
-  console.log(
-    `fold      ${records} records, ${folded.tileCount} tiles: ${seconds.toFixed(1)} s, ` +
-      `${((seconds * 1e6) / records).toFixed(1)} µs each with the JSON of the object`,
-  );
-  return folded;
+}
+console.table(results);
+
+async function measure(dataDir: string, tiles: number): Promise<Record<string, number>> {
+  const arn = await createTable(dataDir);
+  const history = await writeHistory(dataDir, tiles, Date.now() - 2 * HOUR_MS);
+  const server = await BenchServer.start(dataDir, FLAGS);
+  const longestMs = new Float64Array(new SharedArrayBuffer(8));
+  const probe = new Worker(new URL('./shapes/health-probe.js', import.meta.url), {
+    workerData: { port: server.port, longestMs },
+  });
+  const stalls: Record<string, number> = {};
+  let heapBytes = 0;
+  const sampleHeap = async (): Promise<void> => {
+    const held = (consumer: string) =>
+      server.metric('tessera_memory_consumer_bytes', `"${consumer}"`);
+    heapBytes = Math.max(heapBytes, (await held('main_heap')) + (await held('manifest_cache')));
+  };
+  const phase = async <T>(name: string, work: () => Promise<T>): Promise<T> => {
+    longestMs[0] = 0;
+    const result = await work();
+    stalls[`stall in ${name}, ms`] = longestMs[0];
+    await sampleHeap();
+    return result;
+  };
+  try {
+    const reconcileMs = await phase('reconcile', () =>
+      timed(async () => {
+        const expected = Math.min(tiles, OBJECTS_RECONCILED_MAX);
+        while ((await server.metric('tessera_magnetic_objects_lost')) < expected) {
+          await sampleHeap();
+          await sleep(500);
+        }
+      }),
+    );
+    const plans = await phase('planning', () => measurePlans(server, history));
+    const lateMs = await phase('late rows', () => writeLateRows(server, history));
+    await phase('offloading', () => offload(server));
+    const checkpointBytes = await phase('a checkpoint', () => checkpoint(server, dataDir, arn));
+    return {
+      manifests: await server.metric('tessera_magnetic_manifests'),
+      'manifests, MB': history.manifestBytes / 1e6,
+      'checkpoint, MB': checkpointBytes / 1e6,
+      'restart, s': server.startMs / 1000,
+      'reconcile, s': reconcileMs / 1000,
+      'heap, MB': heapBytes / 1e6,
+      ...plans,
+      'late row, ms': lateMs,
+      ...stalls,
+    };
+  } finally {
+    await probe.terminate();
+    await server.stop('SIGKILL');
+  }
 }
 
-function newObject(tile: TileId, strip: number, fromNanos: bigint): TileObject {
-  const hosts = Array.from({ length: 4 }, (_, i) => `host_${strip * 4 + i}`);
+/** Leaves a table that has columns, and no rows in the WAL. Resolves with its ARN. */
+async function createTable(dataDir: string): Promise<string> {
+  const server = await BenchServer.start(dataDir, FLAGS);
+  await server.call('CreateDatabase', { DatabaseName: TABLE.DatabaseName });
+  const created = await server.call('CreateTable', {
+    ...TABLE,
+    RetentionProperties: {
+      MemoryStoreRetentionPeriodInHours: 1,
+      MagneticStoreRetentionPeriodInDays: 7300,
+    },
+    MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+  });
+  await write(server, Date.now());
+  const purge = { QueryString: "DELETE FROM bench.cpu WHERE host = 'h'" };
+  await server.call('Query', purge);
+  await server.stop('SIGTERM');
+  return JSON.parse(created).Table.Arn;
+}
+
+function write(server: BenchServer, timeMs: number): Promise<string> {
+  const Dimensions = [
+    { Name: 'host', Value: 'h' },
+    { Name: 'region', Value: 'eu-west-1' },
+  ];
+  const record = { Dimensions, MeasureName: 'cpu', MeasureValue: '1', Time: String(timeMs) };
+  return server.call('WriteRecords', { ...TABLE, Records: [record] });
+}
+
+/** Returns times that lie in different manifests, spread over the whole history. */
+function oldTimes({ fromMs, residentMs }: History, count: number): readonly number[] {
+  const manifestMs = MANIFEST_TILES_MAX * TILE_MS;
+  const manifests = Math.floor((residentMs - fromMs) / manifestMs);
+  const numbers = Array.from({ length: count }, (_, at) => Math.floor((at * manifests) / count));
+  return [...new Set(numbers)].map((number) => fromMs + number * manifestMs + HOUR_MS);
+}
+
+async function measurePlans(
+  server: BenchServer,
+  history: History,
+): Promise<Record<string, number>> {
+  const plan = async (fromMs: number): Promise<void> => {
+    const [from, until] = [fromMs, fromMs + HOUR_MS].map((ms) => `from_milliseconds(${ms})`);
+    const sql = `SELECT host, avg(measure_value::double) FROM bench.cpu WHERE time >= ${from} AND time < ${until} GROUP BY 1`;
+    const answer = await server.call('Query', { QueryString: `EXPLAIN ${sql}` });
+    if (!/tiles: 480 of/.test(answer)) throw new Error(`an hour has other tiles: ${answer}`);
+  };
+  const medianOf = async (times: readonly number[]): Promise<number> => {
+    const all: number[] = [];
+    for (const fromMs of times) all.push(await timed(() => plan(fromMs)));
+    return median(all);
+  };
+  const recent = Array.from(
+    { length: WARM_UP_QUERIES },
+    (_, at) => history.residentMs + at * TILE_MS,
+  );
+  await medianOf(recent);
+  const old = oldTimes(history, OLD_HOURS);
   return {
-    key: `tiles/1/${tile.toString(36).padStart(8, '0')}-0123456789abcdef.parquet`,
-    rows: 122_880,
-    bytes: 3_456_789 + tile,
-    crc32: (tile * 2_654_435_761) % 2 ** 32,
-    minTime: (fromNanos + 123_456_789n) as Nanos,
-    maxTime: (fromNanos + TILE_NANOS - 987_654_321n) as Nanos,
-    dimensions: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9],
-    columns: [4, 5, 6, 7, 8, 9, 10, 11, 12, 13],
-    measureNames: ['cpu', 'mem', 'disk'],
-    dimensionValues: new Map([
-      [0, hosts],
-      [1, ['eu-central-1', 'eu-west-1']],
-    ]),
+    'plan, resident hour, ms': await medianOf(recent),
+    'plan, old hour, ms': await medianOf(old),
+    'plan, old hour again, ms': await medianOf(old),
   };
 }
 
-function measureLookups(tiles: TileIndex): void {
-  const timesMs: number[] = [];
-  let found = 0;
-  let kept = 0;
-  for (let i = 0; i < LOOKUPS; i++) {
-    const fromTime = (FROM_NANOS + (TILE_NANOS * BigInt((i * 7919) % 1_000_000)) / 1000n) as Nanos;
-    const untilTime = (fromTime + HOUR_NANOS) as Nanos;
-    const host = `host_${i}`;
-    const predicate = { fromTime, untilTime, dimensions: new Map([[0, [host]]]) };
-    const startMs = performance.now();
-    for (const range of spaceRangesOf([host])) {
-      const within = tiles.within(TABLE, { ...range, timeLo: fromTime, timeHi: untilTime });
-      found += within.length;
-      for (const { objects } of within) {
-        for (const object of objects) if (canHold(object, predicate)) kept++;
-      }
-    }
-    timesMs.push(performance.now() - startMs);
+async function writeLateRows(server: BenchServer, history: History): Promise<number> {
+  const all: number[] = [];
+  for (const timeMs of oldTimes(history, LATE_ROWS))
+    all.push(await timed(() => write(server, timeMs)));
+  return median(all);
+}
+
+async function offload(server: BenchServer): Promise<void> {
+  const offloaded = () => server.metric('tessera_magnetic_offloaded_tiles');
+  const before = await offloaded();
+  await server.advance('1s');
+  if ((await offloaded()) <= before) throw new Error('no tile has been offloaded');
+}
+
+/** Appends records until a checkpoint is due. Resolves with its size. */
+async function checkpoint(
+  server: BenchServer,
+  dataDir: string,
+  ResourceARN: string,
+): Promise<number> {
+  const directory = join(dataDir, 'objects', 'metadata');
+  const newest = () => readdirSync(directory).sort().at(-1) ?? '';
+  const before = newest();
+  for (let count = 0; newest() === before; count++) {
+    if (count > 2 * METADATA_SNAPSHOT_RECORDS) throw new Error('no checkpoint has been written');
+    await server.call('TagResource', { ResourceARN, Tags: [{ Key: 'count', Value: `${count}` }] });
   }
-  const worst = Math.max(...timesMs);
-  console.log(
-    `look-up   one key, one hour: ${(found / LOOKUPS).toFixed(1)} tiles, median ` +
-      `${(median(timesMs) * 1000).toFixed(0)} µs, slowest ${worst.toFixed(2)} ms (${kept} objects)`,
-  );
+  return statSync(join(directory, newest())).size;
 }
 
-function measureChanges(tiles: TileIndex): void {
-  const all = tiles.within(TABLE);
-  const some = Array.from({ length: CHANGES }, (_, i) => all[(i * 7919 + 1) % all.length]!);
-  const cold = some.filter(({ id }) => tiles.mergeable(id) !== undefined);
-  const unused = 100_000_000;
-  measureEach('generation opened', some, (tile) =>
-    tiles.withGeneration({ tile: tile.id, generation: unused as GenerationId }),
-  );
-  measureEach('sealed', cold, ({ id, objects: [object] }) =>
-    tiles.withSealed({ tile: id, generations: [], removed: [object!.key], added: [object!] }),
-  );
-  measureEach('cut', some, ({ id, rectangle }) => {
-    const at = (rectangle.timeHi - 1n) as Nanos;
-    return tiles.withCut({ tile: id, at, spaceCuts: [], above: [unused as TileId] });
-  });
-  measureEach('mergeable', cold, ({ id }) => tiles.mergeable(id));
-  measureEach('merged', cold, ({ id }) => tiles.withMerge({ a: id, b: tiles.mergeable(id)! }));
-}
-
-function measureEach<T>(what: string, items: readonly T[], change: (item: T) => unknown): void {
-  const startMs = cpuMs();
-  let done = 0;
-  for (const item of items) if (change(item) !== undefined) done++;
-  const micros = ((cpuMs() - startMs) * 1000) / items.length;
-  console.log(`change    ${what}: ${micros.toFixed(1)} µs, mean of ${done}`);
-}
-
-function measureSnapshotWrite(tiles: TileIndex): string {
-  const startMs = cpuMs();
-  const json = tileIndexToJson(tiles);
-  const textMs = cpuMs();
-  const text = JSON.stringify(json);
-  const endMs = cpuMs();
-  const bytes = Buffer.byteLength(text);
-  console.log(
-    `snapshot  ${(bytes / 1e6).toFixed(0)} MB, ${Math.round(bytes / tiles.tileCount)} B a tile; ` +
-      `written in ${seconds(startMs, endMs)} (${seconds(textMs, endMs)} of it JSON.stringify)`,
-  );
-  return text;
-}
-
-function measureSnapshotRead(text: string): void {
-  const emptyMegabytes = usedMegabytes();
-  const startMs = cpuMs();
-  const json: TileIndexJson = JSON.parse(text);
-  const parsedMs = cpuMs();
-  const tiles = tileIndexFromJson(json);
-  const endMs = cpuMs();
-  console.log(
-    `snapshot  ${tiles.tileCount} tiles read in ${seconds(startMs, endMs)} ` +
-      `(${seconds(startMs, parsedMs)} of it JSON.parse)`,
-  );
-  const megabytes = usedMegabytes() - emptyMegabytes;
-  console.log(`memory    ${Math.round(megabytes)} MB after the read`);
-  measureSnapshotWrite(tiles);
-}
-
-function seconds(fromMs: number, untilMs: number): string {
-  return `${((untilMs - fromMs) / 1000).toFixed(1)} s`;
-}
-
-function usedMegabytes(): number {
-  collectGarbage();
-  return process.memoryUsage().heapUsed / 1e6;
+async function timed(work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await work();
+  return performance.now() - startMs;
 }

@@ -3,6 +3,8 @@ import { secondsOf } from '../results/chart-data.ts';
 
 export interface TileFacts {
   readonly id: string;
+  /** A row without an id stands for all tiles of a manifest. */
+  readonly name: string;
   /** Fractions of the series space, from 0 to 1. */
   readonly spaceFrom: number;
   readonly spaceUntil: number;
@@ -25,7 +27,8 @@ export function tileOf(row: readonly (string | null)[]): TileFacts {
   const [hotRows = 0, hotBytes = 0, objects = 0, objectRows = 0, objectBytes = 0] =
     counts.map(Number);
   return {
-    id: id ?? '',
+    id: id ?? `${spaceFrom} ${timeFrom}`,
+    name: id ? `Tile ${id}` : 'Older tiles in a manifest',
     spaceFrom: Number(spaceFrom),
     spaceUntil: Number(spaceUntil),
     timeFrom: secondsOf(timeFrom ?? null),

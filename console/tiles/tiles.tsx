@@ -179,8 +179,8 @@ function TileMap({ boxes, read, chosen, choose }: TileMapProps) {
           type="button"
           class={`tile ${storeOf(tile)} ${read?.(tile.id) ? 'read' : ''}`}
           aria-pressed={tile.id === chosen}
-          aria-label={`Tile ${tile.id}, ${countText(tile.hotRows + tile.objectRows)} rows`}
-          title={`Tile ${tile.id}: ${countText(tile.hotRows + tile.objectRows)} rows`}
+          aria-label={`${tile.name}, ${countText(tile.hotRows + tile.objectRows)} rows`}
+          title={`${tile.name}: ${countText(tile.hotRows + tile.objectRows)} rows`}
           onClick={() => choose(tile.id)}
           style={{
             left: `${x * 100}%`,
@@ -215,7 +215,7 @@ function Facts({ tile }: { tile: TileFacts }) {
   ];
   return (
     <section aria-label="Selected tile">
-      <h2>Tile {tile.id}</h2>
+      <h2>{tile.name}</h2>
       <table class="facts">
         <tbody>
           {facts.map(([name, text]) => (

@@ -26,7 +26,7 @@ export {
   type IdentityStore,
 } from './identity.ts';
 export { newId, objectKey } from './layout.ts';
-export { copyFromAny, copiesIn, failOnLostCopy, fetchCopy, ObjectCopies } from './object-copies.ts';
+export { copiesIn, copyFromAny, failOnLostCopy, fetchCopy, ObjectCopies } from './object-copies.ts';
 export { localProgress, type Progress, readLocalProgress } from './progress.ts';
 export { rekey } from './rekey.ts';
 export {

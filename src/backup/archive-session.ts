@@ -295,7 +295,7 @@ export class ArchiveSession {
     checkpoint: Checkpoint,
     { metadata }: PendingCheckpoint,
   ): Promise<void> {
-    const { metrics, metadataLog } = this.#deps;
+    const { metadataLog } = this.#deps;
     // Expiry could delete what a running verification is about to read.
     if (this.#verifying !== undefined) return;
     const fromMs = (await this.#expire(repository, checkpoint.chain)) ?? checkpoint.atMs;
@@ -304,11 +304,16 @@ export class ArchiveSession {
     this.#hasRows ||= objects > 0 || logs.some(([, { durable }]) => durable > 0);
     const inForeground = objects <= (this.#deps.foregroundObjectsMax ?? FOREGROUND_OBJECTS_MAX);
     if (this.#isVerificationDue && !inForeground) {
-      this.#measured = { bytes: -metrics.bytes.total(), ...this.#measured, fromMs };
+      const { bytes = 0, verifiedMs } = this.#measured ?? {};
+      this.#measured = { fromMs, bytes, verifiedMs };
       // Listing millions of objects takes many minutes, during which writes must be archived.
       this.#verifying = this.#verify(repository, checkpoint, metadata.state).then(
-        () => (this.#verifying = undefined),
-        (error: unknown) => void (this.#failure = { error }),
+        () => {
+          this.#verifying = undefined;
+        },
+        (error: unknown) => {
+          this.#failure = { error };
+        },
       );
       return;
     }
@@ -317,7 +322,11 @@ export class ArchiveSession {
     this.#measured = { fromMs, bytes, verifiedMs };
   }
 
-  async #verify(repository: Repository, checkpoint: Checkpoint, state: CatalogState): Promise<void> {
+  async #verify(
+    repository: Repository,
+    checkpoint: Checkpoint,
+    state: CatalogState,
+  ): Promise<void> {
     const { clock, copies, files, logger } = this.#deps;
     const writer = this.#writer;
     const nowMs = clock.nowMs();
@@ -328,7 +337,11 @@ export class ArchiveSession {
     if (this.#writer !== writer) return;
     this.#lastMs.verification = clock.elapsedMs();
     files?.invalidate();
-    this.#measured = { fromMs: this.#measured?.fromMs ?? checkpoint.atMs, bytes, verifiedMs: nowMs };
+    this.#measured = {
+      fromMs: this.#measured?.fromMs ?? checkpoint.atMs,
+      bytes,
+      verifiedMs: nowMs,
+    };
   }
 
   /** Returns the size of the repository without what this process has uploaded. */

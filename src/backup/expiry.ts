@@ -28,8 +28,8 @@ import {
   timelineOf,
   verificationsOf,
 } from './layout.ts';
-import { type ChainPlan, unneededObjects } from './unneeded-objects.ts';
 import { type Chain, recencyOf, type Timeline } from './timelines.ts';
+import { type ChainPlan, unneededObjects } from './unneeded-objects.ts';
 
 export interface ExpiryOptions {
   readonly timelines: readonly Timeline[];

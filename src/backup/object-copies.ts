@@ -9,14 +9,21 @@
  * Manifests are copied like objects. The objects in them are listed from these copies, which remain
  * when the server replaces a manifest.
  */
+
+import { FingerprintSet } from '../base/fingerprint-set.ts';
 import { forEachLimited } from '../base/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX, BACKUP_VERIFIED_OBJECTS } from '../base/limits/backup.ts';
+import { type CatalogState, type StoredFiles, storedFiles } from '../catalog/api.ts';
 import { copyWhole, type Disk, isMissing, removeIfThere } from '../host/disk.ts';
 import { type Random, randomHex } from '../host/random.ts';
-import { type CatalogState, type StoredFiles, storedFiles } from '../catalog/api.ts';
-import { FingerprintSet } from '../base/fingerprint-set.ts';
 import { nextTurn } from '../host/timers.ts';
-import { fileChecksum, type GetObject, type ManifestLost, objectsInManifests, tableOfKey } from '../magnetic/api.ts';
+import {
+  fileChecksum,
+  type GetObject,
+  type ManifestLost,
+  objectsInManifests,
+  tableOfKey,
+} from '../magnetic/api.ts';
 import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
 import type { CopiedObject } from './checkpoint.ts';
 import { BackupDamaged, ifDamaged } from './errors.ts';

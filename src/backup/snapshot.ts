@@ -7,7 +7,12 @@ import type { Random } from '../host/random.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
 import { listKeys } from './chains.ts';
-import { type CapturedMetadata, encodeCheckpoint, type LogRange, snapshotOf } from './checkpoint.ts';
+import {
+  type CapturedMetadata,
+  encodeCheckpoint,
+  type LogRange,
+  snapshotOf,
+} from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';
 import type { Identity } from './identity.ts';
 import { chainName, checkpointKey, newId, segmentKey, segmentsOf } from './layout.ts';

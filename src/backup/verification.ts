@@ -1,8 +1,8 @@
 /** Reads a sample of a server's backup back, and repairs the copies of objects. */
 import { BACKUP_VERIFIED_SEGMENTS } from '../base/limits/backup.ts';
+import type { StoredFiles } from '../catalog/api.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
 import { listKeys, readCheckpoint, readSegments } from './chains.ts';
-import type { StoredFiles } from '../catalog/api.ts';
 import { BackupDamaged } from './errors.ts';
 import {
   bundlesOf,

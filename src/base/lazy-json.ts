@@ -17,11 +17,8 @@ export class LazyArray<T> {
   }
 }
 
-/** A JSON type in which any array may be lazy. */
-export type Lazy<T> =
-  | T
-  | (T extends readonly (infer Element)[] ? LazyArray<Lazy<Element>> : never)
-  | (T extends object ? { readonly [Key in keyof T]: Lazy<T[Key]> } : never);
+/** A JSON object whose arrays may be lazy. */
+export type Lazy<T> = { readonly [Key in keyof T]: T[Key] | LazyArray<unknown> };
 
 /**
  * Yields pieces that add up to `JSON.stringify(value)`. Members are evaluated in order, so a lazy

@@ -22,11 +22,12 @@ test('a record that does not raise the number of shards does not apply', () => {
   expect(() => withShards(FIVE, 5, 9)).toThrow('5 shards');
 });
 
-test('snapshots keep version 9 until shards are added', () => {
+test('snapshots keep version 9 until shards are added', async () => {
   const { snapshot } = catalogModel;
-  const nameOf = (state: CatalogState) => encodeSnapshot(snapshot, state, 1 as LogIndex).name;
-  expect(nameOf(TWO)).toMatch(/-v9\.json$/);
-  expect(nameOf(FIVE)).toMatch(/-v10\.json$/);
+  const nameOf = async (state: CatalogState) =>
+    (await encodeSnapshot(snapshot, state, 1 as LogIndex)).name;
+  expect(await nameOf(TWO)).toMatch(/-v9\.json$/);
+  expect(await nameOf(FIVE)).toMatch(/-v10\.json$/);
   const read = snapshot.fromJson(JSON.parse(JSON.stringify(snapshot.toJson(FIVE))), 10);
   expect(read).toMatchObject({ shards: 5, earlierShards: FIVE.earlierShards });
 });

@@ -76,6 +76,7 @@ export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
+export { manifestOf, offloadRecord } from './offloading.ts';
 export type { ReadSet } from './read-set.ts';
 export {
   type CatalogRecord,
@@ -101,7 +102,6 @@ export type {
 } from './scheduled-query.ts';
 export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
-export { manifestOf, offloadRecord } from './offloading.ts';
 export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
 export type { SchemaJson } from './table-schema.ts';
 export {

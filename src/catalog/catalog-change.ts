@@ -1,7 +1,14 @@
 /** Translates a record into the change event that stores, caches and background tasks receive. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
-import { generationsOf, type IndexEntries, storedIn, type Tile, tileObjectFromJson, withBase } from '../tiles/api.ts';
+import {
+  generationsOf,
+  type IndexEntries,
+  storedIn,
+  type Tile,
+  tileObjectFromJson,
+  withBase,
+} from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf } from './catalog-state.ts';
 import type { CatalogRecord, TileRecord, TileSealedRecord } from './records.ts';
@@ -74,7 +81,11 @@ export function changeOf(
   }
 }
 
-function tileChangeOf(before: CatalogState, after: CatalogState, record: TileRecord): CatalogChange {
+function tileChangeOf(
+  before: CatalogState,
+  after: CatalogState,
+  record: TileRecord,
+): CatalogChange {
   const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
   const droppedMeasure = record.kind === 'rows-changed' ? record.droppedMeasure : undefined;
   return droppedMeasure ? { ...change, droppedMeasure } : change;

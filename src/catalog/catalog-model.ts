@@ -138,7 +138,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   },
   snapshot: {
     version: 10,
-    versionOf: ({ earlierShards, tiles }) => (earlierShards.length + tiles.manifests.size > 0 ? 10 : 9),
+    versionOf: ({ earlierShards, tiles }) =>
+      earlierShards.length + tiles.manifests.size > 0 ? 10 : 9,
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
   },
@@ -150,7 +151,9 @@ export const namedFilesCodec = {
   fromJson: (json: unknown) => filesNamedIn((json as CatalogJson).tiles),
 };
 
-function toJson(state: CatalogState): Lazy<CatalogJson> {
+function toJson(
+  state: CatalogState,
+): Lazy<Omit<CatalogJson, 'tiles'>> & { readonly tiles: Lazy<TileIndexJson> } {
   const { [OWN_ACCOUNT]: own = accountToJson(EMPTY_ACCOUNT), ...others } = Object.fromEntries(
     [...state.accounts].map(([key, part]) => [key, accountToJson(part)]),
   );

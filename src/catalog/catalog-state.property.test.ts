@@ -276,7 +276,7 @@ function recordsOf(asks: readonly (readonly [AccountKey, Ask])[]): CatalogRecord
 }
 
 function jsonOf(state: CatalogState): unknown {
-  return catalogModel.snapshot.toJson(state);
+  return JSON.parse(JSON.stringify(catalogModel.snapshot.toJson(state)));
 }
 
 const fold = (records: readonly CatalogRecord[], from = EMPTY_CATALOG) =>

@@ -3,7 +3,12 @@
  */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { Nanos, TileId } from '../base/brand.ts';
-import { deletedRowsFromJson, manifestTreeOf, type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
+import {
+  deletedRowsFromJson,
+  manifestTreeOf,
+  type TileIndex,
+  tileObjectFromJson,
+} from '../tiles/api.ts';
 import { manifestOf } from './offloading.ts';
 import type { TileRecord, TileSealedRecord } from './records.ts';
 

@@ -7,7 +7,13 @@
  */
 
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
-import type { ManifestContents, ManifestJson, DeletedRowsJson, TileCuts, TileObjectJson } from '../tiles/api.ts';
+import type {
+  DeletedRowsJson,
+  ManifestContents,
+  ManifestJson,
+  TileCuts,
+  TileObjectJson,
+} from '../tiles/api.ts';
 import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';

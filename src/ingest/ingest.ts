@@ -50,7 +50,7 @@ import {
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
-import { type RowStoreOptions, presentTable, storeRows } from './store-rows.ts';
+import { presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { NO_REJECTIONS, type Rejections, TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';

@@ -36,7 +36,9 @@ export class TileRoutes {
     }
     const time = (BigInt(hi) << 32n) | BigInt(lo >>> 0);
     const tile = this.#tiles.at(this.#table, coordinateOf(space), time);
-    const manifest = tile ? undefined : this.#tiles.manifestAt(this.#table, coordinateOf(space), time);
+    const manifest = tile
+      ? undefined
+      : this.#tiles.manifestAt(this.#table, coordinateOf(space), time);
     if (manifest !== undefined) throw new ManifestsNeeded([manifest]);
     const bounds = new TileBounds(assertDefined(tile, `a tile of table ${this.#table}`));
     recent.unshift(bounds);

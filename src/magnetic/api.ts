@@ -17,7 +17,9 @@ export { BloomFilter } from './bloom-filter.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
+export { largeColumnsOf } from './large-columns.ts';
 export type { ObjectReferences } from './live-objects.ts';
+export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export type { ManifestCache } from './manifest-cache.ts';
 export {
   type GetObject,
@@ -26,10 +28,6 @@ export {
   objectsInManifests,
   withAllResident,
 } from './manifest-files.ts';
-export { asideOf as asideKeyOf, getEvenIfSetAside, tableOfKey } from './object-keys.ts';
-export type { FoundObjects } from './reconcile-objects.ts';
-export { largeColumnsOf } from './large-columns.ts';
-export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export {
   type MergedSources,
   mergedRelation,
@@ -46,6 +44,7 @@ export type { StoredFile } from './object-checks.ts';
 export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
 export type { ObjectPin } from './object-files.ts';
+export { asideOf as asideKeyOf, getEvenIfSetAside, tableOfKey } from './object-keys.ts';
 export {
   type ColumnContent,
   isKeyColumn,
@@ -78,6 +77,7 @@ export {
   type SeriesTexts,
   type SummaryRequest,
 } from './read-summary.ts';
+export type { FoundObjects } from './reconcile-objects.ts';
 export {
   measureText,
   type RejectedRecord,

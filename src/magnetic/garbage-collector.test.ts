@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { Registry } from 'prom-client';
 import { afterEach, describe, expect, it } from 'vitest';
+import { newObject } from '../../test/support/tile-history.ts';
 import type { TableId } from '../base/brand.ts';
 import { SPARE_OBJECT_KEPT_MS, UNIQUE_OBJECT_KEPT_MS } from '../base/limits/store.ts';
 import { ManualClock } from '../host/clock.ts';
@@ -10,8 +11,9 @@ import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
+import { type NamedFile, tileObjectToJson } from '../tiles/api.ts';
 import { MagneticStore, magneticMetrics, type ObjectReferences, type StoredFile } from './api.ts';
-import type { FoundObjects } from './magnetic-store.ts';
+import type { FoundObjects } from './reconcile-objects.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -25,6 +27,7 @@ afterEach(async () => {
 class World {
   readonly clock = new ManualClock(Date.parse('2026-12-20T10:00:00Z'));
   readonly live = new Set<string>();
+  manifests: readonly NamedFile[] = [];
   readonly directory: string;
   readonly objects: Objects;
   #timers: (() => void)[] = [];
@@ -56,7 +59,13 @@ class World {
       timers: { ...systemTimers, after },
       clock: this.clock,
     });
-    return { store, ...(await store.collectGarbage({ ...guards, live: async () => ({ keys: this.live }) })) };
+    return {
+      store,
+      ...(await store.collectGarbage({
+        ...guards,
+        live: async () => ({ keys: this.live, manifests: this.manifests }),
+      })),
+    };
   }
 
   /** Ends the processes that were started before. */
@@ -86,6 +95,17 @@ class World {
     this.live.add(stored.key);
     return stored;
   }
+
+  /** Replaces the live objects by a manifest that has them. */
+  async offload(store: MagneticStore, files: readonly StoredFile[]): Promise<NamedFile> {
+    const objects = files.map(({ key }) => tileObjectToJson(newObject(key, 0n, 0n)));
+    const nodes = [[1, [], null, ...objects] as const];
+    const manifest = await store.putManifest(5 as TableId, { v: 1, numbers: [], texts: [], nodes });
+    for (const { key } of files) this.live.delete(key);
+    this.live.add(manifest.key);
+    this.manifests = [...this.manifests, manifest];
+    return manifest;
+  }
 }
 
 const kinds: Record<string, (directory: string) => Promise<Objects>> = {
@@ -104,6 +124,64 @@ describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, creat
     cleanups.push(() => rm(directory, { recursive: true }));
     return new World(directory, await create(directory));
   }
+
+  describe('do not include those in manifests', () => {
+    async function offloaded() {
+      const world = await newWorld();
+      const { store } = await world.start();
+      const object = await world.put(store);
+      return { world, store, object, manifest: await world.offload(store, [object]) };
+    }
+
+    it('at a start, or in an erasure', async () => {
+      const { world, object } = await offloaded();
+      world.end();
+      const { store, orphans, lost } = await world.start();
+      expect({ orphans, lost }).toEqual({ orphans: 0, lost: [] });
+      expect(await (await store.beginErasure(5 as TableId))()).toBe(true);
+      expect(await world.after(UNIQUE_OBJECT_KEPT_MS, store)).toEqual([object.key]);
+    });
+
+    it('when an apparent orphan has been committed and offloaded since', async () => {
+      const world = await newWorld();
+      const object = await world.put((await world.start()).store);
+      world.live.clear();
+      world.end();
+      const { store, orphans } = await world.start();
+      expect(orphans).toBe(1);
+      await world.offload(store, [object]);
+      expect(await world.after(UNIQUE_OBJECT_KEPT_MS, store)).toEqual([object.key]);
+    });
+
+    it('when the manifest is unreadable', async () => {
+      const { world, object, manifest } = await offloaded();
+      await world.objects.delete(manifest.key);
+      world.end();
+      const { store, orphans, lost } = await world.start();
+      expect({ orphans, lost }).toEqual({ orphans: 0, lost: [manifest.key] });
+      await expect(store.beginErasure(5 as TableId)).rejects.toThrow('is missing');
+      expect(await world.after(UNIQUE_OBJECT_KEPT_MS, store)).toEqual([object.key]);
+    });
+
+    it.each([true, false])(
+      'unless their table is gone (%s), also after a restart',
+      async (isGone) => {
+        const { world, store, object, manifest } = await offloaded();
+        world.live.clear();
+        world.manifests = [];
+        store.retire([manifest.key], 'dropped');
+        await store.settled();
+        world.end();
+        const next = await world.start({ isTableGone: () => isGone });
+        expect(next.orphans).toBe(0);
+        const pin = next.store.pin([object]);
+        expect(await world.after(SPARE_OBJECT_KEPT_MS, next.store)).toEqual([object.key]);
+        pin.release();
+        await world.after(1, next.store);
+        expect(await world.keys('')).toEqual(isGone ? [] : [object.key]);
+      },
+    );
+  });
 
   it('stay for a day when their rows are elsewhere, and for a week when they are not', async () => {
     const world = await newWorld();

@@ -48,7 +48,10 @@ export async function visitLive(
 }
 
 /** A false positive of the result only keeps an unreferenced object. */
-export async function fingerprintsOf(live: LiveObjects, walk: WalkOptions): Promise<FingerprintSet> {
+export async function fingerprintsOf(
+  live: LiveObjects,
+  walk: WalkOptions,
+): Promise<FingerprintSet> {
   const fingerprints = new FingerprintSet();
   await visitLive(live, walk, (key) => fingerprints.add(key));
   return fingerprints;

@@ -3,9 +3,15 @@
  * form `manifests/<table id>/<random>.json`.
  */
 import { crc32 } from 'node:zlib';
-import { MANIFEST_READS_AT_ONCE_MAX } from '../base/limits/manifests.ts';
 import type { TableId } from '../base/brand.ts';
-import { filesNamedIn, type ManifestContents, manifestTreeOf, type NamedFile, type TileIndex } from '../tiles/api.ts';
+import { MANIFEST_READS_AT_ONCE_MAX } from '../base/limits/manifests.ts';
+import {
+  filesNamedIn,
+  type ManifestContents,
+  manifestTreeOf,
+  type NamedFile,
+  type TileIndex,
+} from '../tiles/api.ts';
 
 export const MANIFESTS = 'manifests/';
 

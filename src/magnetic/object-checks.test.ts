@@ -75,7 +75,10 @@ it('the patrol finds what a disk has lost without a word', async () => {
   async function* live() {
     yield [OBJECT];
   }
-  const handlers = { isRetired: () => false, onError: (error: unknown) => expect.unreachable(`${error}`) };
+  const handlers = {
+    isRetired: () => false,
+    onError: (error: unknown) => expect.unreachable(`${error}`),
+  };
   new ObjectScrubber({ checks, pathOf, live, ...handlers, clock, timers }).start();
   const step = async () => {
     waiting.shift()?.();

@@ -23,7 +23,9 @@ export function asideOf(key: string): string {
 
 /** Returns the prefixes of the objects and manifests of one table, or of all. */
 export function prefixesOf(table?: TableId): readonly string[] {
-  return [OBJECTS, MANIFESTS].map((prefix) => (table === undefined ? prefix : `${prefix}${table}/`));
+  return [OBJECTS, MANIFESTS].map((prefix) =>
+    table === undefined ? prefix : `${prefix}${table}/`,
+  );
 }
 
 /** Returns a reader that also finds objects that have been set aside. */

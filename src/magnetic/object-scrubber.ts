@@ -42,7 +42,12 @@ export class ObjectScrubber {
 
   start(): void {
     const { timers, onError } = this.#options;
-    new BackgroundTask({ timers, onError, intervalMs: REST_MS_MIN, run: () => this.#step() }).start();
+    new BackgroundTask({
+      timers,
+      onError,
+      intervalMs: REST_MS_MIN,
+      run: () => this.#step(),
+    }).start();
   }
 
   /** Waits until the list of verified files has been persisted. */

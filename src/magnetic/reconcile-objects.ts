@@ -68,7 +68,10 @@ export async function reconcileObjects(options: Reconciliation): Promise<FoundOb
   };
   if (live.unmarked > 0) await visitLive(await references.live(), walk, noteIfMissing);
   const lost = await collector.reinstate(missing, signal);
-  for (const key of lost) checks.note({ key }, 'missing');
+  for (const [at, key] of lost.entries()) {
+    checks.note({ key }, 'missing');
+    if ((at + 1) % KEYS_PER_TURN === 0) await nextTurn();
+  }
   const found = orphans.filter((key) => !collector.has(key)).length;
   collector.add(orphans, 'orphan');
   return { orphans: found, lost };

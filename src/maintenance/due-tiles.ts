@@ -105,7 +105,7 @@ export class DueTiles {
   weighAll(): void {
     const { tables, tiles } = this.#options.catalog.state;
     for (const table of tables.keys()) {
-      for (const { id } of tiles.within(table)) this.#flushes.weigh(id);
+      for (const { id } of tiles.resident(table)) this.#flushes.weigh(id);
     }
   }
 
@@ -191,7 +191,7 @@ export class DueTiles {
 
   /** Has all tiles of a table examined, and returns them. */
   #reset(table: TableId): readonly Tile[] {
-    const tiles = this.#options.catalog.state.tiles.within(table);
+    const tiles = this.#options.catalog.state.tiles.resident(table);
     for (const { id } of tiles) this.#unexamined.add(id);
     this.#expiring.reset(table);
     return tiles;

@@ -67,7 +67,7 @@ export class ExpiringTiles {
     const timeHi = (byClock < WHOLE_PLANE.timeLo ? WHOLE_PLANE.timeLo : byClock) + 1n;
     const expired: TileId[] = [];
     let kept = 0;
-    for (const tile of tiles.within(table, { timeHi: timeHi as Nanos })) {
+    for (const tile of tiles.resident(table, { timeHi: timeHi as Nanos })) {
       this.expect(tile, retention, times);
       if (tile.rectangle.timeHi > byClock || !hasRows(tile)) continue;
       if (tile.rectangle.timeHi <= byTrusted) expired.push(tile.id);

@@ -43,12 +43,24 @@ import {
   type RowsChange,
 } from '../query/execute/api.ts';
 import { prunedEntries, RunFailure, TableSnapshot } from '../scan/api.ts';
-import { generationsOf, type LoadedManifests, type Manifest, type Tile, tileObjectToJson } from '../tiles/api.ts';
+import {
+  generationsOf,
+  type LoadedManifests,
+  type Manifest,
+  type Tile,
+  tileObjectToJson,
+} from '../tiles/api.ts';
 import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
 import type { ReachCrashPoint } from './crash-points.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
-import { differenceOf, pendingInputs, type StepInput, type StepOutcome, tilesOf } from './mutation-steps.ts';
+import {
+  differenceOf,
+  pendingInputs,
+  type StepInput,
+  type StepOutcome,
+  tilesOf,
+} from './mutation-steps.ts';
 
 export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
@@ -273,9 +285,13 @@ class Mutation {
 
   /** Throws ValidationException if they are too many. */
   #manifestsChangedBy(record: Decision['record'], state: CatalogState): readonly Manifest[] {
-    const ids = new Set(record?.tiles.map(({ tile }) => tile).filter((id) => !state.tiles.tile(id)));
+    const ids = new Set(
+      record?.tiles.map(({ tile }) => tile).filter((id) => !state.tiles.tile(id)),
+    );
     if (ids.size === 0) return [];
-    const changed = tilesOf(this.#withManifests(state), this.#change).filter(({ id }) => ids.has(id));
+    const changed = tilesOf(this.#withManifests(state), this.#change).filter(({ id }) =>
+      ids.has(id),
+    );
     const manifests = new Set(
       changed.flatMap(({ table, rectangle }) => state.tiles.entries(table, rectangle).manifests),
     );

@@ -198,7 +198,7 @@ export class TileScheduler {
     const times: number[] = [];
     for (const { id, updatedMs } of catalog.state.tables.values()) {
       times.push(updatedMs);
-      for (const tile of catalog.state.tiles.within(id)) {
+      for (const tile of catalog.state.tiles.resident(id)) {
         const hot = generationsOf(tile).map((one) => memory.extentOf(one)?.newest);
         const newest = [...hot, ...tile.objects.map(({ maxTime }) => maxTime)];
         times.push(...newest.map((nanos) => (nanos === undefined ? 0 : Number(nanos) / 1e6)));

@@ -16,6 +16,7 @@
  * task again, so it is redone from the new state.
  */
 
+import { larger } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
@@ -47,6 +48,7 @@ import {
   tileObjectToJson,
 } from '../tiles/api.ts';
 import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
+import { inlineManifest } from './inline-manifest.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal } from './plan-seal.ts';
@@ -184,8 +186,15 @@ export class TileWork {
   async #moveMisplacedRows({ table, tile }: TileRead): Promise<boolean> {
     const { catalog, memory } = this.#options;
     const { spaceLo, spaceHi, timeHi: timeLo } = tile.rectangle;
+    const newest = tile.frozen
+      .map((each): bigint => memory.extentOf(each)?.newest ?? timeLo)
+      .reduce(larger);
+    const reached = { spaceLo, spaceHi, timeLo, timeHi: (newest + 1n) as Nanos };
+    const [manifest] = catalog.state.tiles.entries(table.id, reached).manifests;
+    if (manifest !== undefined)
+      return await inlineManifest(this.#options, manifest).then(() => false);
     const { state } = catalog;
-    for (const target of state.tiles.within(table.id, { spaceLo, spaceHi, timeLo })) {
+    for (const target of state.tiles.within(table.id, reached)) {
       // Pinning the target's objects below requires that none of them has been retired.
       if (catalog.state.tiles.tile(target.id)?.objects !== target.objects) return false;
       if (this.#read(tile.id) === undefined) return false;

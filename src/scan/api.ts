@@ -137,7 +137,7 @@ export {
   type Overlap,
   prunedEntries,
   prunedTiles,
-  withAllManifests,
   type TileSources,
+  withAllManifests,
 } from './tile-sources.ts';
 export { type SqlRowsFragment, type TopValues, topTiles } from './top-values.ts';

@@ -192,7 +192,9 @@ export function withAllManifests(
   scans: () => readonly { readonly table: TableEntry; readonly request: SnapshotRequest }[],
 ): unknown {
   if (!(error instanceof ManifestsNeeded)) return error;
-  const all = scans().flatMap(({ table, request }) => prunedEntries(index, table, request).manifests);
+  const all = scans().flatMap(
+    ({ table, request }) => prunedEntries(index, table, request).manifests,
+  );
   return new ManifestsNeeded([...error.manifests, ...all]);
 }
 

@@ -3,7 +3,7 @@
  * a member, and the members do not notice it. The ends of the shards' logs count only if the
  * metadata have not changed while they were read.
  */
-import { type SourceState } from '../backup/api.ts';
+import type { SourceState } from '../backup/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { catalogModel } from '../catalog/api.ts';

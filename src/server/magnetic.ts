@@ -1,5 +1,11 @@
 /** Opens the magnetic store, and notifies it of objects that the catalog no longer references. */
-import { FOREGROUND_OBJECTS_MAX, MANIFEST_CACHE_BYTES_MAX, MANIFEST_CACHE_SHARE, MANIFESTS_IN_USE_BYTES_MAX, MANIFESTS_IN_USE_SHARE } from '../base/limits/manifests.ts';
+import {
+  FOREGROUND_OBJECTS_MAX,
+  MANIFEST_CACHE_BYTES_MAX,
+  MANIFEST_CACHE_SHARE,
+  MANIFESTS_IN_USE_BYTES_MAX,
+  MANIFESTS_IN_USE_SHARE,
+} from '../base/limits/manifests.ts';
 import {
   type Catalog,
   type CatalogChange,
@@ -27,7 +33,11 @@ import type { Storage } from './storage.ts';
 export function newMagneticMetrics(registry: Registry, catalog: Catalog): MagneticMetrics {
   return magneticMetrics(registry, () => {
     const { totals, manifests, residentTiles } = catalog.state.tiles;
-    return { ...totals, manifests: manifests.size, offloadedTiles: totals.tiles - residentTiles.size };
+    return {
+      ...totals,
+      manifests: manifests.size,
+      offloadedTiles: totals.tiles - residentTiles.size,
+    };
   });
 }
 

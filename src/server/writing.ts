@@ -12,9 +12,11 @@ import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
 import {
   Erasures,
+  inlineManifest,
   type ReachCrashPoint,
   rowChanges,
   TableRestores,
+  TileOffloader,
   TileScheduler,
   type TileSettings,
   tableChanges,
@@ -92,6 +94,13 @@ export function startWriting(
   });
   const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
   const erasures = newErasures(context, stores, scheduler);
+  const offloader = new TileOffloader({
+    ...context,
+    ...stores,
+    timers: context.platform.timers,
+    residentTilesMax: context.config.residentTilesMax,
+    isOurs: () => isOurs() && rows.allReadVersion10(),
+  });
   const loads = new BatchLoadScheduler({
     ...deps,
     buckets,
@@ -114,12 +123,13 @@ export function startWriting(
       loads.start();
       erasures.start();
       await waitForRepair({ catalog, memory, timers: context.platform.timers });
+      offloader.start();
     },
     async settle() {
       await loads.settle();
       await schedules.settle();
       await erasures.settle();
-      await scheduler.settle();
+      await offloader.settle(() => scheduler.settle());
       await losses.flush();
     },
     stop: () =>
@@ -129,6 +139,7 @@ export function startWriting(
         notifying,
         losses,
         purges: erasures,
+        offloader,
         scheduler,
       }),
   };
@@ -140,6 +151,7 @@ interface WritingComponents {
   readonly notifying: Notifying;
   readonly losses: ReportQueue;
   readonly purges: Erasures;
+  readonly offloader: TileOffloader;
   readonly scheduler: TileScheduler;
 }
 
@@ -151,6 +163,7 @@ async function stopWriting(all: WritingComponents): Promise<void> {
   await all.losses.flush();
   await notified;
   await all.purges.stop();
+  await all.offloader.stop();
   await all.scheduler.stop();
   await all.losses.flush();
 }
@@ -183,6 +196,7 @@ function newIngest(
     registry,
     losses,
     earlier,
+    inlineManifest: (manifest) => inlineManifest(stores, manifest),
     hasOlderMembers: () => olderMembers().length > 0,
     ...(others && { others }),
     ...(logDisk && { disk: logDisk }),

@@ -12,7 +12,7 @@ import {
 import { thinned } from './tile-object.ts';
 import { type TileObjectJson, tileObjectFromJson, tileObjectToJson } from './tile-object-json.ts';
 
-const throughText = <T>(json: T): T => JSON.parse(JSON.stringify(json));
+const throughText = <T = TileIndexJson>(json: unknown): T => JSON.parse(JSON.stringify(json));
 
 /** Two tiles that halve the plane in time: the lower one has two objects, the upper one is new. */
 const halves = TileIndex.empty
@@ -123,8 +123,8 @@ describe('the tile index as JSON', () => {
     expect(() => tileIndexFromJson(json('t5', 1, 't5', 2, 3))).toThrow('outside its rectangle');
     expect(() => tileIndexFromJson(json('t5', 1))).toThrow('lacks its end');
     expect(() => tileIndexFromJson(json('t5', 1, 2, 3))).toThrow('trailing nodes');
-    const version = { ...json(1), v: 5 } as unknown as TileIndexJson;
-    expect(() => tileIndexFromJson(version)).toThrow('version 5');
+    const version = { ...json(1), v: 6 } as unknown as TileIndexJson;
+    expect(() => tileIndexFromJson(version)).toThrow('version 6');
   });
 });
 

@@ -13,7 +13,7 @@ const byId = (tiles: readonly Tile[]) => [...tiles].sort((a, b) => a.id - b.id);
 
 /** Returns the height of the run of cuts that starts here. Fails when a run is not balanced. */
 function checkedHeight(tree: TileTree): number {
-  if (tree.kind === 'leaf') return 0;
+  if (tree.kind !== 'fork') return 0;
   const [lower, upper] = [tree.below, tree.above].map((part) => {
     const height = checkedHeight(part);
     return part.kind === 'fork' && part.axis === tree.axis ? height : 0;
@@ -34,8 +34,8 @@ describe('TileIndex', () => {
         expect(index.within(OTHER).map(({ id }) => id)).toEqual([2]);
         const objects = model.flatMap(storedIn);
         const bytes = objects.reduce((sum, object) => sum + object.bytes, 0);
-        expect(index.totals).toEqual({ objects: objects.length, bytes });
-        expect(index.withoutTable(TABLE).totals).toEqual({ objects: 0, bytes: 0 });
+        expect(index.totals).toEqual({ tiles: model.length + 1, objects: objects.length, bytes });
+        expect(index.withoutTable(TABLE).totals).toEqual({ tiles: 1, objects: 0, bytes: 0 });
       }),
     );
   });

@@ -22,7 +22,7 @@ const coldTile = oneTile.withSealed({
 });
 
 function depth(tree: TileTree): number {
-  return tree.kind === 'leaf' ? 0 : 1 + Math.max(depth(tree.below), depth(tree.above));
+  return tree.kind !== 'fork' ? 0 : 1 + Math.max(depth(tree.below), depth(tree.above));
 }
 
 /**

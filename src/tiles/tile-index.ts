@@ -290,7 +290,11 @@ export class TileIndex {
     if (neighbours === undefined) return undefined;
     const union = merged(a, b);
     const trees = this.#trees.with(a.table, mergeNeighbours(neighbours, union));
-    return this.#changed(trees, { tiles: [a, b], manifests: [] }, { tiles: [union], manifests: [] });
+    return this.#changed(
+      trees,
+      { tiles: [a, b], manifests: [] },
+      { tiles: [union], manifests: [] },
+    );
   }
 
   #neighbours(a: Tile, b: Tile): Neighbours | undefined {

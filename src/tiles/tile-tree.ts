@@ -258,7 +258,11 @@ function pathTo(tree: TileTree, tile: Tile): readonly TileFork[] {
 }
 
 /** Copies the forks of `path`, which leads to the tile, and attaches `part` at its end. */
-function grafted(path: readonly TileFork[], tile: Pick<Tile, 'rectangle'>, part: TileTree): TileTree {
+function grafted(
+  path: readonly TileFork[],
+  tile: Pick<Tile, 'rectangle'>,
+  part: TileTree,
+): TileTree {
   return path.reduceRight(
     (grown, node) =>
       isBelow(tile, node) ? joined(node, grown, node.above) : joined(node, node.below, grown),

@@ -3,14 +3,16 @@
  * checks and archiver. Rows are strings, objects are random bytes, and the test decides when time
  * passes and when the archiver runs.
  */
+import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import { vi } from 'vitest';
+import { expect, vi } from 'vitest';
 import { type BackupStatus, directoryIdentity, openTarget } from '../../src/backup/api.ts';
 import { assertDefined } from '../../src/base/assert.ts';
-import type { LogIndex, Nanos } from '../../src/base/brand.ts';
+import type { LogIndex } from '../../src/base/brand.ts';
 import { BACKUP_INTERVAL_MS } from '../../src/base/limits/backup.ts';
-import { storedObjects } from '../../src/catalog/api.ts';
+import { runSteps } from '../../src/base/steps.ts';
+import { offloadRecord, readSetOf, storedObjects } from '../../src/catalog/api.ts';
 import { type Clock, systemClock } from '../../src/host/clock.ts';
 import type { BackupLocation } from '../../src/host/config/backup-config.ts';
 import { readConfig } from '../../src/host/config/config.ts';
@@ -22,7 +24,16 @@ import { ServerBackup } from '../../src/server/backup.ts';
 import { prepareDataDirectory } from '../../src/server/backup-at-start.ts';
 import { MACHINE } from '../../src/server/open-backup.ts';
 import { directoryStorage } from '../../src/server/storage.ts';
-import { tileObjectToJson } from '../../src/tiles/api.ts';
+import {
+  type Manifest,
+  type ManifestContents,
+  manifestContentsOf,
+  manifestTotalsOf,
+  manifestTreeOf,
+  offloadableSpans,
+  type Tile,
+  tileObjectToJson,
+} from '../../src/tiles/api.ts';
 import { shareCatalog } from '../support/new-catalog.ts';
 
 export const MINUTE = 60_000;
@@ -225,12 +236,12 @@ export class ModelServer {
   async seal({ replaces = true } = {}): Promise<void> {
     const { random } = this.#world;
     const { catalog, rows, storage } = this.#running;
-    const { id, table, objects } = this.#tile;
+    const { id, table, objects, rectangle } = this.#tile;
     this.#world.elapsedMs += 1;
     const key = `tiles/${table}/${this.#world.unique('object')}.parquet`;
     const body = Buffer.from(`PAR1 ${key}`);
     await storage.objects.putIfAbsent(key, body);
-    const time = 0n as Nanos;
+    const time = rectangle.timeLo;
     const contents = { dimensions: [], columns: [], measureNames: [], dimensionValues: new Map() };
     const file = { key, rows: 1, bytes: body.length, crc32: crc32(body) };
     const added = [tileObjectToJson({ ...file, ...contents, minTime: time, maxTime: time })];
@@ -259,13 +270,72 @@ export class ModelServer {
     this.#record({});
   }
 
+  /** Starts a new tile, and moves the older ones into a manifest, with or without earlier ones. */
+  async offload(): Promise<void> {
+    const { catalog, storage } = this.#running;
+    const { id: tile, table, rectangle: newest, active } = this.#tile;
+    this.#world.elapsedMs += 1;
+    if (active !== undefined) {
+      const change = { tile, generations: [active], removed: [], added: [] };
+      await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
+    }
+    const at = `${newest.timeLo + 1n}`;
+    await catalog.changeTiles(({ next }) => {
+      return { v: 1, kind: 'tile-cut', tile, at, spaceCuts: [], above: [next.tile] };
+    });
+    const { state } = catalog;
+    const tilesMax = 2 + this.#world.random.integer(4);
+    const isCold = ({ active }: Tile) => active === undefined;
+    const rules = { isCold, tilesMax, charsMax: 10_000 };
+    const [span] = runSteps(offloadableSpans(state.tiles.trees.get(table)!, rules));
+    if (span !== undefined) {
+      const { rectangle } = span;
+      const contents = manifestContentsOf(state.tiles.spanAt(table, rectangle)!, this.#load);
+      const body = Buffer.from(JSON.stringify(contents));
+      const key = `manifests/${table}/${this.#world.unique('manifest')}.json`;
+      await storage.objects.putIfAbsent(key, body);
+      const totals = manifestTotalsOf(state.tiles.reading(this.#load).within(table, rectangle));
+      const manifest = { key, bytes: body.length, crc32: crc32(body), table, rectangle, totals };
+      const read = readSetOf(state, { table, tiles: span.tiles.map(({ id }) => id) });
+      expect(await catalog.changeTiles(() => offloadRecord(manifest, read, span.manifests))).toBe(
+        true,
+      );
+    }
+    this.#record({});
+  }
+
+  /** Inlines a manifest, and removes the objects of one of its tiles. */
+  async expire(): Promise<void> {
+    const { catalog } = this.#running;
+    const manifests = [...catalog.state.tiles.manifests.values()];
+    const manifest = manifests[this.#world.random.integer(Math.max(1, manifests.length))];
+    if (manifest === undefined) return;
+    const { key, table, rectangle } = manifest;
+    const contents = this.#contentsOf(manifest);
+    this.#world.elapsedMs += 1;
+    await catalog.changeTiles(() => ({ v: 1, kind: 'manifest-inlined', key, contents }));
+    const tile = catalog.state.tiles.within(table, rectangle).find(({ objects }) => objects[0]);
+    if (tile !== undefined) {
+      const change = { generations: [], removed: tile.objects.map((one) => one.key), added: [] };
+      await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', tile: tile.id, ...change }));
+    }
+    this.#record({});
+  }
+
+  #contentsOf({ key }: Manifest): ManifestContents {
+    return JSON.parse(readFileSync(`${this.dataDir}/objects/${key}`, 'utf8'));
+  }
+
+  readonly #load = (manifest: Manifest) => manifestTreeOf(this.#contentsOf(manifest), manifest);
+
   async damageObject(key: string): Promise<void> {
     await nodeDisk.remove(`${this.dataDir}/objects/${key}`);
     await writeFile(`${this.dataDir}/objects/${key}`, 'damaged');
   }
 
   #record(changes: Partial<State>): void {
-    const objects = storedObjects(this.#running.catalog.state).map(({ key }) => key);
+    const tiles = this.#running.catalog.state.tiles.reading(this.#load);
+    const objects = [...storedObjects({ tiles }).map(({ key }) => key), ...tiles.manifests.keys()];
     const state = { ...this.state, ...changes, atMs: this.#world.nowMs, objects: objects.sort() };
     this.history = [...this.history, state];
     this.#world.elapsedMs += 1;
@@ -277,7 +347,7 @@ export class ModelServer {
 
   get #tile() {
     const { tables, tiles } = this.#running.catalog.state;
-    return assertDefined(tiles.within([...tables.keys()][0]!)[0], 'a tile');
+    return assertDefined(tiles.resident([...tables.keys()][0]!).at(-1), 'a tile');
   }
 
   async #idle(): Promise<void> {

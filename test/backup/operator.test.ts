@@ -34,6 +34,8 @@ class Operator {
   readonly #actions: Readonly<Record<string, readonly [number, () => Promise<unknown>]>> = {
     write: [8, async () => await this.#any(true)?.write(1 + this.#world.random.integer(5))],
     seal: [4, async () => await this.#any(true)?.seal()],
+    offload: [4, async () => await this.#any(true)?.offload()],
+    'expire offloaded rows': [1, async () => await this.#any(true)?.expire()],
     'delete rows': [1, async () => await this.#any(true)?.deleteOrUndelete()],
     start: [4, async () => await this.#any(false)?.start()],
     stop: [2, () => this.#stop()],

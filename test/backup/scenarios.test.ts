@@ -304,3 +304,64 @@ describe('encryption', () => {
     expect(await server.stop()).toBe(false);
   });
 });
+
+describe('manifests', () => {
+  /** Seals and offloads for a number of hours, with one checkpoint in each. */
+  async function grow(world: World, server: ModelServer, hours: number): Promise<void> {
+    for (let hour = 0; hour < hours; hour++) {
+      await server.offload();
+      await change(world, server, HOUR);
+    }
+  }
+
+  test('expiry keeps what they name, and deletes what has left them', async () => {
+    const { world, server } = await backedUp();
+    await grow(world, server, 12);
+    const before = server.state.objects;
+    for (let count = 0; count < 3; count++) await server.expire();
+    await grow(world, server, 1);
+    const gone = before.filter((key) => !server.state.objects.includes(key));
+    expect(gone.some((key) => key.startsWith('tiles/'))).toBe(true);
+    await grow(world, server, RETENTION_MS / HOUR + 2);
+    const copies = filesOf(world, 'objects/').map((path) => path.slice('objects/'.length));
+    expect(copies.filter((key) => gone.includes(key))).toEqual([]);
+    for (const state of server.history.filter(({ atMs }) => atMs > world.nowMs - RETENTION_MS)) {
+      await expectState(world, state);
+    }
+    await server.stop();
+  });
+
+  test.each([undefined, PASSPHRASE])(
+    'a new chain copies their objects (%s)',
+    async (passphrase) => {
+      const world = newWorld(testSeed);
+      world.passphrase = passphrase;
+      const server = new ModelServer(world);
+      await server.start({ backup: '' });
+      for (let count = 0; count < 6; count++) await server.seal().then(() => server.offload());
+      await server.stop();
+      await server.start();
+      expect(filesOf(world, 'objects/manifests/')).not.toEqual([]);
+      await expectState(world, server.state, {});
+      await server.stop();
+    },
+  );
+
+  test('verification replaces a damaged copy of one, and a lost copy of its object', async () => {
+    const { world, server } = await backedUp();
+    await grow(world, server, 4);
+    const key = assertDefined(
+      server.state.objects.find((one) => one.startsWith('manifests/')),
+      'one',
+    );
+    const [object] = /tiles\/[^"]+/.exec(readFileSync(`${server.dataDir}/objects/${key}`, 'utf8'))!;
+    writeFileSync(`${world.target}/objects/${key}`, 'damaged');
+    rmSync(`${world.target}/objects/${object}`);
+    await expect(expectState(world, server.state, {})).rejects.toThrow(key);
+    world.elapsedMs += 25 * HOUR;
+    await server.write();
+    await server.archive();
+    await expectState(world, server.state, {});
+    await server.stop();
+  });
+});

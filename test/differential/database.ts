@@ -16,7 +16,9 @@ import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
+  inlineManifest,
   rowChanges,
+  TileOffloader,
   TileScheduler,
   tableChanges,
   tileSettings,
@@ -111,7 +113,8 @@ export class Database {
   #updates = Promise.resolve();
 
   static async open(): Promise<Database> {
-    const magnetic = await newMagnetic();
+    // Nothing stays in the manifest cache, so every statement loads what it needs.
+    const magnetic = await newMagnetic({ idleBytesMax: 0, heldBytesMax: 64 * MB });
     const engine = await openEngine({
       memoryLimitBytes: 1024 * MB,
       threads: 1,
@@ -119,7 +122,10 @@ export class Database {
       allowedDirectories: magnetic.engineDirs,
     });
     registerFunctions(engine);
-    return new Database(await newIngest(), engine, magnetic);
+    const world: IngestWorld = await newIngest({
+      inlineManifest: (manifest) => inlineManifest({ catalog: world.catalog, magnetic }, manifest),
+    });
+    return new Database(world, engine, magnetic);
   }
 
   private constructor(world: IngestWorld, engine: Engine, magnetic: MagneticStore) {
@@ -157,7 +163,7 @@ export class Database {
   async seal(table: string, { cut }: { readonly cut: boolean }): Promise<void> {
     const { catalog } = this.world;
     const { id } = catalog.own.table({ database: 'iot', table });
-    for (const tile of catalog.state.tiles.within(id)) {
+    for (const tile of catalog.state.tiles.resident(id)) {
       if (tile.active === undefined) continue;
       await this.#maintenance.between((work) =>
         cut ? work.flushHotRows(tile.id) : work.seal(tile.id, { roll: true }),
@@ -169,11 +175,26 @@ export class Database {
   async compact(table: string): Promise<void> {
     const { catalog } = this.world;
     const { id } = catalog.own.table({ database: 'iot', table });
-    for (const tile of catalog.state.tiles.within(id)) {
+    for (const tile of catalog.state.tiles.resident(id)) {
       const keys = tile.objects.map(({ key }) => key);
       if (keys.length === 0) continue;
       await this.#maintenance.between((work) => work.run(tile.id, { kind: 'compact', keys }));
     }
+  }
+
+  /** Moves the cold tiles of a table into manifests, and resolves with the number of those. */
+  async offload(table: string): Promise<number> {
+    const { catalog, clock } = this.world;
+    const { id } = catalog.own.table({ database: 'iot', table });
+    const magnetic = this.#magnetic;
+    const deps = { catalog, clock, magnetic, logger, timers: systemTimers };
+    const others = () =>
+      [...catalog.state.tiles.manifests.values()].filter((manifest) => manifest.table !== id);
+    await new TileOffloader({ ...deps, residentTilesMax: 0, isOurs: () => true }).settle(
+      async () => {},
+    );
+    for (const manifest of others()) await inlineManifest(deps, manifest);
+    return catalog.state.tiles.manifests.size;
   }
 
   /** Resolves when the overlap check has its summaries, and the last-value caches are updated. */

@@ -35,6 +35,14 @@ class TableWriter {
     return this.#database.seal(this.#table, options);
   }
 
+  compact(): Promise<void> {
+    return this.#database.compact(this.#table);
+  }
+
+  async offload(): Promise<void> {
+    if ((await this.#database.offload(this.#table)) === 0) throw new Error('there is no manifest');
+  }
+
   execute(sql: string): Promise<void> {
     return this.#database.execute(sql.replace('$table', `iot.${this.#table}`));
   }
@@ -139,6 +147,31 @@ const HISTORIES = {
     await table.execute('ALTER TABLE $table RENAME COLUMN d_old TO d');
     await table.execute('ALTER TABLE $table RENAME COLUMN n_old TO n');
     await table.execute('ALTER TABLE $table DROP COLUMN noise');
+    await table.write(third);
+  },
+
+  /** Older tiles are in a manifest, which late rows and an UPDATE have each inlined once. */
+  async offloaded(table, dataset) {
+    const [first = [], second = [], third = []] = bySpan(dataset);
+    const isLate = (_: Row, at: number): boolean => at % 31 === 1;
+    const shifted = (row: Row): Row =>
+      row.value === undefined && row.host === 'b'
+        ? {
+            ...row,
+            measures: { ...row.measures, counter: String(Number(row.measures.counter) + 7) },
+          }
+        : row;
+    for (const rows of [first.filter((row, at) => !isLate(row, at)), second]) {
+      await table.write(rows.map(shifted));
+      await table.seal();
+    }
+    await table.offload();
+    await table.write(first.filter(isLate).map(shifted));
+    await table.seal();
+    await table.offload();
+    await table.execute("UPDATE $table SET counter = counter - 7 WHERE host = 'b'");
+    await table.compact();
+    await table.offload();
     await table.write(third);
   },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;

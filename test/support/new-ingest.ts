@@ -43,7 +43,7 @@ export const CONTEXT = {
 } as RequestContext;
 
 export async function newIngest(
-  options: Pick<IngestOptions, 'losses' | 'disk' | 'timers'> &
+  options: Pick<IngestOptions, 'losses' | 'disk' | 'timers' | 'inlineManifest'> &
     Pick<UpdateTable, 'partitionKey'> & {
       readonly log?: Log;
       readonly memoryLimitBytes?: number;
@@ -66,6 +66,7 @@ export async function newIngest(
     catalog,
     memory,
     clock,
+    inlineManifest: options.inlineManifest,
     ...(losses !== undefined && { losses }),
     ...(options.timers !== undefined && { timers: options.timers }),
     ...(options.disk !== undefined && { disk: options.disk }),

@@ -4,10 +4,16 @@ import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { newTemporaryDirectory } from '../../src/host/scratch-directory.ts';
-import { MagneticStore, magneticMetrics } from '../../src/magnetic/api.ts';
+import {
+  MagneticStore,
+  type MagneticStoreOptions,
+  magneticMetrics,
+} from '../../src/magnetic/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 
-export async function newMagnetic(): Promise<MagneticStore> {
+export async function newMagnetic(
+  manifestLimits?: MagneticStoreOptions['manifestLimits'],
+): Promise<MagneticStore> {
   const directory = await newTemporaryDirectory();
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   return MagneticStore.open({
@@ -17,6 +23,7 @@ export async function newMagnetic(): Promise<MagneticStore> {
     disk: nodeDisk,
     random: systemRandom,
     metrics: magneticMetrics(createRegistry(), () => ({ objects: 0, bytes: 0 })),
+    ...(manifestLimits && { manifestLimits }),
     logger: { warn: () => {} },
   });
 }

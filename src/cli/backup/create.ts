@@ -71,7 +71,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     const { atMs, metadata, timeline } = await copy(source, { location, onCopied }).finally(
       source.close,
     );
-    const objects = `${countText(metadata.objects.length, 'object')}, ${sizeText(bytes)} of them new`;
+    const objects = `${countText(metadata.state.tiles.totals.objects, 'object')}, ${sizeText(bytes)} of them new`;
     await writeOut(
       `copied ${source.name} as of ${isoTime(atMs)}: ${objects}\n  timeline  ${timeline}\n`,
     );

@@ -37,7 +37,11 @@ async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGen
     if (flags.table !== undefined && matching.length === 0) continue;
     yield databaseItem(account, database);
     for (const table of matching) {
-      const tiles = await directory.allTiles(state, [table.id], (one) => void lost.push(one.message));
+      const tiles = await directory.allTiles(
+        state,
+        [table.id],
+        (one) => void lost.push(one.message),
+      );
       yield tableItem(table, tiles.resident(table.id));
     }
     databaseCount += 1;
@@ -51,7 +55,8 @@ async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGen
     const { message } = new LogCorruption(damage, damage.why);
     throw new CommandError(EXIT.failed, `${message}; showing the catalog up to that point`);
   }
-  if (lost.length > 0) throw new CommandError(EXIT.failed, `${lost.join(', ')}; tiles are left out`);
+  if (lost.length > 0)
+    throw new CommandError(EXIT.failed, `${lost.join(', ')}; tiles are left out`);
   if (flags.database !== undefined && databases.length === 0) {
     throw new CommandError(EXIT.failed, `there is no database '${flags.database}'`);
   }

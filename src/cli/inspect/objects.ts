@@ -9,6 +9,8 @@
  *   aside     no longer referenced; deleted a few days later
  *   other     metadata snapshots and reports
  *
+ * Manifests are listed like objects, and are always checked against their checksums.
+ *
  * Exits with an error if an object is damaged or missing. With --verify, tile objects are read;
  * otherwise only their sizes are compared.
  */
@@ -17,9 +19,9 @@ import { stat } from 'node:fs/promises';
 import { type CatalogState, storedFiles } from '../../catalog/api.ts';
 import { isMissing } from '../../host/disk.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
+import { fileChecksum, isManifestKey } from '../../magnetic/api.ts';
 import { objectDirOf } from '../../server/data-directory.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
-import { fileChecksum, isManifestKey } from '../../magnetic/api.ts';
 import type { NamedFile, TileObject } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectObjectsFlags } from '../flags.ts';
@@ -29,7 +31,7 @@ import { StoredDirectory } from './stored-directory.ts';
 import { ageText, countText, printable, sizeText } from './text.ts';
 
 const TILE_OBJECTS = 'tiles/';
-const SET_ASIDE = 'set-aside/tiles/';
+const SET_ASIDE = /^set-aside\/\w+\//;
 
 export async function inspectObjects(path: string, flags: InspectObjectsFlags): Promise<void> {
   await report(flags, () => objectItems(path, flags));
@@ -167,8 +169,9 @@ function classify(
   isCompared: boolean,
 ): FoundObject {
   const { key, known } = found;
-  if (key.startsWith(SET_ASIDE)) return { ...found, state: 'aside', why: undefined };
-  if (!key.startsWith(TILE_OBJECTS) && !isManifestKey(key)) return { ...found, state: 'other', why: undefined };
+  if (SET_ASIDE.test(key)) return { ...found, state: 'aside', why: undefined };
+  if (!key.startsWith(TILE_OBJECTS) && !isManifestKey(key))
+    return { ...found, state: 'other', why: undefined };
   if (!isCompared) return { ...found, state: 'unknown', why: undefined };
   if (known === undefined) return { ...found, state: 'orphan', why: undefined };
   const why = mismatchOf(known, found);

@@ -2,17 +2,16 @@
  * Read-only, lock-free access to a data directory for `tessera inspect`. If a server is running, it
  * prints a note that the output is a point-in-time view.
  */
-import type { TableId } from '../../base/brand.ts';
-import { getEvenIfSetAside, type ManifestLost, withAllResident } from '../../magnetic/api.ts';
-import type { TileIndex } from '../../tiles/api.ts';
+
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { LogIndex } from '../../base/brand.ts';
+import type { LogIndex, TableId } from '../../base/brand.ts';
 import { type CatalogState, catalogModel } from '../../catalog/api.ts';
 import { directoryHolder } from '../../host/directory-lock.ts';
 import { type DiskEntry, isMissing } from '../../host/disk.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { systemProcesses } from '../../host/process-table.ts';
+import { getEvenIfSetAside, type ManifestLost, withAllResident } from '../../magnetic/api.ts';
 import { extentDirOf, logDirOf, METADATA_LOG, objectDirOf } from '../../server/data-directory.ts';
 import { MetadataDamaged, readMetadata } from '../../substrate/metadata/api.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
@@ -26,6 +25,7 @@ import {
   type StoredError,
   type StoredLog,
 } from '../../substrate/wal/api.ts';
+import type { TileIndex } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { remark } from './report.ts';
 

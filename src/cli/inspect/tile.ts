@@ -4,10 +4,9 @@
  *
  * WAL rows are counted as written, so an overwritten row counts twice.
  */
-import type { TableId } from '../../base/brand.ts';
-import type { TileIndex } from '../../tiles/api.ts';
-import type { GenerationId, Nanos } from '../../base/brand.ts';
+import type { GenerationId, Nanos, TableId } from '../../base/brand.ts';
 import { LogCorruption } from '../../substrate/wal/api.ts';
+import type { TileIndex } from '../../tiles/api.ts';
 import { type Tile, type TileObject, WHOLE_PLANE } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectTileFlags } from '../flags.ts';
@@ -48,7 +47,11 @@ interface NamedTile {
   readonly tile: Tile;
 }
 
-async function tilesOf({ state }: StoredCatalog, flags: InspectTileFlags, load: (tables: readonly TableId[]) => Promise<TileIndex>): Promise<readonly NamedTile[]> {
+async function tilesOf(
+  { state }: StoredCatalog,
+  flags: InspectTileFlags,
+  load: (tables: readonly TableId[]) => Promise<TileIndex>,
+): Promise<readonly NamedTile[]> {
   if (flags.tile !== undefined && !/^\d{1,15}$/.test(flags.tile)) {
     throw new CommandError(EXIT.usage, `--tile is '${flags.tile}'; expected a number`);
   }

@@ -66,6 +66,7 @@ export interface Config extends MemoryPlan {
   readonly queryWorkers: number;
   readonly snapshotAgeMs: number;
   readonly tileRows: number;
+  readonly residentTilesMax: number;
   readonly fragmentCells: number;
   readonly fragmentGroupsBytesMax: number;
   readonly crashAt: string | undefined;
@@ -158,6 +159,7 @@ export function readConfig(sources: ConfigSources): Config {
     requestThreads: requestThreads(value('request-threads')),
     queryWorkers: integer('query-workers', value('query-workers')),
     snapshotAgeMs: integer('iceberg-snapshot-ttl', value('iceberg-snapshot-ttl')) * 1000,
+    residentTilesMax: integer('resident-tiles', value('resident-tiles')),
     tileRows: integer('tile-rows', value('tile-rows')),
     fragmentCells: integer('fragment-values', value('fragment-values')),
     fragmentGroupsBytesMax: bytes(

@@ -7,7 +7,13 @@ import { larger } from '../../base/arithmetic.ts';
 import type { TableId } from '../../base/brand.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
 import type { RemoteTile, SnapshotRequest, SnapshotStatistics } from '../../memory/api.ts';
-import { generationsOf, type IndexEntries, type Tile, type TileIndex, type TileObject } from '../../tiles/api.ts';
+import {
+  generationsOf,
+  type IndexEntries,
+  type Tile,
+  type TileIndex,
+  type TileObject,
+} from '../../tiles/api.ts';
 import type { TimeSpan } from '../fragment/fragment.ts';
 import type { CachedObject } from '../object-cache/cached-object.ts';
 import type { LastValues } from '../tile-sources.ts';

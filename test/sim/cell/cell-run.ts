@@ -49,6 +49,8 @@ export interface CellReport {
   /** As in Scaling; both are 0 unless the run scales. */
   readonly stepsWithRoles: number;
   readonly addedShardEntries: number;
+  /** The manifests that existed at the end of some step. */
+  readonly manifests: number;
 }
 
 export interface CellRunOptions {
@@ -179,6 +181,7 @@ class CellRun {
       runs: this.schedule.runs,
       tables: this.#dropped.lives,
       restoredRows: this.#restored.rowsCompared,
+      manifests: this.#auditor.manifests.size,
       stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
       addedShardEntries: this.#scaling?.addedShardEntries ?? 0,
     };

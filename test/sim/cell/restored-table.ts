@@ -5,10 +5,11 @@
  */
 
 import { createTableRequest } from '../../../src/api/api.ts';
-import { fetchCopy, restoreLogs, uploadTable } from '../../../src/backup/api.ts';
+import { copiesIn, fetchCopy, restoreLogs, uploadTable } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
-import { type CatalogState, storedObjects, type TableEntry } from '../../../src/catalog/api.ts';
+import type { CatalogState, TableEntry } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { withAllResident } from '../../../src/magnetic/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import { newestPoint } from './sim-restore.ts';
 import type { SimSdk } from './sim-sdk.ts';
@@ -71,9 +72,7 @@ export class RestoredTable {
     if (point === undefined) return;
     const { state } = await restoreLogs(point, async () => DISCARDED);
     const table = [...state.tables.values()].find(({ name }) => name === this.#name);
-    const hasObjects = storedObjects(state).some(({ key }) =>
-      key.startsWith(`tiles/${table?.id}/`),
-    );
+    const hasObjects = table && state.tiles.sizeOf(table.id).objects > 0;
     if (table !== undefined && hasObjects) this.#source = { table, state };
   }
 
@@ -83,7 +82,7 @@ export class RestoredTable {
     this.#sdk.tell(`client: restores ${table.name} as ${name}`);
     const uploaded = await uploadTable({
       table,
-      tiles: state.tiles,
+      tiles: await withAllResident(state.tiles, [table.id], copiesIn(backup)),
       createRequest: createTableRequest(table, { database: table.database, table: name }),
       call: async (operation, body) => (await this.#sdk.call(operation, Buffer.from(body))).answer,
       fetch: (object, path) => fetchCopy(backup, object, { disk: nodeDisk, path }),

@@ -92,6 +92,8 @@ function configOf({ ground, name, zone }: MemberContext, role: MemberRole): Conf
     'object-cache-limit': '1M',
     'query-workers': '1',
     'tile-rows': `${TILE_ROWS}`,
+    // Injected bugs reach into the tile index, and expect all tiles there.
+    ...(ground.bug === undefined && { 'resident-tiles': '0' }),
     // Half of the processes distribute even small queries over the members.
     'fragment-values': ground.random.integer(2) === 0 ? '1000' : '1000000',
     'fragment-groups-limit': '1M',

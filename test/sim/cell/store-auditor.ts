@@ -2,14 +2,15 @@
  * Checks invariants that clients cannot see at once, by looking into the members and the store:
  *
  *   - every hot row lies within the time range of its tile;
- *   - every object that the metadata names exists;
+ *   - every object that the metadata or a manifest names exists;
  *   - when a member logs that permanently deleted rows are in no file any more, no object has them;
  *   - every erasure is completed once the faults have ended.
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { ALL_TIMES } from '../../../src/base/types.ts';
-import { storedObjects } from '../../../src/catalog/api.ts';
+import { storedFiles } from '../../../src/catalog/api.ts';
 import { readRows } from '../../../src/engine/api.ts';
+import { objectsInManifests } from '../../../src/magnetic/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
 import { generationsOf, type Tile } from '../../../src/tiles/api.ts';
 import type { SimCell } from './sim-cell.ts';
@@ -25,6 +26,8 @@ interface Erasure {
 export class StoreAuditor {
   readonly violations: string[] = [];
   erasuresVerified = 0;
+  /** The keys of all manifests that the metadata have named. */
+  readonly manifests = new Set<string>();
   readonly #cell: SimCell;
   #erasures: readonly Erasure[] = [];
   /** The contents of objects as text, by key. Objects never change. */
@@ -85,7 +88,7 @@ export class StoreAuditor {
   checkPlacement(): void {
     for (const { name, stores } of this.#cell.members) {
       const { tables, tiles } = stores.catalog.state;
-      for (const tile of [...tables.keys()].flatMap((table) => tiles.within(table))) {
+      for (const tile of [...tables.keys()].flatMap((table) => tiles.resident(table))) {
         if (!hasRowsAbove(stores.rows.memory, tile)) continue;
         this.violations.push(`${name} has rows in tile ${tile.id} that are beyond its time range`);
       }
@@ -97,8 +100,13 @@ export class StoreAuditor {
     const { members, ground } = this.#cell;
     const current = members.find(({ stores }) => stores.metadata.position === this.#logEnd);
     if (current === undefined) return;
-    const missing = new Set(storedObjects(current.stores.catalog.state).map(({ key }) => key));
-    for await (const key of ground.objects.list('tiles/')) missing.delete(key);
+    const { objects, manifests } = storedFiles(current.stores.catalog.state);
+    const missing = new Set([...objects, ...manifests].map(({ key }) => key));
+    for (const { key } of manifests) this.manifests.add(key);
+    for await (const named of objectsInManifests((key) => ground.objects.get(key), manifests)) {
+      for (const { key } of named) missing.add(key);
+    }
+    for await (const key of ground.objects.list('')) missing.delete(key);
     for (const key of missing) {
       this.violations.push(`the metadata names object ${key}, which is not in the store`);
     }

@@ -11,7 +11,14 @@ import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import { generationsOf, type Manifest, type Rectangle, type Tile, WHOLE_PLANE, withBase } from '../../../tiles/api.ts';
+import {
+  generationsOf,
+  type Manifest,
+  type Rectangle,
+  type Tile,
+  WHOLE_PLANE,
+  withBase,
+} from '../../../tiles/api.ts';
 import {
   arrayOf,
   CATALOG,

@@ -8,7 +8,7 @@
  *
  * A query has a limited time for all of its pages. open-runs.ts limits how many can be open.
  */
-import { ManifestsNeeded } from '../../../tiles/api.ts';
+
 import type { Caller } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MIN } from '../../../base/limits/query.ts';
@@ -17,6 +17,7 @@ import { nowNanos } from '../../../host/clock.ts';
 import { randomId } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
+import { ManifestsNeeded } from '../../../tiles/api.ts';
 import type {
   FixedStatement,
   PrepareOptions,

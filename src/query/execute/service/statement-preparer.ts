@@ -185,7 +185,8 @@ export class StatementPreparer {
     signal: AbortSignal,
   ): Promise<PreparedStatement> {
     const { sharing: _, ...alone } = this.#depsFor(request, true);
-    if (this.#options.shared === undefined) return await this.#local(request, signal, alone, planned);
+    if (this.#options.shared === undefined)
+      return await this.#local(request, signal, alone, planned);
     return await this.#shared(request, signal, alone, planned);
   }
 
