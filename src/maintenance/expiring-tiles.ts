@@ -37,12 +37,11 @@ export class ExpiringTiles {
     this.#tables.now.set(table, Number.NEGATIVE_INFINITY);
   }
 
-  /** Makes sure that the table is listed when this tile expires. */
-  expect({ table, rectangle }: Tile, retention: Retention, times: Times): void {
-    for (const clock of CLOCKS) {
-      const left = rectangle.timeHi - retentionHorizon(retention, times[clock]);
-      if (left > 0n) this.#tables[clock].lower(table, dueMsOf(times[clock] + left));
-    }
+  /** Call it for a tile that has changed, so that it is counted if it is kept, and expires in time. */
+  expect(tile: Tile, retention: Retention, times: Times): void {
+    const isPast = (now: bigint) => tile.rectangle.timeHi <= retentionHorizon(retention, now);
+    if (isPast(times.now) && !isPast(times.expiryNow)) this.reset(tile.table);
+    else this.#listAtEnd(tile, retention, times);
   }
 
   /** Returns the expired tiles of the tables that are due. */
@@ -52,6 +51,13 @@ export class ExpiringTiles {
     const corrected = times.now < this.#lastNow ? this.#kept.keys() : [];
     this.#lastNow = times.now;
     return [...new Set([...due, ...corrected])].flatMap((table) => this.#list(table, times));
+  }
+
+  #listAtEnd({ table, rectangle }: Tile, retention: Retention, times: Times): void {
+    for (const clock of CLOCKS) {
+      const left = rectangle.timeHi - retentionHorizon(retention, times[clock]);
+      if (left > 0n) this.#tables[clock].lower(table, dueMsOf(times[clock] + left));
+    }
   }
 
   #list(table: TableId, times: Times): readonly TileId[] {
@@ -68,7 +74,7 @@ export class ExpiringTiles {
     const expired: TileId[] = [];
     let kept = 0;
     for (const tile of tiles.within(table, { timeHi: timeHi as Nanos })) {
-      this.expect(tile, retention, times);
+      this.#listAtEnd(tile, retention, times);
       if (tile.rectangle.timeHi > byClock || !hasRows(tile)) continue;
       if (tile.rectangle.timeHi <= byTrusted) expired.push(tile.id);
       else kept += 1;
