@@ -5,6 +5,10 @@
 #
 # Clients: http://127.0.0.1:8453 or 8454, the gateways. One machine is no three zones: for real ones start
 # the same parts where they belong (docs/guides/cluster.md), with NATS's streams on a disk of their own.
+#
+# With separate members for ingestion and queries, each kind in any number:
+#
+#   docker compose -f deploy/compose.yaml --env-file deploy/roles.env up --build --scale query-a=2
 name: tessera
 
 x-nats: &nats
@@ -12,17 +16,17 @@ x-nats: &nats
   logging: { driver: local }
   command: [-c, /etc/nats/nats-server.conf]
   restart: unless-stopped
-  # After its disk was full, JetStream or single streams stay off until the server is started again. Docker
-  # does that when the server ends, which is what this check is for. This wget does not show why a page fails.
+  # The check ends a server that does not heal by itself, and Docker starts it again. After a start, it
+  # allows 15 minutes for the recovery of streams.
   healthcheck:
-    test: >-
-      for try in 1 2 3; do
-      wget -T 5 -qO /dev/null 'http://127.0.0.1:8222/healthz?js-enabled-only=true' &&
-      ! { printf 'GET /healthz HTTP/1.0\r\n\r\n'; sleep 1; } | nc -w 3 127.0.0.1 8222 | grep -q 'write error' &&
-      exit; sleep 3;
-      done; kill 1
+    test: [CMD, sh, /etc/nats/nats-check.sh, "1", kill, "1"]
     interval: 15s
     timeout: 40s
+    start_period: 15m
+
+x-nats-files:
+  - &nats-configuration ./nats-server.conf:/etc/nats/nats-server.conf:ro
+  - &nats-check ./nats-check.sh:/etc/nats/nats-check.sh:ro
 
 x-nats-settings: &nats-settings
   NATS_ROUTES: "[nats://nats-a:6222, nats://nats-b:6222, nats://nats-c:6222]"
@@ -38,7 +42,15 @@ x-member: &member
   depends_on:
     bucket: { condition: service_completed_successfully }
 
+# It keeps nothing, and is named after its address, so that a service can have several.
+x-scaled-member: &scaled-member
+  <<: *member
+  profiles: [roles]
+  entrypoint: [sh, -c, 'TESSERA_MEMBER_URL="http://$$(hostname -i):8453" exec tessera serve']
+  volumes: [./credentials.json:/etc/tessera/credentials.json:ro]
+
 x-member-settings: &member-settings
+  TESSERA_ROLE: ${MEMBER_ROLE:-all}
   TESSERA_NATS: nats-a:4222,nats-b:4222,nats-c:4222
   TESSERA_BUCKET: tessera
   TESSERA_S3_ENDPOINT: http://store:8333
@@ -46,8 +58,8 @@ x-member-settings: &member-settings
   TESSERA_S3_SECRET_KEY: any
   TESSERA_CREDENTIALS_FILE: /etc/tessera/credentials.json
   # Three share the memory of the machine.
-  TESSERA_MEMORY_STORE_LIMIT: 16%
-  TESSERA_QUERY_MEMORY_LIMIT: 8%
+  TESSERA_MEMORY_STORE_LIMIT: ${MEMORY_STORE_LIMIT:-16%}
+  TESSERA_QUERY_MEMORY_LIMIT: ${QUERY_MEMORY_LIMIT:-8%}
   TESSERA_OBJECT_CACHE_LIMIT: 3%
   # And its disk, with NATS, which refuses all writes when that is full.
   TESSERA_DISK_CACHE_LIMIT: 4G
@@ -69,15 +81,15 @@ services:
   nats-a:
     <<: *nats
     environment: { <<: *nats-settings, NATS_ZONE: a, NATS_ZONE_TAG: "zone:a" }
-    volumes: [./nats-server.conf:/etc/nats/nats-server.conf:ro, nats-a:/data]
+    volumes: [*nats-configuration, *nats-check, nats-a:/data]
   nats-b:
     <<: *nats
     environment: { <<: *nats-settings, NATS_ZONE: b, NATS_ZONE_TAG: "zone:b" }
-    volumes: [./nats-server.conf:/etc/nats/nats-server.conf:ro, nats-b:/data]
+    volumes: [*nats-configuration, *nats-check, nats-b:/data]
   nats-c:
     <<: *nats
     environment: { <<: *nats-settings, NATS_ZONE: c, NATS_ZONE_TAG: "zone:c" }
-    volumes: [./nats-server.conf:/etc/nats/nats-server.conf:ro, nats-c:/data]
+    volumes: [*nats-configuration, *nats-check, nats-c:/data]
 
   # Any S3-compatible store will do. This one asks nobody who they are: it has no port outside.
   store:
@@ -121,6 +133,29 @@ services:
       TESSERA_MEMBER: member-c
       TESSERA_MEMBER_URL: http://member-c:8453
     volumes: [./credentials.json:/etc/tessera/credentials.json:ro, member-c:/data]
+
+  # With roles.env only. Query members own no shards; the ingest members here add to the three above.
+  query-a:
+    <<: *scaled-member
+    environment: { <<: *member-settings, TESSERA_ROLE: query, TESSERA_ZONE: a }
+  query-b:
+    <<: *scaled-member
+    environment: { <<: *member-settings, TESSERA_ROLE: query, TESSERA_ZONE: b }
+  query-c:
+    <<: *scaled-member
+    environment: { <<: *member-settings, TESSERA_ROLE: query, TESSERA_ZONE: c }
+  ingest-a:
+    <<: *scaled-member
+    scale: 0
+    environment: { <<: *member-settings, TESSERA_ROLE: ingest, TESSERA_ZONE: a }
+  ingest-b:
+    <<: *scaled-member
+    scale: 0
+    environment: { <<: *member-settings, TESSERA_ROLE: ingest, TESSERA_ZONE: b }
+  ingest-c:
+    <<: *scaled-member
+    scale: 0
+    environment: { <<: *member-settings, TESSERA_ROLE: ingest, TESSERA_ZONE: c }
 
   gateway-a:
     <<: *gateway

@@ -82,10 +82,20 @@ ready "the restarted service"
 nsenter -t "$inside" -a systemctl stop tessera
 nsenter -t "$inside" -a journalctl -u tessera -o cat | tail -4 | grep -q Stopped
 
-echo "NATS: started again when it hangs, by nats-check.timer"
+echo "NATS: left alone while it may be recovering, and started again when it hangs later"
 nats() { nsenter -t "$inside" -a systemctl show -P MainPID nats-server; }
+check() { nsenter -t "$inside" -a systemctl start nats-check.service; }
+nsenter -t "$inside" -a systemctl stop nats-check.timer nats-check.service
+nsenter -t "$inside" -a systemctl restart nats-server
 hanging=$(nats)
 nsenter -t "$inside" -a systemctl kill -s STOP nats-server
-for _ in $(seq 180); do [ "$(nats)" -gt "$hanging" ] && break; sleep 1; done
+check
+[ "$(nats)" = "$hanging" ]
+nsenter -t "$inside" -a systemctl kill -s CONT nats-server
+curl -sf --retry 30 --retry-delay 1 --retry-all-errors http://127.0.0.1:8222/healthz > "$folder/healthz"
+check
+nsenter -t "$inside" -a systemctl kill -s STOP nats-server
+nsenter -t "$inside" -a systemctl start nats-check.timer
+for _ in $(seq 240); do [ "$(nats)" -gt "$hanging" ] && break; sleep 1; done
 [ "$(nats)" -gt "$hanging" ]
 echo "all of it runs"

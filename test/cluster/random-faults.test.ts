@@ -24,6 +24,7 @@ import {
 import { afterAll, beforeAll, expect, onTestFailed, test, vi } from 'vitest';
 import { NATS_VERSION_SAFE } from '../../src/base/limits/substrate.ts';
 import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
+import { natsCheck } from '../support/nats-check.ts';
 import type { Zone } from '../support/nats-servers.ts';
 import { Network } from '../support/network.ts';
 import { hasNewNats } from '../support/new-nats.ts';
@@ -66,7 +67,6 @@ let cluster: Cluster;
 
 beforeAll(async () => {
   if (!hasNats) return;
-  await run(process.execPath, ['scripts/packages.mjs', 'busybox', 'busybox']);
   for (const zone of CLUSTER_ZONES) {
     const disk = await PowerDisk.make().catch((error: unknown) => error);
     if (disk instanceof PowerDisk) disks.set(zone, disk);
@@ -190,31 +190,15 @@ async function fillDisk(zone: Zone, over: Promise<void>): Promise<void> {
   await checkHealth(zone);
 }
 
-/** Runs the health check with the programs that the image of NATS has, and does what Docker does. */
+/** Runs the health check of deploy/compose.yaml on a server that has recovered, and acts as Docker. */
 async function checkHealth(zone: Zone): Promise<void> {
-  const programs = ['wget', 'nc', 'grep'].map((name) => `${name}() { busybox ${name} "$@"; };`);
-  const { stdout } = await run('busybox', [
-    'sh',
-    '-c',
-    `${programs.join(' ')} ${healthCheckOf(zone)}`,
-  ]);
-  if (!stdout.includes('ends')) return;
+  const monitor = cluster.nats.monitors[CLUSTER_ZONES.indexOf(zone)]!;
+  const check = { monitor, pid: cluster.nats.pid(zone), tools: 'busybox' } as const;
+  if ((await (await natsCheck(check)).run({ recoverySeconds: 0 })) !== 'restarted') return;
+  process.kill(check.pid);
   await cluster.nats.ended(zone);
   await cluster.nats.stop(zone);
   await cluster.nats.start(zone);
-}
-
-/** The health check of NATS servers in deploy/compose.yaml, for the server of this zone. */
-function healthCheckOf(zone: Zone): string {
-  const compose = readFileSync('deploy/compose.yaml', 'utf8');
-  const [, text = ''] = /test: >-\n((?: {6}.*\n)+)/.exec(compose) ?? [];
-  const monitor = cluster.nats.monitors[CLUSTER_ZONES.indexOf(zone)]!;
-  expect(text).toMatch(/http:\/\/127.0.0.1:8222.* kill 1\n$/s);
-  return text
-    .replaceAll('\n', ' ')
-    .replace('http://127.0.0.1:8222', monitor)
-    .replace('127.0.0.1 8222', new URL(monitor).host.replace(':', ' '))
-    .replace('kill 1', `kill ${cluster.nats.pid(zone)} && echo ends`);
 }
 
 /** Tries to write 200 KB, so that the servers need more disk space. */
