@@ -21,7 +21,6 @@ const ALL = [
   'week',
   'split',
   'series-memory',
-  'tile-index',
   'run',
 ];
 
