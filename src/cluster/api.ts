@@ -28,3 +28,4 @@ export { ShardController } from './shard-controller.ts';
 export { raiseShardCount } from './shard-count.ts';
 export { ShardLoads } from './shard-loads.ts';
 export { ShardReplicas } from './shard-replicas.ts';
+export { type NamedTable, serveTableShards } from './table-shards.ts';

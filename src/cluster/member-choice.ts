@@ -2,6 +2,9 @@
  * Load balancing for a gateway (api/timestream/gateway.ts). Among the members whose role fits the
  * request, it prefers those in the gateway's zone, and then the fewest in-flight requests.
  *
+ * Ingest and query members are also chosen by where the rows of the request's table are
+ * (table-shards.ts), or each additional member would add the cost of forwarding them.
+ *
  * A member with a skewed clock gets no requests, because it would reject their signatures and
  * validate their timestamps against the wrong time.
  *
@@ -9,6 +12,7 @@
  * heartbeats stop are aborted immediately. If all heartbeats stop, however, the gateway has lost
  * its own NATS server, and keeps using the last known members until it reconnects.
  */
+import type { ShardId } from '../base/brand.ts';
 import { GATEWAY_AVOIDS_MS, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
@@ -17,6 +21,7 @@ import { isSkewed } from './clock-differences.ts';
 import { MEMBER_ROLE, type Member, memberOf } from './members.ts';
 import { Presence } from './presence.ts';
 import { isMeantFor, type Workload, withEffectiveRoles } from './roles.ts';
+import { type NamedTable, TableShards } from './table-shards.ts';
 
 export interface MemberChoiceOptions {
   readonly bus: Bus;
@@ -26,6 +31,15 @@ export interface MemberChoiceOptions {
   readonly zone: string;
 }
 
+/** What a gateway knows about a request. */
+export interface RequestRoute {
+  readonly workload?: Workload | undefined;
+  readonly table?: NamedTable | undefined;
+}
+
+/** A query costs about this many times as much on a member that has to fetch its rows. */
+const REMOTE_QUERY_COST = 2;
+
 interface InFlightRequest {
   readonly onSilence: () => void;
 }
@@ -33,6 +47,7 @@ interface InFlightRequest {
 export class MemberChoice {
   readonly #options: MemberChoiceOptions;
   readonly #presence: Presence;
+  readonly #tableShards: TableShards;
   readonly #stopWatching: () => void;
   #known: readonly Member[] = [];
   /** In-flight requests by member URL. */
@@ -45,6 +60,7 @@ export class MemberChoice {
   constructor(options: MemberChoiceOptions) {
     this.#options = options;
     this.#presence = new Presence({ ...options, role: MEMBER_ROLE });
+    this.#tableShards = new TableShards(options);
     this.#stopWatching = options.timers.every(SHARD_WATCH_MS, () => this.#refresh());
   }
 
@@ -52,16 +68,28 @@ export class MemberChoice {
     return this.#known.length === 0;
   }
 
+  /** Whether the table of a request can affect the choice. */
+  get hasRoles(): boolean {
+    return this.#known.some(({ role }) => role !== 'all');
+  }
+
   /** Returns undefined if there are no other members than those in `except`. */
-  choose(except: ReadonlySet<string>, workload?: Workload): Member | undefined {
+  choose(except: ReadonlySet<string>, { workload, table }: RequestRoute = {}): Member | undefined {
+    const shard = table && this.#tableShards.of(table);
     const others = this.#membersFor(workload).filter(({ url }) => !except.has(url));
     // Round-robin among members of equal rank and load.
     const turn = this.#turns.get(workload) ?? 0;
     this.#turns.set(workload, turn + 1);
     const first = turn % Math.max(1, others.length);
     return [...others.slice(first), ...others.slice(0, first)].sort(
-      (a, b) => this.#rank(a) - this.#rank(b) || this.#load(a) - this.#load(b),
+      (a, b) =>
+        this.#rank(a, shard) - this.#rank(b, shard) || this.#cost(a, shard) - this.#cost(b, shard),
     )[0];
+  }
+
+  /** Call it when the member has served a request about the table. */
+  accepted({ name }: Member, table: NamedTable): void {
+    this.#tableShards.refresh(table, name);
   }
 
   /** Counts a request to the member as in progress until the returned function is called. */
@@ -92,13 +120,18 @@ export class MemberChoice {
     return isServed ? meant : this.#known;
   }
 
-  #rank({ url, zone, isLeaving }: Member): number {
+  #rank({ url, zone, isLeaving, role, owns }: Member, shard: ShardId | undefined): number {
     const { zone: own } = this.#options;
-    return (isLeaving || this.#avoided.has(url) ? 2 : 0) + (own === '' || zone === own ? 0 : 1);
+    const distance = own === '' || zone === own ? 0 : 1;
+    if (isLeaving || this.#avoided.has(url)) return 2 + distance;
+    // The rows have to reach their owner in any case, however far away or busy it is.
+    return role === 'ingest' && shard !== undefined && owns.has(shard) ? -1 : distance;
   }
 
-  #load({ url }: Member): number {
-    return this.#inFlight.get(url)?.size ?? 0;
+  /** Estimates the time that the member needs for its in-flight requests and one more. */
+  #cost({ url, role, holds }: Member, shard: ShardId | undefined): number {
+    const isRemote = role === 'query' && shard !== undefined && !holds.has(shard);
+    return ((this.#inFlight.get(url)?.size ?? 0) + 1) * (isRemote ? REMOTE_QUERY_COST : 1);
   }
 
   #refresh(): void {

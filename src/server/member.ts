@@ -15,7 +15,7 @@ import type { TableSnapshots } from '../api/api.ts';
 import { type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { CellDirectory } from '../cells/api.ts';
-import { memberToken } from '../cluster/api.ts';
+import { memberToken, serveTableShards } from '../cluster/api.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
 import type { BufferedRoute } from '../http/buffered-route.ts';
 import type { RecoverySummary } from '../memory/api.ts';
@@ -142,7 +142,10 @@ export async function startMember<L extends Listener>(
   listener.serve(services);
   readiness.ready();
   const unwatchClock = watchClock(context, rows);
-  const running = { ...services, listener, backup, reading, unwatchClock };
+  const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
+  const bus = storage.cluster?.bus;
+  const stopHints = bus && serveTableShards({ bus, self: rows.name, catalog, accountOf });
+  const running = { ...services, listener, backup, reading, unwatchClock, stopHints };
   return { ...services, listener, keys, recovered, stop: () => stop(context, storage, running) };
 }
 
@@ -151,12 +154,14 @@ interface Running extends MemberServices {
   readonly backup: ServerBackup;
   readonly reading: Reading;
   readonly unwatchClock: () => void;
+  readonly stopHints: (() => void) | undefined;
 }
 
 async function stop(context: ServerDeps, storage: Storage, running: Running): Promise<StopOutcome> {
   const { stores, queries, writing, snapshots, listener, backup, reading } = running;
   context.readiness.draining();
   running.unwatchClock();
+  running.stopHints?.();
   await stores.rows.leave();
   await listener.drain();
   queries.stop();

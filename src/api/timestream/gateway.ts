@@ -38,6 +38,7 @@ import type { RouteHandler } from '../../http/route.ts';
 import { RESULTS_PATH } from '../results/result-request.ts';
 import { relay } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
+import { namedTableOf } from './named-table.ts';
 import { workloadOf } from './workload.ts';
 
 export interface GatewayOptions {
@@ -57,6 +58,7 @@ interface Call {
 
 /** The path prefix of member-to-member routes. */
 const MEMBER_PATHS = '/member/';
+const OK = 200;
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
 const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
@@ -100,13 +102,14 @@ export class Gateway implements RouteHandler {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
-    const workload = workloadOf(call.request);
+    const table = members.hasRoles ? namedTableOf(call.request, call.body) : undefined;
+    const route = { workload: workloadOf(call.request), table };
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
     let earlier = this.#earlier(call);
     while (!call.signal.aborted) {
-      let member = earlier ?? members.choose(tried, workload);
+      let member = earlier ?? members.choose(tried, route);
       if (lastRejection === undefined) member ??= members.choose(tried);
       earlier = undefined;
       if (member === undefined) {
@@ -120,6 +123,7 @@ export class Gateway implements RouteHandler {
       const outcome = await this.#send(member, call);
       if (call.signal.aborted) this.#remember(call, member);
       if (typeof outcome === 'object') {
+        if (outcome.status === OK && table !== undefined) members.accepted(member, table);
         if (outcome.status !== UNAVAILABLE || clock.elapsedMs() > untilMs) return outcome;
         lastRejection = outcome;
       } else if (outcome !== 'unreached') {

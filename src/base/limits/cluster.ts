@@ -42,6 +42,13 @@ export const GATEWAY_CONNECT_MS_MAX = 1000;
 export const GATEWAY_BREAKS_MAX = 2;
 /** Time for which a gateway avoids a member that did not accept a request. */
 export const GATEWAY_AVOIDS_MS = 500;
+/**
+ * Age at which a gateway asks again which shard takes a table's newest rows. That changes with each
+ * cut of its tile, which happens at most about every two minutes.
+ */
+export const TABLE_SHARD_AGE_MS_MAX = 10_000;
+/** Pairs of access key and table whose shard a gateway remembers, at some 200 bytes each. */
+export const TABLE_SHARDS_CACHED_MAX = 100_000;
 /** Timeout for an owner to store a forwarded write, which usually takes milliseconds. */
 export const FORWARDED_WRITE_MS_MAX = 2000;
 /**
