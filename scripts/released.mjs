@@ -3,9 +3,10 @@
  * directory with an example of everything that this version stores. Tests open it with every later
  * version. Run it after a format change; an existing directory is never replaced.
  *
- * Older rows are sealed into objects by advancing the manual clock two days. Later rows stay in the
- * WAL, in a table with comments, renamed columns and a dropped column. The fixture also has tags, a
- * disabled scheduled query, two batch loads, an UNLOAD, a user and a database of another account.
+ * Older rows are sealed into objects by advancing the manual clock two days, and their tiles are
+ * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns and
+ * a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
+ * UNLOAD, a user and a database of another account.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -51,6 +52,7 @@ const QUERIES = [
    GROUP BY host ORDER BY host`,
   `SELECT * FROM ${DATABASE}.hosts WHERE host = 'h1' ORDER BY time LIMIT 20`,
   `SELECT bin(time, 1d) AS day, avg(load) AS load FROM ${DATABASE}.hosts GROUP BY 1 ORDER BY 1`,
+  `SELECT bin(time, 1d) AS day, count(*), sum(load) FROM ${DATABASE}.archive GROUP BY 1 ORDER BY 1`,
   `SELECT * FROM ${DATABASE}.loaded ORDER BY time`,
   `SELECT * FROM ${DATABASE}.recent ORDER BY time LIMIT 20`,
   `SHOW CREATE TABLE ${DATABASE}.recent`,
@@ -64,7 +66,7 @@ prepare();
 const program = join(root, 'bin', 'tessera.cjs');
 const folder = mkdtempSync(join(tmpdir(), 'tessera-released-'));
 try {
-  const server = await start(['--clock', 'manual']);
+  const server = await start(['--clock', 'manual', '--tile-rows', '100', '--resident-tiles', '0']);
   await fill(server.url);
   await server.stop();
   // The clock of the machine is two days behind, which must not matter for what is stored.
@@ -120,11 +122,13 @@ async function fill(url) {
     DatabaseName: DATABASE,
     Tags: [{ Key: 'team', Value: 'a' }],
   });
-  for (const TableName of ['hosts', 'loaded', 'recent', 'results']) {
+  for (const TableName of ['archive', 'hosts', 'loaded', 'recent', 'results']) {
     await call(url, 'CreateTable', { DatabaseName: DATABASE, TableName, ...LATE });
   }
   const nowMs = Date.now();
-  for (let day = 0; day < 4; day++) await writeHosts(url, nowMs - day * 86_400_000);
+  for (let day = 0; day < 4; day++) {
+    for (const table of ['archive', 'hosts']) await writeHosts(url, nowMs - day * 86_400_000, table);
+  }
   await loadFile(url, nowMs - 3_600_000, 1);
   // What this one replaces is kept, so that it can be taken back.
   await loadFile(url, nowMs - 3_600_000, 2);

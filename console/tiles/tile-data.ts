@@ -3,7 +3,7 @@ import { secondsOf } from '../results/chart-data.ts';
 
 export interface TileFacts {
   readonly id: string;
-  /** A row without an id stands for all tiles of a manifest. */
+  /** A row without an id stands for many offloaded tiles. */
   readonly name: string;
   /** Fractions of the series space, from 0 to 1. */
   readonly spaceFrom: number;
@@ -28,7 +28,7 @@ export function tileOf(row: readonly (string | null)[]): TileFacts {
     counts.map(Number);
   return {
     id: id ?? `${spaceFrom} ${timeFrom}`,
-    name: id ? `Tile ${id}` : 'Older tiles in a manifest',
+    name: id ? `Tile ${id}` : 'Older tiles in manifests',
     spaceFrom: Number(spaceFrom),
     spaceUntil: Number(spaceUntil),
     timeFrom: secondsOf(timeFrom ?? null),

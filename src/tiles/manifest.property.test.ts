@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { history, play, space, TABLE, time } from '../../test/support/tile-history.ts';
 import type { Nanos } from '../base/brand.ts';
 import { runSteps } from '../base/steps.ts';
-import { isOffloadable, type Manifest, ManifestsNeeded, manifestTotalsOf } from './manifest.ts';
+import { coalesced, isOffloadable, type Manifest, ManifestsNeeded, manifestTotalsOf } from './manifest.ts';
 import { generationsOf, overlap, storedIn, type Tile } from './tile.ts';
 import type { TileIndex } from './tile-index.ts';
 import {
@@ -89,6 +89,20 @@ describe('an index with manifests', () => {
           expect(index.tile(tile.id)).toBe(manifest ? undefined : tile);
           if (manifest) expect(overlap(manifest.rectangle, tile.rectangle)).toBe(true);
         }
+      }),
+    );
+  });
+
+  test('has the right totals for each range of consecutive manifests', () => {
+    fc.assert(
+      fc.property(history, rounds, (steps, all) => {
+        const { before, index } = offloaded(steps, all);
+        const ranges = coalesced(index.entries(TABLE).manifests);
+        for (const { rectangle, totals } of ranges) {
+          expect(totals).toEqual(manifestTotalsOf(before.within(TABLE, rectangle)));
+        }
+        const tiles = ranges.reduce((sum, { totals }) => sum + totals.tiles, 0);
+        expect(tiles + index.residentTiles.size).toBe(before.tileCount);
       }),
     );
   });

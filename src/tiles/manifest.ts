@@ -77,3 +77,35 @@ export function manifestTotalsOf(tiles: readonly Tile[]): ManifestTotals {
   }
   return { tiles: tiles.length, objects, rows, bytes, times };
 }
+
+export type OffloadedRange = Pick<Manifest, 'rectangle' | 'totals'>;
+
+/** Combines manifests that follow each other in time. They must be in tree order. */
+export function coalesced(manifests: readonly Manifest[]): readonly OffloadedRange[] {
+  const ranges: OffloadedRange[] = [];
+  for (const next of manifests) {
+    const last = ranges.at(-1);
+    const { spaceLo, spaceHi, timeLo, timeHi } = next.rectangle;
+    const isAdjacent =
+      last?.rectangle.timeHi === timeLo &&
+      last.rectangle.spaceLo === spaceLo &&
+      last.rectangle.spaceHi === spaceHi;
+    if (!isAdjacent) ranges.push(next);
+    else {
+      const rectangle = { spaceLo, spaceHi, timeLo: last.rectangle.timeLo, timeHi };
+      ranges[ranges.length - 1] = { rectangle, totals: totalsOfBoth(last.totals, next.totals) };
+    }
+  }
+  return ranges;
+}
+
+function totalsOfBoth(earlier: ManifestTotals, later: ManifestTotals): ManifestTotals {
+  const [first, last] = [earlier.times ?? later.times, later.times ?? earlier.times];
+  return {
+    tiles: earlier.tiles + later.tiles,
+    objects: earlier.objects + later.objects,
+    rows: earlier.rows + later.rows,
+    bytes: earlier.bytes + later.bytes,
+    times: first && last && { oldest: first.oldest, newest: last.newest, firstEnd: first.firstEnd },
+  };
+}

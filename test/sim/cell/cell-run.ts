@@ -12,6 +12,7 @@ import './at-once.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { LogTrimmed } from '../../../src/substrate/wal/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
+import { ArchivedTable } from './archived-table.ts';
 import { CellFaults } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
@@ -100,6 +101,8 @@ class CellRun {
   readonly #mutations: MutationWorkload;
   readonly #dropped: DroppedTable;
   readonly #restored: RestoredTable;
+  /** Absent with an injected bug, where no tiles are offloaded. */
+  readonly #archived: ArchivedTable | undefined;
   readonly #auditor: StoreAuditor;
   readonly #scaling: Scaling | undefined;
   readonly #violations: string[] = [];
@@ -116,6 +119,7 @@ class CellRun {
     this.#mutations = new MutationWorkload(sdk, (host) => this.#auditor.onErased(host));
     this.#dropped = new DroppedTable(sdk);
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
+    this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
     this.schedule = new ScheduleWatcher(sdk);
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
@@ -126,7 +130,8 @@ class CellRun {
   };
 
   get #clients() {
-    return [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
+    const always = [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
+    return this.#archived ? [...always, this.#archived] : always;
   }
 
   onLog({ member, level, what, text = '' }: LogLine): void {
@@ -197,6 +202,7 @@ class CellRun {
     await this.#within(this.#mutations.check());
     await this.#within(this.#dropped.check());
     await this.#within(this.#restored.check());
+    if (this.#archived) await this.#within(this.#archived.check());
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -253,12 +259,14 @@ class CellRun {
 
   /** Clients act at random moments of a step, so that faults begin in the middle of their work. */
   #startClients(): void {
+    const archived = this.#archived;
     const acts = [
       ...Array.from({ length: this.#random.integer(8) }, () => () => this.#table.write()),
       ...Array.from({ length: this.#random.integer(4) }, () => () => this.#table.ask()),
       ...(this.#options.mutates === false ? [] : [() => this.#mutations.burst()]),
       ...(this.#random.integer(3) === 0 ? [() => this.#dropped.act()] : []),
       ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
+      ...(archived ? [() => archived.act()] : []),
     ];
     for (const act of acts) {
       this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));

@@ -13,7 +13,7 @@ import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/ap
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
   generationsOf,
-  type Manifest,
+  coalesced, type OffloadedRange,
   type Rectangle,
   type Tile,
   WHOLE_PLANE,
@@ -226,7 +226,7 @@ const COLUMNS = columnsOf({
  *   hot_rows, hot_bytes       in the memory store of this process
  *   objects, object_rows, object_bytes        in the magnetic store
  *
- * The tiles of a manifest share one row, whose `tile` is NULL. Such rows come first.
+ * Offloaded tiles come first. Those of consecutive manifests share one row, whose `tile` is NULL.
  */
 function showTiles(
   { tiles }: AccountState,
@@ -234,11 +234,11 @@ function showTiles(
   hot: HotTiles | undefined,
 ): FixedResult {
   const { tiles: resident, manifests } = tiles.entries(table.id);
-  const rows = [...manifests.map(manifestRow), ...resident.map((tile) => tileRow(tile, hot))];
+  const rows = [...coalesced(manifests).map(offloadedRow), ...resident.map((tile) => tileRow(tile, hot))];
   return { columns: COLUMNS, rows };
 }
 
-function manifestRow({ rectangle, totals }: Manifest): readonly FixedValue[] {
+function offloadedRow({ rectangle, totals }: OffloadedRange): readonly FixedValue[] {
   const { times, objects, rows, bytes } = totals;
   const extent = [times?.oldest, times?.newest].map((time) =>
     time === undefined ? null : formatTimestamp(time),
