@@ -15,13 +15,15 @@ x-nats: &nats
   image: nats:2.15-alpine
   logging: { driver: local }
   command: [-c, /etc/nats/nats-server.conf]
+  # It reaps the processes that the health check leaves, and passes its signal on to the server.
+  init: true
   restart: unless-stopped
   # The check ends a server that does not heal by itself, and Docker starts it again. After a start, it
   # allows 15 minutes for the recovery of streams.
   healthcheck:
     test: [CMD, sh, /etc/nats/nats-check.sh, "1", kill, "1"]
     interval: 15s
-    timeout: 40s
+    timeout: 45s
     start_period: 15m
 
 x-nats-files:

@@ -20,7 +20,7 @@ shift
 if command -v curl > /dev/null; then
   get() { curl -sim 5 "http://$monitor$1"; }
 else
-  get() { { printf 'GET %s HTTP/1.0\r\n\r\n' "$1"; sleep 1; } | nc -w 3 "${monitor%:*}" "${monitor##*:}"; }
+  get() { { printf 'GET %s HTTP/1.0\r\n\r\n' "$1"; sleep 1; } | timeout 5 nc "${monitor%:*}" "${monitor##*:}"; }
 fi
 uptime_seconds() { cut -d. -f1 /proc/uptime; }
 

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { onTestFinished } from 'vitest';
 
 const run = promisify(execFile);
-const APPLETS = ['sh', 'nc', 'grep', 'sed', 'cut', 'sleep'];
+const APPLETS = ['sh', 'nc', 'timeout', 'grep', 'sed', 'cut', 'sleep'];
 
 interface Target {
   /** The URL of the server's monitoring port. */
