@@ -1,7 +1,7 @@
 /** What operators see of a backup's safeguards, through real servers and commands. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -111,10 +111,13 @@ test('a restore requires a choice between two diverged timelines, until one is d
 });
 
 test('a failing backup shows in /ready, doctor, SHOW BACKUPS and the exit code', async () => {
+  await mkdir(`${root}/volume`);
+  await symlink(`${root}/volume`, target);
   const life = await serveWithRow('--backup-stop-timeout', '1');
   await expect.poll(() => life.metric('tessera_backup_lag_seconds')).toBe(0);
-  await rename(target, `${root}/unmounted`);
-  await writeFile(target, 'not a directory');
+  // A rename replaces the link atomically, so the backup has no moment in which to recreate it.
+  await writeFile(`${root}/unmounted`, 'not a directory');
+  await rename(`${root}/unmounted`, target);
   await life.write('rows', [point('b', Date.now(), 2)]);
   await expect.poll(() => life.metric('tessera_backup_failing')).toBe(1);
   expect(await life.metric('tessera_backup_lag_seconds')).toBeGreaterThan(0);
@@ -129,7 +132,7 @@ test('a failing backup shows in /ready, doctor, SHOW BACKUPS and the exit code',
   expect(await life.server.stop()).toBe(4);
 
   await rm(target);
-  await rename(`${root}/unmounted`, target);
+  await symlink(`${root}/volume`, target);
   expect(await (await serve('data')).server.stop()).toBe(0);
   expect((await backup('verify')).stdout).toContain(' 2 rows');
 });
