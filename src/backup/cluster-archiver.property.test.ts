@@ -23,7 +23,6 @@ import {
   ClusterIndex,
   ClusterProgress,
   candidatesAt,
-  captureMetadata,
   listTimelines,
   ObjectCopies,
   openTarget,
@@ -160,7 +159,7 @@ class Cluster {
       readLog,
       progressStore: new ClusterProgress({ timeline: 'abc', ends, entryAt }),
       openTarget: () => openTarget(place, machine),
-      captureMetadata: () => captureMetadata({ state, position }),
+      captureMetadata: () => ({ state, position }),
       copies: new ObjectCopies({ ...machine, ...noObjects }),
     });
     archiver.start();

@@ -47,7 +47,7 @@ export type {
   UpdateDatabase,
   UpdateTable,
 } from './catalog.ts';
-export { catalogModel } from './catalog-model.ts';
+export { catalogModel, namedFilesCodec } from './catalog-model.ts';
 export {
   type AccountState,
   type CatalogState,
@@ -76,6 +76,7 @@ export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
+export { manifestOf, offloadRecord } from './offloading.ts';
 export type { ReadSet } from './read-set.ts';
 export {
   type CatalogRecord,
@@ -101,7 +102,7 @@ export type {
 } from './scheduled-query.ts';
 export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
-export { storedObjects } from './stored-objects.ts';
+export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
 export type { SchemaJson } from './table-schema.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,

@@ -1,6 +1,5 @@
 /** `tessera backup create`: stores a snapshot of a data directory or cluster, which may be in use. */
 import {
-  captureMetadata,
   clusterIdentity,
   copyFromAny,
   directoryIdentity,
@@ -72,7 +71,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     const { atMs, metadata, timeline } = await copy(source, { location, onCopied }).finally(
       source.close,
     );
-    const objects = `${countText(metadata.objects.length, 'object')}, ${sizeText(bytes)} of them new`;
+    const objects = `${countText(metadata.state.tiles.totals.objects, 'object')}, ${sizeText(bytes)} of them new`;
     await writeOut(
       `copied ${source.name} as of ${isoTime(atMs)}: ${objects}\n  timeline  ${timeline}\n`,
     );
@@ -202,7 +201,7 @@ async function captureDirectory(stored: StoredDirectory): Promise<SourceState> {
   const entries = readStoredLog(nodeDisk, rows, rows.first as LogIndex);
   return {
     atMs,
-    metadata: captureMetadata({ state, position }),
+    metadata: { state, position },
     metadataLog: METADATA_LOG,
     logs: new Map([[SHARD_LOG, { first: rows.first, durable: rows.next, entries }]]),
     credentials: await readCredentialsFile(nodeDisk, stored.dataDir),
