@@ -9,7 +9,7 @@ import { smaller } from '../base/arithmetic.ts';
 import type { Nanos, TableId, TileId } from '../base/brand.ts';
 import { PriorityQueue } from '../base/priority-queue.ts';
 import { type Catalog, type Retention, retentionHorizon } from '../catalog/api.ts';
-import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
+import { generationsOf, type Manifest, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
 import { dueMsOf, nowMsOf } from './due-time.ts';
 import type { Times } from './tile-policy.ts';
 
@@ -53,7 +53,7 @@ export class ExpiringTiles {
     return [...new Set([...due, ...corrected])].flatMap((table) => this.#list(table, times));
   }
 
-  #listAtEnd({ table, rectangle }: Tile, retention: Retention, times: Times): void {
+  #listAtEnd({ table, rectangle }: Tile | Manifest, retention: Retention, times: Times): void {
     for (const clock of CLOCKS) {
       const left = rectangle.timeHi - retentionHorizon(retention, times[clock]);
       if (left > 0n) this.#tables[clock].lower(table, dueMsOf(times[clock] + left));
@@ -69,11 +69,14 @@ export class ExpiringTiles {
     if (retention === undefined) return [];
     const byClock = retentionHorizon(retention, times.now);
     const byTrusted = retentionHorizon(retention, smaller(times.expiryNow, times.now));
-    // The range includes the tiles that reach across the horizon. All later ones end after these.
+    // The range includes whatever reaches across the horizon. All later tiles end after that.
     const timeHi = (byClock < WHOLE_PLANE.timeLo ? WHOLE_PLANE.timeLo : byClock) + 1n;
     const expired: TileId[] = [];
     let kept = 0;
-    for (const tile of tiles.resident(table, { timeHi: timeHi as Nanos })) {
+    const oldest = tiles.entries(table, { timeHi: timeHi as Nanos });
+    // The tiles of a manifest expire once tile-offloader.ts has inlined it.
+    for (const manifest of oldest.manifests) this.#listAtEnd(manifest, retention, times);
+    for (const tile of oldest.tiles) {
       this.#listAtEnd(tile, retention, times);
       if (tile.rectangle.timeHi > byClock || !hasRows(tile)) continue;
       if (tile.rectangle.timeHi <= byTrusted) expired.push(tile.id);
