@@ -127,7 +127,8 @@ async function fill(url) {
   }
   const nowMs = Date.now();
   for (let day = 0; day < 4; day++) {
-    for (const table of ['archive', 'hosts']) await writeHosts(url, nowMs - day * 86_400_000, table);
+    for (const table of ['archive', 'hosts'])
+      await writeHosts(url, nowMs - day * 86_400_000, table);
   }
   await loadFile(url, nowMs - 3_600_000, 1);
   // What this one replaces is kept, so that it can be taken back.

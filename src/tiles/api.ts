@@ -3,7 +3,13 @@
  * index that finds the tiles for a point or a predicate, and object pruning. Everything here is
  * pure and immutable.
  */
-export { coalesced, type Manifest, ManifestsNeeded, manifestTotalsOf, type OffloadedRange } from './manifest.ts';
+export {
+  coalesced,
+  type Manifest,
+  ManifestsNeeded,
+  manifestTotalsOf,
+  type OffloadedRange,
+} from './manifest.ts';
 export { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
 export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
 export { allShards, type EarlierShards, FIRST_SHARD, type ShardLayout, shardOf } from './shard.ts';

@@ -3,7 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { history, play, space, TABLE, time } from '../../test/support/tile-history.ts';
 import type { Nanos } from '../base/brand.ts';
 import { runSteps } from '../base/steps.ts';
-import { coalesced, isOffloadable, type Manifest, ManifestsNeeded, manifestTotalsOf } from './manifest.ts';
+import {
+  coalesced,
+  isOffloadable,
+  type Manifest,
+  ManifestsNeeded,
+  manifestTotalsOf,
+} from './manifest.ts';
 import { generationsOf, overlap, storedIn, type Tile } from './tile.ts';
 import type { TileIndex } from './tile-index.ts';
 import {

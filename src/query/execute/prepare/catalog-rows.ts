@@ -12,8 +12,9 @@ import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
+  coalesced,
   generationsOf,
-  coalesced, type OffloadedRange,
+  type OffloadedRange,
   type Rectangle,
   type Tile,
   WHOLE_PLANE,
@@ -234,7 +235,10 @@ function showTiles(
   hot: HotTiles | undefined,
 ): FixedResult {
   const { tiles: resident, manifests } = tiles.entries(table.id);
-  const rows = [...coalesced(manifests).map(offloadedRow), ...resident.map((tile) => tileRow(tile, hot))];
+  const rows = [
+    ...coalesced(manifests).map(offloadedRow),
+    ...resident.map((tile) => tileRow(tile, hot)),
+  ];
   return { columns: COLUMNS, rows };
 }
 
