@@ -13,7 +13,7 @@ import type { Random } from '../../../src/host/random.ts';
 import { LogTrimmed } from '../../../src/substrate/wal/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { ArchivedTable } from './archived-table.ts';
-import { CellFaults } from './cell-faults.ts';
+import { CellFaults, JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
 import { MutationWorkload } from './mutation-workload.ts';
@@ -222,6 +222,8 @@ class CellRun {
   async #restore(): Promise<void> {
     await this.#within(this.#ground.time.sleep(BACKED_UP_MS));
     this.#cell.end();
+    // A fork that starts before the times of a fast clock would seem to run beside its parent.
+    this.#ground.time.leaptMs += JUMP_MINUTES_MAX * 60_000;
     const ground = besides(this.#ground, this.#options.seed + 4);
     const { rows, objects } = await this.#within(restoreInto(ground));
     this.#tell(`another cell begins with a backup of ${rows} rows and ${objects} objects`);
