@@ -28,7 +28,7 @@ import { BenchServer } from './lib/server.ts';
 import { type History, TILE_MS, writeHistory } from './tile-index/synthetic-index.ts';
 
 const TABLE = { DatabaseName: 'bench', TableName: 'cpu' };
-const FLAGS = ['--clock', 'manual', '--log-level', 'fatal'];
+const FLAGS = ['--clock', 'manual', '--log-level', 'error'];
 const HOUR_MS = 3_600_000;
 /** The smallest table has 20 manifests after one another. */
 const OLD_HOURS = 20;
@@ -151,7 +151,7 @@ async function measurePlans(
     const [from, until] = [fromMs, fromMs + HOUR_MS].map((ms) => `from_milliseconds(${ms})`);
     const sql = `SELECT host, avg(measure_value::double) FROM bench.cpu WHERE time >= ${from} AND time < ${until} GROUP BY 1`;
     const answer = await server.call('Query', { QueryString: `EXPLAIN ${sql}` });
-    if (!/tiles: 480 of/.test(answer)) throw new Error(`an hour has other tiles: ${answer}`);
+    if (!/: 480 of \d+ tiles/.test(answer)) throw new Error(`an hour has other tiles: ${answer}`);
   };
   const medianOf = async (times: readonly number[]): Promise<number> => {
     const all: number[] = [];
