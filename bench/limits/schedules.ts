@@ -1,7 +1,7 @@
 /**
- * Scheduled queries that are due every minute, and their limit. The clock is real, because advancing
- * a manual one waits for all runs and so hides a backlog. Each run aggregates a small table and
- * writes one row.
+ * Scheduled queries that are due every minute, and their limit. The clock is real, because
+ * advancing a manual one waits for all runs and so hides a backlog. Each run aggregates a small
+ * table and writes one row.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -79,7 +79,7 @@ export class DueTiles {
 
   /** Whether update() has left tiles for its next call. */
   get isBehind(): boolean {
-    return this.#unexamined.size > 0;
+    return this.#unexamined.size > 0 || this.#expiring.isBehind;
   }
 
   usage(): { readonly watched: number; readonly due: number; readonly oldestMs: number } {

@@ -14,12 +14,15 @@ import { dueMsOf, nowMsOf } from './due-time.ts';
 import type { Times } from './tile-policy.ts';
 
 const CLOCKS = ['now', 'expiryNow'] as const;
+/** Tables that are listed at once. All are due after a start, which must not stall the process. */
+const LISTED_AT_ONCE_MAX = 500;
 
 export class ExpiringTiles {
   readonly #catalog: Pick<Catalog, 'state'>;
   readonly #tables = { now: new PriorityQueue<TableId>(), expiryNow: new PriorityQueue<TableId>() };
   /** The number of tiles that the guard keeps, for each table that has any. */
   readonly #kept = new Map<TableId, number>();
+  readonly #due = new Set<TableId>();
   #keptTiles = 0;
   #lastNow = 0n;
 
@@ -32,9 +35,14 @@ export class ExpiringTiles {
     return this.#keptTiles;
   }
 
-  /** Lists the table at the next call of take(), because it is new, changed or gone. */
+  /** Whether take() has left tables for its next call. */
+  get isBehind(): boolean {
+    return this.#due.size > 0;
+  }
+
+  /** Makes the table due, because it is new, changed or gone. */
   reset(table: TableId): void {
-    this.#tables.now.set(table, Number.NEGATIVE_INFINITY);
+    this.#due.add(table);
   }
 
   /** Call it for a tile that has changed, so that it is counted if it is kept, and expires in time. */
@@ -50,7 +58,14 @@ export class ExpiringTiles {
     // A clock that was ahead may have been corrected.
     const corrected = times.now < this.#lastNow ? this.#kept.keys() : [];
     this.#lastNow = times.now;
-    return [...new Set([...due, ...corrected])].flatMap((table) => this.#list(table, times));
+    for (const table of [...due, ...corrected]) this.#due.add(table);
+    const expired: (readonly TileId[])[] = [];
+    for (const table of this.#due) {
+      if (expired.length === LISTED_AT_ONCE_MAX) break;
+      this.#due.delete(table);
+      expired.push(this.#list(table, times));
+    }
+    return expired.flat();
   }
 
   #listAtEnd({ table, rectangle }: Tile | Manifest, retention: Retention, times: Times): void {

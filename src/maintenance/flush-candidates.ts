@@ -1,5 +1,5 @@
 /**
- * Chooses the tile that is sealed ahead of its time: under memory pressure, the one with the largest
+ * Chooses the tile that is sealed early: under memory pressure, the one with the largest
  * generation; if a WAL has grown too long, the one that keeps it from being truncated. Otherwise a
  * rarely written table would block truncation for all others.
  */
