@@ -13,6 +13,7 @@
 import { sumOf } from '../src/base/arithmetic.ts';
 import { systemTimers } from '../src/host/timers.ts';
 import { startCommonParts } from '../test/support/cluster.ts';
+import { metricOf } from '../test/support/metric-of.ts';
 import { rowsOf } from '../test/support/rows.ts';
 import type { Tessera } from '../test/support/tessera.ts';
 import { numberFlag } from './lib/flags.ts';
@@ -23,15 +24,16 @@ import { type PreparedRequest, RECORDS_PER_REQUEST, sign } from './lib/signed-re
 
 const ROUNDS = numberFlag('rounds', 3);
 /** The number of write requests, and of queries, in one measurement. */
-const REQUESTS = numberFlag('requests', 1600);
-const QUERIES = numberFlag('queries', 400);
+const REQUESTS = numberFlag('requests', 1200);
+const QUERIES = numberFlag('queries', 240);
 const STEPS = [1, 2, 4].filter((count) => count <= numberFlag('members', 4));
 /** There is one table to write to and one to query for each shard. */
 const SHARDS = 8;
 /** Write requests that fill each queried table. These tables then stay as they are. */
 const FILL_REQUESTS = 100;
 /** Connections for each member of a kind, which keep it saturated. */
-const CONNECTIONS = 8;
+const CONNECTIONS = 4;
+const LOG_CHARS = 3000;
 const IDLE_MS = 3000;
 /** Replicas move five seconds after the last member has joined, and ownership follows them. */
 const REBALANCE_MS = 8000;
@@ -61,6 +63,10 @@ try {
     if (count === 1) await measureIsolation();
     await measureScaling(count);
   }
+} catch (error) {
+  // On an overloaded machine members miss heartbeats, which their logs show as failovers.
+  for (const member of members.ingest) console.error(member.log().slice(-LOG_CHARS));
+  throw error;
 } finally {
   await parts.dispose();
 }
@@ -104,13 +110,17 @@ async function settle(count: number): Promise<void> {
     if (tries === 120) throw new Error('the shards are not divided evenly among the members');
     await systemTimers.sleep(500);
   }
-  await saturate(writes(400 * (count + 1)));
-  await saturate(queries(heavyQuery, 200 * (count + 1)));
-  if (count === 1) await saturate(queries(smallQuery, 2000));
+  await saturate(writes(300 * (count + 1)));
+  await saturate(queries(heavyQuery, 120 * (count + 1)));
+  if (count === 1) await saturate(queries(smallQuery, 1000));
   idlePerSecond = { ingest: [], query: [] };
-  await systemTimers.sleep(IDLE_MS / 3);
-  const idle = await cpuDuring(() => systemTimers.sleep(IDLE_MS));
-  idlePerSecond = eachOf(idle, (seconds) => (seconds * 1000) / IDLE_MS);
+  // Compilation and garbage collection continue for a while, so the lower sample counts.
+  const sample = () => cpuDuring(() => systemTimers.sleep(IDLE_MS));
+  const [first, second] = [await sample(), await sample()];
+  idlePerSecond = eachOf(
+    first,
+    (seconds, role, at) => (Math.min(seconds, second[role][at]!) * 1000) / IDLE_MS,
+  );
 }
 
 async function measureIsolation(): Promise<void> {
@@ -167,15 +177,19 @@ async function isolationRound() {
 
 async function measureScaling(count: number): Promise<void> {
   const requests = writes(REQUESTS);
+  const fragments = () => metricOf(members.query, 'tessera_query_fragments_total');
+  const before = await fragments();
   const writing = await cpuDuring(() => saturate(requests));
   const querying = await cpuDuring(() => saturate(queries(heavyQuery, QUERIES)));
+  const fetched = (await fragments()) - before;
   const text = (seconds: readonly number[]) =>
     `${(sumOf(seconds, (each) => each) / count).toFixed(2)} s ` +
     `(at most ${Math.max(...seconds).toFixed(2)})`;
   console.log(
     `scaling    ${count} of each kind: ${requests.length * RECORDS_PER_REQUEST} rows cost an ` +
       `ingest member ${text(writing.ingest)} and a query member ${text(writing.query)}; ` +
-      `${QUERIES} queries cost a query member ${text(querying.query)}`,
+      `${QUERIES} queries cost a query member ${text(querying.query)}; ` +
+      `${fetched} of them fetched their rows from another member`,
   );
 }
 

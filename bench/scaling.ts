@@ -11,6 +11,7 @@
  */
 import { systemTimers } from '../src/host/timers.ts';
 import { type CommonParts, startCommonParts } from '../test/support/cluster.ts';
+import { metricOf } from '../test/support/metric-of.ts';
 import type { Tessera } from '../test/support/tessera.ts';
 import { numberFlag } from './lib/flags.ts';
 import { sendAll, sendOne } from './lib/load.ts';
@@ -212,14 +213,4 @@ function portOf({ url }: Tessera): number {
 
 function cpuOf(processes: readonly Tessera[]): number {
   return processes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
-}
-
-async function metricOf(members: readonly Tessera[], name: string): Promise<number> {
-  const texts = await Promise.all(
-    members.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()),
-  );
-  return texts
-    .flatMap((text) => text.split('\n'))
-    .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
-    .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0);
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, onTestFinished, test } from 'vitest';
 import { startCommonParts } from '../support/cluster.ts';
+import { metricOf } from '../support/metric-of.ts';
 import { rowsOf } from '../support/rows.ts';
 import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 import { Traffic } from './traffic.ts';
@@ -12,15 +13,6 @@ import { Traffic } from './traffic.ts';
 const SOON = { timeout: 60_000, interval: 250 };
 const TABLE = { DatabaseName: 'plant', TableName: 'rows' };
 const BACKUP = 's3://backups/plant';
-
-/** Returns the sum of the samples that begin with this string. */
-async function metricOf({ url }: Tessera, start: string): Promise<number> {
-  const lines = (await (await fetch(`${url}/metrics`)).text()).split('\n');
-  const values = lines
-    .filter((line) => line.startsWith(start))
-    .map((line) => line.split(' ').pop());
-  return values.reduce((sum, value) => sum + Number(value), 0);
-}
 
 function runAt({ url, accessKeyId, secretAccessKey }: Tessera, ...args: readonly string[]) {
   const key = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
@@ -74,11 +66,11 @@ test('roles divide the work, and added shards are used and backed up', {
   await expect.poll(() => early.acknowledged.size, SOON).toBeGreaterThan(200);
   await early.stop();
   const requests = (member: Tessera, operation: string) =>
-    metricOf(member, `tessera_http_requests_total{operation="${operation}"`);
+    metricOf([member], `tessera_http_requests_total{operation="${operation}"`);
   expect([await requests(ingest, 'Query'), await requests(query, 'WriteRecords')]).toEqual([0, 0]);
   expect(await requests(ingest, 'WriteRecords')).toBeGreaterThan(0);
   expect(await requests(query, 'Query')).toBeGreaterThan(0);
-  await expect.poll(() => metricOf(ingest, 'tessera_backup_lag_seconds'), SOON).toBe(0);
+  await expect.poll(() => metricOf([ingest], 'tessera_backup_lag_seconds'), SOON).toBe(0);
   const before = new Date().toISOString();
 
   await gateway.write.send(new CreateTableCommand({ ...TABLE, TableName: 'later' }));
@@ -87,7 +79,7 @@ test('roles divide the work, and added shards are used and backed up', {
   expect(added.stdout, added.stderr).toBe('The cluster has 3 shards.\n');
   const lowered = await runAt(gateway, 'cluster', 'add-shards', '--total', '2');
   expect(lowered.stderr).toContain('their number cannot be lowered');
-  const entriesOf = (log: string) => metricOf(ingest, `tessera_wal_entries_total{log="${log}"`);
+  const entriesOf = (log: string) => metricOf([ingest], `tessera_wal_entries_total{log="${log}"`);
   await expect.poll(() => entriesOf('shard-1'), SOON).toBeGreaterThan(0);
   await expect.poll(() => entriesOf('shard-2'), SOON).toBeGreaterThan(0);
   const placement = async () =>
