@@ -28,7 +28,7 @@ import { BenchServer } from './lib/server.ts';
 import { type History, TILE_MS, writeHistory } from './tile-index/synthetic-index.ts';
 
 const TABLE = { DatabaseName: 'bench', TableName: 'cpu' };
-const FLAGS = ['--clock', 'manual', '--log-level', 'error'];
+const FLAGS = ['--clock', 'manual', '--log-level', 'silent', '--memory-limit', '2G'];
 const HOUR_MS = 3_600_000;
 /** The smallest table has 20 manifests after one another. */
 const OLD_HOURS = 20;

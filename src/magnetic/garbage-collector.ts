@@ -156,8 +156,11 @@ export class GarbageCollector {
     });
   }
 
-  /** Loads the objects that any process has set aside, except those that are live again. */
-  async load(isLive: (key: string) => boolean): Promise<void> {
+  /**
+   * Loads the objects that any process has set aside, except those that are live again. Resolves
+   * with those of the latter whose files have been moved.
+   */
+  async load(isLive: (key: string) => boolean): Promise<ReadonlySet<string>> {
     const { objects, clock } = this.#options;
     const records: string[] = [];
     const moved: string[] = [];
@@ -175,17 +178,12 @@ export class GarbageCollector {
       if (!isLive(key) && !this.has(key)) this.#entries.set(key, entry);
     }
     this.#count();
+    return new Set(moved.filter(isLive));
   }
 
-  /** Restores objects that are live again. Returns the keys of those that cannot be found. */
-  async reinstate(missing: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
-    const lost: string[] = [];
-    for (const key of missing) {
-      signal.throwIfAborted();
-      // The object may have been retired since it was found to be missing.
-      if (!this.has(key) && !(await this.#move(asideOf(key), key))) lost.push(key);
-    }
-    return lost;
+  /** Moves the file of an object that is live again back. Resolves with false if there is none. */
+  reinstate(key: string): Promise<boolean> {
+    return this.#move(asideOf(key), key);
   }
 
   /** Begins to delete objects when their grace period is over. */

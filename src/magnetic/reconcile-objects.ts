@@ -51,7 +51,7 @@ export async function reconcileObjects(options: Reconciliation): Promise<FoundOb
   const state = await references.live();
   const live = await fingerprintsOf(state, walk);
   await files?.dropStrays((key) => live.has(key) || isInUse(key));
-  await collector.load((key) => live.has(key) || unknownTables.has(tableOfKey(key)));
+  const moved = await collector.load((key) => live.has(key) || unknownTables.has(tableOfKey(key)));
   const skipped = new Set([...unknownTables, ...collector.tablesInManifests()]);
   const orphans: string[] = [];
   let listed = 0;
@@ -64,13 +64,17 @@ export async function reconcileObjects(options: Reconciliation): Promise<FoundOb
   }
   const missing: string[] = [];
   const noteIfMissing = (key: string): void => {
-    if (missing.length < OBJECTS_RECONCILED_MAX && live.isUnmarked(key)) missing.push(key);
+    const hasRoom = missing.length < OBJECTS_RECONCILED_MAX || moved.has(key);
+    if (hasRoom && live.isUnmarked(key)) missing.push(key);
   };
   if (live.unmarked > 0) await visitLive(await references.live(), walk, noteIfMissing);
-  const lost = await collector.reinstate(missing, signal);
-  for (const [at, key] of lost.entries()) {
+  const lost: string[] = [];
+  for (const [at, key] of missing.entries()) {
+    if ((at + 1) % KEYS_PER_TURN === 0) await nextTurn().then(() => signal.throwIfAborted());
+    // The object may have been retired since it was found to be missing.
+    if (collector.has(key) || (moved.has(key) && (await collector.reinstate(key)))) continue;
+    lost.push(key);
     checks.note({ key }, 'missing');
-    if ((at + 1) % KEYS_PER_TURN === 0) await nextTurn();
   }
   const found = orphans.filter((key) => !collector.has(key)).length;
   collector.add(orphans, 'orphan');
