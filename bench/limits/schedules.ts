@@ -1,17 +1,21 @@
 /**
  * Scheduled queries that are due every minute, and their limit. The clock is real, because
- * advancing a manual one waits for all runs and so hides a backlog. Each run aggregates a small
- * table and writes one row.
+ * advancing a manual one waits for all runs and so hides a backlog. Each run aggregates the rows of
+ * one host and writes one row. A kernel computes that alone. With `--sql`, the query also has a
+ * computed column, so that DuckDB runs too.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sumOf } from '../../src/base/arithmetic.ts';
 import { SCHEDULED_QUERIES_MAX } from '../../src/base/limits/catalog.ts';
+import { switchFlag } from '../lib/flags.ts';
 import { type Plan, report, type Subject } from './subject.ts';
 
 const MINUTE_MS = 60_000;
-/** A run counts as due this long after its time, because the server polls once a second. */
-const GRACE_MS = 2000;
+/** The server polls once a second, so a run may begin that long after its time. */
+const GRACE_MS = 4000;
+const HOSTS = 100;
+const TIME = switchFlag('sql') ? '@scheduled_runtime' : 'max(time)';
 const DatabaseName = 'fleet';
 
 interface Listed {
@@ -48,7 +52,7 @@ async function prepare({ server }: Subject): Promise<void> {
   for (const TableName of ['raw', 'sums']) {
     await server.call('CreateTable', { DatabaseName, TableName });
   }
-  const Records = Array.from({ length: 100 }, (_, host) => ({
+  const Records = Array.from({ length: HOSTS }, (_, host) => ({
     Dimensions: [{ Name: 'host', Value: `host-${host}` }],
     MeasureName: 'cpu',
     MeasureValue: String(host),
@@ -62,8 +66,8 @@ function definitionOf(at: number): object {
   return {
     Name: `query_${at}`,
     QueryString:
-      `SELECT 'query_${at}' AS name, @scheduled_runtime AS time, ` +
-      'sum(measure_value::double) AS total FROM fleet.raw WHERE time > @scheduled_runtime - 1h',
+      `SELECT host, ${TIME} AS time, sum(measure_value::double) AS total FROM fleet.raw ` +
+      `WHERE host = 'host-${at % HOSTS}' AND time > @scheduled_runtime - 1h GROUP BY host`,
     ScheduleConfiguration: { ScheduleExpression: 'rate(1 minute)' },
     NotificationConfiguration: { SnsConfiguration: { TopicArn: 'none' } },
     ScheduledQueryExecutionRoleArn: 'none',
@@ -73,8 +77,11 @@ function definitionOf(at: number): object {
         DatabaseName,
         TableName: 'sums',
         TimeColumn: 'time',
-        DimensionMappings: [{ Name: 'name', DimensionValueType: 'VARCHAR' }],
-        MultiMeasureMappings: { TargetMultiMeasureName: 'sums', MultiMeasureAttributeMappings },
+        DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
+        MultiMeasureMappings: {
+          TargetMultiMeasureName: `sums_${Math.floor(at / HOSTS)}`,
+          MultiMeasureAttributeMappings,
+        },
       },
     },
   };
@@ -87,15 +94,15 @@ function successes({ server }: Subject): Promise<number> {
 /** Waits until every query has been due once more. Resolves with the number of runs meanwhile. */
 async function runMinute(subject: Subject): Promise<number> {
   const before = await successes(subject);
-  await sleep(MINUTE_MS + 2 * GRACE_MS);
+  await sleep(MINUTE_MS + GRACE_MS);
   return (await successes(subject)) - before;
 }
 
-/** Compares the runs that have written their row with those that have been due since the start. */
+/** Compares the successful runs with all that have been due, including those of the last second. */
 async function punctuality(subject: Subject): Promise<string> {
-  const untilMs = Date.now() - GRACE_MS;
+  const untilMs = Date.now();
   const [made, waitSeconds] = await Promise.all([
-    subject.count(`SELECT count(*) FROM fleet.sums WHERE time <= from_milliseconds(${untilMs})`),
+    successes(subject),
     subject.server.metric('tessera_scheduled_queries_wait_seconds'),
   ]);
   const queries = await list(subject);
