@@ -165,7 +165,7 @@ class CellRun {
     faults.end();
     this.#tell('the faults end');
     await this.#cell.settle();
-    if (this.#scaling) await this.#within(this.#scaling.settled());
+    if (this.#scaling) await this.#within(this.#scaling.finish(() => this.#table.write()));
     await this.#readAll();
     await this.#awaitErasures();
     await this.#restore();

@@ -11,6 +11,7 @@ import type { SimSdk } from './sim-sdk.ts';
 
 /** The number of shards after each addition. */
 const TOTALS = [SHARDS + 1, SHARDS + 3];
+const WRITES_MAX = 200;
 const THIRD_ROLES: readonly MemberRole[] = ['ingest', 'query', 'all'];
 
 /** Returns one ingest member, one query member and a third of any role, in zones that vary. */
@@ -51,11 +52,16 @@ export class Scaling {
         this.#sdk.tell(`the cell has ${ShardCount} shards`);
       });
     }
-    await this.settled();
+    await this.#adding;
   }
 
-  async settled(): Promise<void> {
+  /** Faults can delay the additions until the end, so this writes until a cut has used a shard. */
+  async finish(write: () => Promise<void>): Promise<void> {
     await this.#adding;
+    for (let writes = 0; writes < WRITES_MAX && this.addedShardEntries === 0; writes++) {
+      await write();
+      await this.#sdk.sleep(100);
+    }
   }
 
   #hasPureQueryMember(): boolean {
