@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- limits [--only tables|schedules] [--few 1000] [--many 10000] [--no-quotas] [--sql]`
+ * `npm run bench -- limits [--only tables|schedules] [--few N] [--many N] [--no-quotas] [--sql]`
  *
  * Measures how the cost of a table and of a scheduled query changes from `--few` to `--many` of
  * them. It then reaches the limits of tables, databases, columns and scheduled queries, unless

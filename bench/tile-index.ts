@@ -6,8 +6,8 @@
  *
  *   restart     from the start of the process until it serves
  *   reconcile   until the objects have been compared with the metadata, which reads all manifests
- *   plan        EXPLAIN of one hour of all series: the last hour, an old hour whose manifests have to
- *               be loaded, and the same hour again
+ *   plan        EXPLAIN of one hour of all series: the last hour, an old hour whose manifests have
+ *               to be loaded, and the same hour again
  *   late row    a write to an old hour, which inlines a manifest
  *   stall       the longest response time of /health during all of this, during the offloading of
  *               the inlined tiles, and during a checkpoint

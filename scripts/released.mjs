@@ -4,8 +4,8 @@
  * version. Run it after a format change; an existing directory is never replaced.
  *
  * Older rows are sealed into objects by advancing the manual clock two days, and their tiles are
- * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns and
- * a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
+ * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns
+ * and a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
  * UNLOAD, a user and a database of another account.
  */
 import { spawn, spawnSync } from 'node:child_process';

@@ -1,4 +1,6 @@
-/** The server of the `limits` benchmark, with the requests and measurements that its parts share. */
+/**
+ * The server of the `limits` benchmark, with the requests and measurements that its parts share.
+ */
 import assert from 'node:assert/strict';
 import { Connection } from '../lib/load.ts';
 import { mainThreadMs } from '../lib/machine.ts';

@@ -15,6 +15,7 @@ const LABELS: Readonly<Record<string, string>> = {
   remote_rows: 'Rows from other members',
   free_slabs: 'Free space for rows',
   summary_cache: 'Summary caches',
+  manifest_cache: 'Manifest cache',
   plan_cache: 'Plan cache',
   series_cache: 'Series cache',
   open_results: 'Open results',

@@ -17,6 +17,7 @@ export const LIMIT_MODULES = [
   'query',
   'unload',
   'store',
+  'manifests',
   'substrate',
   'backup',
   'cluster',

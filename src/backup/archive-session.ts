@@ -46,8 +46,6 @@ export interface ArchiveSessionDeps extends ChainWriterDeps, OwnTimelineDeps, Re
   readonly progress: Progress | undefined;
   /** Copies the files in users' buckets, if those are in the data directory. */
   readonly files: FileCopies | undefined;
-  /** The default is FOREGROUND_OBJECTS_MAX. */
-  readonly foregroundObjectsMax?: number;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
@@ -302,8 +300,7 @@ export class ArchiveSession {
     const logs = Object.entries(checkpoint.ranges).filter(([log]) => log !== metadataLog);
     const { objects } = metadata.state.tiles.totals;
     this.#hasRows ||= objects > 0 || logs.some(([, { durable }]) => durable > 0);
-    const inForeground = objects <= (this.#deps.foregroundObjectsMax ?? FOREGROUND_OBJECTS_MAX);
-    if (this.#isVerificationDue && !inForeground) {
+    if (this.#isVerificationDue && objects > FOREGROUND_OBJECTS_MAX) {
       const { bytes = 0, verifiedMs } = this.#measured ?? {};
       this.#measured = { fromMs, bytes, verifiedMs };
       // Listing millions of objects takes many minutes, during which writes must be archived.

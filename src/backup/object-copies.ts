@@ -136,7 +136,8 @@ export class ObjectCopies {
 
   /**
    * Yields the manifests with the objects of resident tiles, and then the objects of each manifest.
-   * The copy of a manifest is replaced if it is unreadable. If that fails, it is among the lost ones.
+   * The copy of a manifest is replaced if it is unreadable. If that fails, it is among the lost
+   * ones.
    */
   async *#batches(
     repository: Destination,

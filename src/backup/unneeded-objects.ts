@@ -5,9 +5,9 @@
  * checkpoint is needed by this chain only if that checkpoint has it, directly or in a manifest.
  *
  * Most manifests stay the same from one checkpoint to the next, and are not read: if every expired
- * checkpoint has a manifest that a retained one has too, it holds no candidate for deletion. That is
- * because an object is in one place in each checkpoint, and because a list of added objects that has
- * an object of a manifest, or the next such list, has the manifest as well.
+ * checkpoint has a manifest that a retained one has too, it holds no candidate for deletion. That
+ * is because an object is in one place in each checkpoint, and because a list of added objects that
+ * has an object of a manifest, or the next such list, has the manifest as well.
  */
 import { nextTurn } from '../host/timers.ts';
 import { isManifestKey, objectsInManifests } from '../magnetic/api.ts';

@@ -1,7 +1,8 @@
 /**
- * A set of millions of strings in about 12 bytes each, outside the JavaScript heap. It stores 60-bit
- * hashes, so has() is wrongly true for about one absent string in 10^11 if there are ten million.
- * Use it only where that errs on the safe side or is harmless, and not for strings that users choose.
+ * A set of millions of strings in about 12 bytes each, outside the JavaScript heap. It stores
+ * 60-bit hashes, so has() is wrongly true for about one absent string in 10^11 if there are ten
+ * million. Use it only where that errs on the safe side or is harmless, and not for strings that
+ * users choose.
  *
  * Each of its partitions is a hash table with linear probing and grows by itself, so no insertion
  * takes long.

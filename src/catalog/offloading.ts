@@ -37,8 +37,8 @@ export function manifestOf({ read, rectangle: bounds, manifest }: TilesOffloaded
 }
 
 /**
- * Whether the record's rectangle still has exactly the tiles and manifests that its author read, and
- * no generations. The versions of tiles cover neither.
+ * Whether the record's rectangle still has exactly the tiles and manifests that its author read,
+ * and no generations. The versions of tiles cover neither.
  */
 export function isSpanUnchanged(index: TileIndex, record: TilesOffloaded): boolean {
   const span = index.spanAt(record.read.table, manifestOf(record).rectangle);

@@ -325,7 +325,9 @@ export interface TilesOffloaded extends TileCommit<'tiles-offloaded'> {
   readonly replaced: readonly string[];
 }
 
-/** The tiles of a manifest become resident. They are in the record, so applying it reads nothing. */
+/**
+ * The tiles of a manifest become resident. They are in the record, so applying it reads nothing.
+ */
 export interface ManifestInlined extends TileCommit<'manifest-inlined'> {
   readonly key: string;
   readonly contents: ManifestContents;

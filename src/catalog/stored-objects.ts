@@ -21,7 +21,9 @@ export function storedFiles(
   };
 }
 
-/** Lists all objects of all tiles. Throws ManifestsNeeded unless `tiles` has loaded every manifest. */
+/**
+ * Lists all objects of all tiles. Throws ManifestsNeeded unless `tiles` has loaded every manifest.
+ */
 export function storedObjects({ tiles }: Pick<CatalogState, 'tiles'>): readonly TileObject[] {
   return [...tiles.trees.keys()].flatMap((table) => tiles.within(table).flatMap(storedIn));
 }

@@ -66,7 +66,9 @@ export class TableShards {
     return this.#hints.get(JSON.stringify(name))?.shard;
   }
 
-  /** Call it only after a member has accepted a request, so that strangers cannot fill the cache. */
+  /**
+   * Call it only after a member has accepted a request, so that strangers cannot fill the cache.
+   */
   refresh(name: NamedTable, member: string): void {
     const key = JSON.stringify(name);
     const [last, requestedMs] = [this.#hints.get(key), this.#clock.elapsedMs()];

@@ -38,8 +38,10 @@ class World {
     this.objects = objects;
   }
 
+  /** `meanwhile` runs when the metadata have been read for the first time. */
   async start(
     guards: Omit<ObjectReferences, 'live'> = {},
+    meanwhile?: (store: MagneticStore) => Promise<void>,
   ): Promise<FoundObjects & { readonly store: MagneticStore }> {
     this.#stores += 1;
     const directory = `${this.directory}/magnetic-${this.#stores}`;
@@ -59,13 +61,13 @@ class World {
       timers: { ...systemTimers, after },
       clock: this.clock,
     });
-    return {
-      store,
-      ...(await store.collectGarbage({
-        ...guards,
-        live: async () => ({ keys: this.live, manifests: this.manifests }),
-      })),
+    const waiting = meanwhile ? [meanwhile] : [];
+    const live = async () => {
+      const state = { keys: new Set(this.live), manifests: this.manifests };
+      await waiting.pop()?.(store);
+      return state;
     };
+    return { store, ...(await store.collectGarbage({ ...guards, live })) };
   }
 
   /** Ends the processes that were started before. */
@@ -181,6 +183,21 @@ describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, creat
         expect(await world.keys('')).toEqual(isGone ? [] : [object.key]);
       },
     );
+  });
+
+  it('may come and go while a start is still comparing the store with the metadata', async () => {
+    const world = await newWorld();
+    const replaced = await world.put((await world.start()).store);
+    world.end();
+    let added: StoredFile | undefined;
+    const { store, orphans, lost } = await world.start({}, async (running) => {
+      added = await world.put(running);
+      world.live.delete(replaced.key);
+      running.retire([replaced.key]);
+      await running.settled();
+    });
+    expect({ orphans, lost }).toEqual({ orphans: 0, lost: [] });
+    expect(await world.after(UNIQUE_OBJECT_KEPT_MS, store)).toEqual([added?.key]);
   });
 
   it('stay for a day when their rows are elsewhere, and for a week when they are not', async () => {

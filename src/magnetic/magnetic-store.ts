@@ -101,7 +101,9 @@ export class MagneticStore {
   readonly #pins = new Map<string, number>();
   /** Why each retired object was retired, by key. They wait for their last pin to be released. */
   readonly #retired = new Map<string, SetAsideReason>();
-  /** Keys of objects that this process has put and not retired, until collectGarbage() has ended. */
+  /**
+   * Keys of objects that this process has put and not retired, until collectGarbage() has ended.
+   */
   #put: Set<string> | undefined = new Set();
   readonly #closing = new AbortController();
   readonly #leases = new Set<{ readonly table: TableId }>();
@@ -374,7 +376,8 @@ export class MagneticStore {
   }
 
   /**
-   * Starts background scrubbing if the objects are local files. `stored` returns the referenced ones.
+   * Starts background scrubbing if the objects are local files. `stored` returns the referenced
+   * ones.
    */
   patrol(stored: () => StoredFiles): void {
     const { clock = systemClock, timers, logger } = this.#options;

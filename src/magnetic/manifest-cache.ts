@@ -5,7 +5,8 @@
  *                           ▲               │ ManifestsNeeded
  *                           └─── load them, and hold them until the last attempt has ended
  *
- * Manifests that no attempt holds are evicted in LRU order. They are immutable, so no entry is stale.
+ * Manifests that no attempt holds are evicted in LRU order. They are immutable, so no entry is
+ * stale.
  */
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../base/arithmetic.ts';

@@ -5,9 +5,9 @@
  *   referenced, but set aside     moved back, as restored metadata may have it again
  *   referenced, and nowhere       lost
  *
- * The server may be serving meanwhile. Objects that it puts or retires are left alone, and those that
- * other processes commit look like orphans, which the collector checks again before it deletes them.
- * No object counts as an orphan in a table that has an unreadable manifest.
+ * The server may be serving meanwhile. Objects that it puts or retires are left alone, and those
+ * that other processes commit look like orphans, which the collector checks again before it deletes
+ * them. No object counts as an orphan in a table that has an unreadable manifest.
  */
 import type { TableId } from '../base/brand.ts';
 import { OBJECTS_RECONCILED_MAX } from '../base/limits/manifests.ts';

@@ -1,4 +1,6 @@
-/** Converts nanoseconds to the milliseconds by which queues are ordered, so that nothing is early. */
+/**
+ * Converts nanoseconds to the milliseconds by which queues are ordered, so that nothing is early.
+ */
 import { floorDiv } from '../base/arithmetic.ts';
 
 /** Rounds up. What has no deadline is never due. */

@@ -45,7 +45,9 @@ export class ExpiringTiles {
     this.#due.add(table);
   }
 
-  /** Call it for a tile that has changed, so that it is counted if it is kept, and expires in time. */
+  /**
+   * Call it for a tile that has changed, so that it is counted if it is kept, and expires in time.
+   */
   expect(tile: Tile, retention: Retention, times: Times): void {
     const isPast = (now: bigint) => tile.rectangle.timeHi <= retentionHorizon(retention, now);
     if (isPast(times.now) && !isPast(times.expiryNow)) this.reset(tile.table);

@@ -61,7 +61,9 @@ const LOW_WATERMARK = 0.75;
 /** A small budget has room for fewer recent changes, so tiles stay for this long per tile of it. */
 const RESIDENT_MS_PER_TILE = 30;
 const RESIDENT_MS_MIN = 1000;
-/** Passes follow each other, and inlined tiles stay, for this share of the time of changed tiles. */
+/**
+ * Passes follow each other, and inlined tiles stay, for this share of the time of changed tiles.
+ */
 const SHORT_SHARE = 1 / 10;
 const TABLES_PER_STEP = 256;
 

@@ -10,7 +10,8 @@
  * could see a row twice or not at all. A snapshot owns the hot rows and the object pins that were
  * taken through it until it is released.
  *
- * Reading offloaded tiles throws ManifestsNeeded, so callers open snapshots in ManifestCache.reading().
+ * Reading offloaded tiles throws ManifestsNeeded, so callers open snapshots in
+ * ManifestCache.reading().
  *
  * This file does not deduplicate rows (tile-sources.ts) or choose the members that send them
  * (remote/send-fragments.ts).

@@ -5,8 +5,8 @@
  *     resident tiles ──offload──► manifest ──inline──► resident tiles
  *                                    └──load──► a reader's view of the index
  *
- * Offloading and inlining are metadata records, whereas loading changes nothing. Only resident tiles
- * can change, so a late row, a mutation or expiry first inlines the manifest. The tiles of a
+ * Offloading and inlining are metadata records, whereas loading changes nothing. Only resident
+ * tiles can change, so a late row, a mutation or expiry first inlines the manifest. The tiles of a
  * manifest have no hot rows, deleted rows or deletion lists.
  */
 import { larger, smaller } from '../base/arithmetic.ts';

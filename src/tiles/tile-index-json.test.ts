@@ -163,7 +163,7 @@ describe('an object as JSON', () => {
   test('has its base if it is a deletion list', () => {
     const base = newObject('base', 0n, 1n);
     const object = thinned(base, { key: 'list', bytes: 240, crc32: 7 }, 990);
-    const json = throughText(tileObjectToJson(object));
+    const json = throughText<ReturnType<typeof tileObjectToJson>>(tileObjectToJson(object));
     expect(json).toEqual([2, 'list', 990, 240, 7, tileObjectToJson(base)]);
     expect(tileObjectFromJson(json)).toEqual(object);
   });

@@ -3,8 +3,8 @@
  * for a predicate. It is part of the catalog's state and changes only by applying metadata records.
  * Looking up or changing one tile costs O(log tiles).
  *
- * Cold tiles may have been offloaded to manifests (manifest.ts). within() returns all requested tiles
- * or throws, so no reader can overlook them. All other methods know only the resident tiles.
+ * Cold tiles may have been offloaded to manifests (manifest.ts). within() returns all requested
+ * tiles or throws, so no reader can overlook them. All other methods know only the resident tiles.
  */
 import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';

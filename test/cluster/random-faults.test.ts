@@ -190,7 +190,9 @@ async function fillDisk(zone: Zone, over: Promise<void>): Promise<void> {
   await checkHealth(zone);
 }
 
-/** Runs the health check of deploy/compose.yaml on a server that has recovered, and acts as Docker. */
+/**
+ * Runs the health check of deploy/compose.yaml on a server that has recovered, and acts as Docker.
+ */
 async function checkHealth(zone: Zone): Promise<void> {
   const monitor = cluster.nats.monitors[CLUSTER_ZONES.indexOf(zone)]!;
   const check = { monitor, pid: cluster.nats.pid(zone), tools: 'busybox' } as const;

@@ -9,7 +9,9 @@ const WRITE_PATHS = /^\/(write|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?
 /** Prometheus remote read. Below /v1 are Trino, streamed results and the Iceberg catalog. */
 const QUERY_PATHS = /^\/(api\/v1(\/prom)?\/read(\?|$)|v1\/)/;
 
-/** Returns undefined for a request that is cheap for any member, such as a change to the catalog. */
+/**
+ * Returns undefined for a request that is cheap for any member, such as a change to the catalog.
+ */
 export function workloadOf(request: HttpRequest): Workload | undefined {
   const { method, url = '', headers } = request;
   const target = headers['x-amz-target'];

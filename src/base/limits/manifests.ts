@@ -1,11 +1,15 @@
 /** Limits of the tile index and of the manifests that hold its cold tiles. */
 
+// --- tile index and manifests ---
+
 /**
- * Tiles in one manifest. Loading it takes about two milliseconds, and ten million tiles leave 40,000
- * entries in memory.
+ * Tiles in one manifest. Loading it takes about two milliseconds, and ten million tiles leave
+ * 40,000 entries in memory.
  */
 export const MANIFEST_TILES_MAX = 256;
-/** Length of a manifest's JSON. At three bytes a character, it still fits into a metadata record. */
+/**
+ * Length of a manifest's JSON. At three bytes a character, it still fits into a metadata record.
+ */
 export const MANIFEST_CHARS_MAX = 256 * 1024;
 /** Manifests that are read at once, which hides the latency of an object store. */
 export const MANIFEST_READS_AT_ONCE_MAX = 16;
@@ -15,8 +19,8 @@ export const MANIFEST_CACHE_BYTES_MAX = 128 * 1024 * 1024;
 /** Share of the memory limit for the manifests of the statements that are being planned. */
 export const MANIFESTS_IN_USE_SHARE = 0.1;
 /**
- * Memory for the manifests that one statement reads, if a tenth of `--memory-limit` is more. A tile
- * takes about 1 KB. A statement that needs more is refused at once. @public
+ * Memory for the manifests that one statement reads, and at most a tenth of `--memory-limit`. A
+ * tile takes about 1 KB. A statement that needs more is refused at once. @public
  */
 export const MANIFESTS_IN_USE_BYTES_MAX = 1024 * 1024 * 1024;
 /** Attempts of a read whose manifests are replaced while they are loaded. */
@@ -25,7 +29,9 @@ export const MANIFEST_TRIES_MAX = 20;
 export const MUTATION_MANIFESTS_MAX = 128;
 /** Time for which a tile stays in memory after a change, because compactions often follow. */
 export const TILE_RESIDENT_MS = 10 * 60_000;
-/** Expired tiles in memory that await maintenance, above which no manifest is inlined for expiry. */
+/**
+ * Expired tiles in memory that await maintenance, above which no manifest is inlined for expiry.
+ */
 export const EXPIRED_TILES_WAITING_MAX = 1024;
 /**
  * Objects in their grace period, at about 200 bytes of memory each, above which no manifest is
