@@ -53,6 +53,8 @@ export class SupervisedProcess {
       this.#requestStop = resolve;
     });
     this.#child = this.#begin();
+    // Node.js takes more than ten listeners for a leak, and a cluster has more processes.
+    process.setMaxListeners(process.getMaxListeners() + 1);
     process.on('exit', () => this.#child.kill('SIGKILL'));
   }
 
