@@ -47,7 +47,9 @@ test('damage that a verification finds makes a later round start over', async ()
   await server.write();
   await server.archive();
   await expect.poll(() => server.status.contents?.verifiedMs).toBeGreaterThan(world.nowMs - HOUR);
-  const [oldest] = filesOf(world).filter((path) => /^(parts|bundles)\//.test(path)).sort();
+  const [oldest] = filesOf(world)
+    .filter((path) => /^(parts|bundles)\//.test(path))
+    .sort();
   rmSync(`${world.target}/${oldest}`);
   world.elapsedMs += 25 * HOUR;
   const chains = () => new Set(filesOf(world, 'points/').map((path) => path.split('/')[1])).size;
