@@ -2,11 +2,11 @@
  * `npm run bench -- tile-index [--tiles N]`
  *
  * Runs a real server on a table of 100,000, one million and ten million synthetic tiles, each with
- * one object (tile-index/synthetic-index.ts). The largest size needs 1.5 GB of disk.
+ * one object (tile-index/synthetic-index.ts). The largest size needs 1.7 GB of disk.
  *
  *   restart     from the start of the process until it serves
  *   reconcile   until the objects have been compared with the metadata, which reads all manifests
- *   plan        EXPLAIN of one hour of all series: the last hour, an old hour whose manifests have
+ *   plan        EXPLAIN of one hour of all series: a recent hour, an old hour whose manifests have
  *               to be loaded, and the same hour again
  *   late row    a write to an old hour, which inlines a manifest
  *   stall       the longest response time of /health during all of this, during the offloading of
@@ -32,7 +32,7 @@ const FLAGS = ['--clock', 'manual', '--log-level', 'silent', '--memory-limit', '
 const HOUR_MS = 3_600_000;
 /** The smallest table has 20 manifests after one another. */
 const OLD_HOURS = 20;
-const WARM_UP_QUERIES = 200;
+const RESIDENT_QUERIES = 100;
 const LATE_ROWS = 40;
 
 const chosen = numberFlag('tiles', 0);
@@ -86,6 +86,8 @@ async function measure(dataDir: string, tiles: number): Promise<Record<string, n
         }
       }),
     );
+    // The first statements wait for the JavaScript compiler, whatever the size of the table.
+    await planResident(server, history);
     const plans = await phase('planning', () => measurePlans(server, history));
     const lateMs = await phase('late rows', () => writeLateRows(server, history));
     await phase('offloading', () => offload(server));
@@ -120,8 +122,7 @@ async function createTable(dataDir: string): Promise<string> {
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
   await write(server, Date.now());
-  const purge = { QueryString: "DELETE FROM bench.cpu WHERE host = 'h'" };
-  await server.call('Query', purge);
+  await server.call('Query', { QueryString: "DELETE FROM bench.cpu WHERE host = 'h'" });
   await server.stop('SIGTERM');
   return JSON.parse(created).Table.Arn;
 }
@@ -143,31 +144,33 @@ function oldTimes({ fromMs, residentMs }: History, count: number): readonly numb
   return [...new Set(numbers)].map((number) => fromMs + number * manifestMs + HOUR_MS);
 }
 
-async function measurePlans(
-  server: BenchServer,
-  history: History,
-): Promise<Record<string, number>> {
-  const plan = async (fromMs: number): Promise<void> => {
-    const [from, until] = [fromMs, fromMs + HOUR_MS].map((ms) => `from_milliseconds(${ms})`);
-    const sql = `SELECT host, avg(measure_value::double) FROM bench.cpu WHERE time >= ${from} AND time < ${until} GROUP BY 1`;
-    const answer = await server.call('Query', { QueryString: `EXPLAIN ${sql}` });
-    if (!/: 480 of \d+ tiles/.test(answer)) throw new Error(`an hour has other tiles: ${answer}`);
-  };
-  const medianOf = async (times: readonly number[]): Promise<number> => {
-    const all: number[] = [];
-    for (const fromMs of times) all.push(await timed(() => plan(fromMs)));
-    return median(all);
-  };
-  const recent = Array.from(
-    { length: WARM_UP_QUERIES },
-    (_, at) => history.residentMs + at * TILE_MS,
-  );
-  await medianOf(recent);
-  const old = oldTimes(history, OLD_HOURS);
+async function plan(server: BenchServer, fromMs: number): Promise<void> {
+  const [from, until] = [fromMs, fromMs + HOUR_MS].map((ms) => `from_milliseconds(${ms})`);
+  const QueryString = `EXPLAIN SELECT host, avg(measure_value::double) FROM bench.cpu
+    WHERE time >= ${from} AND time < ${until} GROUP BY 1`;
+  const answer = await server.call('Query', { QueryString });
+  if (!/: 480 of \d+ tiles/.test(answer)) throw new Error(`an hour has other tiles: ${answer}`);
+}
+
+/** Plans hours whose tiles are resident, and resolves with the median time. */
+async function planResident(server: BenchServer, { residentMs }: History): Promise<number> {
+  const all: number[] = [];
+  for (let at = 0; at < RESIDENT_QUERIES; at++) {
+    all.push(await timed(() => plan(server, residentMs + at * TILE_MS)));
+  }
+  return median(all);
+}
+
+async function measurePlans(server: BenchServer, history: History): Promise<Record<string, number>> {
+  const resident = await planResident(server, history);
+  const [first, again]: [number[], number[]] = [[], []];
+  for (const fromMs of oldTimes(history, OLD_HOURS)) {
+    for (const all of [first, again]) all.push(await timed(() => plan(server, fromMs)));
+  }
   return {
-    'plan, resident hour, ms': await medianOf(recent),
-    'plan, old hour, ms': await medianOf(old),
-    'plan, old hour again, ms': await medianOf(old),
+    'plan, resident hour, ms': resident,
+    'plan, old hour, ms': median(first),
+    'plan, old hour again, ms': median(again),
   };
 }
 

@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "Tile maintenance on {{ $labels.instance }} has had more than 100 tasks waiting for an hour"
           runbook: docs/guides/runbooks.md#background-work-behind
+      - alert: TesseraRoleOut
+        expr: tessera_cluster_role_members == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "No {{ $labels.role }} member is running, so {{ $labels.instance }} does that work too"
+          runbook: docs/guides/runbooks.md#role-out
       - alert: TesseraSchedulesBehind
         expr: tessera_scheduled_queries_wait_seconds > 60
         for: 10m

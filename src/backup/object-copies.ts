@@ -13,6 +13,7 @@
 import { FingerprintSet } from '../base/fingerprint-set.ts';
 import { forEachLimited } from '../base/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX, BACKUP_VERIFIED_OBJECTS } from '../base/limits/backup.ts';
+import { KEYS_PER_TURN } from '../base/limits/manifests.ts';
 import { type CatalogState, type StoredFiles, storedFiles } from '../catalog/api.ts';
 import { copyWhole, type Disk, isMissing, removeIfThere } from '../host/disk.ts';
 import { type Random, randomHex } from '../host/random.ts';
@@ -47,7 +48,6 @@ export interface ObjectCopiesOptions {
 type Destination = Pick<Repository, 'objects' | 'stagingDir'>;
 
 const NAME_BYTES = 12;
-const KEYS_PER_TURN = 2048;
 
 export class ObjectCopies {
   /** The keys of the objects whose last copy failed, because the original is missing or damaged. */

@@ -9,6 +9,7 @@
  * is because an object is in one place in each checkpoint, and because a list of added objects that
  * has an object of a manifest, or the next such list, has the manifest as well.
  */
+import { KEYS_PER_TURN } from '../base/limits/manifests.ts';
 import { nextTurn } from '../host/timers.ts';
 import { isManifestKey, objectsInManifests } from '../magnetic/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
@@ -25,8 +26,6 @@ export interface ChainPlan {
   readonly expired: readonly CheckpointName[];
   readonly kept: readonly CheckpointName[];
 }
-
-const FILES_PER_TURN = 2048;
 
 /** What the checkpoints name directly. */
 class NamedFiles {
@@ -86,7 +85,7 @@ async function collect(
   const read = async (name: CheckpointName) => {
     const checkpoint = await readCheckpoint(objects, name).catch(ifDamaged);
     const files = checkpoint ? filesOf(checkpoint) : [];
-    if (files.length > FILES_PER_TURN) await nextTurn();
+    if (files.length > KEYS_PER_TURN) await nextTurn();
     return { checkpoint, files };
   };
   for (const name of expired) {

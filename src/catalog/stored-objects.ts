@@ -14,11 +14,14 @@ export function storedFiles(
   { tiles }: Pick<CatalogState, 'tiles'>,
   tables: Iterable<TableId> = tiles.trees.keys(),
 ): StoredFiles {
-  const entries = [...tables].map((table) => tiles.entries(table));
-  return {
-    objects: entries.flatMap((each) => each.tiles.flatMap(storedIn)),
-    manifests: entries.flatMap((each) => each.manifests),
-  };
+  const objects: TileObject[] = [];
+  const manifests: Manifest[] = [];
+  for (const table of tables) {
+    const entries = tiles.entries(table);
+    for (const tile of entries.tiles) for (const object of storedIn(tile)) objects.push(object);
+    for (const manifest of entries.manifests) manifests.push(manifest);
+  }
+  return { objects, manifests };
 }
 
 /**

@@ -1,6 +1,8 @@
 /** Decides which objects the metadata refer to, in bounded memory. */
 import type { TableId } from '../base/brand.ts';
 import { FingerprintSet } from '../base/fingerprint-set.ts';
+import { KEYS_PER_TURN } from '../base/limits/manifests.ts';
+import { nextTurn } from '../host/timers.ts';
 import type { NamedFile } from '../tiles/api.ts';
 import { type GetObject, type ManifestLost, objectsInManifests } from './manifest-files.ts';
 
@@ -40,7 +42,11 @@ export async function visitLive(
   { get, onLost, signal }: WalkOptions,
   visit: (key: string) => void,
 ): Promise<void> {
-  for (const key of keys) visit(key);
+  let count = 0;
+  for (const key of keys) {
+    visit(key);
+    if (++count % KEYS_PER_TURN === 0) await nextTurn();
+  }
   for await (const objects of objectsInManifests(get, manifests, onLost)) {
     signal?.throwIfAborted();
     for (const { key } of objects) visit(key);

@@ -18,7 +18,7 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
-import { MANIFEST_CACHE_BYTES_MAX, MANIFESTS_IN_USE_BYTES_MAX } from '../base/limits/manifests.ts';
+import { KEYS_PER_TURN, MANIFEST_CACHE_BYTES_MAX, MANIFESTS_IN_USE_BYTES_MAX } from '../base/limits/manifests.ts';
 import type { StoredFiles } from '../catalog/api.ts';
 import { type Clock, systemClock } from '../host/clock.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';
@@ -388,8 +388,11 @@ export class MagneticStore {
       pathOf: (key) => this.#localPath(key),
       async *live() {
         const { objects, manifests } = stored();
-        yield [...objects, ...manifests];
-        // The first batch has reported the manifests that are lost.
+        const named = [...objects, ...manifests];
+        for (let at = 0; at < named.length; at += KEYS_PER_TURN) {
+          yield named.slice(at, at + KEYS_PER_TURN);
+        }
+        // The batches above have reported the manifests that are lost.
         yield* objectsInManifests(get, manifests, () => {});
       },
       isRetired: (key) =>

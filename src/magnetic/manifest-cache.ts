@@ -13,6 +13,8 @@ import { sumOf } from '../base/arithmetic.ts';
 import { ServiceError } from '../base/errors.ts';
 import { MANIFEST_READS_AT_ONCE_MAX, MANIFEST_TRIES_MAX } from '../base/limits/manifests.ts';
 import { Semaphore } from '../base/semaphore.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
+import { nextTurn } from '../host/timers.ts';
 import {
   type LoadedManifests,
   type Manifest,
@@ -48,12 +50,14 @@ interface Held {
 /** Estimates of the heap that a loaded tile with its cut, and an object without its lists take. */
 const TILE_BYTES = 400;
 const OBJECT_BYTES = 500;
+const DECODED_AT_ONCE_MAX = 4;
 
 export class ManifestCache {
   readonly #options: ManifestCacheOptions;
   readonly #idle: LRUCache<string, TileTree>;
   readonly #held = new Map<string, Held>();
   #heldBytes = 0;
+  readonly #turns = new SerialQueue();
   readonly #permits = new Semaphore(MANIFEST_READS_AT_ONCE_MAX);
 
   constructor(options: ManifestCacheOptions) {
@@ -173,7 +177,10 @@ export class ManifestCache {
       await this.#permits.run(async () => {
         // After a failure, the other manifests of the attempt are no longer needed.
         if (held.holders === 0) return;
-        held.tree = manifestTreeOf(await this.#options.read(manifest), manifest);
+        const contents = await this.#options.read(manifest);
+        // Reads tend to finish together, and decoding them in one turn would delay other requests.
+        if (this.#held.size > DECODED_AT_ONCE_MAX) await this.#turns.run(nextTurn);
+        held.tree = manifestTreeOf(contents, manifest);
       });
     } finally {
       held.loading = undefined;

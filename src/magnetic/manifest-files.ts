@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import type { TableId } from '../base/brand.ts';
 import { MANIFEST_READS_AT_ONCE_MAX } from '../base/limits/manifests.ts';
+import { nextTurn } from '../host/timers.ts';
 import {
   filesNamedIn,
   type ManifestContents,
@@ -14,6 +15,7 @@ import {
 } from '../tiles/api.ts';
 
 export const MANIFESTS = 'manifests/';
+const DECODED_PER_TURN = 4;
 
 /** Resolves with an object, or with undefined if it does not exist. */
 export type GetObject = (key: string) => Promise<Uint8Array | undefined>;
@@ -78,6 +80,7 @@ export async function* objectsInManifests(
   const ahead = manifests.slice(0, MANIFEST_READS_AT_ONCE_MAX).map(read);
   for (const [at, manifest] of manifests.entries()) {
     const bytes = await ahead.shift();
+    if (at % DECODED_PER_TURN === DECODED_PER_TURN - 1) await nextTurn();
     const next = manifests[at + MANIFEST_READS_AT_ONCE_MAX];
     if (next !== undefined) ahead.push(read(next));
     let contents: ManifestContents;

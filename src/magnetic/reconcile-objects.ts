@@ -10,7 +10,7 @@
  * them. No object counts as an orphan in a table that has an unreadable manifest.
  */
 import type { TableId } from '../base/brand.ts';
-import { OBJECTS_RECONCILED_MAX } from '../base/limits/manifests.ts';
+import { KEYS_PER_TURN, OBJECTS_RECONCILED_MAX } from '../base/limits/manifests.ts';
 import { nextTurn } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
@@ -37,8 +37,6 @@ export interface FoundObjects {
   /** Keys of referenced objects that do not exist. */
   readonly lost: readonly string[];
 }
-
-const KEYS_PER_TURN = 2048;
 
 export async function reconcileObjects(options: Reconciliation): Promise<FoundObjects> {
   const { objects, references, collector, checks, files, isInUse, signal } = options;

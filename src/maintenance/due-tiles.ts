@@ -44,7 +44,7 @@ export interface DueTilesOptions {
 }
 
 /** Tiles that are examined at once, so that a start or a failover does not stall the event loop. */
-const EXAMINED_AT_ONCE_MAX = 500;
+const EXAMINED_AT_ONCE_MAX = 200;
 
 export class DueTiles {
   readonly #options: DueTilesOptions;

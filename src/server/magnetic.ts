@@ -122,7 +122,9 @@ function referencesOf(
     async live(tables) {
       await catalog.catchUp();
       const { objects, manifests } = storedFiles(catalog.state, tables);
-      return { keys: new Set([...objects, ...manifests].map(({ key }) => key)), manifests };
+      const keys = new Set<string>();
+      for (const files of [objects, manifests]) for (const { key } of files) keys.add(key);
+      return { keys, manifests };
     },
     // Ids ascend, so a higher one may be that of a table which this process does not know yet.
     isTableGone: (table) => table < catalog.state.next.table && !catalog.state.tables.has(table),

@@ -30,6 +30,7 @@ import {
   above,
   below,
   type Cut,
+  type DeletedRows,
   divides,
   type Rectangle,
   storedIn,
@@ -37,6 +38,7 @@ import {
   WHOLE_PLANE,
 } from './tile.ts';
 import { TileIndex } from './tile-index.ts';
+import type { TileObject } from './tile-object.ts';
 import {
   type DeletedRowsJson,
   deletedRowsFromJson,
@@ -55,6 +57,8 @@ type TileJson = readonly [
   active: number | null,
   ...objects: (TileObjectJson | DeletedRowsJson)[],
 ];
+/** The position of the first object in a TileJson. */
+const STORED_AT = 3;
 type LeafJson = number | TileJson | ManifestJson;
 type NodeJson = string | LeafJson;
 
@@ -259,18 +263,23 @@ function tileFromJson(json: number | TileJson, { table, rectangle, lists }: Leaf
     const id = json as TileId;
     return { id, table, rectangle, frozen: [], active: json as GenerationId, objects: [] };
   }
-  const [id, frozen, active, ...stored] = json;
-  const deleted = stored.filter(isDeleted).map((rows) => deletedRowsFromJson(rows, lists));
-  const objects = stored.filter((each) => !isDeleted(each)) as readonly TileObjectJson[];
-  return {
-    id: id as TileId,
+  const stored = json.slice(STORED_AT) as (TileObjectJson | DeletedRowsJson)[];
+  const objects: TileObject[] = [];
+  const deleted: DeletedRows[] = [];
+  for (const each of stored) {
+    if (isDeleted(each)) deleted.push(deletedRowsFromJson(each, lists));
+    else objects.push(objectFromJson(each, lists));
+  }
+  const tile: Tile = {
+    id: json[0] as TileId,
     table,
     rectangle,
-    frozen: frozen as readonly GenerationId[],
-    active: (active ?? undefined) as GenerationId | undefined,
-    objects: objects.map((object) => objectFromJson(object, lists)),
-    ...(deleted.length > 0 && { deleted }),
+    frozen: json[1] as readonly GenerationId[],
+    active: (json[2] ?? undefined) as GenerationId | undefined,
+    // The copy has no spare capacity.
+    objects: objects.slice(),
   };
+  return deleted.length > 0 ? { ...tile, deleted } : tile;
 }
 
 function isDeleted(json: TileObjectJson | DeletedRowsJson): json is DeletedRowsJson {

@@ -88,6 +88,8 @@ const EACH_ITSELF: ListWriter & ListReader = {
 /** Pseudo-dimension id that carries the summary's span length and the large columns. */
 const SPAN_ID = -1;
 
+/** The position of the first dimension id in the JSON of an object. */
+const VALUES_AT = 10;
 const NO_VALUES = new Map<number, readonly string[]>();
 
 /** Returns the encoding for metadata records. */
@@ -133,14 +135,18 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
     const [, key, rows, bytes, crc32, base] = json;
     return thinned(objectFromJson(base, lists), { key, bytes, crc32 }, rows);
   }
-  const [version, key, rows, bytes, crc32, first, span, dimensions, columns, names, ...values] =
-    json;
+  // This runs for every object of a manifest, so it avoids spreads and rest elements.
+  const [version, key, rows, bytes, crc32, first, span, dimensions, columns, names] = json;
   assert(version === 1, `object ${key} is written in version ${version}`);
+  let dimensionValues = NO_VALUES;
+  let extras: readonly string[] = [];
+  for (let at = VALUES_AT; at < json.length; at += 2) {
+    const [id, list] = [json[at] as number, lists.texts(json[at + 1] as TextsJson)];
+    if (id === SPAN_ID) extras = list;
+    else dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
+  }
   const minTime = BigInt(first) as Nanos;
-  const dimensionValues = values.length === 0 ? NO_VALUES : valuesFromJson(values, lists);
-  const [spanNanos, ...largeColumns] = dimensionValues.get(SPAN_ID) ?? [];
-  dimensionValues.delete(SPAN_ID);
-  return {
+  const object: { -readonly [Key in keyof TileObject]: TileObject[Key] } = {
     key,
     rows,
     bytes,
@@ -151,9 +157,10 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
     columns: lists.numbers(columns),
     measureNames: names === null ? undefined : lists.texts(names),
     dimensionValues,
-    ...(spanNanos !== undefined && { summarySpanNanos: BigInt(spanNanos) }),
-    ...(largeColumns.length > 0 && { largeColumns: largeColumns.map(largeColumnOf) }),
   };
+  if (extras[0] !== undefined) object.summarySpanNanos = BigInt(extras[0]);
+  if (extras.length > 1) object.largeColumns = extras.slice(1).map(largeColumnOf);
+  return object;
 }
 
 function largeColumnText({ id, textMib }: LargeColumn): string {
@@ -163,15 +170,6 @@ function largeColumnText({ id, textMib }: LargeColumn): string {
 function largeColumnOf(text: string): LargeColumn {
   const [id, textMib] = text.split(':');
   return { id: Number(id), ...(textMib !== undefined && { textMib: Number(textMib) }) };
-}
-
-function valuesFromJson(
-  json: readonly TextsJson[],
-  lists: ListReader,
-): Map<number, readonly string[]> {
-  const values = new Map<number, readonly string[]>();
-  for (let i = 0; i < json.length; i += 2) values.set(json[i] as number, lists.texts(json[i + 1]!));
-  return values;
 }
 
 function itself<T>(list: readonly T[] | number): readonly T[] {

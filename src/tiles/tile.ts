@@ -60,6 +60,7 @@ export interface DeletedRows {
 
 /** Returns all objects that the tile needs: those with its rows, and those with deleted ones. */
 export function storedIn({ objects, deleted = [] }: Tile): readonly TileObject[] {
+  if (deleted.length === 0 && objects.every(({ base }) => base === undefined)) return objects;
   return [...objects.flatMap(withBase), ...deleted.map(({ object }) => object)];
 }
 
@@ -118,14 +119,14 @@ export function divides(rectangle: Rectangle, cut: Cut): boolean {
     : rectangle.timeLo < cut.at && cut.at < rectangle.timeHi;
 }
 
-export function below(rectangle: Rectangle, cut: Cut): Rectangle {
+export function below({ spaceLo, spaceHi, timeLo, timeHi }: Rectangle, cut: Cut): Rectangle {
   return cut.axis === 'space'
-    ? { ...rectangle, spaceHi: cut.at }
-    : { ...rectangle, timeHi: cut.at as Nanos };
+    ? { spaceLo, spaceHi: cut.at, timeLo, timeHi }
+    : { spaceLo, spaceHi, timeLo, timeHi: cut.at as Nanos };
 }
 
-export function above(rectangle: Rectangle, cut: Cut): Rectangle {
+export function above({ spaceLo, spaceHi, timeLo, timeHi }: Rectangle, cut: Cut): Rectangle {
   return cut.axis === 'space'
-    ? { ...rectangle, spaceLo: cut.at }
-    : { ...rectangle, timeLo: cut.at as Nanos };
+    ? { spaceLo: cut.at, spaceHi, timeLo, timeHi }
+    : { spaceLo, spaceHi, timeLo: cut.at as Nanos, timeHi };
 }

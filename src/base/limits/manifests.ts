@@ -3,7 +3,7 @@
 // --- tile index and manifests ---
 
 /**
- * Tiles in one manifest. Loading it takes about two milliseconds, and ten million tiles leave
+ * Tiles in one manifest. Loading it takes a few milliseconds, and ten million tiles leave
  * 40,000 entries in memory.
  */
 export const MANIFEST_TILES_MAX = 256;
@@ -47,3 +47,5 @@ export const FOREGROUND_OBJECTS_MAX = 100_000;
 export const OBJECTS_RECONCILED_MAX = 100_000;
 /** The largest `--resident-tiles`, which in effect turns manifests off. */
 export const RESIDENT_TILES_MAX = 100_000_000;
+/** Keys of objects that are processed in one turn of the event loop, which takes milliseconds. */
+export const KEYS_PER_TURN = 2048;
