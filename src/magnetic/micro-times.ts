@@ -68,19 +68,21 @@ const DELETED_IN = 2_147_483_546;
 const DELETED_AT = 2_147_483_545;
 
 /**
- * Returns SQL that writes an Iceberg position delete file for the rows before a time and those in
- * the object's deletion list.
+ * Returns SQL that writes an Iceberg position delete file for the rows before a time, those from
+ * the time `from` on, and those in the object's deletion list.
  */
 export function omittedRowsStatement(
   object: ReadableObject,
-  { before, location, path }: { before: Nanos; location: string; path: string },
+  omitted: { before: Nanos; from?: Nanos | undefined; location: string; path: string },
 ): string {
+  const { before, from, location, path } = omitted;
+  const later = from === undefined ? '' : ` OR raw_time >= ${timeLiteral(from)}`;
   const time = objectColumn({ kind: 'time' });
   const source = objectSource([object.base ?? object], [time], ['file_row_number = true']);
   const listed = object.base ? ` OR pos IN (${listedRows(object.path)})` : '';
   return (
     `COPY (SELECT ${textLiteral(location)} AS file_path, file_row_number AS pos FROM ${source} ` +
-    `WHERE raw_time < ${timeLiteral(before)}${listed} ORDER BY pos) TO ${plainLiteral(path)} ` +
+    `WHERE raw_time < ${timeLiteral(before)}${later}${listed} ORDER BY pos) TO ${plainLiteral(path)} ` +
     `(FORMAT parquet, CODEC zstd, FIELD_IDS {file_path: ${DELETED_IN}, pos: ${DELETED_AT}})`
   );
 }

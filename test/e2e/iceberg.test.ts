@@ -25,7 +25,10 @@ describe.skipIf(!hasPip)(python, () => {
 
   beforeAll(async () => {
     packages = pythonPackages('iceberg', ICEBERG_PACKAGES);
-    life = await startLife({ tileRows: 60, args: ['--snapshot-age', '0'] });
+    life = await startLife({
+      tileRows: 60,
+      args: ['--snapshot-age', '0', '--resident-tiles', '0'],
+    });
   }, 300_000);
 
   afterAll(async () => {
@@ -93,5 +96,37 @@ describe.skipIf(!hasPip)(python, () => {
       moments.push({ snapshot: moment.snapshot, rows });
     }
     for (const { snapshot, rows } of moments) expect(seen(await read(snapshot))).toEqual(rows);
+  }, 300_000);
+
+  test('sees exactly the rows of a period, wherever they are', async () => {
+    const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
+    await life.createTable('days', { ...retention(1, 30), ...late });
+    const day = new Date((await life.now()) - 72 * HOUR).toISOString().slice(0, 10);
+    const times = Array.from({ length: 140 }, (_, at) => Date.parse(day) + (at / 2 - 21) * HOUR);
+    await life.write(
+      'days',
+      times.map((timeMs) => point('a', timeMs, 1)),
+    );
+    await life.advance('11m');
+    // These stay hot, and overlap the objects at both ends of the day.
+    const corrected = times.filter((_, at) => at % 7 === 0);
+    await life.write(
+      'days',
+      corrected.map((timeMs) => point('a', timeMs, 2, 2)),
+    );
+    for (const [period, hours] of [
+      [day, 24],
+      [`${day}-00`, 1],
+    ] as const) {
+      reader?.stop();
+      reader = startReader(life.server, `life.days~${period}`, packages);
+      const { rows, deleted } = await reader.read();
+      const expected = times
+        .filter((timeMs) => timeMs >= Date.parse(day) && timeMs < Date.parse(day) + hours * HOUR)
+        .map((timeMs) => `${timeMs * 1000} ${corrected.includes(timeMs) ? 2 : 1}`);
+      const seen = rows.map((row) => `${row['time']} ${row['measure_value::bigint']}`);
+      expect(seen.sort()).toEqual(expected);
+      expect(deleted).toBeGreaterThan(0);
+    }
   }, 300_000);
 });

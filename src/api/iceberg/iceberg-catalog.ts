@@ -17,6 +17,7 @@ import { parseForm } from '../../host/form.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { Access } from '../common/access.ts';
 import { withRetryAfter } from '../common/protocol-endpoint.ts';
+import { splitPeriod } from './period.ts';
 import type { TableKeys } from './table-keys.ts';
 import { tableMetadata } from './table-metadata.ts';
 import type { TableSnapshots } from './table-snapshots.ts';
@@ -185,7 +186,10 @@ export class IcebergCatalog {
       }));
       return page({ identifiers, 'next-page-token': listed.token ?? null });
     }
-    caller.require('timestream:Select', tableResource({ database, table: name }));
+    caller.require(
+      'timestream:Select',
+      tableResource({ database, table: splitPeriod(name).table }),
+    );
     return await this.#table(head, { catalog, database, name });
   }
 
@@ -193,7 +197,8 @@ export class IcebergCatalog {
     head: RequestHead,
     { catalog, database, name }: { catalog: AccountCatalog; database: string; name: string },
   ): Promise<HttpPage> {
-    const table = catalog.findTable({ database, table: name });
+    const { table: tableName, period } = splitPeriod(name);
+    const table = catalog.findTable({ database, table: tableName });
     if (table === undefined) {
       return errorPage(
         { status: 404, type: 'NoSuchTableException' },
@@ -203,7 +208,7 @@ export class IcebergCatalog {
     if (head.method === 'HEAD') return page({});
     const { snapshots, memberUrl } = this.#open;
     const { keys, region, publicUrl } = this.#options;
-    const metadata = tableMetadata(table, await snapshots.of(table));
+    const metadata = tableMetadata(table, period, await snapshots.of(table, period));
     const { accessKeyId, secretAccessKey } = keys.issue(table.id);
     const requested = `${head.scheme ?? 'http'}://${head.headers['host'] ?? ''}`;
     const config = {

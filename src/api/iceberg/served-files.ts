@@ -1,5 +1,4 @@
 /** Serves a table's files, as an S3 bucket, to engines that have credentials for that table. */
-import type { TableId } from '../../base/brand.ts';
 import type { Disk } from '../../host/disk.ts';
 import { type ByteRange, bytesOf, type OpenFile } from '../../substrate/buckets/api.ts';
 import { TABLES_BUCKET, type TableFile } from './table-files.ts';
@@ -31,8 +30,7 @@ export class GivenFiles {
   }
 
   async openFile(key: string): Promise<OpenFile | undefined> {
-    const table = Number(key.split('/', 1)[0]) as TableId;
-    const file = this.#snapshots?.file(table, `s3://${TABLES_BUCKET}/${key}`);
+    const file = this.#snapshots?.file(`s3://${TABLES_BUCKET}/${key}`);
     return file && (await opened(this.#disk, file));
   }
 }

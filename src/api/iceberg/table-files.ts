@@ -5,8 +5,9 @@
  *     objects that overlap no hot rows ──► exported unchanged, built once and cached
  *     hot rows, and the objects they overlap ──► merged, as a seal would write them
  *
- * All times are converted to microseconds (magnetic/micro-times.ts). Rows that are past retention
- * but still in a file, and rows on a deletion list, go into a position delete file.
+ * All times are converted to microseconds (magnetic/micro-times.ts). Rows of a file that are past
+ * retention, outside the requested period (period.ts) or on a deletion list go into a position
+ * delete file.
  */
 
 import { sumOf } from '../../base/arithmetic.ts';
@@ -14,7 +15,6 @@ import { assertDefined } from '../../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
-import { ALL_TIMES } from '../../base/types.ts';
 import { type Catalog, missingTable, type TableEntry } from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/disk.ts';
@@ -42,6 +42,7 @@ import {
 } from '../../scan/api.ts';
 import { generationsOf, type TileObject } from '../../tiles/api.ts';
 import { timesIn } from './iceberg-schema.ts';
+import { type Period, WHOLE_TABLE } from './period.ts';
 
 export interface TableFilesDeps {
   readonly catalog: Catalog;
@@ -83,7 +84,7 @@ interface TakenTable {
   readonly snapshot: TableSnapshot;
   readonly table: TableEntry;
   readonly atMs: number;
-  /** The retention horizon. */
+  /** The retention horizon, or the start of the period if that is later. */
   readonly oldest: Nanos;
   readonly tiles: readonly TakenTile[];
 }
@@ -97,6 +98,7 @@ interface TakenTile extends TileContents {
 
 interface Written extends ReadableObject {
   readonly minTime: bigint;
+  readonly maxTime: bigint;
 }
 
 /** A file together with its producer. */
@@ -114,14 +116,17 @@ export const TABLES_BUCKET = 'tessera-iceberg-tables';
 const NAME_LENGTH = 24;
 /** A table is read by a single scan, whose id is arbitrary. */
 const SCAN_ID = 0;
+const ADVICE =
+  'Read a shorter period of it, with a name such as table~2026-12 or table~2026-12-03.';
 
-export function locationOf(table: TableId): string {
-  return `s3://${TABLES_BUCKET}/${table}`;
+export function locationOf(table: TableId, { suffix }: Period): string {
+  return `s3://${TABLES_BUCKET}/${table}${suffix.replace('~', '/')}`;
 }
 
 export class TableFiles {
   readonly #deps: TableFilesDeps;
   readonly #table: TableId;
+  readonly #period: Period;
   /** Files exported from objects, by object key. */
   readonly #ofObjects = new Map<
     string,
@@ -133,9 +138,10 @@ export class TableFiles {
   readonly #made = new Map<string, TableFile>();
   #remoteFetches = 0;
 
-  constructor(deps: TableFilesDeps, table: TableId) {
+  constructor(deps: TableFilesDeps, table: TableId, period: Period) {
     this.#deps = deps;
     this.#table = table;
+    this.#period = period;
   }
 
   async take({ name }: TableEntry): Promise<TakenFiles> {
@@ -143,8 +149,12 @@ export class TableFiles {
     if (!hasCapacity()) {
       throw new ServiceError('ServiceUnavailableException', 'The disk is too full for a snapshot.');
     }
-    const { manifests } = catalog.state.tiles.entries(this.#table);
-    checkFileCount(sumOf(manifests, ({ totals }) => totals.tiles + totals.objects));
+    const { fromTime: timeLo, untilTime: timeHi } = this.#period;
+    const { manifests } = catalog.state.tiles.entries(this.#table, { timeLo, timeHi });
+    const inside = manifests.filter(
+      ({ rectangle }) => timeLo <= rectangle.timeLo && rectangle.timeHi <= timeHi,
+    );
+    checkFileCount(sumOf(inside, ({ totals }) => totals.tiles + totals.objects));
     const taken = await magnetic.manifests.reading(() =>
       shared
         ? takeClusterSnapshot({ ...shared, magnetic }, () => this.#reader(name))
@@ -161,7 +171,8 @@ export class TableFiles {
       for (const id of this.#ofTiles.keys()) if (!ids.has(id)) this.#ofTiles.delete(id);
       const deleted: TableFile[] = [];
       for (const [file, written] of made) {
-        if (written.minTime >= oldest && written.base === undefined) continue;
+        const isWithin = written.minTime >= oldest && written.maxTime < timeHi;
+        if (isWithin && written.base === undefined) continue;
         deleted.push(await this.#omittedRows(file, written, oldest));
       }
       return { table, atMs, data: made.map(([file]) => file), deleted };
@@ -210,7 +221,7 @@ export class TableFiles {
     about: Omit<TableFile, 'drop' | 'location'>,
     { drop = () => this.#discard(about.paths), extension = 'parquet' } = {},
   ): TableFile {
-    const location = `${locationOf(this.#table)}/${randomId(NAME_LENGTH)}.${extension}`;
+    const location = `${locationOf(this.#table, this.#period)}/${randomId(NAME_LENGTH)}.${extension}`;
     const file = { ...about, location, drop };
     this.#made.set(location, file);
     return file;
@@ -220,14 +231,17 @@ export class TableFiles {
     for (const path of paths) void this.#deps.magnetic.discard(path);
   }
 
-  /** Plans to read all rows and columns of the table as the catalog has it now. */
+  /**
+   * Plans to read all rows of the period, and all columns of the table as the catalog has it now.
+   */
   #reader(name: string): SnapshotReader<TakenTable> {
     const table = this.#deps.catalog.tableById(this.#table);
     if (table === undefined) throw missingTable(name);
+    const { fromTime, untilTime } = this.#period;
     const read: TableRead = {
       scanId: SCAN_ID,
       table,
-      request: ALL_TIMES,
+      request: { fromTime, untilTime },
       columns: measuresOf(table).map(({ id }) => id),
       kernel: undefined,
       needsAllColumns: true,
@@ -238,7 +252,7 @@ export class TableFiles {
   #open(snapshot: TableSnapshot, read: TableRead): TakenTable {
     const { clock, memory } = this.#deps;
     const table = snapshot.table(this.#table);
-    const oldest = withinRetention(ALL_TIMES, table, nowNanos(clock)).fromTime;
+    const oldest = withinRetention(read.request, table, nowNanos(clock)).fromTime;
     // Expired hot rows are exported too, so that a tile's files stay reusable as time passes.
     const contents = snapshot.contents(read).map(({ tile, hot }) => {
       const objects = tile.objects.filter(({ maxTime }) => maxTime >= oldest);
@@ -265,7 +279,7 @@ export class TableFiles {
     const objects = contents.flatMap(({ tile }) => tile.objects);
     const fresh = objects.filter((object) => this.#isFresh(object));
     if (!this.#deps.magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
-      const text = 'The objects of this table take more than half of --disk-cache-limit.';
+      const text = `The objects of this table take more than half of --disk-cache-limit. ${ADVICE}`;
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
     checkFileCount(objects.length + contents.length);
@@ -284,7 +298,8 @@ export class TableFiles {
     const files = [...merged.files];
     for (const object of tile.objects) {
       if (merged.replaced.includes(object.key)) continue;
-      const written = { ...this.#deps.magnetic.readable(object), minTime: object.minTime };
+      const { minTime, maxTime } = object;
+      const written = { ...this.#deps.magnetic.readable(object), minTime, maxTime };
       files.push([await this.#ofObject(source, { object, written, pins }), written]);
     }
     return files;
@@ -301,8 +316,8 @@ export class TableFiles {
     const files: MadeFile[] = [];
     try {
       const { written, replaced } = await sealer.seal(job);
-      for (const { staged: path, rows, minTime } of written) {
-        const about = { path, rows, minTime };
+      for (const { staged: path, rows, minTime, maxTime } of written) {
+        const about = { path, rows, minTime, maxTime };
         const drop = () => this.#discard([path]);
         unused.delete(path);
         files.push([await this.#withTimes(table, about, drop), about]);
@@ -352,7 +367,8 @@ export class TableFiles {
     const { magnetic, sealer, disk } = this.#deps;
     const path = magnetic.newStagingPath();
     const { location } = of;
-    const rows = await sealer.run(omittedRowsStatement(written, { before, location, path }));
+    const from = this.#period === WHOLE_TABLE ? undefined : this.#period.untilTime;
+    const rows = await sealer.run(omittedRowsStatement(written, { before, from, location, path }));
     const file = await disk.open(path, 'read');
     const bytes = await file.size().finally(() => file.close());
     return this.#new({ bytes, rows, columns: new Map(), paths: [path] });
@@ -361,7 +377,7 @@ export class TableFiles {
 
 function checkFileCount(files: number): void {
   if (files <= SNAPSHOT_FILES_MAX) return;
-  const text = `The table has more than ${SNAPSHOT_FILES_MAX} files, which is too many.`;
+  const text = `The table has more than ${SNAPSHOT_FILES_MAX} files, which is too many. ${ADVICE}`;
   throw new ServiceError('ServiceQuotaExceededException', text);
 }
 

@@ -2,17 +2,22 @@
 import { createHash } from 'node:crypto';
 import type { TableEntry } from '../../catalog/api.ts';
 import { icebergSchema } from './iceberg-schema.ts';
+import type { Period } from './period.ts';
 import { locationOf } from './table-files.ts';
 import type { IcebergSnapshot } from './table-snapshots.ts';
 
-export function tableMetadata(table: TableEntry, snapshots: readonly IcebergSnapshot[]) {
+export function tableMetadata(
+  table: TableEntry,
+  period: Period,
+  snapshots: readonly IcebergSnapshot[],
+) {
   const newest = snapshots.at(-1);
   const fieldIds = new Set(snapshots.flatMap((snapshot) => [...snapshot.fieldIds]));
   const schema = icebergSchema(table, fieldIds);
   return {
     'format-version': 2,
-    'table-uuid': uuidOf(table),
-    location: locationOf(table.id),
+    'table-uuid': uuidOf(table, period),
+    location: locationOf(table.id, period),
     'last-sequence-number': newest?.id ?? 0,
     'last-updated-ms': newest?.datedMs ?? 0,
     'last-column-id': schema.fields.reduce((last, { id }) => Math.max(last, id), 0),
@@ -50,8 +55,10 @@ function snapshotJson({ id, datedMs, manifestList, summary }: IcebergSnapshot) {
 }
 
 /** Returns an id that is stable for the lifetime of a table. */
-function uuidOf({ id, account, createdMs }: TableEntry): string {
-  const digits = createHash('sha256').update(`${account}/${id}/${createdMs}`).digest('hex');
+function uuidOf({ id, account, createdMs }: TableEntry, { suffix }: Period): string {
+  const digits = createHash('sha256')
+    .update(`${account}/${id}/${createdMs}${suffix}`)
+    .digest('hex');
   const parts = [digits.slice(0, 8), digits.slice(8, 12), `8${digits.slice(13, 16)}`];
   return [...parts, `8${digits.slice(17, 20)}`, digits.slice(20, 32)].join('-');
 }

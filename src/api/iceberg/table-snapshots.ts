@@ -12,6 +12,7 @@ import { ServiceError } from '../../base/errors.ts';
 import {
   SNAPSHOT_CHECK_MS,
   SNAPSHOT_DATED_BACK_MS,
+  SNAPSHOT_PERIODS_MAX,
   SNAPSHOT_TTL_MS,
   SNAPSHOT_WAIT_MS_MAX,
 } from '../../base/limits/requests.ts';
@@ -20,7 +21,14 @@ import type { Clock } from '../../host/clock.ts';
 import { type Timers, within } from '../../host/timers.ts';
 import { icebergSchema } from './iceberg-schema.ts';
 import { type Manifest, manifestFile, manifestList, type StoredManifest } from './manifests.ts';
-import { type TableFile, TableFiles, type TableFilesDeps, type TakenFiles } from './table-files.ts';
+import { type Period, WHOLE_TABLE } from './period.ts';
+import {
+  locationOf,
+  type TableFile,
+  TableFiles,
+  type TableFilesDeps,
+  type TakenFiles,
+} from './table-files.ts';
 
 export interface IcebergSnapshot {
   /** The creation time, or slightly later, so that ids increase even across restarts. */
@@ -37,6 +45,7 @@ export interface IcebergSnapshot {
 }
 
 interface Kept {
+  readonly table: TableId;
   readonly files: TableFiles;
   readonly snapshots: Map<IcebergSnapshot, readonly TableFile[]>;
   /** Ends each snapshot's lease. Erasures on the table wait for these leases. */
@@ -56,7 +65,8 @@ export interface TableSnapshotsOptions extends Omit<TableFilesDeps, 'keptObjects
 
 export class TableSnapshots {
   readonly #options: TableSnapshotsOptions;
-  readonly #tables = new Map<TableId, Kept>();
+  /** By the location of a table, or of one of its periods. */
+  readonly #tables = new Map<string, Kept>();
   #endChecks: (() => void) | undefined;
 
   constructor(options: TableSnapshotsOptions) {
@@ -64,8 +74,8 @@ export class TableSnapshots {
   }
 
   /** Returns the snapshots that can be used, the newest last. */
-  async of(table: TableEntry): Promise<readonly IcebergSnapshot[]> {
-    const kept = this.#tables.get(table.id) ?? this.#begin(table.id);
+  async of(table: TableEntry, period = WHOLE_TABLE): Promise<readonly IcebergSnapshot[]> {
+    const kept = this.#tables.get(locationOf(table.id, period)) ?? this.#begin(table.id, period);
     const { machineClock, timers } = this.#options;
     const isOld = machineClock.nowMs() >= kept.isNewUntilMs || this.#hasDeletedRows(table.id, kept);
     if (kept.making !== undefined || isOld) {
@@ -82,8 +92,8 @@ export class TableSnapshots {
   }
 
   /** Returns the file at this location; undefined if it does not exist or has been released. */
-  file(table: TableId, location: string): TableFile | undefined {
-    return this.#tables.get(table)?.files.find(location);
+  file(location: string): TableFile | undefined {
+    return this.#tables.get(location.slice(0, location.lastIndexOf('/')))?.files.find(location);
   }
 
   close(): void {
@@ -104,12 +114,16 @@ export class TableSnapshots {
     return isPurged || tiles.resident(table).some(({ deleted = [] }) => deleted.some(isLate));
   }
 
-  #begin(table: TableId): Kept {
+  #begin(table: TableId, period: Period): Kept {
+    if (period !== WHOLE_TABLE && this.#tables.size >= SNAPSHOT_PERIODS_MAX) {
+      const text = `Engines are reading ${SNAPSHOT_PERIODS_MAX} tables and periods. Use longer periods.`;
+      throw new ServiceError('ServiceQuotaExceededException', text);
+    }
     const keptObjects = () => [...this.#tables.values()].flatMap((kept) => kept.files.objects);
-    const files = new TableFiles({ ...this.#options, keptObjects }, table);
+    const files = new TableFiles({ ...this.#options, keptObjects }, table, period);
     const snapshots: Kept['snapshots'] = new Map();
-    const kept = { files, snapshots, leases: new Map(), making: undefined, isNewUntilMs: 0 };
-    this.#tables.set(table, kept);
+    const kept = { table, files, snapshots, leases: new Map(), making: undefined, isNewUntilMs: 0 };
+    this.#tables.set(locationOf(table, period), kept);
     this.#endChecks ??= this.#options.timers.every(SNAPSHOT_CHECK_MS, () => this.#check());
     return kept;
   }
@@ -159,14 +173,14 @@ export class TableSnapshots {
   /** Releases expired snapshots, and those of deleted tables. */
   #check(): void {
     const { catalog, machineClock } = this.#options;
-    for (const [id, kept] of this.#tables) {
-      const isGone = catalog.tableById(id) === undefined;
+    for (const [location, kept] of this.#tables) {
+      const isGone = catalog.tableById(kept.table) === undefined;
       for (const snapshot of kept.snapshots.keys()) {
         if (!isGone && machineClock.nowMs() < snapshot.id + SNAPSHOT_TTL_MS) continue;
         kept.snapshots.delete(snapshot);
       }
       if (kept.making === undefined) dropUnused(kept);
-      if (kept.making === undefined && kept.snapshots.size === 0) this.#tables.delete(id);
+      if (kept.making === undefined && kept.snapshots.size === 0) this.#tables.delete(location);
     }
     if (this.#tables.size > 0) return;
     this.#endChecks?.();

@@ -252,5 +252,7 @@ export const SNAPSHOT_CHECK_MS = 60_000;
  * kilobyte each in an engine's memory. @public
  */
 export const SNAPSHOT_FILES_MAX = 50_000;
+/** Tables and periods with a snapshot, beyond which no further period can be read. @public */
+export const SNAPSHOT_PERIODS_MAX = 10_000;
 /** Names per page of a catalog listing. @public */
 export const CATALOG_PAGE_MAX = 1000;
