@@ -161,7 +161,10 @@ async function planResident(server: BenchServer, { residentMs }: History): Promi
   return median(all);
 }
 
-async function measurePlans(server: BenchServer, history: History): Promise<Record<string, number>> {
+async function measurePlans(
+  server: BenchServer,
+  history: History,
+): Promise<Record<string, number>> {
   const resident = await planResident(server, history);
   const [first, again]: [number[], number[]] = [[], []];
   for (const fromMs of oldTimes(history, OLD_HOURS)) {

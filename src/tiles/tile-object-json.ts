@@ -143,7 +143,8 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   for (let at = VALUES_AT; at < json.length; at += 2) {
     const [id, list] = [json[at] as number, lists.texts(json[at + 1] as TextsJson)];
     if (id === SPAN_ID) extras = list;
-    else dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
+    else
+      dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
   }
   const minTime = BigInt(first) as Nanos;
   const object: { -readonly [Key in keyof TileObject]: TileObject[Key] } = {
