@@ -62,6 +62,7 @@ export {
 } from './column-names.ts';
 export { decideAlterTable } from './decide-alter-table.ts';
 export { tableInRestore } from './decide-table-restore.ts';
+export { kindOfTable } from './decide-view.ts';
 export type {
   DatabaseEntry,
   MagneticWrites,
@@ -74,7 +75,18 @@ export type {
 } from './entries.ts';
 export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
+export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
+export {
+  isMaterialized,
+  isNeededByView,
+  liveBins,
+  type MaterializedView,
+  pendingBins,
+  sealedSpans,
+  storedRetention,
+  viewsOf,
+} from './materialized-views.ts';
 export { missingTable } from './missing.ts';
 export { manifestOf, offloadRecord } from './offloading.ts';
 export type { ReadSet } from './read-set.ts';
@@ -87,6 +99,7 @@ export {
   SNAPSHOT_10_FORMAT,
   TABLE_RESTORE_FORMAT,
   type TileRecord,
+  VIEWS_FORMAT,
 } from './records.ts';
 export { memoryHorizon, retentionHorizon } from './retention.ts';
 export type { SavedView } from './saved-view.ts';
@@ -122,3 +135,12 @@ export type {
   UserEntry,
   UserKey,
 } from './user.ts';
+export {
+  type CreateView,
+  type DropView,
+  NON_FINITE_COLUMN,
+  type RefreshCommitted,
+  type RefreshStarted,
+  VIEW_MEASURE_NAME,
+  type ViewColumn,
+} from './view.ts';

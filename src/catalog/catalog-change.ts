@@ -29,6 +29,7 @@ export function changeOf(
       const table = tableOf(before, record.id);
       return { kind: 'table-deleted', table, tiles: removedTiles(before.tiles.entries(record.id)) };
     }
+    case 'view-created':
     case 'table-updated':
     case 'table-dropped':
     case 'table-restored':
@@ -87,7 +88,9 @@ function tileChangeOf(
   record: TileRecord,
 ): CatalogChange {
   const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
-  const droppedMeasure = record.kind === 'rows-changed' ? record.droppedMeasure : undefined;
+  if (record.kind !== 'rows-changed') return change;
+  const { droppedMeasure, refreshCommitted } = record;
+  if (refreshCommitted) return { ...change, refreshed: refreshCommitted.view };
   return droppedMeasure ? { ...change, droppedMeasure } : change;
 }
 

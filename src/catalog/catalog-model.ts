@@ -1,6 +1,6 @@
 /**
  * The catalog's MetadataModel: how records change the state, which record versions are supported,
- * and the snapshot format. Snapshots have version 10:
+ * and the snapshot format. Snapshots have version 11:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
@@ -11,9 +11,10 @@
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
  *
- * A state that needs nothing of version 10 is written as version 9, so that earlier releases can
+ * A state is written as the oldest version from 9 on that can hold it, so that earlier releases can
  * read it. Older versions remain readable. Each also lacks what the ones listed above it lack:
  *
+ *  10   no views
  *   9   no added shards and no manifests
  *   8   no deletion lists
  *   7   no comments
@@ -102,6 +103,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-updated': 1,
     'database-deleted': 1,
     'table-created': 1,
+    'view-created': 1,
     'table-updated': 1,
     'table-altered': 1,
     'table-deleted': 1,
@@ -137,9 +139,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-given': 1,
   },
   snapshot: {
-    version: 10,
-    versionOf: ({ earlierShards, tiles }) =>
-      earlierShards.length + tiles.manifests.size > 0 ? 10 : 9,
+    version: 11,
+    versionOf,
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
   },
@@ -150,6 +151,11 @@ export const namedFilesCodec = {
   version: catalogModel.snapshot.version,
   fromJson: (json: unknown) => filesNamedIn((json as CatalogJson).tiles),
 };
+
+function versionOf({ tables, earlierShards, tiles }: CatalogState): number {
+  for (const { view } of tables.values()) if (view !== undefined) return 11;
+  return earlierShards.length + tiles.manifests.size > 0 ? 10 : 9;
+}
 
 function toJson(
   state: CatalogState,

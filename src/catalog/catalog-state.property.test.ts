@@ -102,7 +102,7 @@ const magneticWrites = fc.record(
   { requiredKeys: ['enabled'] },
 );
 const column = fc.oneof(text, fc.constantFrom('p', 'q', 'TIME'));
-const tableChange: fc.Arbitrary<TableChange> = fc.oneof(
+const tableChange: fc.Arbitrary<Exclude<TableChange, { kind: 'define-view' }>> = fc.oneof(
   fc.record(
     { kind: fc.constant('comment' as const), column, comment: fc.constantFrom('', 'x') },
     { requiredKeys: ['kind', 'comment'] },

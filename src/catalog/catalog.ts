@@ -27,6 +27,7 @@ import type {
 import type { ExtendOutcome } from './schema-additions.ts';
 import type { SchemaAdditions } from './table-schema.ts';
 import type { SharedPolicy, UserEntry } from './user.ts';
+import type { CreateView, DropView } from './view.ts';
 
 export interface CreateDatabase {
   readonly name: string;
@@ -76,7 +77,11 @@ export interface UpdateTable extends TableName {
 }
 
 export interface AlterTable extends TableName {
-  readonly change: TableChange | { readonly kind: 'undelete' };
+  readonly change:
+    | Exclude<TableChange, { kind: 'define-view' }>
+    | { readonly kind: 'undelete' }
+    | CreateView
+    | DropView;
 }
 
 /** Vetoes a change, given the states before and after it, by returning an error. */
@@ -163,6 +168,8 @@ export type CatalogChange =
       readonly kind: 'tiles-changed';
       readonly tiles: TileChanges;
       readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
+      /** The materialized view whose refresh has been committed. */
+      readonly refreshed?: TableId;
     }
   | { readonly kind: 'table-updated'; readonly table: TableEntry }
   | { readonly kind: 'schema-extended'; readonly table: TableEntry }

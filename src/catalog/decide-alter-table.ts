@@ -7,31 +7,53 @@ import { type AccountState, findTable } from './catalog-state.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
 import { checkName } from './decide-database.ts';
 import { decideUndeleteTable, existingTable, requireTable } from './decide-table.ts';
+import { decideCreateView, decideDropView, kindOfTable } from './decide-view.ts';
 import type { Decision } from './decision.ts';
 import type { TableEntry } from './entries.ts';
+import { dependencyError, viewsOf } from './materialized-views.ts';
 import { missingDatabase } from './missing.ts';
 import type { TableChange } from './records.ts';
 import type { SchemaColumn } from './table-schema.ts';
 
+/** With `keepsTables`, a dropped view is soft-deleted. */
 export function decideAlterTable(
   state: AccountState,
   { change: requested, ...name }: AlterTable,
   atMs: number,
+  keepsTables = false,
 ): Decision {
+  if (requested.kind === 'create-view') return decideCreateView(state, name, requested, atMs);
+  if (requested.kind === 'drop-view') {
+    return decideDropView(state, name, requested, keepsTables ? atMs : undefined);
+  }
   if (requested.kind === 'undelete') return decideUndeleteTable(state, name);
   const table = requireTable(state, name);
   if (table instanceof ServiceError) return table;
   const change = checkedChange(state, table, requested);
   if (change === undefined || change instanceof ServiceError) return change;
-  return { v: 1, kind: 'table-altered', id: table.id, change, atMs };
+  const error = viewError(state, table, change);
+  return error ?? { v: 1, kind: 'table-altered', id: table.id, change, atMs };
+}
+
+/** Returns an error if the change would break a materialized view of the table. */
+function viewError(state: AccountState, table: TableEntry, change: TableChange) {
+  const views = viewsOf(state, table);
+  if (change.kind === 'rename') return dependencyError(views, 'The table cannot be renamed');
+  if (change.kind !== 'rename-column' && change.kind !== 'drop-column') return undefined;
+  const { column } = change;
+  const readers = views.filter((view) => view.materialization.sourceColumns.includes(column));
+  return dependencyError(readers, `Column '${column}' cannot be renamed or dropped`);
 }
 
 /** Returns the change with canonical column names, or undefined if it is a no-op. */
 function checkedChange(
   state: AccountState,
   table: TableEntry,
-  change: TableChange,
+  change: Exclude<TableChange, { kind: 'define-view' }>,
 ): TableChange | ServiceError | undefined {
+  if (table.view !== undefined && 'column' in change) {
+    return validation(`The columns of a ${kindOfTable(table)} are defined by its query.`);
+  }
   switch (change.kind) {
     case 'comment': {
       if (change.comment.length > COMMENT_CHARS_MAX) {

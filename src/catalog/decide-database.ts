@@ -7,6 +7,7 @@ import { DATABASES_MAX, NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../base/limits/
 import type { CreateDatabase } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
+import { isMaterialized } from './materialized-views.ts';
 import { missingDatabase } from './missing.ts';
 import type { CatalogRecord } from './records.ts';
 import { checkTags } from './tags.ts';
@@ -83,5 +84,21 @@ export function decideGiveDatabase(
   if (source.account === target.account) return undefined;
   const { id } = database;
   const given = { id, from: source.account, to: target.account };
-  return conflictOrQuotaError(target, name) ?? { v: 1, kind: 'database-given', ...given };
+  const error = conflictOrQuotaError(target, name) ?? crossingViewError(source, name);
+  return error ?? { v: 1, kind: 'database-given', ...given };
+}
+
+/** A materialized view and its source must belong to the same account. */
+function crossingViewError({ tables, account }: AccountState, database: string) {
+  const crossing = [...tables.values()].filter((view) => {
+    if (!isMaterialized(view) || view.account !== account || view.droppedMs !== undefined)
+      return false;
+    const source = tables.get(view.materialization.source);
+    return source !== undefined && (source.database === database) !== (view.database === database);
+  });
+  if (crossing.length === 0) return undefined;
+  const names = crossing.map((view) => `${view.database}.${view.name}`).join(', ');
+  return validation(
+    `These materialized views connect ${database} with another database: ${names}.`,
+  );
 }

@@ -11,6 +11,7 @@ import { type AccountState, findTable } from './catalog-state.ts';
 import { checkName } from './decide-database.ts';
 import type { Decision } from './decision.ts';
 import type { DatabaseEntry, PartitionKey, TableEntry } from './entries.ts';
+import { dependencyError, viewsOf } from './materialized-views.ts';
 import { missingDatabase, missingTable } from './missing.ts';
 import { checkTags } from './tags.ts';
 
@@ -95,7 +96,11 @@ export function decideDeleteTable(
   const table = requireTable(state, name);
   if (table instanceof ServiceError) return table;
   const { id } = table;
-  if (keptMs === undefined) return { v: 1, kind: 'table-deleted', id };
+  const refused = `Table ${name.database}.${name.table} cannot be deleted`;
+  const error = dependencyError(viewsOf(state, table), refused);
+  if (error !== undefined) return error;
+  const isPlainView = table.view !== undefined && table.materialization === undefined;
+  if (keptMs === undefined || isPlainView) return { v: 1, kind: 'table-deleted', id };
   return { v: 1, kind: 'table-dropped', id, atMs: keptMs };
 }
 
@@ -114,8 +119,21 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
       table.name === name.table,
   );
   const last = dropped.sort((a, b) => (a.droppedMs ?? 0) - (b.droppedMs ?? 0)).at(-1);
-  if (last !== undefined) return { v: 1, kind: 'table-restored', id: last.id };
+  if (last !== undefined) {
+    return lostSourceError(state, last) ?? { v: 1, kind: 'table-restored', id: last.id };
+  }
   return validation(`There is no deleted table ${name.database}.${name.table} to bring back.`);
+}
+
+/** A view whose source is gone for good can be restored, and then has only its stored bins. */
+function lostSourceError(state: AccountState, { materialization }: TableEntry) {
+  const source = materialization && state.tables.get(materialization.source);
+  if (source === undefined) return undefined;
+  if (source.account !== state.account) {
+    return validation("The view's source now belongs to another account.");
+  }
+  if (source.droppedMs === undefined) return undefined;
+  return validation(`Restore the view's source ${source.database}.${source.name} first.`);
 }
 
 /** Permanently removes a soft-deleted table. */

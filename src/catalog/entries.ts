@@ -5,6 +5,7 @@
 import type { DatabaseId, TableId } from '../base/brand.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';
 import type { TableSchema } from './table-schema.ts';
+import type { Materialization, ViewDefinition } from './view.ts';
 
 /**
  * A 12-digit account ID, or '' for the server's default account, whatever its current ID. An
@@ -77,4 +78,9 @@ export interface TableEntry {
   /** Set while the table is being restored from a backup. It also has `droppedMs` then. */
   readonly isRestoring?: true;
   readonly schema: TableSchema;
+  /** Present for a view, plain or materialized. */
+  readonly view?: ViewDefinition;
+  readonly materialization?: Materialization;
+  /** The materialized views whose source is this table. */
+  readonly dependents?: readonly TableId[];
 }

@@ -15,9 +15,11 @@ import type {
   TableRestoreStarted,
   TableUpdated,
   TagsChanged,
+  ViewCreated,
 } from './records.ts';
 import { TableSchema } from './table-schema.ts';
 import { tagsOf, withTags } from './tags.ts';
+import { storedSchema } from './view.ts';
 
 export function changedAccount(state: AccountState, record: AccountRecord): AccountState {
   switch (record.kind) {
@@ -31,6 +33,8 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
       return deleteDatabase(state, record.id);
     case 'table-created':
       return createTable(state, record);
+    case 'view-created':
+      return createView(state, record);
     case 'table-restore-started':
       return startRestore(state, record);
     case 'table-updated':
@@ -129,6 +133,18 @@ function createTable(state: AccountState, record: TableCreated): AccountState {
   };
 }
 
+function createView(state: AccountState, record: ViewCreated): AccountState {
+  const { id, tile, view, comment, materialization } = record;
+  const created = createTable(state, { ...record, kind: 'table-created' });
+  const tiles = state.tiles.withTree(id, emptyTree([null], { table: id, first: tile }));
+  const entry = { ...tableOf(created, id), view, comment, schema: storedSchema(view) };
+  if (materialization === undefined) return withTable({ ...created, tiles }, entry);
+  const source = tableOf(state, materialization.source);
+  const dependents = [...(source.dependents ?? []), id];
+  const linked = withTable({ ...created, tiles }, { ...source, dependents });
+  return withTable(linked, { ...entry, materialization });
+}
+
 function startRestore(state: AccountState, record: TableRestoreStarted): AccountState {
   const { id, tile, definition, expiresMs } = record;
   const { createdMs, updatedMs, comment, cuts } = definition;
@@ -176,6 +192,8 @@ function alterTable(state: AccountState, { id, change, atMs }: TableAltered): Ac
     }
     case 'drop-column':
       return withTable(state, { ...table, schema: schema.dropped(change.column) });
+    case 'define-view':
+      return withTable(state, { ...table, view: change.view, comment: change.comment });
     case 'rename': {
       const { database, table: name } = change.to;
       return withTableName(
@@ -190,8 +208,14 @@ function alterTable(state: AccountState, { id, change, atMs }: TableAltered): Ac
 
 function deleteTable(state: AccountState, id: TableId): AccountState {
   const table = tableOf(state, id);
-  const after = table.droppedMs === undefined ? withoutTableName(state, table) : state;
-  return { ...after, tables: state.tables.without(id), tiles: state.tiles.withoutTable(id) };
+  const unnamed = table.droppedMs === undefined ? withoutTableName(state, table) : state;
+  const tables = state.tables.without(id);
+  const after = { ...unnamed, tables, tiles: state.tiles.withoutTable(id) };
+  const source = table.materialization && tables.get(table.materialization.source);
+  if (source === undefined) return after;
+  const { dependents = [], ...rest } = source;
+  const others = dependents.filter((view) => view !== id);
+  return withTable(after, others.length === 0 ? rest : { ...rest, dependents: others });
 }
 
 /** Removes the table from its database's name index. */

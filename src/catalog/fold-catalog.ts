@@ -21,6 +21,7 @@ import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './entries.ts';
 import { withProgress, withRequest } from './erasures.ts';
 import { changedAccount } from './fold-account.ts';
 import { foldTiles } from './fold-tiles.ts';
+import { foldViews } from './fold-views.ts';
 import type { EpochKey } from './read-set.ts';
 import type { AccountRecord, CatalogRecord, DatabaseGiven, RowsChanged } from './records.ts';
 import { checkReadSet } from './tile-commit.ts';
@@ -45,16 +46,20 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     case 'generation-opened':
     case 'generation-frozen':
     case 'tile-cut':
-    case 'tile-sealed':
     case 'tile-divided':
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-inlined':
       checkReadSet(state, record);
       return foldTiles(state, record);
-    case 'rows-changed':
+    case 'tile-sealed':
       checkReadSet(state, record);
-      return withBookkeeping(withoutMeasure(foldTiles(state, record), record), record);
+      return foldViews(foldTiles(state, record), record);
+    case 'rows-changed': {
+      checkReadSet(state, record);
+      const changed = foldViews(foldTiles(state, record), record);
+      return withBookkeeping(withoutMeasure(changed, record), record);
+    }
     case 'of-account':
       return foldAccount(state, record.account, record.record);
     case 'account-moved':

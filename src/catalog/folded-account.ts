@@ -188,7 +188,7 @@ export class FoldedAccount implements AccountCatalog {
   async alterTable(request: AlterTable, veto?: ChangeVeto): Promise<void> {
     const atMs = this.#nowMs;
     await this.#change((state) => {
-      const decision = decideAlterTable(state, request, atMs);
+      const decision = decideAlterTable(state, request, atMs, this.#options.keepsTables());
       if (decision === undefined || decision instanceof Error) return decision;
       return veto?.(state, changedAccount(state, decision)) ?? decision;
     });

@@ -7,6 +7,7 @@
  */
 
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import type {
   DeletedRowsJson,
   ManifestContents,
@@ -22,12 +23,13 @@ import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
 import type { UserEntry } from './user.ts';
+import type { Materialization, RefreshCommitted, RefreshStarted, ViewDefinition } from './view.ts';
 
 /**
  * Incremented for each new record kind, or schemaless row column, that all members of a cluster
  * must support before any of them writes it. Members advertise the format they support.
  */
-export const RECORDS_FORMAT = 8;
+export const RECORDS_FORMAT = 9;
 /** The first format that supports all record kinds written by statements. */
 export const MUTATIONS_FORMAT = 5;
 /** The first format in which members declare read sets and take part in erasures. */
@@ -36,6 +38,8 @@ export const COMMIT_PROTOCOL_FORMAT = 6;
 export const TABLE_RESTORE_FORMAT = 7;
 /** The first format that reads snapshots of version 10, and the records that lead to them. */
 export const SNAPSHOT_10_FORMAT = 8;
+/** The first format that supports views, and in which seals and mutations list the changed times. */
+export const VIEWS_FORMAT = 9;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -73,6 +77,13 @@ export interface TableCreated extends RecordOf<'table-created'> {
   /** The tile that the table starts with. The tile's first generation has the same number. */
   readonly tile: TileId;
   readonly atMs: number;
+}
+
+/** Its tile has no generation, because nothing is written to a view. */
+export interface ViewCreated extends RecordOf<'view-created'>, Omit<TableCreated, 'kind'> {
+  readonly view: ViewDefinition;
+  readonly comment?: string | undefined;
+  readonly materialization?: Materialization;
 }
 
 /** The properties of a backed-up table that CreateTable does not cover. */
@@ -122,6 +133,12 @@ export type TableChange =
   | { readonly kind: 'rename-column'; readonly column: string; readonly to: string }
   /** The column's name, or a former name, in which case only that alias is removed. */
   | { readonly kind: 'drop-column'; readonly column: string }
+  /** Replaces the query and the comment of a plain view. */
+  | {
+      readonly kind: 'define-view';
+      readonly view: ViewDefinition;
+      readonly comment?: string | undefined;
+    }
   /** The target database must exist in the account and have no table with this name. */
   | { readonly kind: 'rename'; readonly to: { readonly database: string; readonly table: string } };
 
@@ -266,6 +283,9 @@ export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
   readonly deleted?: readonly DeletedRowsJson[];
   /** Which entries of `deleted` take the position of a removed one (tiles/tile-changes.ts). */
   readonly remainderOf?: Readonly<Record<string, string>>;
+  /** The times at which the objects have got other rows. Absent for a compaction or an expiry. */
+  readonly changed?: readonly MsRange[];
+  readonly isExpiry?: true;
 }
 
 /**
@@ -284,6 +304,12 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
     TileSealedRecord,
     'tile' | 'removed' | 'added' | 'deleted' | 'remainderOf'
   >[];
+  /** The times at which rows have changed. */
+  readonly changed?: readonly MsRange[];
+  /** Claims bins of a materialized view for a refresh. Such a record changes no tile. */
+  readonly refreshStarted?: RefreshStarted;
+  /** Present if the record replaces the stored rows of these bins. */
+  readonly refreshCommitted?: RefreshCommitted;
   readonly mutationId?: string;
   /** The number of rows that UNDO IMPORT has restored. */
   readonly restoredRows?: number;
@@ -366,7 +392,6 @@ export type TileRecord =
   | TilesOffloaded
   | ManifestInlined;
 
-/** Account-scoped records apply to the default account unless wrapped in OfAccount. */
 /** Creates a user, or changes its keys or policies. */
 export interface UserChanged extends RecordOf<'user-changed'> {
   readonly user: UserEntry;
@@ -376,6 +401,7 @@ export interface UserDeleted extends RecordOf<'user-deleted'> {
   readonly name: string;
 }
 
+/** Account-scoped records apply to the default account unless wrapped in OfAccount. */
 export type AccountRecord =
   | UserChanged
   | UserDeleted
@@ -385,6 +411,7 @@ export type AccountRecord =
   | DatabaseUpdated
   | DatabaseDeleted
   | TableCreated
+  | ViewCreated
   | TableUpdated
   | TableAltered
   | TableDeleted

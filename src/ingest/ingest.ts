@@ -20,7 +20,7 @@
  */
 
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
-import { ServiceError } from '../base/errors.ts';
+import { ServiceError, validation } from '../base/errors.ts';
 import {
   LABELS_PER_TABLE_MAX,
   ROUTING_ATTEMPTS_MAX,
@@ -309,7 +309,9 @@ export class Ingest {
     { databaseName: database, tableName: table }: DecodedWrite,
     accountId: string,
   ): TableEntry {
-    return this.#catalog.forAccount(accountId).table({ database, table });
+    const entry = this.#catalog.forAccount(accountId).table({ database, table });
+    if (entry.view === undefined) return entry;
+    throw validation(`${database}.${table} is a view, so records cannot be written to it.`);
   }
 
   #refetchTable(table: TableEntry): TableEntry {

@@ -13,7 +13,14 @@
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { PriorityQueue } from '../base/priority-queue.ts';
-import type { Catalog, CatalogChange, Retention } from '../catalog/api.ts';
+import {
+  type Catalog,
+  type CatalogChange,
+  isNeededByView,
+  storedRetention,
+  type TableEntry,
+  viewsOf,
+} from '../catalog/api.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import { generationsOf, shardOf, type Tile } from '../tiles/api.ts';
@@ -64,6 +71,8 @@ export class DueTiles {
   readonly #foreign = new Map<ShardId, Set<TileId>>();
   /** Tiles that have hot rows, deleted rows or a task. */
   readonly #watched = new Set<TileId>();
+  /** Expired tiles that a materialized view still needs. A seal or a refresh may release them. */
+  readonly #held = new Set<TileId>();
 
   constructor(options: DueTilesOptions) {
     this.#options = options;
@@ -172,7 +181,13 @@ export class DueTiles {
   #follow(change: CatalogChange): void {
     if (change.kind === 'table-updated') this.#reset(change.table.id);
     if (change.kind === 'table-deleted') this.#expiring.reset(change.table.id);
+    const source = 'table' in change ? change.table.materialization?.source : undefined;
+    if (source !== undefined) this.#reset(source);
     if (!('tiles' in change)) return;
+    if (change.tiles.dropped.length > 0 || 'refreshed' in change) {
+      for (const id of this.#held) this.#unexamined.add(id);
+      this.#held.clear();
+    }
     const { tiles } = this.#options.catalog.state;
     for (const id of change.tiles.touched) {
       this.#unexamined.add(id);
@@ -234,7 +249,7 @@ export class DueTiles {
     try {
       // The tiles of a table that is being restored must stay as they are until it is complete.
       const isOpen = tile !== undefined && table !== undefined && !table.isRestoring;
-      const task = isOpen ? this.#taskOf(tile, this.#factsOf(table.retention, times)) : undefined;
+      const task = isOpen ? this.#taskOf(tile, this.#factsOf(table, times)) : undefined;
       if (tile === undefined || task === undefined) this.#tasks.delete(id);
       else this.#tasks.add(id, tile.table, task.kind);
       return task;
@@ -275,13 +290,17 @@ export class DueTiles {
     if (active !== undefined) this.#byElapsed.lower(id, this.#stats.extentRefreshMs(active));
   }
 
-  #factsOf(retention: Retention, { now, expiryNow }: Times): TileFacts {
+  #factsOf(table: TableEntry, { now, expiryNow }: Times): TileFacts {
     const { catalog, memory, settings } = this.#options;
     const { tiles } = catalog.state;
     return {
       now,
       expiryNow,
-      retention,
+      retention: storedRetention(catalog.state, table),
+      views:
+        viewsOf(catalog.state, table).length === 0
+          ? undefined
+          : { needs: (tile) => this.#isHeld(tile) },
       settings,
       usageOf: (generation) =>
         assertDefined(memory.usageOf(generation), `generation ${generation}`),
@@ -293,6 +312,12 @@ export class DueTiles {
         return above === undefined ? undefined : tiles.tile(above);
       },
     };
+  }
+
+  #isHeld(tile: Tile): boolean {
+    const isHeld = isNeededByView(this.#options.catalog.state, tile);
+    if (isHeld) this.#held.add(tile.id);
+    return isHeld;
   }
 
   #times(): Times {

@@ -8,7 +8,7 @@
 import { smaller } from '../base/arithmetic.ts';
 import type { Nanos, TableId, TileId } from '../base/brand.ts';
 import { PriorityQueue } from '../base/priority-queue.ts';
-import { type Catalog, type Retention, retentionHorizon } from '../catalog/api.ts';
+import { type Catalog, type Retention, retentionHorizon, storedRetention } from '../catalog/api.ts';
 import { generationsOf, type Manifest, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
 import { dueMsOf, nowMsOf } from './due-time.ts';
 import type { Times } from './tile-policy.ts';
@@ -79,7 +79,8 @@ export class ExpiringTiles {
 
   #list(table: TableId, times: Times): readonly TileId[] {
     const { tables, tiles } = this.#catalog.state;
-    const retention = tables.get(table)?.retention;
+    const entry = tables.get(table);
+    const retention = entry && storedRetention({ tables }, entry);
     for (const clock of CLOCKS) this.#tables[clock].delete(table);
     this.#keptTiles -= this.#kept.get(table) ?? 0;
     this.#kept.delete(table);

@@ -9,8 +9,11 @@
  * from. If background work replaces some of them, only those outcomes are computed again
  * (changed-objects.ts). This file does no I/O.
  */
+import { larger, smaller } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
+import { STALE_RANGES_MAX } from '../base/limits/views.ts';
 import { REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
 import { type CatalogState, missingTable, type TileRecord } from '../catalog/api.ts';
 import type { MutationStep, RowsChange } from '../query/execute/api.ts';
 import { prunedEntries, prunedTiles } from '../scan/api.ts';
@@ -80,26 +83,49 @@ export function pendingInputs(
   return [];
 }
 
-/** Returns the changed tiles and the number of rows of each step. No input may be pending. */
+/**
+ * Returns the changed tiles and times, and the number of rows of each step. No input may be pending.
+ */
 export function differenceOf(
   state: CatalogState,
   change: RowsChange,
   outcomes: Outcomes,
   stamp: Stamp,
-): { readonly tiles: readonly TileDifference[]; readonly rows: readonly number[] } {
+): {
+  readonly tiles: readonly TileDifference[];
+  readonly rows: readonly number[];
+  readonly changed: readonly MsRange[];
+} {
   const rows = change.steps.map(() => 0);
+  const changed: MsRange[] = [];
   const tiles = tilesOf(state, change).flatMap((before) => {
     let after = before;
     const remainderOf: Record<string, string> = {};
     for (const [at, step] of change.steps.entries()) {
-      const applied = applyStep(after, inputsOf(after, step, at), outcomes, stamp);
+      const inputs = inputsOf(after, step, at);
+      for (const input of inputs) changed.push(...changedBy(input, outcomes));
+      const applied = applyStep(after, inputs, outcomes, stamp);
       after = applied.tile;
       rows[at]! += applied.rows;
       Object.assign(remainderOf, applied.remainderOf);
     }
     return after === before ? [] : tileDifference(before, after, remainderOf);
   });
-  return { tiles, rows };
+  return { tiles, rows, changed: unionOf(changed, STALE_RANGES_MAX) };
+}
+
+/** Returns ranges that contain the rows which queries see differently after the step. */
+function changedBy(
+  { step, object, basis, deletion }: StepInput,
+  outcomes: Outcomes,
+): readonly MsRange[] {
+  const { isChanged, added, deleted } = assertDefined(outcomes.get(basis), 'the outcome of a step');
+  if (!isChanged) return [];
+  const objects = deletion !== undefined ? added : deleted.length > 0 ? deleted : [object];
+  const { fromTime, untilTime } = step.request;
+  return objects.map(({ minTime, maxTime }) =>
+    msRangeOf(larger(minTime, fromTime), smaller(maxTime, untilTime - 1n)),
+  );
 }
 
 function inputsOf(tile: Tile, step: MutationStep, at: number): readonly StepInput[] {

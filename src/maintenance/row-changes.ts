@@ -48,6 +48,7 @@ import {
   type LoadedManifests,
   type Manifest,
   type Tile,
+  type TileObject,
   tileObjectToJson,
 } from '../tiles/api.ts';
 import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
@@ -61,6 +62,7 @@ import {
   type StepOutcome,
   tilesOf,
 } from './mutation-steps.ts';
+import { checkReplacement, withReplacement } from './view-replacement.ts';
 
 export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
@@ -126,9 +128,9 @@ class Mutation {
     const earlier = this.#earlierResult(this.#options.catalog.state);
     if (earlier !== undefined) return earlier;
     let decision: Decision | undefined;
-    this.#checkMembers();
-    this.#checkTargets(this.#options.catalog.state);
     try {
+      this.#checkMembers();
+      this.#checkTargets(this.#options.catalog.state);
       await this.#sealHotRows();
       for (let tries = 0; decision === undefined; tries++) {
         if (tries === CHANGE_TRIES_MAX) throw busyError();
@@ -142,7 +144,8 @@ class Mutation {
       if (decision.result.rows === 0) this.#checkErased();
       return decision.result;
     } finally {
-      if (!this.#isCommitting) this.#retireUnreferenced(decision?.record);
+      if (!this.#isCommitting)
+        this.#retireUnreferenced(decision?.record, this.#change.replacement?.objects);
     }
   }
 
@@ -176,7 +179,8 @@ class Mutation {
 
   /** Throws ValidationException if a column or a mutation that the statement names is gone. */
   #checkTargets(state: CatalogState): void {
-    const { table, steps, reverts } = this.#change;
+    const { table, steps, reverts, replacement } = this.#change;
+    if (replacement !== undefined) checkReplacement(state, replacement);
     const schema = state.tables.get(table.id)?.schema;
     // Compactions remove the values of a dropped column, so even reading one would be wrong.
     const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
@@ -317,13 +321,15 @@ class Mutation {
   }
 
   /** Retires the new objects that the record does not reference. */
-  #retireUnreferenced(record: Decision['record']): void {
+  #retireUnreferenced(record: Decision['record'], others: readonly TileObject[] = []): void {
     const referenced = new Set(
       record?.tiles.flatMap(({ added, deleted = [] }) =>
         [...added, ...deleted.map(([, object]) => object)].map(([, key]) => key),
       ),
     );
-    const written = [...this.#outcomes.values()].flatMap((outcome) => outcome.written);
+    const written = [...this.#outcomes.values()]
+      .flatMap((outcome) => outcome.written)
+      .concat(others);
     this.#options.scheduler.retire(written.filter(({ key }) => !referenced.has(key)));
   }
 
@@ -360,13 +366,17 @@ function decide(
   outcomes: ReadonlyMap<string, StepOutcome>,
   atMs: number,
 ): Decision {
-  const { id, kind, table, isPermanent, droppedMeasure } = change;
+  const { id, kind, table, isPermanent, droppedMeasure, replacement } = change;
   const mutationId = newMutationId(state, change);
-  const { tiles, rows: stepRows } = differenceOf(state, change, outcomes, { atMs, mutationId });
+  const {
+    tiles,
+    rows: stepRows,
+    changed,
+  } = differenceOf(state, change, outcomes, { atMs, mutationId });
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
   const [rows = 0, restoredRows = 0] = counts;
   const result = { mutationId, rows, restoredRows };
-  if (tiles.length === 0 && !isPermanent && droppedMeasure === undefined) {
+  if (tiles.length === 0 && !isPermanent && droppedMeasure === undefined && !replacement) {
     return { result, record: undefined };
   }
   const record: Decision['record'] = {
@@ -376,6 +386,7 @@ function decide(
     atMs,
     mutationId,
     tiles,
+    changed,
     ...(id && { id }),
     ...(isPermanent && { purged: table.id }),
     ...(kind === 'undo-import' && { restoredRows }),
@@ -383,7 +394,7 @@ function decide(
       droppedMeasure: { table: table.id, name: droppedMeasure },
     }),
   };
-  return { result, record };
+  return { result, record: replacement ? withReplacement(record, state, replacement) : record };
 }
 
 /** Returns a record that freezes the tile's active generation, if it is one of `generations`. */

@@ -4,12 +4,13 @@
  * time.
  */
 import { ServiceError, validation } from '../base/errors.ts';
-import type {
-  AccountState,
-  AlterTable,
-  Catalog,
-  ChangeVeto,
-  ScheduledQueryEntry,
+import {
+  type AccountState,
+  type AlterTable,
+  type Catalog,
+  type ChangeVeto,
+  type ScheduledQueryEntry,
+  VIEWS_FORMAT,
 } from '../catalog/api.ts';
 import { type ChangeTable, validateStatement } from '../query/execute/api.ts';
 import { bindParameter } from '../query/parse/api.ts';
@@ -17,7 +18,7 @@ import { bindParameter } from '../query/parse/api.ts';
 export interface TableChangesOptions {
   readonly catalog: Catalog;
   /** Returns the cluster members whose version is too old to read the record. */
-  readonly olderMembers: () => readonly string[];
+  readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
   readonly catalogBarrier: () => Promise<void>;
 }
@@ -25,7 +26,7 @@ export interface TableChangesOptions {
 export function tableChanges(options: TableChangesOptions): ChangeTable {
   const { catalog, olderMembers, catalogBarrier } = options;
   return async (request, { caller: { accountId } }) => {
-    const older = olderMembers();
+    const older = olderMembers(request.change.kind === 'create-view' ? VIEWS_FORMAT : undefined);
     if (older.length > 0) {
       const names = older.join(', ');
       throw validation(`Tables can be changed when all members run this version. Older: ${names}.`);
@@ -35,9 +36,15 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
   };
 }
 
+const NAME_CHANGES: ReadonlySet<AlterTable['change']['kind']> = new Set([
+  'rename',
+  'rename-column',
+  'drop-column',
+]);
+
 function rejectIfJobsBreak({ database, table, change }: AlterTable): ChangeVeto {
   return (before, after) => {
-    if (change.kind === 'comment' || change.kind === 'undelete') return undefined;
+    if (!NAME_CHANGES.has(change.kind)) return undefined;
     const isLoading = [...before.batchLoads.values()].some(
       ({ definition, status }) =>
         definition.targetDatabaseName === database &&

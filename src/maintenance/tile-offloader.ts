@@ -24,6 +24,7 @@ import {
   offloadRecord,
   readSetOf,
   retentionHorizon,
+  storedRetention,
   type TableEntry,
 } from '../catalog/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
@@ -262,7 +263,8 @@ export class TileOffloader {
   }
 
   /** A wrong clock does no harm here, because neither offloading nor inlining removes a row. */
-  #horizonOf({ retention }: TableEntry): Nanos {
+  #horizonOf(table: TableEntry): Nanos {
+    const retention = storedRetention(this.#options.catalog.state, table);
     return retentionHorizon(retention, nowNanos(this.#options.clock)) as Nanos;
   }
 }

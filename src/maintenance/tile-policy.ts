@@ -41,7 +41,10 @@ export interface Times {
 }
 
 export interface TileFacts extends Times {
+  /** The retention of stored rows, which materialized views extend. */
   readonly retention: Retention;
+  /** Present if the table has materialized views. */
+  readonly views?: { needs(tile: Tile): boolean } | undefined;
   readonly settings: TileSettings;
   usageOf(generation: GenerationId): GenerationUsage;
   extentOf(generation: GenerationId): TimeExtent | undefined;
@@ -88,7 +91,7 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
   const { rectangle, objects, frozen } = tile;
   const { memory, kept } = horizons(facts);
   const isEmpty = generationsOf(tile).length === 0 && storedIn(tile).length === 0;
-  if (rectangle.timeHi <= kept && !isEmpty) return { kind: 'expire' };
+  if (rectangle.timeHi <= kept && !isEmpty && !facts.views?.needs(tile)) return { kind: 'expire' };
   const expired = expiredDeletions(tile, facts);
   if (expired.length > 0) return { kind: 'forget', keys: expired };
   if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
@@ -125,7 +128,8 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const { memory } = horizons(facts);
   const extent = facts.extentOf(active);
   const rowTimes = extent ? [extent.oldest, newestOf(storedIn(tile), extent.newest)] : [];
-  const ends = [rectangle.timeHi, ...rowTimes.map((time) => time + 1n)];
+  const times = extent === undefined && facts.views ? [rectangle.timeLo] : rowTimes;
+  const ends = [rectangle.timeHi, ...times.map((time) => time + 1n)];
   const waitsForAge = ends.some((end) => end <= memory) && !isOld(active, facts);
   return {
     retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
@@ -183,7 +187,12 @@ function isOld(generation: GenerationId, { ageOf, settings }: TileFacts): boolea
 function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask | undefined {
   const { settings } = facts;
   const { rows, bytes } = facts.usageOf(active);
-  if (rows === 0) return undefined;
+  if (rows === 0) {
+    // Views count the whole tile as changing while it has a generation, even one without rows.
+    const isIdle =
+      facts.views && tile.rectangle.timeLo < horizons(facts).memory && isOld(active, facts);
+    return isIdle ? { kind: 'seal', why: 'late' } : undefined;
+  }
   const isLarge = rows >= settings.hotRowsMax || bytes >= settings.hotBytesMax;
   const extent = facts.extentOf(active);
   if (extent === undefined) return undefined;

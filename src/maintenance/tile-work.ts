@@ -23,6 +23,7 @@ import { ALL_TIMES } from '../base/types.ts';
 import {
   type Catalog,
   type CatalogState,
+  isNeededByView,
   type ReadSet,
   readSetOf,
   type TableEntry,
@@ -47,11 +48,12 @@ import {
   type TileObject,
   tileObjectToJson,
 } from '../tiles/api.ts';
+import { changedTimes } from './changed-times.ts';
 import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
-import { planSeal } from './plan-seal.ts';
+import { planSeal, type SealPlan } from './plan-seal.ts';
 import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
@@ -87,6 +89,8 @@ interface TileRead {
   /** The tile that this process has to own in order to commit, if that is another one. */
   readonly owned?: TileId;
 }
+
+type SealSources = TileRead & { readonly snapshots: readonly TileSnapshot[] };
 
 /** The objects that a seal job has stored. */
 interface PutObjects {
@@ -254,11 +258,19 @@ export class TileWork {
     await this.#freeze(id, false);
     await this.#commit(id, (state) => {
       const tile = state.tiles.tile(id);
-      if (tile === undefined) return undefined;
+      if (tile === undefined || isNeededByView(state, tile)) return undefined;
       const removed = storedIn(tile).map(({ key }) => key);
       const generations = tile.frozen;
       if (removed.length + generations.length === 0) return undefined;
-      return { v: 1, kind: 'tile-sealed', tile: id, generations, removed, added: [] };
+      return {
+        v: 1,
+        kind: 'tile-sealed',
+        tile: id,
+        generations,
+        removed,
+        added: [],
+        isExpiry: true,
+      };
     });
     reached('expire: recorded');
     await memory.trimLogs();
@@ -316,7 +328,7 @@ export class TileWork {
    * snapshots. Resolves with false after a conflict.
    */
   async #replace(
-    sources: TileRead & { readonly snapshots: readonly TileSnapshot[] },
+    sources: SealSources,
     points: readonly [written: CrashPoint, put: CrashPoint],
   ): Promise<boolean> {
     const { magnetic, settings, metrics } = this.#options;
@@ -352,18 +364,30 @@ export class TileWork {
     object: TileObject,
     named: RowSelector,
   ): Promise<readonly TileObject[]> {
-    const { magnetic, settings, metrics } = this.#options;
-    const objects = [object];
     const columns = [...object.columns, ...(named.changed ?? [])];
     const source = { objects: [{ ...object, columns }], frozen: [] };
     const plan = planSeal({ table, tile: source, snapshots: [] });
+    return await this.#writeUnreferenced({ table, objects: [object], plan }, { named });
+  }
+
+  /** Like rewrite(), but for rows that are in no generation. */
+  writeRows(table: TableEntry, rows: TileSnapshot): Promise<readonly TileObject[]> {
+    const plan = planSeal({ table, tile: { objects: [], frozen: [] }, snapshots: [rows] });
+    return this.#writeUnreferenced({ table, objects: [], plan }, {});
+  }
+
+  async #writeUnreferenced(
+    { table, objects, plan }: { table: TableEntry; objects: readonly TileObject[]; plan: SealPlan },
+    selection: Pick<SealJob, 'named'>,
+  ): Promise<readonly TileObject[]> {
+    const { magnetic, settings, metrics } = this.#options;
     const job = assertDefined(
       plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax),
-      'a seal job for the object',
+      'a seal job for the rows',
     );
     const points = ['change: written', 'change: put'] as const;
     let added: readonly TileObject[] = [];
-    await this.#write({ table, objects, job: { ...job, named } }, points, (put) => {
+    await this.#write({ table, objects, job: { ...job, ...selection } }, points, (put) => {
       added = put.added;
       metrics?.sealed({ hotRows: 0, replaced: objects, added });
     });
@@ -434,7 +458,7 @@ export class TileWork {
    * Commits the new objects to the tile. After a conflict, retires them and resolves with false.
    */
   async #commitObjects(
-    { tile, read, owned = tile.id }: TileRead,
+    { tile, read, snapshots, owned = tile.id }: SealSources,
     replaced: readonly TileObject[],
     { added, displaced }: PutObjects,
   ): Promise<boolean> {
@@ -449,6 +473,7 @@ export class TileWork {
       removed: replaced.map(({ key }) => key),
       added: added.map(tileObjectToJson),
       ...(deleted.length > 0 && { deleted }),
+      ...(snapshots.length > 0 && { changed: changedTimes(this.#options, read.table, snapshots) }),
     };
     const isCommitted = await this.#commit(owned, () => record);
     if (!isCommitted) this.retire([...added, ...displaced]);

@@ -58,6 +58,8 @@ export interface ClusterSnapshotDeps extends SnapshotDeps, Omit<SendingOptions, 
 export interface TableRead extends RequestedRows {
   /** Whether the scan must have every column, including those that are added after planning. */
   readonly needsAllColumns?: boolean;
+  /** Checks what else the plan has assumed about the catalog. */
+  readonly isValidIn?: (state: SnapshotDeps['catalog']['state']) => boolean;
 }
 
 /** One attempt to read from a snapshot. */
@@ -275,10 +277,11 @@ function placementOf({ catalog, memory, others, due }: Parameters<typeof hasLoca
 
 /** Whether a scan must be planned again, because its table has changed in a way that affects it. */
 export function isOutdated(
-  { table, columns, needsAllColumns = false }: TableRead,
-  { tables }: SnapshotDeps['catalog']['state'],
+  { table, columns, needsAllColumns = false, isValidIn }: TableRead,
+  state: SnapshotDeps['catalog']['state'],
 ): boolean {
-  const schema = tables.get(table.id)?.schema;
+  if (isValidIn?.(state) === false) return true;
+  const schema = state.tables.get(table.id)?.schema;
   if (schema === table.schema) return false;
   // Compactions remove the values of a dropped column, so reading one would give partial results.
   return schema === undefined || needsAllColumns || columns.some((id) => schema.isDropped(id));

@@ -13,7 +13,7 @@ import type { Registry } from '../host/metrics.ts';
 import type { Ingest } from '../ingest/api.ts';
 import { type QueryNotifications, QueryScheduler } from '../jobs/api.ts';
 import type { ReportSink } from '../magnetic/api.ts';
-import type { QueryService } from '../query/execute/api.ts';
+import type { QueryService, ViewObjects } from '../query/execute/api.ts';
 import type { Platform } from './platform.ts';
 
 export interface ScheduleDeps {
@@ -22,6 +22,7 @@ export interface ScheduleDeps {
   readonly catalog: Catalog;
   readonly ingest: Ingest;
   readonly queries: QueryService;
+  readonly viewObjects: ViewObjects;
   /** Whether this process is responsible for running them. */
   readonly isOurs: () => boolean;
   readonly reports: ReportSink;

@@ -6,6 +6,7 @@ import { AuditLog, type Callers } from '../access/api.ts';
 import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
+import type { AlterTable } from '../catalog/api.ts';
 import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
 import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from '../jobs/api.ts';
@@ -21,6 +22,7 @@ import {
   type TileSettings,
   tableChanges,
   tileSettings,
+  viewObjects,
   waitForRepair,
 } from '../maintenance/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
@@ -89,6 +91,7 @@ export function startWriting(
     ...deps,
     isOurs: rows.runsSchedules,
     queries,
+    viewObjects: viewObjects({ ...stores, memory, scheduler }),
     notifications,
     reports: sink,
   });
@@ -130,6 +133,8 @@ export function startWriting(
       await schedules.settle();
       await erasures.settle();
       await offloader.settle(() => scheduler.settle());
+      // Seals make bins of views stale, and refreshes let tiles expire.
+      while (await schedules.settleViews()) await offloader.settle(() => scheduler.settle());
       await losses.flush();
     },
     stop: () =>
@@ -323,6 +328,7 @@ function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileSched
   });
   return async (change, signal) => {
     const result = await changeRows(change, signal);
+    if (change.replacement !== undefined) return result;
     const { accountId, accessKeyId } = change.caller;
     const { address, requestId } = change.sentBy ?? {};
     const operation = CHANGE_ACTIONS[change.kind];
@@ -332,6 +338,12 @@ function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileSched
     return result;
   };
 }
+
+const ALTER_OPERATIONS: Partial<Record<AlterTable['change']['kind'], string>> = {
+  'drop-column': CHANGE_ACTIONS.delete,
+  'create-view': 'CreateTable',
+  'drop-view': 'DeleteTable',
+};
 
 function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): ChangeTable {
   const { catalogBarrier, olderMembers } = rows;
@@ -343,8 +355,7 @@ function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): Change
     const { accountId, accessKeyId } = caller;
     const { address, requestId } = sentBy ?? {};
     const by = { accountId, accessKeyId, address, requestId };
-    const isLoss = request.change.kind === 'drop-column';
-    const operation = isLoss ? CHANGE_ACTIONS.delete : 'UpdateTable';
+    const operation = ALTER_OPERATIONS[request.change.kind] ?? 'UpdateTable';
     auditLog.changed({ operation, resource: tableResource(request), ...by });
   };
 }

@@ -12,7 +12,14 @@
 import { databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { CATALOG_PAGE_MAX } from '../../base/limits/requests.ts';
-import type { AccountCatalog, Catalog, Page, PageRequest } from '../../catalog/api.ts';
+import {
+  type AccountCatalog,
+  type Catalog,
+  kindOfTable,
+  type Page,
+  type PageRequest,
+  type TableEntry,
+} from '../../catalog/api.ts';
 import { parseForm } from '../../host/form.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { Access } from '../common/access.ts';
@@ -180,7 +187,7 @@ export class IcebergCatalog {
       caller.require('timestream:ListTables', databaseResource(database));
       if (catalog.findDatabase(database) === undefined) return noDatabase(database);
       const listed = paged(head, (requested) => catalog.listTables(database, requested));
-      const identifiers = listed.items.map((table) => ({
+      const identifiers = listed.items.filter(hasFiles).map((table) => ({
         namespace: [database],
         name: table.name,
       }));
@@ -199,7 +206,7 @@ export class IcebergCatalog {
   ): Promise<HttpPage> {
     const { table: tableName, period } = splitPeriod(name);
     const table = catalog.findTable({ database, table: tableName });
-    if (table === undefined) {
+    if (table === undefined || !hasFiles(table)) {
       return errorPage(
         { status: 404, type: 'NoSuchTableException' },
         `There is no table ${database}.${name}.`,
@@ -287,4 +294,9 @@ function noDatabase(name: string): HttpPage {
 function refusalPage(thrown: unknown): HttpPage {
   if (!(thrown instanceof ServiceError)) return errorPage(FAILED, 'internal error');
   return withRetryAfter(errorPage(REFUSALS[thrown.name] ?? BAD_REQUEST, thrown.message));
+}
+
+/** A plain view would look like an empty table. */
+function hasFiles(table: TableEntry): boolean {
+  return kindOfTable(table) !== 'view';
 }

@@ -56,6 +56,7 @@ function scheduler(
     random: seededRandom(1),
     queries: { query } as unknown as QueryService,
     write: () => Promise.resolve(),
+    viewObjects: { write: () => Promise.resolve(), retire: () => {} },
     creatorOf: () => OWNER,
     reports: { put: () => Promise.resolve() },
     logger: NO_LOG,

@@ -9,6 +9,8 @@
  *
  * If several processes share the catalog, only one runs the queries. A failover may execute a run
  * twice. The second run overwrites the records of the first, and only one is recorded and notified.
+ *
+ * Refreshes of materialized views are run like one further query, which is due while any is stale.
  */
 import { ServiceError } from '../../base/errors.ts';
 import {
@@ -17,7 +19,7 @@ import {
   SCHEDULED_RUNS_WAITING_MAX,
 } from '../../base/limits/catalog.ts';
 import { Shares } from '../../base/shares.ts';
-import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
+import type { ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -36,12 +38,15 @@ import {
   runScheduledQuery,
   type ScheduledRunDeps,
 } from './scheduled-run.ts';
+import { StaleViews } from './stale-views.ts';
+import type { ViewRefreshDeps } from './view-refresh.ts';
 
 /** Delay before retrying a run that could not be executed or recorded. */
 const RETRY_MS = 30_000;
+/** The job id of refreshes. No scheduled query has it, because their ids contain no spaces. */
+const VIEWS_JOB = 'materialized views';
 
-export interface QuerySchedulerOptions extends ScheduledRunDeps {
-  readonly catalog: Catalog;
+export interface QuerySchedulerOptions extends ScheduledRunDeps, ViewRefreshDeps {
   /** Whether this process is the one that runs scheduled queries. */
   readonly isOurs: () => boolean;
   /** The number of query workers, with which the number of concurrent runs grows. */
@@ -58,6 +63,8 @@ export class QueryScheduler {
   readonly #running: JobRunner;
   readonly #times: DueTimes;
   readonly #waiting = new DueQueries();
+  readonly #views: StaleViews;
+  #stopWatchingViews = (): void => {};
   /** How often the next run of a query has failed because of the server. */
   readonly #tries = new WeakMap<ScheduledQueryEntry, number>();
   /** Manual runs that are queued or running. */
@@ -68,6 +75,7 @@ export class QueryScheduler {
     const atOnceMax = Math.max(SCHEDULED_RUNS_AT_ONCE_MIN, options.queryWorkers);
     this.#running = new JobRunner(() => this.#poll(), atOnceMax);
     this.#times = new DueTimes(options);
+    this.#views = new StaleViews(options);
     this.#runs = scheduledRunCounter(options.registry);
     scheduleBacklogGauges(options.registry, () => {
       const nowMs = options.clock.elapsedMs();
@@ -76,17 +84,27 @@ export class QueryScheduler {
   }
 
   start(): void {
+    this.#stopWatchingViews = this.#views.watch();
     this.#running.start(this.#options.timers);
   }
 
   /** Stops the scheduler. Running queries are aborted, and the next process retries them. */
   stop(): Promise<void> {
+    this.#stopWatchingViews();
     return this.#running.stop();
   }
 
   /** Completes all runs that are due. Used after the clock is advanced manually. */
   settle(): Promise<void> {
     return this.#running.settle();
+  }
+
+  /** Like settle(). Resolves with whether a materialized view was waiting for a refresh. */
+  async settleViews(): Promise<boolean> {
+    const isDue =
+      this.#options.isOurs() && !this.#running.signal.aborted && this.#views.next() !== undefined;
+    if (isDue) await this.settle();
+    return isDue;
   }
 
   /** Starts a manual run. Throws ThrottlingException. */
@@ -122,7 +140,7 @@ export class QueryScheduler {
     if (!this.#options.isOurs() || this.#running.signal.aborted) {
       this.#waiting.clear();
       this.#times.clear();
-    }
+    } else this.#refreshNextView();
     for (const { accountId } of this.#running.inTurn(this.#waiting.accounts())) {
       while (this.#running.isOpenFor(accountId)) {
         const id = this.#waiting.take(accountId);
@@ -134,6 +152,13 @@ export class QueryScheduler {
         void this.#run(query, { trigger: 'AUTO', invocationMs, accountId });
       }
     }
+  }
+
+  #refreshNextView(): void {
+    const view = this.#running.has(VIEWS_JOB) ? undefined : this.#views.next();
+    if (view === undefined || !this.#running.isOpenFor(view.accountId)) return;
+    const refresh = () => this.#views.refresh(view.id, this.#running.signal);
+    void this.#running.add(VIEWS_JOB, view.accountId, refresh, () => this.#startWaiting());
   }
 
   #entryOf(accountId: string, id: string): ScheduledQueryEntry | undefined {

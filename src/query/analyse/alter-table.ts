@@ -3,6 +3,7 @@
  * decides whether the change is allowed (catalog/decide-alter-table.ts).
  */
 import { assertNever } from '../../base/assert.ts';
+import type { CreateView, DropView } from '../../catalog/api.ts';
 import type * as ast from '../parse/ast.ts';
 import { syntaxError } from './errors.ts';
 import { resolveTableName } from './from.ts';
@@ -16,7 +17,9 @@ export interface AlteredTable {
     | { readonly kind: 'rename-column'; readonly column: string; readonly to: string }
     | { readonly kind: 'rename'; readonly to: TableRef }
     | { readonly kind: 'drop-column'; readonly column: string }
-    | { readonly kind: 'undelete' };
+    | { readonly kind: 'undelete' }
+    | CreateView
+    | DropView;
 }
 
 /** Dropping a measure depends on the table's rows, so it runs as a mutation instead. */

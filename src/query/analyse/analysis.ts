@@ -5,7 +5,8 @@ import type { ArgumentId, Column, ColumnId, CteId, ScanId } from './typed.ts';
 import type { SqlType } from './types.ts';
 
 export class Analysis {
-  readonly lookup: SchemaLookup;
+  /** It is replaced while the query of a view is analysed. */
+  lookup: SchemaLookup;
   /** Parameters without a value, with the types that the statement gives them. */
   readonly unbound = new Map<string, SqlType>();
   /** The columns of named queries that refer to columns of an enclosing query. */

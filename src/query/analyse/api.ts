@@ -15,6 +15,7 @@ import {
   type NamedChange,
   rowsQuery,
 } from './change.ts';
+import { createdView } from './create-view.ts';
 import { analysisError, notYet, syntaxError } from './errors.ts';
 import { lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
 import { analyseQuery } from './query.ts';
@@ -150,6 +151,9 @@ export function analyse(statement: ast.Statement, lookup: SchemaLookup): Analyse
     case 'rename-table':
     case 'undelete-table':
       return tableStatement(statement, lookup);
+    case 'create-view':
+    case 'drop-view':
+      return viewStatement(statement, lookup);
     case 'explain':
       return explain(statement, lookup);
     case 'unload':
@@ -230,6 +234,19 @@ function tableStatement(statement: ast.TableStatement, lookup: SchemaLookup): An
   // A caller who may not create the table must not learn whether it existed.
   lookup.table(ref.database, ref.table);
   return alteredTable(statement, { ref }, lookup);
+}
+
+function viewStatement(
+  statement: ast.CreateView | ast.DropView,
+  lookup: SchemaLookup,
+): AlteredTable {
+  const table = { ref: placeOf(statement.table, lookup) };
+  if (statement.kind === 'drop-view') {
+    const { kind, isMaterialized, ifExists } = statement;
+    return { kind: 'alter-table', table, change: { kind, isMaterialized, ifExists } };
+  }
+  const change = createdView(statement, query(statement.query, lookup), lookup);
+  return { kind: 'alter-table', table, change };
 }
 
 function tableNamed(name: ast.QualifiedName, lookup: SchemaLookup): TableSchema {

@@ -110,9 +110,23 @@ export function tableReference(
   const qualifier = parts.length === 1 ? [database, table] : parts;
   const view = analysis.lookup.view?.(database, table, where);
   if (view === undefined) return tableScan(location, qualifier, name, query);
-  const { relation, fields } = analyseQuery(view, { analysis });
-  return { relation, fields: fields.map((field) => ({ ...field, qualifier })) };
+  const outer = analysis.lookup;
+  analysis.lookup = view.lookup ?? outer;
+  try {
+    const { relation, fields } = derivedTable(view.query, { analysis }, { query, analyseQuery });
+    // The caller may not be allowed to know the view's tables.
+    return { relation, fields: fields.map(({ origin: _, ...field }) => ({ ...field, qualifier })) };
+  } catch (error) {
+    const isInvalid = error instanceof ServiceError && error.name === 'ValidationException';
+    if (!isInvalid || view.lookup === undefined || error.message.includes(IN_VIEW)) throw error;
+    const reason = error.message.replace(/^line \d+:\d+: /, '');
+    throw analysisError(name.at, `${IN_VIEW} ${database}.${table} failed: ${reason}`);
+  } finally {
+    analysis.lookup = outer;
+  }
 }
+
+const IN_VIEW = 'The query of view';
 
 /** The catalog name with which Trino clients qualify a database. */
 export const CATALOG = 'tessera';

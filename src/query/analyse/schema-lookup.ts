@@ -12,6 +12,8 @@ import type { SqlType } from './types.ts';
 export interface TableRef {
   readonly database: string;
   readonly table: string;
+  /** Whether a scan also returns rows that are past the retention, but still stored. */
+  readonly includesExpired?: boolean;
 }
 
 export type ColumnKind = 'dimension' | 'measure_name' | 'time' | 'measure_value' | 'multi';
@@ -29,14 +31,20 @@ export interface TableSchema {
   readonly columns: readonly ColumnRef[];
 }
 
+export interface ExpandedView {
+  readonly query: Query;
+  /** Resolves the names in the query. A system view has none. */
+  readonly lookup?: SchemaLookup;
+}
+
 export interface SchemaLookup {
   database(name: string): object | undefined;
   table(database: string, table: string): TableSchema | undefined;
   /**
-   * The query that defines a catalog view (catalog-views.ts). It may omit rows for which `where` is
-   * not true.
+   * Returns undefined unless the name is that of a view. The query of a system view
+   * (catalog-views.ts) may omit rows for which `where` is not true.
    */
-  view?(database: string, table: string, where?: Expression): Query | undefined;
+  view?(database: string, table: string, where?: Expression): ExpandedView | undefined;
   /** The default database for unqualified table names, or undefined if the client has set none. */
   schema?(): string | undefined;
   /** Names of all databases, or of the tables of one, as far as they are known without waiting. */

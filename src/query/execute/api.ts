@@ -5,6 +5,7 @@ export { type MutationStep, measureInUse, type Precondition } from './prepare/pl
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
+export { inRange, qualifiedName, timeColumnOf } from './prepare/view-queries.ts';
 export { arrowFraming } from './run/encoding/arrow/arrow-stream.ts';
 export {
   type ColumnInfo,
@@ -18,7 +19,14 @@ export { type PageEncoding, transcode, WIRE_ENCODINGS } from './run/encoding/enc
 export { parquetFraming } from './run/encoding/parquet-pages.ts';
 export { type ResultRow, scalarText, valuesOf } from './run/encoding/typed-values.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
-export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';
+export type {
+  ChangeRows,
+  ChangeTable,
+  MutationResult,
+  RowsChange,
+  ViewObjects,
+  ViewReplacement,
+} from './service/change-rows.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';

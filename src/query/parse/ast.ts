@@ -39,7 +39,15 @@ export type * from './ast-leaves.ts';
 
 // --- statements ---
 
-export type Statement = QueryStatement | CatalogStatement | Unload | Change | Undo | Explain;
+export type Statement =
+  | QueryStatement
+  | CatalogStatement
+  | Unload
+  | Change
+  | Undo
+  | Explain
+  | CreateView
+  | DropView;
 
 export interface QueryStatement extends Node<'query-statement'> {
   readonly query: Query;
@@ -76,6 +84,30 @@ export interface Undo extends Node<'undelete-mutation' | 'undo-import'> {
 export interface Assignment extends Node<'assignment'> {
   readonly column: Identifier;
   readonly value: Expression;
+}
+
+/** An extension, as is DROP VIEW. */
+export interface CreateView extends Node<'create-view'> {
+  readonly table: QualifiedName;
+  readonly isMaterialized: boolean;
+  /** `keep` for IF NOT EXISTS, and `replace` for OR REPLACE. */
+  readonly ifExists: 'fail' | 'keep' | 'replace';
+  readonly comment: StringLiteral | undefined;
+  readonly properties: readonly ViewProperty[];
+  readonly query: Query;
+  /** The query as it was written. */
+  readonly sql: string;
+}
+
+export interface ViewProperty extends Node<'view-property'> {
+  readonly name: Identifier;
+  readonly value: Expression;
+}
+
+export interface DropView extends Node<'drop-view'> {
+  readonly table: QualifiedName;
+  readonly isMaterialized: boolean;
+  readonly ifExists: boolean;
 }
 
 /** An extension: EXPLAIN [ANALYZE] statement. */

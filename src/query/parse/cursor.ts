@@ -58,9 +58,13 @@ export class Cursor {
 
   /** Records the source text of an expression that begins with the token and ends here. */
   noted<E extends Expression>(first: Token, expression: E): E {
-    const last = this.#tokens[this.#index - 1];
-    setText(expression, this.#sql.slice(first.from, last?.until));
+    setText(expression, this.textFrom(first));
     return expression;
+  }
+
+  /** Returns the source text from the token to the last one that has been read. */
+  textFrom(first: Token): string {
+    return this.#sql.slice(first.from, this.#tokens[this.#index - 1]?.until);
   }
 
   /** All recursion whose depth depends on the text happens between enter() and leave(). */

@@ -15,6 +15,7 @@ import { parseString } from './literals.ts';
 import { parseIdentifier, parseQualifiedName } from './names.ts';
 import { isQueryWord } from './parentheses.ts';
 import { parseAlterTable, parseCommentOn, parseUndeleteTable } from './table-statements.ts';
+import { parseViewStatement } from './view-statements.ts';
 
 /** Reads the whole text: a statement, perhaps a semicolon, and nothing after it. */
 export function parseWholeStatement(cursor: Cursor): Statement {
@@ -46,6 +47,8 @@ function parseStatement(cursor: Cursor): Statement {
   if (isQueryWord(cursor) || cursor.isSymbol('(')) {
     return { kind: 'query-statement', query: cursor.query(), at };
   }
+  const ofView = parseViewStatement(cursor);
+  if (ofView !== undefined) return ofView;
   switch (word) {
     case 'SHOW':
       return parseShow(cursor);

@@ -14,6 +14,8 @@
  *     set              to both branches, with their own column numbers
  *     cte              if it follows from the predicates of all uses
  *
+ * A range on a computed `bin(t, width)` also restricts `t` to the whole bins that start in it.
+ *
  * A condition `a.k = b.k` applies the predicates on either column to the other as well.
  *
  * Other conditions are pushed down unchanged, but not as far, because they may be true for NULL:
@@ -37,6 +39,7 @@ import type {
   Scan,
   ScanId,
 } from '../analyse/typed.ts';
+import { binnedRanges } from './binned-ranges.ts';
 import type { ChosenKernel } from './choose-kernels.ts';
 import type { Filters } from './kernel-filter.ts';
 import { addDefinitions, KernelInput } from './kernel-input.ts';
@@ -213,7 +216,11 @@ class Pusher {
       case 'extend': {
         const definitions = new Map(demand.definitions);
         addDefinitions(relation, definitions);
-        this.push(relation.input, { ...demand, definitions });
+        const predicates = [
+          ...demand.predicates,
+          ...binnedRanges(relation, demand.predicates, this.#context),
+        ];
+        this.push(relation.input, { ...demand, predicates, definitions });
         return;
       }
       case 'distinct':

@@ -1,7 +1,8 @@
 /**
  * A table with a long history, whose tiles move into and out of manifests. One client changes old
  * rows and reads the table back. It changes each row at most once, so a request that takes effect
- * again after its retry makes no difference, and every result must be exact.
+ * again after its retry makes no difference, and every result must be exact. It reads the same
+ * totals from a materialized view, and from one that is stacked on it.
  */
 import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
 
@@ -9,6 +10,16 @@ const TABLE = { DatabaseName: 'sim', TableName: 'archive' };
 const DAY_MS = 86_400_000;
 const DAYS = 12;
 const HOSTS = 50;
+const VIEWS = {
+  hourly:
+    'SELECT bin(time, 1h), host, count(*) AS n, sum(measure_value::bigint) AS total ' +
+    'FROM sim.archive GROUP BY 1, 2',
+  daily: 'SELECT bin(time, 1d), sum(n) AS n, sum(total) AS total FROM sim.hourly GROUP BY 1',
+};
+const TOTALS = [
+  'SELECT count(*), sum(measure_value::bigint) FROM sim.archive',
+  ...Object.keys(VIEWS).map((name) => `SELECT sum(n), sum(total) FROM sim.${name}`),
+];
 const INCONCLUSIVE = new RegExp(`${LOST_PAGE.source}|cancel|timed out`, 'i');
 
 export class ArchivedTable {
@@ -38,10 +49,13 @@ export class ArchivedTable {
       },
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    this.#startMs = Math.floor(this.#sdk.nowMs) - (DAYS + 1) * DAY_MS;
+    this.#startMs = (Math.floor(this.#sdk.nowMs / DAY_MS) - DAYS - 1) * DAY_MS;
     const hosts = Array.from({ length: HOSTS }, (_, host) => host);
     for (let day = 0; day < DAYS; day++) await this.#write(day, hosts, 1);
     await this.#execute('DELETE FROM sim.archive WHERE measure_value::bigint < 0');
+    for (const [name, query] of Object.entries(VIEWS)) {
+      await this.#execute(`CREATE MATERIALIZED VIEW IF NOT EXISTS sim.${name} AS ${query}`);
+    }
   }
 
   act(): Promise<void> {
@@ -53,7 +67,11 @@ export class ArchivedTable {
 
   async check(): Promise<void> {
     await this.#working;
-    await this.#read(0, DAYS);
+    for (const totals of TOTALS) await this.#read(totals, 0, DAYS);
+    for (const name of Object.keys(VIEWS)) {
+      const tiles = await this.#sdk.query(`SHOW TILES FROM sim.${name}`);
+      if (tiles.every((tile) => tile[10] === '0')) this.violations.push(`${name} stores no bins`);
+    }
   }
 
   async #changeAndRead(): Promise<void> {
@@ -69,7 +87,7 @@ export class ArchivedTable {
       await this.#execute(`UPDATE sim.archive SET measure_value::bigint = 3 WHERE ${row}`);
       this.#days[day]!.set(host, 3);
     }
-    await this.#read(random.integer(day + 1), day + 1);
+    await this.#read(TOTALS[random.integer(TOTALS.length)]!, random.integer(day + 1), day + 1);
   }
 
   #timeOf(day: number): number {
@@ -102,11 +120,9 @@ export class ArchivedTable {
     }
   }
 
-  async #read(from: number, until: number): Promise<void> {
+  async #read(totals: string, from: number, until: number): Promise<void> {
     const [fromMs, untilMs] = [this.#timeOf(from), this.#timeOf(until)];
-    const sql =
-      'SELECT count(*), sum(measure_value::bigint) FROM sim.archive ' +
-      `WHERE time >= from_milliseconds(${fromMs}) AND time < from_milliseconds(${untilMs})`;
+    const sql = `${totals} WHERE time >= from_milliseconds(${fromMs}) AND time < from_milliseconds(${untilMs})`;
     const values = this.#days.slice(from, until).flatMap((day) => [...day.values()]);
     const expected = `${values.length},${values.reduce((sum, value) => sum + value, 0)}`;
     const found = `${await this.#sdk.query(sql)}`;

@@ -196,9 +196,15 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
   newSchedules({
     ...parts,
     registry: new Registry(),
-    catalog: { accounts: () => stores.catalog.accounts(), forAccount } as unknown as Catalog,
+    catalog: {
+      accounts: () => stores.catalog.accounts(),
+      forAccount,
+      state: { tables: new Map() },
+      onChange: () => () => {},
+    } as unknown as Catalog,
     ingest: writing.ingest,
     notifications: writing.notifications,
+    viewObjects: { write: () => Promise.resolve(), retire: () => {} },
     queries,
     isOurs: () => true,
     creatorOf: () => OWNER,

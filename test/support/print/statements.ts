@@ -72,6 +72,28 @@ export function printStatement(statement: Statement): string {
       const what = column ? `COLUMN ${name}.${printIdentifier(column)}` : `TABLE ${name}`;
       return `COMMENT ON ${what} IS ${comment ? printString(comment.value) : 'NULL'}`;
     }
+    case 'create-view': {
+      const { table, isMaterialized, ifExists, comment, properties, sql } = statement;
+      const values = properties.map(
+        ({ name, value }) =>
+          `${printIdentifier(name)} = ${value ? printExpression(value) : 'DEFAULT'}`,
+      );
+      return [
+        ifExists === 'replace' ? 'CREATE OR REPLACE' : 'CREATE',
+        isMaterialized ? 'MATERIALIZED VIEW' : 'VIEW',
+        ifExists === 'keep' && 'IF NOT EXISTS',
+        printQualifiedName(table),
+        comment && `COMMENT ${printString(comment.value)}`,
+        values.length > 0 && `WITH (${values.join(', ')})`,
+        `AS ${sql}`,
+      ]
+        .filter(Boolean)
+        .join(' ');
+    }
+    case 'drop-view': {
+      const { table, isMaterialized, ifExists } = statement;
+      return `DROP ${isMaterialized ? 'MATERIALIZED ' : ''}VIEW ${ifExists ? 'IF EXISTS ' : ''}${printQualifiedName(table)}`;
+    }
     case 'explain':
       return `EXPLAIN ${statement.analyze ? 'ANALYZE ' : ''}${printStatement(statement.statement)}`;
     default:

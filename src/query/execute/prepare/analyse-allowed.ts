@@ -10,11 +10,16 @@
  *     ALTER TABLE … DROP …     DeleteRecords
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
  *     UNDELETE TABLE a.b       CreateTable
+ *     CREATE VIEW a.v AS …     Select of its tables, CreateTable of a.v; to replace it UpdateTable
+ *     DROP VIEW a.v            DeleteTable
  *     SHOW, DESCRIBE           the API action that returns the same information
  */
+
+import type { TableId } from '../../../base/brand.ts';
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
+import { validation } from '../../../base/errors.ts';
 import type { AccountState } from '../../../catalog/api.ts';
-import { type AnalysedStatement, analyse } from '../../analyse/api.ts';
+import { type AlteredTable, type AnalysedStatement, analyse } from '../../analyse/api.ts';
 import type { Statement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 
@@ -25,12 +30,13 @@ interface AnalysisContext {
   readonly action?: Action | undefined;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  readonly refreshed?: TableId | undefined;
 }
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
   tree: Statement,
-  { state, caller, action, schema }: AnalysisContext,
+  { state, caller, action, schema, refreshed }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
@@ -38,6 +44,8 @@ export function analysed(
     actions: [...more, ...actionsOf(inner)],
     schema,
     hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
+    viewsAs: viewModeOf(inner),
+    refreshed,
   });
   if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
   if (inner.kind === 'show-tables') {
@@ -48,6 +56,7 @@ export function analysed(
   const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
   if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
   const statement = withMeasureResolved(analyse(tree, lookup), lookup);
+  if (statement.kind === 'alter-table') authorizeView(statement, lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
   }
@@ -62,6 +71,22 @@ export function analysed(
     }
   }
   return { statement, lookup };
+}
+
+function viewModeOf(statement: Statement) {
+  if (statement.kind === 'create-view' && statement.isMaterialized) return 'result';
+  return statement.kind in CHANGE_ACTIONS ? 'stored' : 'query';
+}
+
+function authorizeView({ table: { ref }, change }: AlteredTable, lookup: CatalogLookup): void {
+  if (change.kind === 'drop-view') lookup.use('timestream:DeleteTable', tableResource(ref));
+  if (change.kind !== 'create-view') return;
+  lookup.use('timestream:CreateTable', tableResource(ref));
+  if (change.ifExists !== 'replace') return;
+  lookup.use('timestream:UpdateTable', tableResource(ref));
+  const replaced = lookup.entry(ref);
+  if (lookup.views.all.some((view) => view === replaced))
+    throw validation('A view cannot read itself.');
 }
 
 /** DROP COLUMN means DROP MEASURE if the name is that of a measure, and of no column. */

@@ -2,13 +2,21 @@
  * Resolves table names for the analyser against one catalog state. Every table reference in a
  * statement goes through this class, which checks the caller's policies before the lookup.
  */
+
+import type { TableId } from '../../../base/brand.ts';
 import { type Action, type Caller, tableResource } from '../../../base/caller.ts';
+import { validation } from '../../../base/errors.ts';
 import { LOAD_COLUMNS } from '../../../base/load-column.ts';
-import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
-import type { SchemaLookup, TableRef } from '../../analyse/schema-lookup.ts';
-import type { SqlType } from '../../analyse/types.ts';
-import type { Expression, Query } from '../../parse/api.ts';
+import {
+  type AccountState,
+  isMaterialized,
+  type SchemaColumn,
+  type TableEntry,
+} from '../../../catalog/api.ts';
+import type { ExpandedView, SchemaLookup, TableRef } from '../../analyse/schema-lookup.ts';
+import type { Expression } from '../../parse/api.ts';
 import { catalogView } from './catalog-views.ts';
+import { columnRef, declaredColumns, ViewExpansions } from './view-expansions.ts';
 
 /** A permission that a statement requires. */
 export type Use = readonly [action: Action, resource: string];
@@ -16,13 +24,23 @@ export type Use = readonly [action: Action, resource: string];
 /** The caller that runs a statement. */
 export type Reader = Pick<Caller, 'require'>;
 
+/**
+ * What the name of a view stands for: its query, a table with the columns of its result, or the
+ * table of its stored rows.
+ */
+type ViewMode = 'query' | 'result' | 'stored';
+
 export class CatalogLookup implements SchemaLookup {
   readonly state: AccountState;
   readonly #reader: Reader;
   readonly #actions: readonly Action[];
   readonly #schema: string | undefined;
   readonly #hasLoads: boolean;
+  readonly #viewsAs: ViewMode;
   readonly #uses: Use[] = [];
+  readonly views: ViewExpansions;
+  /** Set if the statement is a step of this materialized view's refresh. */
+  readonly refreshed: TableId | undefined;
 
   /** Whether the statement has an unqualified table name, which depends on the default database. */
   usesSchema = false;
@@ -37,6 +55,8 @@ export class CatalogLookup implements SchemaLookup {
       readonly schema?: string | undefined;
       /** Whether the statement may refer to the hidden batch load columns (base/load-column.ts). */
       readonly hasLoads?: boolean;
+      readonly viewsAs?: ViewMode;
+      readonly refreshed?: TableId | undefined;
     } = {},
   ) {
     this.state = state;
@@ -44,6 +64,9 @@ export class CatalogLookup implements SchemaLookup {
     this.#actions = options.actions ?? ['timestream:Select'];
     this.#schema = options.schema;
     this.#hasLoads = options.hasLoads ?? false;
+    this.#viewsAs = options.viewsAs ?? 'query';
+    this.refreshed = options.refreshed;
+    this.views = new ViewExpansions(state);
   }
 
   /** The permissions that have been checked so far. */
@@ -66,27 +89,52 @@ export class CatalogLookup implements SchemaLookup {
     return this.#schema;
   }
 
-  view(database: string, table: string, where?: Expression): Query | undefined {
-    if (this.database(database) !== undefined) return undefined;
-    return catalogView(`${database}.${table}`, { state: this.state, reader: this.#reader, where });
+  view(database: string, table: string, where?: Expression, depth = 1): ExpandedView | undefined {
+    if (this.#viewsAs !== 'query') return undefined;
+    if (this.database(database) === undefined) {
+      const query = catalogView(`${database}.${table}`, {
+        state: this.state,
+        reader: this.#reader,
+        where,
+      });
+      return query && { query };
+    }
+    const view = this.entry({ database, table })?.view && this.#authorized({ database, table });
+    if (view === undefined) return undefined;
+    if (isMaterialized(view)) return this.views.materialized(view, this.refreshed !== undefined);
+    const tables: SchemaLookup = {
+      database: (name) => this.database(name),
+      table: (...name) => this.table(...name),
+      view: (inner, name, condition) => this.view(inner, name, condition, depth + 1),
+    };
+    return this.views.plain(view, tables, depth);
   }
 
   table(database: string, table: string): ReturnType<SchemaLookup['table']> {
-    const resource = tableResource({ database, table });
-    for (const action of this.#actions) this.use(action, resource);
-    const entry = this.entry({ database, table });
+    const ref = { database, table };
+    const entry = this.#authorized(ref);
     if (!entry) return undefined;
+    if (
+      entry.view !== undefined &&
+      entry.materialization === undefined &&
+      this.#viewsAs !== 'query'
+    ) {
+      throw validation(`${database}.${table} is a plain view, and this statement needs a table.`);
+    }
+    if (entry.view !== undefined && this.#viewsAs !== 'stored')
+      return { ref, columns: declaredColumns(entry) };
     const { columns } = entry.schema;
     return {
-      ref: { database, table },
-      columns: (this.#hasLoads ? [...columns, ...HIDDEN_COLUMNS] : columns).map(
-        ({ name, kind, type }) => ({
-          name,
-          kind,
-          type: { kind: type } satisfies SqlType,
-        }),
-      ),
+      ref,
+      columns: (this.#hasLoads ? [...columns, ...HIDDEN_COLUMNS] : columns).map(columnRef),
     };
+  }
+
+  #authorized(ref: TableRef): TableEntry | undefined {
+    for (const action of this.#actions) this.use(action, tableResource(ref));
+    const entry = this.entry(ref);
+    if (this.refreshed === undefined || entry?.id === this.refreshed) return entry;
+    throw validation('The view has been renamed or dropped.');
   }
 
   entry({ database, table }: TableRef): TableEntry | undefined {

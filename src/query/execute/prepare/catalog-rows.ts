@@ -33,6 +33,7 @@ import { formatTimestamp } from '../../functions/format-time.ts';
 import { columnsOf, type FixedResult, type FixedValue } from '../run/fixed-pages.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
 import { BACKUPS, MEMBERS, RUNNING_QUERIES } from './present-rows.ts';
+import { showCreateView } from './view-reports.ts';
 
 export function catalogRows(
   statement: CatalogStatement,
@@ -59,6 +60,7 @@ export function catalogRows(
     case 'show-mutations':
       return showMutations(state, entryOf(statement.table));
     case 'show-create-table':
+      if (entryOf(statement.table).view) return showCreateView(entryOf(statement.table));
       return showCreateTable(entryOf(statement.table), statement.table);
     case 'show-queries':
       return RUNNING_QUERIES;
@@ -157,7 +159,15 @@ function showCreateTable(
   return { columns: textColumns(['Create Table']), rows: [[text]] };
 }
 
-function descriptionOf({ schema }: TableEntry): readonly (readonly (string | null)[])[] {
+function descriptionOf({ schema, view }: TableEntry): readonly (readonly (string | null)[])[] {
+  if (view !== undefined) {
+    return view.columns.map(({ name, type, stored }) => [
+      name,
+      type,
+      stored ? ATTRIBUTE_TYPES[stored.kind] : '',
+      null,
+    ]);
+  }
   return schema.columns.map(({ name, type, kind, comment = null }) => {
     return [name, type, ATTRIBUTE_TYPES[kind], comment];
   });

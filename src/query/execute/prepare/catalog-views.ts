@@ -14,21 +14,34 @@ import { ServiceError, validation } from '../../../base/errors.ts';
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import { SYSTEM_VIEW_CHARS_MAX } from '../../../base/limits/query.ts';
 import { quotedText } from '../../../base/sql-quotes.ts';
-import type { AccountState } from '../../../catalog/api.ts';
+import { type AccountState, isMaterialized, kindOfTable } from '../../../catalog/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
+import { progressOf } from './view-reports.ts';
 
 type Reader = Pick<Caller, 'require'>;
 
-type ViewSource = 'catalog' | 'schemas' | 'tables' | 'columns' | 'types' | 'nothing';
+type ViewSource =
+  | 'catalog'
+  | 'schemas'
+  | 'tables'
+  | 'views'
+  | 'materialized'
+  | 'columns'
+  | 'types'
+  | 'table types'
+  | 'nothing';
 
 /** The columns of each source. A column is passed as one delimited string. */
 const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
   catalog: ['catalog'],
   schemas: ['schema'],
-  tables: ['schema', 'table', 'comment'],
+  tables: ['schema', 'table', 'comment', 'kind'],
+  views: ['schema', 'table', 'sql'],
+  materialized: ['schema', 'table', 'sql', 'comment', 'stale_bins', 'progress', 'final_before'],
   columns: ['schema', 'table', 'column', 'type', 'position', 'comment'],
   types: ['type'],
+  'table types': ['type'],
   nothing: [],
 };
 
@@ -45,7 +58,7 @@ const NUMBER = 'CAST(NULL AS bigint)';
 const POSITION = 'CAST("position" AS bigint)';
 /** JDBC type codes. */
 const JDBC_TYPE = `CASE "type" WHEN 'boolean' THEN 16 WHEN 'bigint' THEN -5 WHEN 'double' THEN 8
-  WHEN 'timestamp(9)' THEN 93 ELSE 12 END`;
+  WHEN 'integer' THEN 4 WHEN 'date' THEN 91 WHEN 'timestamp(9)' THEN 93 ELSE 12 END`;
 
 /** Types of columns as clients of Trino know them. */
 const TYPES = ['bigint', 'boolean', 'double', 'timestamp(9)', 'varchar'];
@@ -62,7 +75,7 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       table_catalog: `'${CATALOG}'`,
       table_schema: '"schema"',
       table_name: '"table"',
-      table_type: `'BASE TABLE'`,
+      table_type: `if("kind" = 'view', 'VIEW', 'BASE TABLE')`,
     },
   ],
   'information_schema.columns': [
@@ -81,8 +94,13 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
     },
   ],
   'information_schema.views': [
-    'nothing',
-    { table_catalog: NAME, table_schema: NAME, table_name: NAME, view_definition: NAME },
+    'views',
+    {
+      table_catalog: `'${CATALOG}'`,
+      table_schema: '"schema"',
+      table_name: '"table"',
+      view_definition: '"sql"',
+    },
   ],
   'system.metadata.catalogs': [
     'catalog',
@@ -98,12 +116,21 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
     },
   ],
   'system.metadata.materialized_views': [
-    'nothing',
-    { catalog_name: NAME, schema_name: NAME, name: NAME, definition: NAME },
+    'materialized',
+    {
+      catalog_name: `'${CATALOG}'`,
+      schema_name: '"schema"',
+      name: '"table"',
+      definition: '"sql"',
+      comment: COMMENT,
+      stale_bins: 'CAST("stale_bins" AS bigint)',
+      progress: 'CAST("progress" AS double)',
+      final_before: 'from_milliseconds(CAST("final_before" AS bigint))',
+    },
   ],
   'system.jdbc.catalogs': ['catalog', { TABLE_CAT: '"catalog"' }],
   'system.jdbc.schemas': ['schemas', { TABLE_SCHEM: '"schema"', TABLE_CATALOG: `'${CATALOG}'` }],
-  'system.jdbc.table_types': ['catalog', { TABLE_TYPE: `'TABLE'` }],
+  'system.jdbc.table_types': ['table types', { TABLE_TYPE: '"type"' }],
   'system.jdbc.types': [
     'types',
     {
@@ -156,7 +183,7 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       TABLE_CAT: `'${CATALOG}'`,
       TABLE_SCHEM: '"schema"',
       TABLE_NAME: '"table"',
-      TABLE_TYPE: `'TABLE'`,
+      TABLE_TYPE: `if("kind" = 'view', 'VIEW', 'TABLE')`,
       REMARKS: COMMENT,
       TYPE_CAT: NAME,
       TYPE_SCHEM: NAME,
@@ -275,6 +302,7 @@ function rowsOf(
   if (source === 'nothing') return [];
   if (source === 'catalog') return [[CATALOG]];
   if (source === 'types') return TYPES.map((type) => [type]);
+  if (source === 'table types') return [['TABLE'], ['VIEW']];
   const { state, reader } = deps;
   const databases = state.databases.sortedKeys.filter((name) => mayMatch('schema', name));
   const seen = databases.map((database) => ({
@@ -296,11 +324,29 @@ function rowsOf(
     }),
   );
   if (source === 'tables') {
-    return tables.map(({ database, name, comment = '' }) => [database, name, comment]);
+    return tables.map((table) => [
+      table.database,
+      table.name,
+      table.comment ?? '',
+      kindOfTable(table),
+    ]);
+  }
+  if (source === 'views') {
+    return tables.flatMap(({ database, name, view, materialization }) =>
+      view && !materialization ? [[database, name, view.sql]] : [],
+    );
+  }
+  if (source === 'materialized') {
+    return tables.filter(isMaterialized).map((view) => {
+      const { staleBins, progress } = progressOf(state, view);
+      const numbers = [staleBins, progress, view.materialization.finalBeforeMs].map(String);
+      return [view.database, view.name, view.view?.sql ?? '', view.comment ?? '', ...numbers];
+    });
   }
   let chars = 0;
-  return tables.flatMap(({ database, name: table, schema }) =>
-    schema.columns.map(({ name, type, comment = '' }, at) => {
+  return tables.flatMap(({ database, name: table, schema, view }) =>
+    (view ?? schema).columns.map(({ name, type }, at) => {
+      const comment = schema.commentOn(name) ?? '';
       const displayed = type === 'timestamp' ? 'timestamp(9)' : type;
       const row = [database, table, name, displayed, String(at + 1), comment];
       for (const text of row) chars += text.length + SEPARATOR.length;

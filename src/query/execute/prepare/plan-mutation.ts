@@ -32,6 +32,7 @@ import {
   type NamedChange,
   type TableRef,
 } from '../../analyse/api.ts';
+import { formatTimestamp } from '../../functions/format-time.ts';
 import { parseStatement } from '../../parse/api.ts';
 import type { PlanContext } from '../../plan/api.ts';
 import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
@@ -93,8 +94,15 @@ export function planMutation(
   const table = assertDefined(lookup.entry(name), 'the table of a mutation');
   if (!('target' in change)) {
     const { isPermanent } = change;
-    const step = selectedRows(change, lookup, context, isPermanent);
+    const isRefresh = lookup.refreshed !== undefined;
+    const selected = selectedRows(change, lookup, context, isPermanent || isRefresh);
+    if (!isRefresh && kind !== 'undelete') requireFinalBins(table, selected.request);
+    // A refresh keeps no copy of the rows that it replaces.
+    const step = isRefresh ? { ...selected, isPermanent: true } : selected;
     return { kind, name, table, isPermanent, request: step.request, steps: [step] };
+  }
+  if (table.view !== undefined && kind !== 'undelete-mutation') {
+    throw validation(`${name.database}.${name.table} is a view, and this statement needs a table.`);
   }
   const plan = stepPlanner(name, lookup, context);
   const { target } = change;
@@ -117,8 +125,23 @@ export function planMutation(
   return { ...common, request: discard.request, steps, droppedMeasure: target };
 }
 
+/** The other bins of a materialized view would be computed again, which would undo the change. */
+function requireFinalBins({ materialization }: TableEntry, { untilTime }: SnapshotRequest): void {
+  if (materialization === undefined) return;
+  const finalBefore = BigInt(materialization.finalBeforeMs) * 1_000_000n;
+  if (untilTime <= finalBefore) return;
+  throw validation(
+    "A materialized view follows its source, so change the source's rows instead. Only bins whose " +
+      `source rows have expired can be changed: add AND time < '${formatTimestamp(finalBefore)}'.`,
+  );
+}
+
 function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanContext) {
-  const lookup = new CatalogLookup(state, { require: () => {} }, { hasLoads: true });
+  const lookup = new CatalogLookup(
+    state,
+    { require: () => {} },
+    { hasLoads: true, viewsAs: 'stored' },
+  );
   const table = `${quotedName(name.database)}.${quotedName(name.table)}`;
   return (verb: 'DELETE' | 'UNDELETE', condition: string, { includesExpired = true } = {}) => {
     const statement = analyse(parseStatement(`${verb} FROM ${table} WHERE ${condition}`), lookup);

@@ -4,6 +4,7 @@
  * differs from an earlier one only in its constants reuses the cached plan (plan-cache.ts).
  */
 
+import type { TableId } from '../../../base/brand.ts';
 import type { Action } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
@@ -45,6 +46,8 @@ export interface PlanningDeps {
   readonly forms?: PlanCache;
   /** Provides the hot row counts for SHOW TILES. */
   readonly memory?: HotTiles;
+  /** Set if the statement is a step of this materialized view's refresh. */
+  readonly refreshed?: TableId | undefined;
 }
 
 export type PlannedStatement = FixedStatement | PlannedQuery | ChangeStatement | AlterStatement;
@@ -103,18 +106,19 @@ export function planStatement(sql: string, deps: PlanningDeps, now: bigint): Pla
 /** The result is based on the state of the catalog at the first step. */
 export function* planInSteps(
   sql: string,
-  { catalog, caller, schema, clock, forms, memory, plans }: PlanningDeps,
+  { catalog, caller, schema, clock, forms, memory, plans, refreshed }: PlanningDeps,
   now: bigint,
 ): Steps<PlannedStatement> {
   plans?.inc();
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
-  const deps = { state: catalog.state, caller, schema };
+  const deps = { state: catalog.state, caller, schema, refreshed };
   const cacheLookup = new CatalogLookup(deps.state, caller);
-  const cached = fastPaths.allows('plan_cache')
-    ? forms?.find(sql, cacheLookup, context)
-    : undefined;
+  const cached =
+    fastPaths.allows('plan_cache') && refreshed === undefined
+      ? forms?.find(sql, cacheLookup, context)
+      : undefined;
   if (cached?.known) return reused(cached.known, cacheLookup, context);
   const tree = yield* parseInSteps(sql);
   yield;
@@ -142,7 +146,8 @@ export function* planInSteps(
   }
   const plan = yield* planQueryInSteps(query, context);
   const isCacheable = statement.kind === 'query' && cached?.form !== undefined;
-  if (isCacheable && !lookup.usesSchema) forms?.keep(sql, cached.form, { query, plan }, lookup);
+  const isReusable = !lookup.usesSchema && lookup.views.all.length === 0;
+  if (isCacheable && isReusable) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {
     parse: parsedMs - startMs,
     analyse: analysedMs - parsedMs,

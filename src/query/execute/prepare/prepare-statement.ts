@@ -121,7 +121,11 @@ export function prepareShared(
 
 function readsOf(planned: PlannedQuery): readonly TableRead[] {
   const allowsGroups = planned.fastPaths.allows('remote_aggregation');
-  return tablesOf(planned, planned.plan).map((table) => table.read(allowsGroups));
+  const reads = tablesOf(planned, planned.plan).map((table) => table.read(allowsGroups));
+  const [first, ...others] = reads;
+  const { views } = planned.lookup;
+  if (first === undefined || views.all.length === 0) return reads;
+  return [{ ...first, isValidIn: (state) => views.areValidIn(state) }, ...others];
 }
 
 function tooManyRows(): ServiceError {

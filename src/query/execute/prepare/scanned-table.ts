@@ -153,7 +153,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
       ]),
     ),
   };
-  return withinRetention(request, table, nowNanos);
+  return plan.table.includesExpired ? request : withinRetention(request, table, nowNanos);
 }
 
 function sourceOf(column: SchemaColumn): KernelColumn {

@@ -4,7 +4,8 @@
  * rows in each object.
  */
 import type { Caller } from '../../../base/caller.ts';
-import type { AlterTable } from '../../../catalog/api.ts';
+import type { AlterTable, ReadSet, RefreshCommitted, TableEntry } from '../../../catalog/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
 import type { Mutation } from '../prepare/plan-mutation.ts';
 import type { ResultRow } from '../run/encoding/typed-values.ts';
 
@@ -24,6 +25,27 @@ export interface RowsChange extends Mutation {
   readonly queryId: string;
   /** Idempotency key: a statement whose id was already applied is not applied again. */
   readonly id?: string | undefined;
+  readonly replacement?: ViewReplacement | undefined;
+}
+
+/** The new rows of a materialized view, which are committed with the DELETE of the old ones. */
+export interface ViewReplacement {
+  readonly refresh: RefreshCommitted;
+  /** The mutation retires them if it does not commit them. */
+  readonly objects: readonly TileObject[];
+  /** The epochs of the view from before the first upload. */
+  readonly epochs: ReadSet['epochs'];
+}
+
+/** Writes the rows of a materialized view as objects, which no tile references yet. */
+export interface ViewObjects {
+  /** The rows must be in time order. Objects are reported as they are stored, even if a later one fails. */
+  write(
+    view: TableEntry,
+    rows: readonly ResultRow[],
+    onWritten: (objects: readonly TileObject[]) => void,
+  ): Promise<void>;
+  retire(objects: readonly TileObject[]): void;
 }
 
 export interface MutationResult {

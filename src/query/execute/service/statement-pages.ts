@@ -163,7 +163,16 @@ export class StatementPages {
           signal,
         );
       };
-      const change = { ...mutation, execute, caller, id, queryId, ...(sentBy && { sentBy }) };
+      const replacement = request.refresh?.replacement;
+      const change = {
+        ...mutation,
+        execute,
+        caller,
+        id,
+        queryId,
+        replacement,
+        ...(sentBy && { sentBy }),
+      };
       const { rows, restoredRows, mutationId } = await changeRows(change, signal);
       const values = new Map([
         ['rows', String(rows)],

@@ -5,6 +5,7 @@
  *     cluster           prepareShared(), which fetches hot rows      fragments: all processes
  */
 import { assertDefined } from '../../../base/assert.ts';
+import type { TableId } from '../../../base/brand.ts';
 import type { Caller } from '../../../base/caller.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
@@ -42,6 +43,7 @@ import {
   type StatementDeps,
 } from '../prepare/prepare-statement.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
+import type { ViewReplacement } from './change-rows.ts';
 import { errorOfFailure } from './client-errors.ts';
 import { isLong, LongStatements, planUntilCurrent } from './long-statements.ts';
 import type { QueryMetrics } from './metrics.ts';
@@ -87,6 +89,8 @@ export interface StatementRequest {
   readonly schema?: string | undefined;
   /** Rejects statements that change rows, tables or buckets. */
   readonly isReadOnly?: true;
+  /** Set by the server for a step of a materialized view's refresh (jobs/schedules/view-refresh.ts). */
+  readonly refresh?: { readonly view: TableId; readonly replacement?: ViewReplacement };
 }
 
 export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;
@@ -114,6 +118,7 @@ export class StatementPreparer {
       ...options,
       caller: undefined,
       schema: undefined,
+      refreshed: undefined,
       forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
@@ -190,13 +195,14 @@ export class StatementPreparer {
     return await this.#shared(request, signal, alone, planned);
   }
 
-  #depsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementDeps {
+  #depsFor({ caller, schema, refresh }: StatementRequest, isBusy: boolean): StatementDeps {
     const catalog = this.#options.catalog.forAccount(caller.accountId);
     return {
       ...this.#deps,
       catalog,
       caller,
       schema,
+      refreshed: refresh?.view,
       readers: isBusy ? undefined : this.#deps.readers,
     };
   }

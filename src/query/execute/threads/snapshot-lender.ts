@@ -151,6 +151,8 @@ export class SnapshotLender {
 
   #entryOf(ref: TableRef, caller: Caller): TableEntry | undefined {
     const { state } = this.#options.catalog.forAccount(caller.accountId);
-    return new CatalogLookup(state, caller).entry(ref);
+    const table = new CatalogLookup(state, caller).entry(ref);
+    // A view may have taken the name of the table for which a plan was cached.
+    return table?.view === undefined ? table : undefined;
   }
 }

@@ -1,0 +1,161 @@
+/** Validates statements that create or drop a view and builds their records; see decide-database.ts. */
+import { assert } from '../base/assert.ts';
+import { ServiceError, validation } from '../base/errors.ts';
+import { COMMENT_CHARS_MAX } from '../base/limits/catalog.ts';
+import {
+  MATERIALIZED_VIEW_DEPTH_MAX,
+  MATERIALIZED_VIEWS_PER_TABLE_MAX,
+  VIEW_CHARS_MAX,
+  VIEW_COLUMNS_MAX,
+} from '../base/limits/views.ts';
+import { DIMENSIONS_PER_TABLE_MAX } from '../base/limits/write.ts';
+import { floorMs, unionOf, wholeBins, without } from '../base/ms-ranges.ts';
+import type { TableName } from './catalog.ts';
+import { type AccountState, findTable } from './catalog-state.ts';
+import { attributeNameError, dimensionNameError } from './column-names.ts';
+import { decideCreateTable, decideDeleteTable, requireTable } from './decide-table.ts';
+import type { Decision } from './decision.ts';
+import type { Retention, TableEntry } from './entries.ts';
+import { isMaterialized, sealedSpans, viewsOf } from './materialized-views.ts';
+import { retentionHorizon } from './retention.ts';
+import type { CreateView, DropView, Materialization, ViewColumn, ViewDefinition } from './view.ts';
+
+export function decideCreateView(
+  state: AccountState,
+  name: TableName,
+  request: CreateView,
+  atMs: number,
+): Decision {
+  const { sql, schema, columns, comment, materialized } = request;
+  const view = { sql, schema, columns: withValidNames(columns) };
+  const error = limitError(request);
+  if (error !== undefined) return error;
+  const existing = findTable(state, name);
+  if (existing !== undefined && request.ifExists === 'keep') return undefined;
+  if (existing !== undefined && request.ifExists === 'replace') {
+    return replaced(existing, request, { view, atMs });
+  }
+  const retention = materialized?.retention;
+  const table = decideCreateTable(state, { ...name, ...(retention && { retention }) }, atMs);
+  if (table instanceof Error) return table;
+  assert(table?.kind === 'table-created', 'a table is created');
+  const record = { ...table, kind: 'view-created', view, comment } as const;
+  if (materialized === undefined) return record;
+  const materialization = newMaterialization(state, materialized, table.retention, atMs);
+  return materialization instanceof Error ? materialization : { ...record, materialization };
+}
+
+/** A result may have names that a table's schema reserves, such as measure_name. */
+function withValidNames(columns: readonly ViewColumn[]): readonly ViewColumn[] {
+  const taken = new Set(columns.map(({ name }) => name.toLowerCase()));
+  return columns.map((column, at) => {
+    const { stored } = column;
+    if (stored === undefined || stored.kind === 'time') return column;
+    const nameError = stored.kind === 'dimension' ? dimensionNameError : attributeNameError;
+    if (nameError(stored.name) === undefined) return column;
+    let name = `column_${at + 1}`;
+    while (taken.has(name)) name += '_';
+    return { ...column, stored: { ...stored, name } };
+  });
+}
+
+function limitError({ sql, columns, comment = '' }: CreateView): ServiceError | undefined {
+  const keys = columns.filter(({ stored }) => stored?.kind === 'dimension');
+  const exceeded = (
+    [
+      [sql.length, VIEW_CHARS_MAX, 'characters in its query'],
+      [comment.length, COMMENT_CHARS_MAX, 'characters in its comment'],
+      [columns.length, VIEW_COLUMNS_MAX, 'columns'],
+      [keys.length, DIMENSIONS_PER_TABLE_MAX, 'grouping keys besides its bin'],
+    ] as const
+  ).find(([count, max]) => count > max);
+  return exceeded && validation(`A view can have at most ${exceeded[1]} ${exceeded[2]}.`);
+}
+
+function replaced(
+  existing: TableEntry,
+  { materialized, comment }: CreateView,
+  { view, atMs }: { readonly view: ViewDefinition; readonly atMs: number },
+): Decision {
+  const error = kindError(existing, materialized !== undefined);
+  if (error !== undefined) return error;
+  if (materialized === undefined) {
+    const change = { kind: 'define-view', view, comment } as const;
+    return { v: 1, kind: 'table-altered', id: existing.id, change, atMs };
+  }
+  const { retention = existing.retention } = materialized;
+  const isSame = existing.view?.sql === view.sql && existing.view.schema === view.schema;
+  if (isSame) return { v: 1, kind: 'table-updated', id: existing.id, retention, atMs };
+  return validation(
+    `Materialized view ${nameOf(existing)} has another query, and may have bins that cannot be ` +
+      'computed again. Drop it first, or use another name.',
+  );
+}
+
+function newMaterialization(
+  state: AccountState,
+  { source: name, sourceColumns, binMs }: NonNullable<CreateView['materialized']>,
+  retention: Retention,
+  atMs: number,
+): Materialization | ServiceError {
+  const source = requireTable(state, name);
+  if (source instanceof ServiceError) return source;
+  const error = sourceError(state, source);
+  if (error !== undefined) return error;
+  const horizonOf = (kept: Retention): number =>
+    floorMs(retentionHorizon(kept, BigInt(Math.floor(atMs)) * 1_000_000n));
+  const completeMs = Math.max(
+    horizonOf(source.retention),
+    source.materialization?.sinceMs ?? -Infinity,
+  );
+  const [visibleMs, wholeMs] = wholeBins([horizonOf(retention), completeMs], binMs);
+  const sinceMs = Math.max(visibleMs, wholeMs);
+  const sealed = sealedSpans(state, source.id).map(({ range }) => wholeBins(range, binMs));
+  const stale = unionOf(without(sealed, [-Infinity, sinceMs]), 1);
+  const times = { binMs, sinceMs, finalBeforeMs: sinceMs };
+  return { source: source.id, sourceColumns, ...times, stale, refreshes: 0 };
+}
+
+function sourceError(state: AccountState, source: TableEntry): ServiceError | undefined {
+  if (source.view !== undefined && !isMaterialized(source)) {
+    return validation(`A materialized view cannot read the plain view ${nameOf(source)}.`);
+  }
+  if (viewsOf(state, source).length >= MATERIALIZED_VIEWS_PER_TABLE_MAX) {
+    return validation(
+      `A table can have at most ${MATERIALIZED_VIEWS_PER_TABLE_MAX} materialized views.`,
+    );
+  }
+  let depth = 1;
+  let below: TableEntry | undefined = source;
+  for (; isMaterialized(below); depth++) below = state.tables.get(below.materialization.source);
+  return depth > MATERIALIZED_VIEW_DEPTH_MAX
+    ? validation(`At most ${MATERIALIZED_VIEW_DEPTH_MAX} materialized views can be stacked.`)
+    : undefined;
+}
+
+/** `keptMs` is that of decideDeleteTable(). */
+export function decideDropView(
+  state: AccountState,
+  name: TableName,
+  request: DropView,
+  keptMs: number | undefined,
+): Decision {
+  const view = requireTable(state, name);
+  if (view instanceof ServiceError) return request.ifExists ? undefined : view;
+  return kindError(view, request.isMaterialized) ?? decideDeleteTable(state, name, keptMs);
+}
+
+function kindError(table: TableEntry, isForMaterialized: boolean): ServiceError | undefined {
+  const [found, expected] = [kindOfTable(table), isForMaterialized ? 'materialized view' : 'view'];
+  if (found === expected) return undefined;
+  return validation(`${nameOf(table)} is a ${found}, not a ${expected}.`);
+}
+
+export function kindOfTable(table: TableEntry): 'table' | 'view' | 'materialized view' {
+  if (table.view === undefined) return 'table';
+  return table.materialization === undefined ? 'view' : 'materialized view';
+}
+
+function nameOf({ database, name }: TableEntry): string {
+  return `${database}.${name}`;
+}

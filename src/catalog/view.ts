@@ -1,0 +1,100 @@
+/**
+ * Views. A view is a table entry with a definition, so it has the names, policies, tags and comments
+ * of a table. A plain view has no rows. A materialized view stores the result of its query, bin by
+ * bin, in the objects of its own tiles (docs/internals/views.md).
+ */
+import type { TableId } from '../base/brand.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
+import type { StoredType } from '../base/types.ts';
+import { TableSchema } from './table-schema.ts';
+
+export interface ViewDefinition {
+  /** The text of the query. */
+  readonly sql: string;
+  /** The database of unqualified table names in it. */
+  readonly schema?: string | undefined;
+  readonly columns: readonly ViewColumn[];
+}
+
+export interface ViewColumn {
+  readonly name: string;
+  /** The type in SQL notation. */
+  readonly type: string;
+  /** The column of a materialized view's own schema that holds the values. */
+  readonly stored?: StoredViewColumn;
+}
+
+/** The bin is stored as the time, the other grouping keys as dimensions, and the rest as measures. */
+export interface StoredViewColumn {
+  readonly kind: 'time' | 'dimension' | 'multi';
+  readonly name: string;
+  readonly type: StoredType;
+}
+
+/** The measure name of all rows of a materialized view. */
+export const VIEW_MEASURE_NAME = 'view';
+
+/**
+ * Stored doubles must be finite. Others are stored as NULL, and this column then has one character
+ * for each column of the view: `n` for NaN, `+` or `-` for an infinity, and `.` for anything else.
+ */
+export const NON_FINITE_COLUMN = 'ts_non_finite';
+
+/** Returns the schema of a view's own rows, which has no measure for a plain view. */
+export function storedSchema({ columns }: ViewDefinition): TableSchema {
+  const stored = columns.flatMap((column) => column.stored ?? []);
+  const dimensions = stored.flatMap(({ kind, name }) => (kind === 'dimension' ? name : []));
+  const values = stored.flatMap(({ kind, name, type }) => (kind === 'multi' ? { name, type } : []));
+  const hasDoubles = values.some(({ type }) => type === 'double');
+  return TableSchema.empty.extended({
+    measures: stored.length === 0 ? [] : [{ name: VIEW_MEASURE_NAME, type: 'multi', dimensions }],
+    attributes: hasDoubles ? [...values, { name: NON_FINITE_COLUMN, type: 'varchar' }] : values,
+  });
+}
+
+/** Which bins of a materialized view are stored. All times are multiples of `binMs`. */
+export interface Materialization {
+  readonly source: TableId;
+  /** The only columns of the source that the query sees, so that new ones cannot change its meaning. */
+  readonly sourceColumns: readonly string[];
+  readonly binMs: number;
+  /** The first bin that was complete in the source when the view was created. */
+  readonly sinceMs: number;
+  /** Earlier bins are never computed again, because the source may have lost rows of them. */
+  readonly finalBeforeMs: number;
+  /** Bins in which the source's objects have changed since they were stored. */
+  readonly stale: readonly MsRange[];
+  /** The bins of the latest refresh, until it commits. Changes meanwhile make them stale again. */
+  readonly refreshing?: MsRange | undefined;
+  /** The number of the latest refresh. Only that one may commit. */
+  readonly refreshes: number;
+  /** Whether any stored row uses NON_FINITE_COLUMN. */
+  readonly hasNonFinite?: true;
+}
+
+export interface RefreshStarted {
+  readonly view: TableId;
+  readonly number: number;
+  readonly bins: MsRange;
+}
+
+export interface RefreshCommitted extends RefreshStarted {
+  readonly hasNonFinite?: true;
+}
+
+export interface CreateView extends ViewDefinition {
+  readonly kind: 'create-view';
+  readonly ifExists: 'fail' | 'keep' | 'replace';
+  readonly comment: string | undefined;
+  /** Present for a materialized view. Without a retention, it gets the default of a table. */
+  readonly materialized?: Pick<Materialization, 'sourceColumns' | 'binMs'> & {
+    readonly source: { readonly database: string; readonly table: string };
+    readonly retention?: { readonly memoryHours: number; readonly magneticDays: number };
+  };
+}
+
+export interface DropView {
+  readonly kind: 'drop-view';
+  readonly isMaterialized: boolean;
+  readonly ifExists: boolean;
+}

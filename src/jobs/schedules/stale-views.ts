@@ -1,0 +1,115 @@
+/**
+ * The materialized views that have stale bins, as work for the query scheduler. They take turns,
+ * one refresh at a time, so that a backfill starves neither other views nor scheduled queries.
+ */
+import type { TableId } from '../../base/brand.ts';
+import { ServiceError } from '../../base/errors.ts';
+import type { CatalogChange } from '../../catalog/api.ts';
+import type { Logger } from '../../host/logger.ts';
+import type { Registry } from '../../host/metrics.ts';
+import { type ViewMetrics, viewMetrics } from '../metrics.ts';
+import { needsRefresh, refreshView, type ViewRefreshDeps } from './view-refresh.ts';
+
+export interface StaleViewsOptions extends ViewRefreshDeps {
+  readonly logger: Pick<Logger, 'warn' | 'error'>;
+  readonly registry: Registry;
+}
+
+/** The pause after a failed refresh. It doubles with each further failure. */
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 60_000;
+
+interface Waiting {
+  /** When the view became stale, or last had a refresh. */
+  readonly sinceMs: number;
+  readonly failures: number;
+  readonly dueMs: number;
+}
+
+export class StaleViews {
+  readonly #options: StaleViewsOptions;
+  readonly #metrics: ViewMetrics;
+  /** In the order of their turns. Every member keeps the list, so that any can take over. */
+  readonly #waiting = new Map<TableId, Waiting>();
+
+  constructor(options: StaleViewsOptions) {
+    this.#options = options;
+    this.#metrics = viewMetrics(options.registry, () => {
+      const nowMs = options.clock.elapsedMs();
+      const sinceMs = [...this.#waiting.values()].reduce(
+        (first, each) => Math.min(first, each.sinceMs),
+        nowMs,
+      );
+      return { views: this.#waiting.size, waitedMs: nowMs - sinceMs };
+    });
+  }
+
+  /** Follows the catalog until the returned function is called. */
+  watch(): () => void {
+    const { catalog } = this.#options;
+    for (const id of catalog.state.tables.keys()) this.#check(id);
+    return catalog.onChange((change) => this.#follow(change));
+  }
+
+  /** Returns the view whose turn it is, and the account that it belongs to. */
+  next(): { readonly id: TableId; readonly accountId: string } | undefined {
+    const { catalog, clock } = this.#options;
+    for (const [id, { dueMs }] of this.#waiting) {
+      const view = catalog.tableById(id);
+      if (view === undefined || dueMs > clock.elapsedMs()) continue;
+      return { id, accountId: catalog.forAccount(view.account).accountId };
+    }
+    return undefined;
+  }
+
+  /** Runs one refresh. Never throws: a failure is logged, and the view waits for a retry. */
+  async refresh(id: TableId, signal: AbortSignal): Promise<void> {
+    const { catalog, logger } = this.#options;
+    try {
+      const bins = await refreshView(id, signal, this.#options);
+      this.#metrics.bins.inc(bins);
+      if (bins === 0) this.#postpone(id);
+    } catch (err) {
+      const view = catalog.tableById(id);
+      if (signal.aborted || !needsRefresh(catalog.state, view)) return;
+      this.#metrics.failures.inc();
+      const fields = { view: `${view.database}.${view.name}` };
+      const message = 'a refresh of a materialized view failed; queries compute its bins meanwhile';
+      if (err instanceof ServiceError) logger.warn({ ...fields, reason: err.message }, message);
+      else logger.error({ ...fields, err }, message);
+      this.#postpone(id);
+    }
+  }
+
+  #postpone(id: TableId): void {
+    const waiting = this.#waiting.get(id);
+    if (waiting === undefined) return;
+    const { sinceMs, failures } = waiting;
+    const dueMs =
+      this.#options.clock.elapsedMs() + Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** failures);
+    this.#waiting.delete(id);
+    this.#waiting.set(id, { sinceMs, failures: failures + 1, dueMs });
+  }
+
+  #follow(change: CatalogChange): void {
+    const { state } = this.#options.catalog;
+    if (change.kind === 'table-updated' || change.kind === 'table-deleted')
+      this.#check(change.table.id);
+    if (change.kind !== 'tiles-changed') return;
+    if (change.refreshed !== undefined) {
+      this.#waiting.delete(change.refreshed);
+      this.#check(change.refreshed);
+    }
+    const tables = change.tiles.touched.flatMap((tile) => state.tiles.tile(tile)?.table ?? []);
+    for (const table of new Set([...tables, ...(change.refreshed ? [change.refreshed] : [])])) {
+      for (const view of state.tables.get(table)?.dependents ?? []) this.#check(view);
+    }
+  }
+
+  #check(id: TableId): void {
+    const { catalog, clock } = this.#options;
+    if (!needsRefresh(catalog.state, catalog.tableById(id))) this.#waiting.delete(id);
+    else if (!this.#waiting.has(id))
+      this.#waiting.set(id, { sinceMs: clock.elapsedMs(), failures: 0, dueMs: 0 });
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * Writes result rows of a materialized view as objects. They bypass the WAL and the memory store's
+ * generations, so that one record can exchange them for the view's old rows (row-changes.ts).
+ *
+ *     rows in time order ─► divided among tiles ─► by series, in columns ─► seal job ─► objects
+ */
+import { assertDefined } from '../base/assert.ts';
+import type { Nanos } from '../base/brand.ts';
+import { validation } from '../base/errors.ts';
+import { VIEW_STRING_BYTES_MAX } from '../base/limits/views.ts';
+import type { Steps } from '../base/steps.ts';
+import { ALL_TIMES, type StoredType } from '../base/types.ts';
+import {
+  ATTRIBUTE_COLUMN_FIRST,
+  NON_FINITE_COLUMN,
+  type TableEntry,
+  utf8Length,
+  VIEW_MEASURE_NAME,
+} from '../catalog/api.ts';
+import type { VectorView } from '../engine/api.ts';
+import { runInTurns } from '../host/timers.ts';
+import { type MemoryStore, SealedTile, type TileImage } from '../memory/api.ts';
+import type { ResultRow, ViewObjects } from '../query/execute/api.ts';
+import { type InliningDeps, inlineManifest } from './inline-manifest.ts';
+import type { TileScheduler } from './tile-scheduler.ts';
+
+export interface ViewObjectsOptions extends InliningDeps {
+  readonly memory: Pick<MemoryStore, 'adoptImage'>;
+  readonly scheduler: Pick<TileScheduler, 'between' | 'retire'>;
+}
+
+type Value = ResultRow[number];
+
+const ROWS_PER_STEP = 2000;
+
+export function viewObjects(options: ViewObjectsOptions): ViewObjects {
+  const { catalog, memory, scheduler } = options;
+  const writeTile = async (view: TableEntry, rows: readonly ResultRow[]) => {
+    const tile = await memory.adoptImage(await runInTurns(imageOf(view, rows)));
+    const snapshot = tile.snapshot(ALL_TIMES);
+    try {
+      return await scheduler.between((work) => work.writeRows(view, snapshot));
+    } finally {
+      snapshot.release();
+      tile.drop();
+    }
+  };
+  return {
+    retire: (objects) => scheduler.retire(objects),
+    async write(view, rows, onWritten) {
+      const timeAt = positionsOf(view, 'time')[0]!;
+      for (let from = 0; from < rows.length; ) {
+        const time = rows[from]![timeAt] as Nanos;
+        const manifest = catalog.state.tiles.manifestAt(view.id, 0n, time);
+        if (manifest !== undefined) await inlineManifest(options, manifest);
+        const tile = catalog.state.tiles.at(view.id, 0n, time);
+        if (tile === undefined) throw validation('The tiles of the view have changed.');
+        let until = from;
+        while (until < rows.length && (rows[until]![timeAt] as Nanos) < tile.rectangle.timeHi)
+          until++;
+        onWritten(await writeTile(view, rows.slice(from, until)));
+        from = until;
+      }
+    },
+  };
+}
+
+function positionsOf(
+  { view }: TableEntry,
+  kind: 'time' | 'dimension' | 'multi',
+): readonly number[] {
+  return (view?.columns ?? []).flatMap(({ stored }, at) => (stored?.kind === kind ? at : []));
+}
+
+/** The view's schema has its dimensions and measures in the order of its columns (catalog/view.ts). */
+function* imageOf(view: TableEntry, rows: readonly ResultRow[]): Steps<TileImage> {
+  const { attributes, dimensions } = view.schema;
+  const [keys, measures] = [positionsOf(view, 'dimension'), positionsOf(view, 'multi')];
+  const bySeries = new Map<string, ResultRow[]>();
+  for (const [at, row] of rows.entries()) {
+    if (at % ROWS_PER_STEP === 0) yield;
+    const key = JSON.stringify(keys.map((position) => textOf(row[position]!)));
+    const others = bySeries.get(key);
+    if (others === undefined) bySeries.set(key, [row]);
+    else others.push(row);
+  }
+  const series = [...bySeries.values()];
+  const columns = attributes.map(({ type }, at) => ({ id: ATTRIBUTE_COLUMN_FIRST + at, type }));
+  const tile = new SealedTile(view.id, columns);
+  tile.begin(
+    series.map((own) => {
+      const present = keys.flatMap((position, id) => {
+        const value = textOf(own[0]![position]!);
+        return value === null ? [] : { id, name: assertDefined(dimensions[id], 'a key'), value };
+      });
+      return {
+        definition: { dimensions: present, measureName: VIEW_MEASURE_NAME },
+        rows: own.length,
+      };
+    }),
+  );
+  const sorted = series.flat();
+  const all = { from: 0, until: sorted.length };
+  const timeAt = positionsOf(view, 'time')[0]!;
+  tile.fill(
+    'time',
+    vectorOf(
+      'timestamp',
+      sorted.map((row) => row[timeAt]!),
+    ),
+    all,
+  );
+  tile.fill(
+    'version',
+    vectorOf(
+      'bigint',
+      sorted.map(() => 1n),
+    ),
+    all,
+  );
+  for (const [at, { name, type }] of attributes.entries()) {
+    yield;
+    const values = sorted.map((row) =>
+      name === NON_FINITE_COLUMN ? nonFiniteIn(row) : row[measures[at]!]!,
+    );
+    tile.fill(columns[at]!.id, vectorOf(type, values), all);
+  }
+  return tile.image();
+}
+
+function textOf(value: Value): string | null {
+  if (value === null) return null;
+  const text = String(value);
+  if (text.length * 3 <= VIEW_STRING_BYTES_MAX || utf8Length(text) <= VIEW_STRING_BYTES_MAX)
+    return text;
+  throw validation(`The result has a string of more than ${VIEW_STRING_BYTES_MAX} bytes.`);
+}
+
+function isNonFinite(value: Value): value is number {
+  return typeof value === 'number' && !Number.isFinite(value);
+}
+
+function nonFiniteIn(row: ResultRow): string | null {
+  if (!row.some(isNonFinite)) return null;
+  const markOf = (value: number) => (value > 0 ? '+' : value < 0 ? '-' : 'n');
+  return row.map((value) => (isNonFinite(value) ? markOf(value) : '.')).join('');
+}
+
+function vectorOf(type: StoredType, values: readonly Value[]): VectorView {
+  const isNull = (row: number): boolean => values[row] === null || isNonFinite(values[row]!);
+  const base = { rows: values.length, allValid: false, isNull };
+  const cells = <T>(convert: (value: Value) => T, none: T): T[] =>
+    values.map((value, row) => (isNull(row) ? none : convert(value)));
+  switch (type) {
+    case 'varchar':
+      return { ...base, kind: type, text: (row) => textOf(values[row]!) ?? '' };
+    case 'boolean':
+      return { ...base, kind: type, bytes: new Uint8Array(cells(Number, 0)) };
+    case 'double':
+      return { ...base, kind: type, doubles: new Float64Array(cells(Number, 0)) };
+    default: {
+      const bigints = new BigInt64Array(cells((value) => BigInt(value as bigint | number), 0n));
+      return { ...base, kind: 'bigint', bigints, cells32: new Int32Array(bigints.buffer) };
+    }
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * CREATE VIEW and CREATE MATERIALIZED VIEW. The query of a materialized view must compute each bin
+ * from the rows of that bin alone, and give the same result at any time:
+ *
+ *     scan ─► filter ─► GROUP BY bin(time, width), other keys ─► HAVING ─► select list
+ */
+import { VIEW_BIN_MS_MAX, VIEW_BIN_MS_MIN } from '../../base/limits/views.ts';
+import type { StoredType } from '../../base/types.ts';
+import type { CreateView, ViewColumn } from '../../catalog/api.ts';
+import type * as ast from '../parse/ast.ts';
+import { analysisError, type Location } from './errors.ts';
+import type { SchemaLookup } from './schema-lookup.ts';
+import { subqueryOf, walk } from './tree.ts';
+import type { Column, ColumnId, Expression, Relation, RelationOf, Scan } from './typed.ts';
+import { displayType, type SqlType } from './types.ts';
+
+interface ViewQuery {
+  readonly relation: Relation;
+  readonly columns: readonly {
+    readonly name: string;
+    readonly column: Column;
+    readonly aliased: boolean;
+  }[];
+  readonly parameters: readonly unknown[];
+}
+
+/** `query` is the statement's analysed query. Throws ValidationException. */
+export function createdView(
+  statement: ast.CreateView,
+  query: ViewQuery,
+  lookup: SchemaLookup,
+): CreateView {
+  const { sql, ifExists, comment } = statement;
+  const { at } = statement.query;
+  if (query.parameters.length > 0) throw analysisError(at, 'A view cannot have parameters');
+  const schema = lookup.schema?.();
+  const common = {
+    kind: 'create-view',
+    sql,
+    schema,
+    ifExists,
+    comment: comment?.value || undefined,
+  } as const;
+  if (!statement.isMaterialized) {
+    const columns = query.columns.map(({ name, column }) => ({
+      name,
+      type: displayType(column.type),
+    }));
+    return { ...common, columns: checkedNames(columns, at) };
+  }
+  const { scan, aggregate } = checkedShape(statement.query, query.relation);
+  const bin = binOf(query.relation, { scan, aggregate }, at);
+  const columns = checkedNames(storedColumns(query, { aggregate, bin: bin.column }, at), at);
+  const { database, table } = scan.table;
+  const sourceColumns = usedColumns(query.relation, scan, aggregate);
+  const materialized = { source: { database, table }, sourceColumns, binMs: bin.widthMs };
+  return { ...common, columns, materialized };
+}
+
+function checkedNames(columns: readonly ViewColumn[], at: Location): readonly ViewColumn[] {
+  const seen = new Set<string>();
+  for (const [position, { name }] of columns.entries()) {
+    if (name === `_col${position}`) {
+      throw analysisError(at, `Column ${position + 1} of the view needs a name: add one with AS`);
+    }
+    if (seen.has(name.toLowerCase())) {
+      throw analysisError(at, `Column name '${name}' specified more than once`);
+    }
+    seen.add(name.toLowerCase());
+  }
+  return columns;
+}
+
+interface Shape {
+  readonly scan: Scan;
+  readonly aggregate: RelationOf<'aggregate'>;
+}
+
+const NEEDS_BIN = 'must GROUP BY bin(time, width) with a constant width, and select that bin';
+
+const CLAUSES: Partial<Record<Relation['kind'], string>> = {
+  window: 'window functions',
+  sort: 'ORDER BY or LIMIT',
+  distinct: 'SELECT DISTINCT',
+};
+
+function unsuitable(at: Location, reason: string): Error {
+  const advice = 'A plain view can have any query, also over a materialized one';
+  return analysisError(at, `The query of a materialized view ${reason}. ${advice}`);
+}
+
+function checkedShape({ body, with: named, at }: ast.Query, root: Relation): Shape {
+  const from = body.kind === 'select' ? body.from : undefined;
+  const isAlias = from?.kind === 'aliased' && from.columns.length === 0;
+  if (named !== undefined || (isAlias ? from.relation : from)?.kind !== 'table') {
+    throw unsuitable(at, 'must be one SELECT from one table or materialized view');
+  }
+  const scans: Scan[] = [];
+  const aggregates: Shape['aggregate'][] = [];
+  walk(root, {
+    expression(each) {
+      if (subqueryOf(each) !== undefined) throw unsuitable(at, 'cannot contain a sub-query');
+      if (each.kind !== 'call' || each.overload.volatility === 'immutable') return;
+      throw unsuitable(at, `cannot call ${each.overload.name}(), whose result changes`);
+    },
+    relation(each) {
+      if (each.kind === 'scan') scans.push(each);
+      else if (each.kind === 'aggregate') aggregates.push(each);
+      else if (each.kind !== 'filter' && each.kind !== 'extend' && each.kind !== 'project') {
+        throw unsuitable(at, `cannot contain ${CLAUSES[each.kind] ?? 'joins or gap filling'}`);
+      }
+    },
+  });
+  const [[scan], [aggregate]] = [scans, aggregates];
+  if (scan === undefined || aggregate === undefined) throw unsuitable(at, NEEDS_BIN);
+  if (aggregate.sets.length > 1) throw unsuitable(at, 'cannot contain grouping sets');
+  return { scan, aggregate };
+}
+
+/** Returns the grouping key with the shortest bin of the source's time. */
+function binOf(root: Relation, { scan, aggregate }: Shape, at: Location) {
+  const time = scan.columns.find(({ source }) => source.kind === 'time')?.column.id;
+  const keys = new Set(aggregate.keys.map(({ id }) => id));
+  const bins: { readonly column: ColumnId; readonly nanos: bigint }[] = [];
+  walk(root, {
+    relation(each) {
+      for (const { column, expression } of each.kind === 'extend' ? each.additions : []) {
+        const nanos = keys.has(column.id) ? binWidth(expression, time) : undefined;
+        if (nanos !== undefined) bins.push({ column: column.id, nanos });
+      }
+    },
+  });
+  const [bin] = bins;
+  if (bin === undefined) throw unsuitable(at, NEEDS_BIN);
+  const widthMs = Number(bin.nanos) / 1e6;
+  if (!Number.isInteger(widthMs) || widthMs < VIEW_BIN_MS_MIN || widthMs > VIEW_BIN_MS_MAX) {
+    throw unsuitable(at, 'needs a bin of whole milliseconds, from one second to 366 days');
+  }
+  return { column: bin.column, widthMs };
+}
+
+function binWidth(expression: Expression, time: ColumnId | undefined): bigint | undefined {
+  if (expression.kind !== 'call' || expression.overload.name !== 'bin') return undefined;
+  const [value, width, ...others] = expression.arguments;
+  if (others.length > 0 || value?.kind !== 'column' || value.column !== time) return undefined;
+  return width?.kind === 'literal' && typeof width.value === 'bigint' ? width.value : undefined;
+}
+
+const STORED_TYPES: Partial<Record<SqlType['kind'], StoredType>> = {
+  boolean: 'boolean',
+  integer: 'bigint',
+  bigint: 'bigint',
+  double: 'double',
+  varchar: 'varchar',
+  timestamp: 'timestamp',
+};
+
+/** The types whose values can be stored as the text of a dimension. */
+const KEY_TYPES: ReadonlySet<SqlType['kind']> = new Set([
+  'varchar',
+  'bigint',
+  'integer',
+  'boolean',
+]);
+
+function storedColumns(
+  { columns }: ViewQuery,
+  { aggregate, bin }: Pick<Shape, 'aggregate'> & { readonly bin: ColumnId },
+  at: Location,
+): readonly ViewColumn[] {
+  const unselected = new Set(aggregate.keys.map(({ id }) => id));
+  const stored = columns.map(({ name, column: { id, type } }, position): ViewColumn => {
+    const isKey = unselected.delete(id);
+    if (isKey && id === bin) {
+      const own = { kind: 'time', name: 'time', type: 'timestamp' } as const;
+      return { name: name === `_col${position}` ? 'time' : name, type: type.kind, stored: own };
+    }
+    const storedType = STORED_TYPES[type.kind];
+    if (storedType === undefined || (isKey && !KEY_TYPES.has(type.kind))) {
+      const what = `${isKey ? 'grouping key' : 'column'} of type ${displayType(type)}`;
+      throw unsuitable(at, `cannot have a ${what} ('${name}')`);
+    }
+    const kind = isKey ? 'dimension' : 'multi';
+    return {
+      name,
+      type: type.kind,
+      stored: { kind, name, type: isKey ? 'varchar' : storedType },
+    };
+  });
+  if (unselected.size > 0) throw unsuitable(at, 'must select all of its grouping keys');
+  return stored;
+}
+
+function usedColumns(root: Relation, scan: Scan, { keys }: Shape['aggregate']): readonly string[] {
+  const used = new Set(keys.map(({ id }) => id));
+  walk(root, { expression: (each) => each.kind === 'column' && used.add(each.column) });
+  return scan.columns.flatMap(({ column, source }) => (used.has(column.id) ? source.name : []));
+}

@@ -1,0 +1,102 @@
+/**
+ * Expands the views of one statement, and resolves the names in their queries.
+ *
+ * A plain view reads its tables with the caller's permissions. A materialized view needs none for
+ * its source, of which it also sees the rows that have expired but are still stored.
+ */
+import { assertDefined } from '../../../base/assert.ts';
+import { validation } from '../../../base/errors.ts';
+import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../../base/limits/views.ts';
+import { unionOf } from '../../../base/ms-ranges.ts';
+import {
+  type AccountState,
+  type CatalogState,
+  isMaterialized,
+  liveBins,
+  type MaterializedView,
+  type SchemaColumn,
+  type TableEntry,
+} from '../../../catalog/api.ts';
+import type { ColumnRef, ExpandedView, SchemaLookup } from '../../analyse/schema-lookup.ts';
+import {
+  isStillValid,
+  materializedViewQuery,
+  type PlannedView,
+  plainViewQuery,
+} from './view-queries.ts';
+
+export class ViewExpansions {
+  readonly #state: AccountState;
+  readonly #all: TableEntry[] = [];
+  readonly #planned: PlannedView[] = [];
+
+  constructor(state: AccountState) {
+    this.#state = state;
+  }
+
+  /** The views that the statement reads, directly or not. */
+  get all(): readonly TableEntry[] {
+    return this.#all;
+  }
+
+  areValidIn(state: Pick<CatalogState, 'tables' | 'tiles'>): boolean {
+    return this.#planned.every((planned) => isStillValid(planned, state));
+  }
+
+  /** `tables` resolves names on behalf of the caller. Throws ValidationException. */
+  plain(view: TableEntry, tables: Omit<SchemaLookup, 'schema'>, depth: number): ExpandedView {
+    this.#count(view);
+    if (depth > VIEW_DEPTH_MAX) {
+      throw validation(`Views are nested more than ${VIEW_DEPTH_MAX} deep, or read one another.`);
+    }
+    return { query: plainViewQuery(view), lookup: { ...tables, schema: () => view.view?.schema } };
+  }
+
+  materialized(view: MaterializedView, includesExpired: boolean): ExpandedView {
+    this.#count(view);
+    const planned = { view, live: unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX) };
+    this.#planned.push(planned);
+    const { source: id, sourceColumns } = view.materialization;
+    const source = this.#state.tables.get(id);
+    const isOwn = (database: string, table: string) =>
+      database === view.database && table === view.name;
+    const lookup: SchemaLookup = {
+      database: () => view,
+      view: (database, table) =>
+        !isOwn(database, table) && isMaterialized(source)
+          ? this.materialized(source, true)
+          : undefined,
+      table(database, table) {
+        const isSource = !isOwn(database, table);
+        const { columns } = assertDefined(isSource ? source : view, 'the source').schema;
+        const visible = isSource
+          ? columns.filter(({ name }) => sourceColumns.includes(name))
+          : columns;
+        const ref = {
+          database,
+          table,
+          ...((isSource || includesExpired) && { includesExpired: true }),
+        };
+        return { ref, columns: visible.map(columnRef) };
+      },
+    };
+    return { query: materializedViewQuery(planned, source, includesExpired), lookup };
+  }
+
+  #count(view: TableEntry): void {
+    if (this.#all.push(view) <= VIEW_REFERENCES_MAX) return;
+    throw validation(`A statement can read views at most ${VIEW_REFERENCES_MAX} times.`);
+  }
+}
+
+export function columnRef({ name, kind, type }: SchemaColumn): ColumnRef {
+  return { name, kind, type: { kind: type } };
+}
+
+/** Returns the result columns of a materialized view as if it were a table, or none for a plain one. */
+export function declaredColumns({ view }: TableEntry): readonly ColumnRef[] {
+  return (view?.columns ?? []).flatMap(({ name, type, stored }) => {
+    if (stored === undefined) return [];
+    return { name, kind: stored.kind, type: { kind: type as typeof stored.type | 'integer' } };
+  });
+}
