@@ -100,7 +100,7 @@ export type {
   ScheduledRun,
   ScheduledTarget,
 } from './scheduled-query.ts';
-export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
+export { checkAdditions, type ExtendOutcome, type SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
 export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
 export type { SchemaJson } from './table-schema.ts';

@@ -88,15 +88,15 @@ export class StatementRunner {
 
 /**
  * Makes queries cancel when their connection closes, as on Ctrl+C, by removing the SDK's client
- * token. With a token, the server keeps running the query in case the client retries. UNLOAD keeps
- * its token, so that a retry does not write the files twice.
+ * token. With a token, the server keeps running the query in case the client retries. UNLOAD, INSERT
+ * and CREATE keep their token, so that a retry does not write twice.
  */
 function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
   middlewareStack.add(
     (next) => (args) => {
       const { ClientToken: _, ...input } = args.input as QueryCommandInput;
-      const isUnload = /^\s*unload\b/i.test(input.QueryString ?? '');
-      if (!isUnload) (args.request as { body: string }).body = JSON.stringify(input);
+      const isWriting = /^\s*(unload|insert|create)\b/i.test(input.QueryString ?? '');
+      if (!isWriting) (args.request as { body: string }).body = JSON.stringify(input);
       return next(args);
     },
     { step: 'build', priority: 'high', name: 'endWithConnection' },

@@ -1,4 +1,4 @@
-/** Jobs that users define: batch loads, and scheduled queries with their notifications. */
+/** Jobs that users define: batch loads, scheduled queries with their notifications, and INSERT. */
 export { BatchLoadScheduler } from './batch-load/batch-load-scheduler.ts';
 export { ColumnLoads } from './batch-load/load-columns.ts';
 export { modelError } from './batch-load/load-plan.ts';
@@ -9,3 +9,4 @@ export { NotificationQueue } from './notifications/notification-queue.ts';
 export { QueryNotifications } from './notifications/query-notifications.ts';
 export { targetError } from './schedules/check-target.ts';
 export { QueryScheduler, type QuerySchedulerOptions } from './schedules/query-scheduler.ts';
+export { tableStatements } from './statements/table-statements.ts';

@@ -13,6 +13,7 @@ import {
   type QueryService,
   queryMetrics,
   type SnapshotLender,
+  type TableStatements,
 } from '../query/execute/api.ts';
 import {
   type LastValueCache,
@@ -84,7 +85,11 @@ export function openReading(
 /** Components that are built after the query service. */
 interface LateBoundDeps {
   readonly backup: { reportsFor(caller: Caller): readonly BackupReport[] };
-  readonly writing: { readonly changeRows: ChangeRows; readonly changeTable: ChangeTable };
+  readonly writing: {
+    readonly changeRows: ChangeRows;
+    readonly changeTable: ChangeTable;
+    readonly tableStatements: TableStatements;
+  };
 }
 
 export function newQueries(
@@ -125,6 +130,10 @@ export function newQueries(
     idPrefix,
     changeRows: (change, signal) => later().writing.changeRows(change, signal),
     changeTable: (request, by) => later().writing.changeTable(request, by),
+    tableStatements: {
+      define: (...args) => later().writing.tableStatements.define(...args),
+      insert: (...args) => later().writing.tableStatements.insert(...args),
+    },
     ...(others &&
       sent && {
         shared: {

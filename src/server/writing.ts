@@ -29,6 +29,7 @@ import {
   type ChangeRows,
   type ChangeTable,
   type QueryService,
+  type TableStatements,
 } from '../query/execute/api.ts';
 import { EarlierRows, type ObjectCache, type Overlaps } from '../scan/api.ts';
 import { shardOf } from '../tiles/api.ts';
@@ -39,6 +40,7 @@ import { isFirst } from './rows.ts';
 import { newSchedules } from './schedules.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
+import { newTableStatements } from './table-statements.ts';
 
 export interface Writing {
   readonly ingest: Ingest;
@@ -48,6 +50,7 @@ export interface Writing {
   readonly notifications: QueryNotifications;
   readonly changeRows: ChangeRows;
   readonly changeTable: ChangeTable;
+  readonly tableStatements: TableStatements;
   readonly tableRestores: TableRestores;
   /** Seals rows until the memory store has free space. Works even before background work starts. */
   makeSpace(): Promise<void>;
@@ -115,6 +118,7 @@ export function startWriting(
     notifications,
     changeRows: newRowChanges(context, stores, scheduler),
     changeTable: newTableChanges(context, stores),
+    tableStatements: newTableStatements(context, stores, { ingest, hasCapacity }),
     tableRestores: newTableRestores(context, storage, stores),
     makeSpace: () => scheduler.makeSpace(),
     async begin() {

@@ -23,7 +23,7 @@ const ROOT = join(import.meta.dirname, '..', '..');
 
 /** The reasons, by the beginning of a command. */
 const NOT_RUN: Readonly<Record<string, string>> = {
-  'npx tessera query --format csv "SELECT host, time,': 'needs a table with a misspelt measure',
+  'npx tessera query "INSERT INTO plant.sensors (host,': 'needs a table with a misspelt measure',
   'npx tessera cluster dev': 'needs nats-server; test/cluster/dev.test.ts runs it',
   'export NATS_ZONE': 'is for a machine in each of three zones; test/cluster has them on one',
   'npx tessera serve --host 10.0.': 'is for a machine of that address, in a cluster',

@@ -40,6 +40,8 @@ const SQL = {
   alter: recipe('alter-tables', 'RENAME COLUMN'),
   uniteColumns: recipe('alter-tables', 'coalesce('),
   dropMeasure: recipe('alter-tables', 'DROP MEASURE'),
+  create: recipe('create-and-insert', 'CREATE SCHEMA'),
+  retention: recipe('retention', 'SET PROPERTIES'),
   undoDelete: recipe('change-rows', 'SHOW MUTATIONS'),
   undoImport: recipe('change-rows', 'UNDO IMPORT'),
   changeRows: recipe('change-rows', 'EXPLAIN DELETE'),
@@ -141,6 +143,21 @@ test('every SQL block of the README and the guides is run here, or has a reason 
   expect(sql.filter((code) => !covered.includes(code))).toEqual([]);
 });
 
+test('create-and-insert.md creates, fills and alters a table', async () => {
+  for (const sql of statementsOf(SQL.create)) await rows(sql);
+  expect(await rows('SELECT host, celsius, humidity FROM plant.sensors ORDER BY 1')).toEqual([
+    ['a', '21.5', null],
+    ['b', '19.0', null],
+  ]);
+});
+
+test('retention.md sets both periods in SQL', async () => {
+  await createTable('weather.stations', [single({ host: 'a' }, 'celsius', Date.now(), 21)]);
+  await rows(SQL.retention);
+  const [[statement] = []] = await rows('SHOW CREATE TABLE weather.stations');
+  expect(statement).toMatch(/memory_retention = '12h',\s+magnetic_retention = '30d'/);
+});
+
 describe('alter-tables.md', () => {
   test('renaming and dropping keep the other values', async () => {
     const measures = { temprature: 21.5, noise: 3, pressure: 1013.25 };
@@ -181,7 +198,7 @@ describe('alter-tables.md', () => {
       single({ host: 'c' }, 'temprature', timeMs, 1.25e-7),
       single({ host: 'd' }, 'humidity', timeMs, 40.5),
     ]);
-    shell(recipe('alter-tables', 'renamed.csv'));
+    shell(recipe('alter-tables', 'INSERT INTO'));
     const stored =
       await rows(`SELECT host, measure_name, to_nanoseconds(time), measure_value::double
       FROM plant.sensors ORDER BY host`);
@@ -193,14 +210,14 @@ describe('alter-tables.md', () => {
     ]);
   });
 
-  test('renaming a single measure deletes nothing if the import rejects a row', async () => {
+  test('renaming a single measure deletes nothing if the INSERT rejects a row', async () => {
     const timeMs = Date.now();
     await createTable('plant.sensors', [
       single({ host: 'a' }, 'temprature', timeMs, 20.5),
       single({ host: 'a' }, 'temperature', timeMs, 30.5),
     ]);
     // An interactive shell continues after a command that fails.
-    directory.run(`set +e\n${recipe('alter-tables', 'renamed.csv')}`);
+    directory.run(`set +e\n${recipe('alter-tables', 'INSERT INTO')}`);
     const values = await rows('SELECT measure_value::double FROM plant.sensors ORDER BY 1');
     expect(values).toEqual([['20.5'], ['30.5']]);
   });

@@ -9,9 +9,11 @@ export interface TrinoAnswer {
   /** Headers by which the server changes the client's session. */
   readonly changes: Readonly<Record<string, string>>;
   readonly pages: number;
+  readonly updateType?: string;
+  readonly updateCount?: number;
 }
 
-interface Page {
+interface Page extends Pick<TrinoAnswer, 'updateType' | 'updateCount'> {
   readonly columns?: readonly { readonly name: string; readonly type: string }[];
   readonly data?: readonly (readonly unknown[])[];
   readonly nextUri?: string;
@@ -45,12 +47,17 @@ export async function trinoCall(
   const rows: (readonly unknown[])[] = [];
   for (let pages = 1; ; pages++) {
     if (response.status !== 200) throw new Error(`${response.status}: ${await response.text()}`);
-    const { columns = [], data = [], nextUri, error } = (await response.json()) as Page;
+    const page = (await response.json()) as Page;
+    const { columns = [], data = [], nextUri, error, updateType, updateCount } = page;
     rows.push(...data);
     if (nextUri === undefined) {
       const names = columns.map(({ name }) => name);
       const types = columns.map(({ type }) => type);
-      return { names, types, rows, error, changes: Object.fromEntries(changed), pages };
+      const update = {
+        ...(updateType && { updateType }),
+        ...(updateCount !== undefined && { updateCount }),
+      };
+      return { names, types, rows, error, changes: Object.fromEntries(changed), pages, ...update };
     }
     response = await fetch(nextUri, { headers });
   }

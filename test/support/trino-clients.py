@@ -42,3 +42,21 @@ frame = pandas.read_sql("SELECT time, line, celsius FROM climate", engine)
 assert str(frame.dtypes["time"]).startswith("datetime64"), frame.dtypes
 assert frame["celsius"].sum() == 21.5
 assert pandas.read_sql_table("long", engine).shape == (30_000, 4)
+
+written = pandas.DataFrame(
+    {
+        "time": pandas.date_range("2024-05-01", periods=4, freq="h", tz="Europe/Paris"),
+        "station": ["north", "south", "it's", "north"],
+        "celsius": [1.5, None, -3.25, 1e-7],
+        "visits": [1, 2, 3, 2**62],
+        "open": [True, False, True, True],
+    }
+)
+assert written.to_sql("weather", engine, index=False) is not None
+written.to_sql("weather", engine, index=False, if_exists="replace", method="multi")
+later = written.assign(time=written["time"] + pandas.Timedelta(days=1))
+assert later.to_sql("weather", engine, index=False, if_exists="append", method="multi") == 4
+expected = pandas.concat([written, later], ignore_index=True)
+expected["time"] = expected["time"].dt.tz_convert(None)
+stored = pandas.read_sql("SELECT * FROM weather ORDER BY time", engine)[list(written.columns)]
+pandas.testing.assert_frame_equal(stored, expected, check_dtype=False, check_exact=True)

@@ -27,9 +27,10 @@ import {
 } from '../common/protocol-endpoint.ts';
 import { described } from './described.ts';
 import { errorNamed, queryError, TrinoError } from './errors.ts';
-import { type Session, sessionOf, withCredentials } from './session.ts';
+import { encoded, type Session, sessionOf, withCredentials } from './session.ts';
 import { orderOf } from './session-statement.ts';
 import { trinoType } from './types.ts';
+import { updateMembers, updateTypeOf } from './update-type.ts';
 
 const PATH = '/v1/statement';
 const UNAVAILABLE = 503;
@@ -58,6 +59,7 @@ interface QueryResponse {
   readonly progress?: number;
   readonly bytesScanned?: number;
   readonly updateType?: string;
+  readonly updateCount?: number;
   readonly error?: object;
 }
 
@@ -131,8 +133,15 @@ async function planned(body: Uint8Array, call: Call): Promise<HttpPage> {
   const session = sessionOf(call.head);
   const order = orderOf(Buffer.from(body).toString('utf8'), session);
   switch (order.kind) {
-    case 'run':
-      return await page(call, { session, sql: order.sql, nextToken: undefined });
+    case 'run': {
+      const { sql } = order;
+      return await page(call, {
+        session,
+        sql,
+        nextToken: undefined,
+        updateType: updateTypeOf(sql),
+      });
+    }
     case 'describe': {
       const found = await described(order, { ...call, schema: session.schema });
       const columns = Object.entries(found.columns).map(([name, kind]) =>
@@ -163,7 +172,8 @@ async function next(_body: Uint8Array, call: Call): Promise<HttpPage> {
   const error = query.get('error');
   if (error !== null) throw new TrinoError(errorNamed(error), query.get('message') ?? '');
   const session = { ...sessionOf(call.head), hasPreciseTimes: !query.has('short') };
-  return await page(call, { session, sql: '', nextToken: query.get('page') ?? '' });
+  const updateType = query.get('update') ?? undefined;
+  return await page(call, { session, sql: '', nextToken: query.get('page') ?? '', updateType });
 }
 
 async function end(_body: Uint8Array, { head, caller, queries }: Call): Promise<HttpPage> {
@@ -184,9 +194,12 @@ interface PageRequest {
   /** Empty for a further page. */
   readonly sql: string;
   readonly nextToken: string | undefined;
+  /** It travels in the URL of the next page, which any member of a cluster may receive. */
+  readonly updateType: string | undefined;
 }
 
-async function page(call: Call, { session, sql, nextToken }: PageRequest): Promise<HttpPage> {
+async function page(call: Call, request: PageRequest): Promise<HttpPage> {
+  const { session, sql, nextToken } = request;
   const { head, caller, queries, signal } = call;
   const found = await queries.query({
     sql,
@@ -203,19 +216,23 @@ async function page(call: Call, { session, sql, nextToken }: PageRequest): Promi
     waitMs: nextToken === undefined ? 0 : TRINO_CALL_WAIT_MS_MAX,
   });
   try {
-    return respond(responseOf(found, head, session.hasPreciseTimes));
+    return respond(responseOf(found, head, request));
   } finally {
     found.release?.();
   }
 }
 
-function responseOf(found: QueryResult, head: RequestHead, isPrecise: boolean): QueryResponse {
+function responseOf(found: QueryResult, head: RequestHead, request: PageRequest): QueryResponse {
   const { columns, rows, nextToken, queryId } = found;
+  const { updateType, session } = request;
+  const isPrecise = session.hasPreciseTimes;
+  const flags = (isPrecise ? '' : '&short') + (updateType ? `&update=${encoded(updateType)}` : '');
   return {
     id: queryId,
     columns: columns.map(({ name, type }) => columnOf(name, type, isPrecise)),
     data: rows.length === 0 ? undefined : rows,
-    nextUri: nextToken && `${originOf(head)}${PATH}?page=${nextToken}${isPrecise ? '' : '&short'}`,
+    nextUri: nextToken && `${originOf(head)}${PATH}?page=${nextToken}${flags}`,
+    ...updateMembers(updateType, found),
     state: nextToken === undefined ? 'FINISHED' : 'RUNNING',
     progress: found.progressPercentage,
     bytesScanned: found.bytesScanned,

@@ -18,6 +18,7 @@ const CODES = {
   FUNCTION_NOT_FOUND: [6, USER],
   DIVISION_BY_ZERO: [8, USER],
   INVALID_CAST_ARGUMENT: [9, USER],
+  ALREADY_EXISTS: [12, USER],
   NOT_SUPPORTED: [13, USER],
   NUMERIC_VALUE_OUT_OF_RANGE: [19, USER],
   TYPE_NOT_FOUND: [43, USER],
@@ -106,6 +107,7 @@ export function queryError(thrown: unknown): QueryError {
 }
 
 function nameOf({ name, message }: ServiceError): TrinoErrorName {
+  if (name === 'ConflictException' && message.includes('already exists')) return 'ALREADY_EXISTS';
   const known = BY_SERVICE_ERROR[name];
   if (known !== undefined) return known;
   return BY_TEXT.find(([form]) => form.test(message))?.[1] ?? 'GENERIC_USER_ERROR';

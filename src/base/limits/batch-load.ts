@@ -61,3 +61,12 @@ export const COLUMN_BATCH_COLUMNS_MAX = 2048;
 export const COLUMN_BATCH_SERIES_BYTES_MAX = 16 * 1024;
 /** Name of a value column in a LoadColumns request. No valid name is that long. @public */
 export const COLUMN_BATCH_NAME_BYTES_MAX = 1024;
+
+// --- INSERT ---
+
+/** Bytes of the query's rows that an INSERT holds at a time. A row cannot be larger. */
+export const INSERT_PAGE_BYTES_MAX = 256 * 1024;
+/** Time for which an INSERT retries writes that are throttled or fail, before it stops. @public */
+export const INSERT_RETRY_MS_MAX = 60_000;
+/** Memory in which an INSERT keeps its most recent series, so that each is validated once. */
+export const INSERT_SERIES_BYTES_MAX = 8 * 1024 * 1024;

@@ -182,13 +182,13 @@ export class ColumnRecords {
   }
 }
 
-interface CheckedShape {
+export interface CheckedShape {
   /** The measure value type of the records. */
   readonly type: number;
   readonly error: string | undefined;
 }
 
-function checkShape({ names, types }: MeasureShape): CheckedShape {
+export function checkShape({ names, types }: MeasureShape): CheckedShape {
   if (names.length === 0) return { type: MULTI, error: NOTHING_MEASURED };
   const scalars = names.filter((name) => name === UNNAMED).length;
   const type = scalars === names.length ? types[0]! : MULTI;

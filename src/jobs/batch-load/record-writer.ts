@@ -75,6 +75,10 @@ export class RecordWriter {
     return this.#inFlight.size >= BATCH_LOAD_BATCHES_MAX;
   }
 
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
   /** Resolves when another batch can be sent. Rethrows a write failure. */
   async waitForCapacity(): Promise<void> {
     while (this.isBusy && this.#failure === undefined) await Promise.race(this.#inFlight);

@@ -5,7 +5,7 @@
 
 import { assertNever } from '../../base/assert.ts';
 import type { LikePattern } from '../../base/like-matcher.ts';
-import type * as ast from '../parse/ast.ts';
+import type * as ast from '../parse/api.ts';
 import { type AlteredTable, alteredTable } from './alter-table.ts';
 import { Analysis } from './analysis.ts';
 import {
@@ -15,8 +15,10 @@ import {
   type NamedChange,
   rowsQuery,
 } from './change.ts';
+import { analyseTableDefinition, type Definition, databaseNameOf } from './definitions.ts';
 import { analysisError, notYet, syntaxError } from './errors.ts';
 import { lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
+import { analyseCreateTableAs, analyseInsert, type Insertion } from './insert.ts';
 import { analyseQuery } from './query.ts';
 import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
 import type { ColumnOrigin } from './scope.ts';
@@ -27,12 +29,14 @@ import { analyseUnload, type Unload } from './unload.ts';
 
 export type { AlteredTable } from './alter-table.ts';
 export type { AnalysedChange, NamedChange } from './change.ts';
+export { type Definition, databaseNameOf, type NewTable } from './definitions.ts';
 export { CATALOG } from './from.ts';
 export { queryErrorText } from './functions/engine-texts.ts';
 export {
   documentedFunctions,
   type FunctionFamily,
 } from './functions/registry.ts';
+export type { Insertion } from './insert.ts';
 export type {
   ColumnKind,
   ColumnRef,
@@ -41,6 +45,8 @@ export type {
   TableSchema,
 } from './schema-lookup.ts';
 export type { ColumnOrigin } from './scope.ts';
+export type { TableColumn } from './table-columns.ts';
+export { retentionOf, type TableProperties } from './table-properties.ts';
 export type { Column, Relation } from './typed.ts';
 export {
   arrayOf,
@@ -84,7 +90,7 @@ export type CatalogStatement =
       readonly database?: string | undefined;
       readonly like?: LikePattern | undefined;
     }
-  | { readonly kind: 'show-columns'; readonly database: string }
+  | { readonly kind: 'show-columns' | 'show-create-database'; readonly database: string }
   | {
       readonly kind:
         | 'describe'
@@ -104,10 +110,30 @@ export type AnalysedStatement =
   | { readonly kind: 'unload'; readonly query: AnalysedQuery; readonly unload: Unload }
   | { readonly kind: 'change'; readonly change: AnalysedChange; readonly query: AnalysedQuery }
   | { readonly kind: 'named-change'; readonly change: NamedChange }
+  | { readonly kind: 'definition'; readonly definition: Definition }
+  | { readonly kind: 'insert'; readonly insertion: Insertion; readonly query: AnalysedQuery }
   | AlteredTable;
 
-export function analyse(statement: ast.Statement, lookup: SchemaLookup): AnalysedStatement {
+/** `targets` resolves the table that a definition or an INSERT changes. */
+export function analyse(
+  statement: ast.AnyStatement,
+  lookup: SchemaLookup,
+  targets = lookup,
+): AnalysedStatement {
   switch (statement.kind) {
+    case 'create-database':
+    case 'drop-database':
+    case 'show-create-database':
+      return databaseStatement(statement, lookup);
+    case 'create-table':
+    case 'drop-table':
+    case 'set-properties':
+    case 'add-column':
+      return { kind: 'definition', definition: analyseTableDefinition(statement, targets) };
+    case 'create-table-as':
+      return analyseCreateTableAs(statement, targets, query(statement.query, lookup));
+    case 'insert':
+      return analyseInsert(statement, targets, (node) => query(node, lookup));
     case 'query-statement':
       return query(statement.query, lookup);
     case 'show-databases':
@@ -157,6 +183,19 @@ export function analyse(statement: ast.Statement, lookup: SchemaLookup): Analyse
     default:
       return assertNever(statement, 'statement');
   }
+}
+
+function databaseStatement(
+  statement: ast.DatabaseStatement,
+  lookup: SchemaLookup,
+): AnalysedStatement {
+  const { kind, isConditional } = statement;
+  const database = databaseNameOf(statement);
+  if (kind !== 'create-database' && !isConditional && lookup.database(database) === undefined) {
+    throw unknownDatabase(database, database, statement.database.at);
+  }
+  if (kind === 'show-create-database') return { kind, database };
+  return { kind: 'definition', definition: { kind, database, isConditional } };
 }
 
 function unload(statement: ast.Unload, lookup: SchemaLookup): AnalysedStatement {

@@ -19,6 +19,7 @@ export { parquetFraming } from './run/encoding/parquet-pages.ts';
 export { type ResultRow, scalarText, valuesOf } from './run/encoding/typed-values.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';
+export { undoAdvice } from './service/insert-pages.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
@@ -27,6 +28,11 @@ export {
   type QueryRequest,
   type QueryService,
 } from './service/query-service.ts';
+export type {
+  InsertRequest,
+  StatementSender,
+  TableStatements,
+} from './service/table-statements.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
 export type { SnapshotLender } from './threads/snapshot-lender.ts';
 export type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './threads/snapshot-loan.ts';

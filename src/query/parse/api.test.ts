@@ -9,9 +9,10 @@ import {
   ParseError,
   parseExpression,
   parseStatement,
+  type Statement,
 } from './api.ts';
 
-const canonical = (sql: string) => printStatement(parseStatement(sql));
+const canonical = (sql: string) => printStatement(parseStatement(sql) as Statement);
 const canonicalExpression = (sql: string) => printExpression(parseExpression(sql));
 
 /** Expects both texts to have the same tree. */
@@ -141,8 +142,8 @@ describe('parseStatement()', () => {
 
   test.each([
     ['', '1:1'],
-    ['INSERT INTO t VALUES (1)', '1:1'],
-    ['  CREATE TABLE t (a int)', '1:3'],
+    ['INSERT t VALUES (1)', '1:1'],
+    ['  CREATE THING t (a int)', '1:3'],
     ['SHOW CREATE VIEW t', '1:13'],
     ['SHOW COLUMNS db.t', '1:14'],
     ['SHOW MEASURES', '1:14'],

@@ -6,7 +6,8 @@
  */
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
-import type { Expression, Position, Statement } from './ast.ts';
+import type { Expression, Position } from './ast.ts';
+import type { AnyStatement } from './ast-definitions.ts';
 import { Cursor } from './cursor.ts';
 import { parseValue, parseExpression as readExpression } from './expressions.ts';
 import { tokenizeInSteps, tooDeep } from './lexer.ts';
@@ -14,17 +15,18 @@ import { parseQuery } from './queries.ts';
 import { parseWholeExpression, parseWholeStatement } from './statements.ts';
 
 export type * from './ast.ts';
+export type * from './ast-definitions.ts';
 export { disabledFastPaths } from './hints.ts';
 export { ParseError, type Token, tokenize } from './lexer.ts';
 export { textOf } from './source-text.ts';
 
 const GRAMMAR = { expression: readExpression, value: parseValue, query: parseQuery };
 
-export function parseStatement(sql: string): Statement {
+export function parseStatement(sql: string): AnyStatement {
   return runSteps(parseInSteps(sql));
 }
 
-export function* parseInSteps(sql: string): Steps<Statement> {
+export function* parseInSteps(sql: string): Steps<AnyStatement> {
   const tokens = yield* tokenizeInSteps(sql);
   yield;
   const statement = parseWholeStatement(new Cursor(sql, GRAMMAR, tokens));
@@ -46,7 +48,7 @@ export function parseExpression(sql: string): Expression {
  *
  * This walk stops at the limit, and works for any kind of node.
  */
-function checkTreeDepth(root: Statement | Expression): void {
+function checkTreeDepth(root: AnyStatement | Expression): void {
   checkDepth(root, 1, root.at);
 }
 

@@ -58,6 +58,8 @@ export function opensClause(cursor: Cursor, ahead = 0): boolean {
   switch (cursor.peek(ahead).word) {
     case 'TABLESAMPLE':
       return cursor.isAnyWord(SAMPLING, next);
+    case 'RETURNING':
+      return cursor.isWord('MUTATION_ID', next);
     case 'WINDOW':
       return cursor.isIdentifier(next) && cursor.isWord('AS', next + 1);
     case 'QUALIFY':

@@ -10,15 +10,19 @@ import type {
   Statement,
   UnloadOption,
 } from './ast.ts';
+import type { AnyStatement } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
+import { parseDefinition, parseReturning } from './definitions.ts';
 import { parseString } from './literals.ts';
 import { parseIdentifier, parseQualifiedName } from './names.ts';
 import { isQueryWord } from './parentheses.ts';
 import { parseAlterTable, parseCommentOn, parseUndeleteTable } from './table-statements.ts';
+import { rejectUnsupported } from './unsupported.ts';
 
 /** Reads the whole text: a statement, perhaps a semicolon, and nothing after it. */
-export function parseWholeStatement(cursor: Cursor): Statement {
-  const statement = parseExplain(cursor) ?? parseStatement(cursor);
+export function parseWholeStatement(cursor: Cursor): AnyStatement {
+  rejectUnsupported(cursor);
+  const statement = parseDefinition(cursor) ?? parseExplain(cursor) ?? parseStatement(cursor);
   cursor.takeSymbol(';');
   expectEnd(cursor);
   return statement;
@@ -70,8 +74,8 @@ function parseStatement(cursor: Cursor): Statement {
       return parseCommentOn(cursor);
     default:
       throw cursor.error(
-        'SELECT, WITH, VALUES, SHOW, DESCRIBE, UNLOAD, DELETE, UNDELETE, UPDATE, UNDO, ' +
-          'ALTER or COMMENT',
+        'SELECT, WITH, VALUES, SHOW, DESCRIBE, UNLOAD, INSERT INTO, DELETE, UNDELETE, UPDATE, ' +
+          'UNDO, CREATE, DROP, ALTER or COMMENT',
       );
   }
 }
@@ -215,13 +219,6 @@ function parseUndoImport(cursor: Cursor): Statement {
   cursor.expectWord('FROM');
   const table = parseQualifiedName(cursor);
   return { kind: 'undo-import', table, id, returnsId: parseReturning(cursor), at };
-}
-
-/** [RETURNING mutation_id], with which every statement that changes rows may end. */
-function parseReturning(cursor: Cursor): boolean {
-  if (!cursor.takeWord('RETURNING')) return false;
-  if (!cursor.takeWord('MUTATION_ID')) throw cursor.error('mutation_id');
-  return true;
 }
 
 /** UPDATE table SET column = expression, … WHERE condition */

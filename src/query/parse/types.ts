@@ -79,7 +79,8 @@ function parseIntervalType(cursor: Cursor): NamedType {
 
 function parseTimeType(cursor: Cursor): NamedType {
   const named = parseNamed(cursor);
-  const zoned = cursor.isWord('WITH');
+  // In a column definition, WITH may also introduce properties.
+  const zoned = cursor.isWord('WITH') && !cursor.isSymbol('(', 1);
   if (!zoned && !cursor.isWord('WITHOUT')) return named;
   cursor.next();
   cursor.expectWord('TIME');

@@ -10,12 +10,15 @@
  *     ALTER TABLE … DROP …     DeleteRecords
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
  *     UNDELETE TABLE a.b       CreateTable
+ *     CREATE, DROP             CreateTable, DeleteTable, CreateDatabase or DeleteDatabase
+ *     INSERT INTO a.b …        WriteRecords of a.b, and Select of the tables that it reads
+ *     CREATE TABLE a.b AS …    the same, and CreateTable of a.b
  *     SHOW, DESCRIBE           the API action that returns the same information
  */
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
 import type { AccountState } from '../../../catalog/api.ts';
-import { type AnalysedStatement, analyse } from '../../analyse/api.ts';
-import type { Statement } from '../../parse/api.ts';
+import { type AnalysedStatement, analyse, databaseNameOf } from '../../analyse/api.ts';
+import type { AnyStatement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 
 interface AnalysisContext {
@@ -29,7 +32,7 @@ interface AnalysisContext {
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
-  tree: Statement,
+  tree: AnyStatement,
   { state, caller, action, schema }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
@@ -47,7 +50,14 @@ export function analysed(
   // If the client has set a default database, the name may also refer to a table in it.
   const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
   if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
-  const statement = withMeasureResolved(analyse(tree, lookup), lookup);
+  const onTarget = TARGET_ACTIONS[inner.kind];
+  const actions = [...more, ...(onTarget ?? [])];
+  if ('isConditional' in inner && 'database' in inner) {
+    for (const each of actions) lookup.use(each, databaseResource(databaseNameOf(inner)));
+  }
+  const writer: Reader = { require: (each, resource) => lookup.use(each, resource) };
+  const targets = onTarget && new CatalogLookup(state, writer, { actions, schema });
+  const statement = withMeasureResolved(analyse(tree, lookup, targets), lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
   }
@@ -100,8 +110,21 @@ export const CHANGE_ACTIONS = {
   update: 'UpdateRecords',
 } as const;
 
+/** The actions on the database or table that a definition or an INSERT is about. */
+const TARGET_ACTIONS: Readonly<Partial<Record<AnyStatement['kind'], readonly Action[]>>> = {
+  'create-database': ['timestream:CreateDatabase'],
+  'drop-database': ['timestream:DeleteDatabase'],
+  'show-create-database': ['timestream:DescribeDatabase'],
+  'create-table': ['timestream:CreateTable'],
+  'create-table-as': ['timestream:CreateTable', 'timestream:WriteRecords'],
+  'drop-table': ['timestream:DeleteTable'],
+  'set-properties': ['timestream:UpdateTable'],
+  'add-column': ['timestream:UpdateTable'],
+  insert: ['timestream:WriteRecords'],
+};
+
 /** Returns the actions that the caller must be allowed on each table in the statement. */
-function actionsOf({ kind }: Statement): readonly Action[] {
+function actionsOf({ kind }: AnyStatement): readonly Action[] {
   switch (kind) {
     case 'describe':
     case 'show-tiles':

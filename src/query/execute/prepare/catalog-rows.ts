@@ -8,7 +8,6 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined, assertNever } from '../../../base/assert.ts';
 import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
-import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
@@ -22,7 +21,6 @@ import {
 } from '../../../tiles/api.ts';
 import {
   arrayOf,
-  CATALOG,
   type CatalogStatement,
   documentedFunctions,
   rowOf,
@@ -33,6 +31,7 @@ import { formatTimestamp } from '../../functions/format-time.ts';
 import { columnsOf, type FixedResult, type FixedValue } from '../run/fixed-pages.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
 import { BACKUPS, MEMBERS, RUNNING_QUERIES } from './present-rows.ts';
+import { showCreateDatabase, showCreateTable } from './show-create.ts';
 
 export function catalogRows(
   statement: CatalogStatement,
@@ -59,7 +58,9 @@ export function catalogRows(
     case 'show-mutations':
       return showMutations(state, entryOf(statement.table));
     case 'show-create-table':
-      return showCreateTable(entryOf(statement.table), statement.table);
+      return showCreateTable(entryOf(statement.table));
+    case 'show-create-database':
+      return showCreateDatabase(statement.database);
     case 'show-queries':
       return RUNNING_QUERIES;
     case 'show-members':
@@ -140,21 +141,6 @@ function described(
     return { columns: textColumns([...names, 'Comment']), rows };
   }
   return { columns: textColumns(names), rows: rows.map((row) => row.slice(0, -1)) };
-}
-
-/** Returns the table's CREATE TABLE statement in Trino's syntax. */
-function showCreateTable(
-  { schema, comment: ofTable }: TableEntry,
-  { ref }: Pick<TableSchema, 'ref'>,
-): FixedResult {
-  const commented = (comment = ''): string =>
-    comment === '' ? '' : `COMMENT ${quotedText(comment)}`;
-  const columns = schema.columns.map(({ name, type, comment }) =>
-    `   ${quotedName(name)} ${type} ${commented(comment)}`.trimEnd(),
-  );
-  const name = [CATALOG, ref.database, ref.table].map(quotedName).join('.');
-  const text = `CREATE TABLE ${name} (\n${columns.join(',\n')}\n)\n${commented(ofTable)}`.trimEnd();
-  return { columns: textColumns(['Create Table']), rows: [[text]] };
 }
 
 function descriptionOf({ schema }: TableEntry): readonly (readonly (string | null)[])[] {

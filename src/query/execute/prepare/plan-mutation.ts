@@ -29,6 +29,7 @@ import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
   type AnalysedChange,
   analyse,
+  type Insertion,
   type NamedChange,
   type TableRef,
 } from '../../analyse/api.ts';
@@ -81,6 +82,10 @@ export function mutationColumns({
     ...(kind === 'undo-import' && { restored_rows: 'bigint' }),
     ...(returnsId && { mutation_id: 'varchar' }),
   });
+}
+
+export function insertColumns({ returnsId }: Insertion): FixedResult['columns'] {
+  return columnsOf({ rows: 'bigint', ...(returnsId && { mutation_id: 'varchar' }) });
 }
 
 /** Throws ValidationException. The caller's permissions have been checked by then. */

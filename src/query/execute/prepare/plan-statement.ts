@@ -15,6 +15,8 @@ import type {
   AnalysedChange,
   AnalysedQuery,
   AnalysedStatement,
+  Definition,
+  Insertion,
   NamedChange,
   ResultColumn,
   Unload,
@@ -30,7 +32,13 @@ import { catalogRows, type HotTiles } from './catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import { explainResult } from './explain.ts';
 import type { FoundQuery, PlanCache } from './plan-cache.ts';
-import { ALTER_COLUMNS, type Mutation, mutationColumns, planMutation } from './plan-mutation.ts';
+import {
+  ALTER_COLUMNS,
+  insertColumns,
+  type Mutation,
+  mutationColumns,
+  planMutation,
+} from './plan-mutation.ts';
 
 export interface PlanningDeps {
   /** The catalog of the caller's account. */
@@ -47,7 +55,12 @@ export interface PlanningDeps {
   readonly memory?: HotTiles;
 }
 
-export type PlannedStatement = FixedStatement | PlannedQuery | ChangeStatement | AlterStatement;
+export type PlannedStatement =
+  | FixedStatement
+  | PlannedQuery
+  | ChangeStatement
+  | AlterStatement
+  | DefinitionStatement;
 
 /** A statement whose rows are known without reading any table. */
 export interface FixedStatement {
@@ -74,6 +87,14 @@ export interface AlterStatement {
   readonly uses: readonly Use[];
 }
 
+/** A statement that creates, drops or defines a database or a table. */
+export interface DefinitionStatement {
+  readonly kind: 'definition';
+  readonly columns: FixedResult['columns'];
+  readonly definition: Definition;
+  readonly uses: readonly Use[];
+}
+
 export interface PlannedQuery extends PlanContext {
   readonly kind: 'query';
   readonly query: AnalysedQuery;
@@ -83,6 +104,8 @@ export interface PlannedQuery extends PlanContext {
   readonly explained: 'plan' | 'run' | undefined;
   /** Present if the result goes to a bucket. */
   readonly unload?: Unload;
+  /** Present if the result goes to a table. */
+  readonly insertion?: Insertion;
   readonly times: PlanningTimes;
 }
 
@@ -126,6 +149,9 @@ export function* planInSteps(
     const request = alteration(statement, lookup);
     return { kind: 'alter', columns: ALTER_COLUMNS, request, uses: lookup.uses };
   }
+  if (statement.kind === 'definition') {
+    return { ...statement, columns: ALTER_COLUMNS, uses: lookup.uses };
+  }
   if (statement.kind === 'named-change') return changeStatement(statement.change, lookup, context);
   const query = queryOf(statement);
   if (query === undefined) {
@@ -160,6 +186,7 @@ export function* planInSteps(
     explained,
     times,
     ...(inner.kind === 'unload' && { unload: inner.unload }),
+    ...(inner.kind === 'insert' && { insertion: inner.insertion }),
   };
 }
 
@@ -214,6 +241,8 @@ function fixedResult(
     case 'change':
     case 'named-change':
     case 'alter-table':
+    case 'definition':
+    case 'insert':
     case 'query':
       throw new Error('a query is no fixed result');
     default:
@@ -274,6 +303,11 @@ export function* validateInSteps(
   if (statement.kind === 'alter-table') {
     alteration(statement, lookup);
     return { columns: described(ALTER_COLUMNS), parameters: [] };
+  }
+  if (statement.kind === 'definition') return { columns: described(ALTER_COLUMNS), parameters: [] };
+  if (statement.kind === 'insert') {
+    const columns = described(insertColumns(statement.insertion));
+    return { columns, parameters: parametersOf(statement.query) };
   }
   const explained = statement.kind === 'explain' ? queryOf(statement) : undefined;
   if (explained !== undefined) {

@@ -34,9 +34,11 @@ import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
 import { explainLines, explainResult, unloadLines } from './explain.ts';
 import { OpenScans } from './open-scans.ts';
+import { insertColumns } from './plan-mutation.ts';
 import {
   type AlterStatement,
   type ChangeStatement,
+  type DefinitionStatement,
   type FixedStatement,
   type PlannedQuery,
   type PlanningDeps,
@@ -52,7 +54,12 @@ export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
   readonly readers?: LocalReaders | undefined;
 }
 
-export type PreparedStatement = FixedStatement | PreparedQuery | ChangeStatement | AlterStatement;
+export type PreparedStatement =
+  | FixedStatement
+  | PreparedQuery
+  | ChangeStatement
+  | AlterStatement
+  | DefinitionStatement;
 
 export interface PreparedQuery {
   readonly kind: 'query';
@@ -167,7 +174,7 @@ function opened(
     kind: 'query',
     planned,
     uses,
-    columns: lines ? explainResult([]).columns : unload ? UNLOAD_COLUMNS : query.columns,
+    columns: lines ? explainResult([]).columns : resultColumns(planned),
     statement: unload ? { ...statement, files: filesTask(unload, query) } : statement,
     ...(unload && { unloaded: { unload, columns: query.columns } }),
     bytesScanned: scans.bytes,
@@ -255,6 +262,11 @@ export function recordFastPaths(
     if (result.limit !== undefined && !nearBins(scan, result).next().done)
       fastPaths.recordUse('top_bins');
   }
+}
+
+function resultColumns({ unload, insertion, query }: PlannedQuery): readonly ResultColumn[] {
+  if (insertion !== undefined) return insertColumns(insertion);
+  return unload ? UNLOAD_COLUMNS : query.columns;
 }
 
 function filesTask(unload: Unload, { columns }: PlannedQuery['query']): FilesTask {

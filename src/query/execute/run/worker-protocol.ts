@@ -62,6 +62,8 @@ export interface EncodedPage {
 export interface PageSource {
   page(request: PageRequest): Promise<EncodedPage>;
   cancel(): void;
+  /** What a cancelled statement leaves behind, as a sentence for its client. */
+  cancelNotice?(): string;
   /** The share of the rows that has been read, 0 … 1, if it is known while a page is made. */
   progress?(): number;
   /** Present if pages are made at once, so that no timer is needed for callers that wait. */

@@ -101,6 +101,8 @@ export class QueryRun {
   /** Cancels the timeout. Runs that complete immediately have none. */
   #stopLimit: (() => void) | undefined;
   #isTimedOut = false;
+  /** Set when a statement that has side effects is cancelled or times out. */
+  #notice: string | undefined;
 
   constructor({
     source,
@@ -124,6 +126,7 @@ export class QueryRun {
   #limitTime({ metrics, timers }: RunMeasures): void {
     const stopTimer = timers.after(QUERY_DURATION_MS_MAX, () => {
       this.#isTimedOut = true;
+      this.#notice = this.#source?.cancelNotice?.();
       this.#source?.cancel();
     });
     metrics.active.inc();
@@ -184,7 +187,7 @@ export class QueryRun {
     request: PageRequest,
     timeUp: Promise<void> | undefined,
   ): Promise<QueryPage> {
-    if (this.#state === 'cancelled') throw cancelledError();
+    if (this.#state === 'cancelled') throw this.#withNotice(cancelledError());
     if (this.#latest?.number === number) return this.#handedOut(this.#latest, request);
     if (this.#state === 'failed') throw this.#failure;
     if (number !== this.pagesMade) throw invalidToken();
@@ -208,6 +211,7 @@ export class QueryRun {
     this.#state = 'cancelled';
     this.#latest = undefined;
     this.#stopLimit?.();
+    this.#notice = this.#source?.cancelNotice?.();
     this.#source?.cancel();
     this.#source = undefined;
     return true;
@@ -257,14 +261,19 @@ export class QueryRun {
       return this.#latest;
     } catch (error) {
       metrics?.queries.inc({ outcome: 'failed' });
-      if (this.#state === 'cancelled') throw cancelledError();
+      if (this.#state === 'cancelled') throw this.#withNotice(cancelledError());
       this.#end('failed');
-      this.#failure = this.#isTimedOut ? timeoutError() : error;
+      this.#failure = this.#isTimedOut ? this.#withNotice(timeoutError()) : error;
       throw this.#failure;
     } finally {
       this.#inProgress = undefined;
       if (clock) metrics?.duration.observe({ stage: 'page' }, (clock.elapsedMs() - startMs) / 1000);
     }
+  }
+
+  #withNotice(error: ServiceError): ServiceError {
+    if (this.#notice !== undefined) error.message += ` ${this.#notice}`;
+    return error;
   }
 
   #end(state: 'finished' | 'failed'): void {

@@ -46,6 +46,7 @@ import {
   StatementPreparer,
   type StatementRequest,
 } from './statement-preparer.ts';
+import type { TableStatements } from './table-statements.ts';
 
 /**
  * With a token the statement may be empty, for clients that do not repeat it. Only the same access
@@ -85,6 +86,7 @@ export interface QueryServiceOptions extends PreparerOptions {
   readonly buckets?: BucketsOf;
   readonly changeRows?: ChangeRows;
   readonly changeTable?: ChangeTable;
+  readonly tableStatements?: TableStatements;
   /** Returns the rows of SHOW MEMBERS. */
   readonly members?: () => readonly MemberReport[];
   /** Returns the rows of SHOW BACKUPS. */
@@ -116,7 +118,8 @@ class Queries implements LocalQueryService {
     this.#runs = new OpenRuns(options);
     this.#preparer = new StatementPreparer(options);
     const { slabs } = options.memory;
-    this.#pages = new StatementPages({ ...options, slabs, preparer: this.#preparer });
+    const clientError = this.#clientError.bind(this);
+    this.#pages = new StatementPages({ ...options, slabs, preparer: this.#preparer, clientError });
     this.#clientTokens = new ClientTokens(options.clock);
     this.lender = new SnapshotLender({
       ...options,
@@ -288,7 +291,8 @@ class Queries implements LocalQueryService {
         measures: isFixed ? undefined : this.#options,
         isRepeatable: request.clientToken !== undefined,
       });
-      if (read?.unloaded || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
+      const isWriting = read?.unloaded ?? read?.planned.insertion;
+      if (isWriting || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
       this.#runs.add(run);
       metrics.bytesScanned.inc(run.facts.bytesScanned);
       const fastPaths = isFixed ? prepared.fastPaths : read?.planned.fastPaths;

@@ -3,6 +3,7 @@
  *
  *     its rows are known ────────────────────────────────────► in this thread
  *     it changes rows or a table ────────────────────────────► in maintenance (change-rows.ts)
+ *     it defines a table or a database ──────────────────────► in jobs (table-statements.ts)
  *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
  *     all others ─► objects fetched, fragments read ─► admitted ─► in a query worker
  *
@@ -38,7 +39,11 @@ import {
 } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
-import type { AlterStatement, ChangeStatement } from '../prepare/plan-statement.ts';
+import type {
+  AlterStatement,
+  ChangeStatement,
+  DefinitionStatement,
+} from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
 import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
@@ -50,8 +55,10 @@ import type { PageRequest, PageSource } from '../run/worker-protocol.ts';
 import { UnloadPages } from '../unload/unload-pages.ts';
 import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
 import { AnalyzePages, FetchedPages } from './fetched-pages.ts';
+import { InsertPages } from './insert-pages.ts';
 import type { QueryMetrics } from './metrics.ts';
 import type { StatementPreparer, StatementRequest } from './statement-preparer.ts';
+import type { StatementSender, TableStatements } from './table-statements.ts';
 
 export interface StatementPagesOptions {
   readonly catalog: Catalog;
@@ -64,7 +71,9 @@ export interface StatementPagesOptions {
   readonly buckets?: BucketsOf;
   readonly changeRows?: ChangeRows;
   readonly changeTable?: ChangeTable;
+  readonly tableStatements?: TableStatements;
   readonly preparer: StatementPreparer;
+  readonly clientError: (error: unknown, queryId: string) => unknown;
 }
 
 /** Fragment results by scan id. */
@@ -124,6 +133,7 @@ export class StatementPages {
     if (request.isReadOnly) requireReadOnly(prepared);
     if (prepared.kind === 'change') return this.#changing(prepared, context);
     if (prepared.kind === 'alter') return this.#altering(prepared, request);
+    if (prepared.kind === 'definition') return this.#defining(prepared, request);
     const openAlone: Attempts['openAlone'] = (planned, signal) =>
       this.#options.preparer.openAlone(planned, request, signal);
     if (prepared.kind === 'fixed' || prepared.analyzed === undefined) {
@@ -151,9 +161,9 @@ export class StatementPages {
     { mutation, columns }: ChangeStatement,
     { queryId, request }: QueryContext,
   ): PageSource {
-    const { sql, caller, clientToken, sentBy } = request;
+    const { caller, sentBy } = request;
     const changeRows = assertDefined(this.#options.changeRows, 'what changes rows');
-    const id = clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
+    const id = idempotencyKey(request);
     return new FetchedPages(async (signal) => {
       const execute: RowsChange['execute'] = (text, kinds) => {
         const types = kinds.map((kind) => ({ kind }));
@@ -184,6 +194,28 @@ export class StatementPages {
     });
   }
 
+  #defining({ definition, columns }: DefinitionStatement, sender: StatementSender): PageSource {
+    const statements = assertDefined(this.#options.tableStatements, 'what defines tables');
+    return new FetchedPages(async (signal) => {
+      signal.throwIfAborted();
+      await statements.define(definition, sender);
+      return new FixedPages({ columns, rows: [['true']] });
+    });
+  }
+
+  #inserting(source: PageSource, { planned }: PreparedQuery, context: QueryContext): PageSource {
+    const { queryId, request: sender } = context;
+    const insertion = assertDefined(planned.insertion, 'an insertion');
+    const tableId = planned.lookup.entry(insertion.table)?.id;
+    const clientError = (error: unknown) => this.#options.clientError(error, queryId);
+    return new InsertPages(source, {
+      request: { ...insertion, tableId, clientError },
+      idempotencyKey: idempotencyKey(sender) ?? queryId,
+      sender,
+      statements: assertDefined(this.#options.tableStatements, 'what inserts rows'),
+    });
+  }
+
   /** Runs SQL in a query worker, and resolves with all rows of its small result. */
   async #execute(
     statement: Statement,
@@ -207,12 +239,12 @@ export class StatementPages {
     }
   }
 
-  #resultOf(
-    prepared: PreparedStatement,
-    attempts: Attempts,
-    { queryId, request }: QueryContext,
-  ): PageSource {
+  #resultOf(prepared: PreparedStatement, attempts: Attempts, context: QueryContext): PageSource {
+    const { queryId, request } = context;
     const source = this.#rowsOf(prepared, attempts);
+    if (prepared.kind === 'query' && prepared.planned.insertion !== undefined) {
+      return this.#inserting(source, prepared, context);
+    }
     const unloaded = prepared.kind === 'query' ? prepared.unloaded : undefined;
     if (unloaded === undefined) return source;
     const buckets = assertDefined(this.#options.buckets, 'buckets')(request.caller.accountId);
@@ -328,11 +360,17 @@ export class StatementPages {
   }
 }
 
+/** Identifies a statement across its retries. It is undefined without a ClientToken. */
+function idempotencyKey({ sql, caller, clientToken }: QueryContext['request']): string | undefined {
+  return clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
+}
+
 /** Releases the statement's snapshots if it is rejected. */
 function requireReadOnly(prepared: PreparedStatement): void {
   if (prepared.kind === 'fixed') return;
   if (prepared.kind === 'query') {
-    if (prepared.planned.unload === undefined) return;
+    const { unload, insertion } = prepared.planned;
+    if (unload === undefined && insertion === undefined) return;
     prepared.release();
   }
   throw validation(

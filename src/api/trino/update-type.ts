@@ -1,0 +1,40 @@
+/**
+ * Tells Trino clients that a statement changes something. With `updateType` they report a row count
+ * or a success instead of a result set, and DB-API's executemany() requires it.
+ */
+import type { QueryResult } from '../../query/execute/api.ts';
+import { tokenize } from '../../query/parse/api.ts';
+
+/** Enough for ALTER MATERIALIZED VIEW catalog.database.view RENAME COLUMN. */
+const TOKENS_MAX = 10;
+
+/** The first words of a statement, with `?` for names and symbols, and Trino's name for it. */
+const TYPES: readonly (readonly [RegExp, string])[] = [
+  [/^(INSERT|DELETE|UPDATE|COMMENT) .*/, '$1'],
+  [/^(CREATE|DROP) (?:SCHEMA|DATABASE) .*/, '$1 SCHEMA'],
+  [/^(CREATE|DROP) (?:OR REPLACE )?(TABLE|VIEW|MATERIALIZED VIEW) .*/, '$1 $2'],
+  [/^ALTER (TABLE|VIEW|MATERIALIZED VIEW) .* RENAME TO .*/, 'RENAME $1'],
+  [/^ALTER .* (RENAME COLUMN|DROP COLUMN|SET PROPERTIES) .*/, '$1'],
+  [/^ALTER TABLE .* ADD .*/, 'ADD COLUMN'],
+  [/^ALTER (TABLE|VIEW|MATERIALIZED VIEW) .*/, 'ALTER $1'],
+];
+
+/** Returns undefined for a statement that returns a result set. */
+export function updateTypeOf(sql: string): string | undefined {
+  const start = tokenize(sql, TOKENS_MAX)
+    .map(({ word }) => `${word || '?'} `)
+    .join('');
+  const found = TYPES.find(([pattern]) => pattern.test(start));
+  return found && start.replace(found[0], found[1]);
+}
+
+/** The members of a response. With RETURNING, the client is to show the result like a query's. */
+export function updateMembers(
+  updateType: string | undefined,
+  { columns, rows }: QueryResult,
+): { readonly updateType?: string; readonly updateCount?: number } {
+  if (updateType === undefined || columns.length > 1) return {};
+  if (columns[0]?.name !== 'rows' || rows.length === 0) return { updateType };
+  const [updateCount] = JSON.parse(Buffer.from(rows).toString()) as readonly [number];
+  return { updateType, updateCount };
+}

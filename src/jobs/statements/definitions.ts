@@ -1,0 +1,242 @@
+/**
+ * Executes CREATE, DROP, SET PROPERTIES and ADD COLUMN with the catalog calls of the corresponding
+ * API operations, under whose names they appear in the audit log.
+ *
+ * A table is created with several metadata records: the table, its columns, and each comment. All
+ * of them are validated first, and the table is removed again if one fails nevertheless.
+ */
+import { assertNever } from '../../base/assert.ts';
+import { databaseResource, tableResource } from '../../base/caller.ts';
+import { ServiceError, validation } from '../../base/errors.ts';
+import {
+  type AccountCatalog,
+  type Catalog,
+  COMMIT_PROTOCOL_FORMAT,
+  dimensionNameError,
+  type PartitionKeyRequest,
+  type TableEntry,
+  TableSchema,
+} from '../../catalog/api.ts';
+import type { Clock } from '../../host/clock.ts';
+import {
+  type Definition,
+  type NewTable,
+  retentionOf,
+  type TableColumn,
+} from '../../query/analyse/api.ts';
+import type { StatementSender } from '../../query/execute/api.ts';
+import { addColumns, checkColumns, checkComment } from './declared-columns.ts';
+
+export interface AuditedChange {
+  readonly operation: string;
+  readonly resource: string;
+  readonly rows?: number;
+  readonly mutationId?: string;
+}
+
+export interface DefinitionDeps {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  /** The region of the KMS key ARN of a new database. */
+  readonly region: string;
+  /** Returns the cluster members whose version is too old to read records of the format. */
+  readonly olderMembers: (format?: number) => readonly string[];
+  /** Resolves when all other members have caught up with the metadata log. */
+  readonly catalogBarrier: () => Promise<void>;
+  /** Logs a change, or its failure if there is the name of an error. */
+  readonly audit: (change: AuditedChange, sender: StatementSender, error?: string) => void;
+}
+
+const OPERATIONS: Readonly<Record<Definition['kind'], string>> = {
+  'create-database': 'CreateDatabase',
+  'drop-database': 'DeleteDatabase',
+  'create-table': 'CreateTable',
+  'drop-table': 'DeleteTable',
+  'set-properties': 'UpdateTable',
+  'add-column': 'UpdateTable',
+};
+
+/** Runs the definitions of one sender. */
+export class Definitions {
+  readonly #deps: DefinitionDeps;
+  readonly #sender: StatementSender;
+  readonly #account: AccountCatalog;
+
+  constructor(deps: DefinitionDeps, sender: StatementSender) {
+    this.#deps = deps;
+    this.#sender = sender;
+    this.#account = deps.catalog.forAccount(sender.caller.accountId);
+  }
+
+  async run(definition: Definition): Promise<void> {
+    await this.#logged(definition, () => this.#change(definition));
+  }
+
+  /** Resolves with undefined if the table exists and the statement has IF NOT EXISTS. */
+  createTable(definition: NewTable): Promise<TableEntry | undefined> {
+    return this.#logged(definition, () => this.#createTable(definition));
+  }
+
+  /** Removes a table whose statement has failed. */
+  async discard(table: TableEntry): Promise<void> {
+    const name = await this.#remove(table);
+    if (name === undefined) return;
+    this.#deps.audit({ operation: 'DeleteTable', resource: tableResource(name) }, this.#sender);
+    await this.#deps.catalogBarrier();
+  }
+
+  /** `change` resolves with undefined if there is nothing to do. */
+  async #logged<T>(definition: Definition, change: () => Promise<T>): Promise<T | undefined> {
+    const { catalog, audit, catalogBarrier } = this.#deps;
+    const resource =
+      'table' in definition
+        ? tableResource(definition.table)
+        : databaseResource(definition.database);
+    const event = { operation: OPERATIONS[definition.kind], resource };
+    let result: T | undefined;
+    try {
+      await catalog.catchUp();
+      result = await change();
+    } catch (error) {
+      const name = error instanceof ServiceError ? error.name : 'InternalServerException';
+      if (name !== ignoredError(definition)) {
+        audit(event, this.#sender, name);
+        throw error;
+      }
+    }
+    if (result !== undefined) audit(event, this.#sender);
+    // Even if another statement has made the change, the sender relies on it from now on.
+    await catalogBarrier();
+    return result;
+  }
+
+  async #change(definition: Definition): Promise<unknown> {
+    const account = this.#account;
+    switch (definition.kind) {
+      case 'create-database':
+        return await account.createDatabase({
+          name: definition.database,
+          region: this.#deps.region,
+        });
+      case 'drop-database':
+        await account.deleteDatabase(definition.database);
+        return true;
+      case 'create-table':
+        return await this.#createTable(definition);
+      case 'drop-table':
+        await account.deleteTable(definition.table);
+        return true;
+      case 'set-properties':
+        return await this.#setProperties(definition);
+      case 'add-column':
+        return await this.#addColumn(definition);
+      default:
+        return assertNever(definition, 'definition');
+    }
+  }
+
+  async #createTable({ table: name, columns, comment, properties }: NewTable): Promise<TableEntry> {
+    const { catalog, clock } = this.#deps;
+    const { magneticWrites = true, partitionKey, isPartitionKeyRequired = true } = properties;
+    checkColumns(TableSchema.empty, columns);
+    checkComment(comment);
+    const keyError = partitionKey === undefined ? undefined : dimensionNameError(partitionKey);
+    if (keyError !== undefined) throw validation(keyError);
+    this.#checkMembers(columns, comment);
+    const table = await this.#account.createTable({
+      ...name,
+      retention: retentionOf(properties),
+      magneticWrites: { enabled: magneticWrites },
+      ...(partitionKey && { partitionKey: dimensionKey(partitionKey, isPartitionKeyRequired) }),
+    });
+    try {
+      await addColumns(catalog, table, columns, clock.nowMs());
+      if (comment)
+        await this.#account.alterTable({ ...name, change: { kind: 'comment', comment } });
+    } catch (error) {
+      await this.#remove(table);
+      throw error;
+    }
+    return table;
+  }
+
+  /**
+   * Removes the table for good, so that UNDELETE TABLE still finds an earlier one of that name.
+   * Resolves with its name, or with undefined if it was gone.
+   */
+  async #remove({ id }: TableEntry) {
+    const table = this.#deps.catalog.tableById(id);
+    if (table === undefined || table.droppedMs !== undefined) return undefined;
+    const name = { database: table.database, table: table.name };
+    await this.#account.deleteTable(name);
+    await this.#account.removeDroppedTable(id);
+    return name;
+  }
+
+  #setProperties(definition: Extract<Definition, { kind: 'set-properties' }>): Promise<TableEntry> {
+    const { table: name, properties } = definition;
+    const { magneticWrites: enabled, isPartitionKeyRequired: isRequired } = properties;
+    const { retention, magneticWrites, partitionKey: key } = this.#account.table(name);
+    if (isRequired !== undefined && key.kind !== 'dimension') {
+      throw validation('partition_key_required needs a table with a partition_key.');
+    }
+    const hasRetention = properties.totalHours ?? properties.memoryHours ?? properties.magneticDays;
+    return this.#account.updateTable({
+      ...name,
+      ...(hasRetention && { retention: retentionOf(properties, retention) }),
+      ...(enabled !== undefined && { magneticWrites: { ...magneticWrites, enabled } }),
+      ...(isRequired !== undefined &&
+        key.kind === 'dimension' && { partitionKey: dimensionKey(key.name, isRequired) }),
+    });
+  }
+
+  async #addColumn(definition: Extract<Definition, { kind: 'add-column' }>) {
+    const { column, isConditional } = definition;
+    const { name } = column;
+    const table = this.#account.table(definition.table);
+    const { schema, partitionKey: key } = table;
+    const existing = schema.columns.find((each) => each.name.toLowerCase() === name.toLowerCase());
+    if (existing !== undefined && isConditional) return undefined;
+    if (existing !== undefined) throw validation(`Column '${existing.name}' already exists`);
+    const current = schema.formerNames.get(name);
+    if (current !== undefined) {
+      throw validation(
+        `'${name}' is a former name of column '${current}'. Free it with DROP COLUMN.`,
+      );
+    }
+    if (key.kind === 'dimension' && key.name === name && column.kind !== 'dimension') {
+      throw validation(`The partition key '${name}' must be a dimension`);
+    }
+    checkColumns(schema, [column]);
+    this.#checkMembers([column]);
+    await addColumns(this.#deps.catalog, table, [column], this.#deps.clock.nowMs());
+    return true;
+  }
+
+  /** Comments and measure_value columns need records that the first release cannot read. */
+  #checkMembers(columns: readonly TableColumn[], comment?: string): void {
+    const { olderMembers } = this.#deps;
+    if (columns.some(({ kind }) => kind === 'measure_value')) {
+      requireUpgraded(olderMembers(COMMIT_PROTOCOL_FORMAT));
+    }
+    if (comment || columns.some((column) => column.comment)) requireUpgraded(olderMembers());
+  }
+}
+
+export function requireUpgraded(olderMembers: readonly string[]): void {
+  if (olderMembers.length === 0) return;
+  const names = olderMembers.join(', ');
+  throw validation(`The statement can run when all members run this version. Older: ${names}.`);
+}
+
+/** The error that IF EXISTS or IF NOT EXISTS turns into a success. */
+function ignoredError(definition: Definition): ServiceError['name'] | undefined {
+  if (definition.kind === 'set-properties' || definition.kind === 'add-column') return undefined;
+  if (!definition.isConditional) return undefined;
+  const isDrop = definition.kind === 'drop-database' || definition.kind === 'drop-table';
+  return isDrop ? 'ResourceNotFoundException' : 'ConflictException';
+}
+
+function dimensionKey(name: string, isRequired: boolean): PartitionKeyRequest {
+  return { kind: 'dimension', name, enforcement: isRequired ? 'REQUIRED' : 'OPTIONAL' };
+}

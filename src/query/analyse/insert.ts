@@ -1,0 +1,196 @@
+/**
+ * INSERT and CREATE TABLE … AS: assigns each column of a query to a column of the table, and
+ * converts its values to the stored type.
+ *
+ * A table does not keep the order in which its columns were declared. Without a column list, the
+ * query's columns are therefore matched by name if possible, and otherwise in the order of DESCRIBE.
+ */
+import { ServiceError } from '../../base/errors.ts';
+import type { StoredType } from '../../base/types.ts';
+import type * as ast from '../parse/api.ts';
+import { canCoerce } from './coercion.ts';
+import { existingTable, type NewTable, newTable } from './definitions.ts';
+import { analysisError } from './errors.ts';
+import type { SchemaLookup, TableRef } from './schema-lookup.ts';
+import { sameName } from './scope.ts';
+import { BUILT_IN_COLUMNS, type TableColumn } from './table-columns.ts';
+import type { Column, ColumnId, ComputedColumn, Relation } from './typed.ts';
+import { displayType, type ResultColumn } from './types.ts';
+
+export interface Insertion {
+  readonly table: TableRef;
+  /** The column that receives each column of the query. Their types are the same. */
+  readonly columns: readonly TableColumn[];
+  /** Present for CREATE TABLE … AS. */
+  readonly creates?: NewTable;
+  readonly returnsId: boolean;
+}
+
+interface Source {
+  readonly relation: Relation;
+  readonly columns: readonly (ResultColumn & { readonly column: Column })[];
+  readonly lastColumn: ColumnId;
+}
+
+interface Analysed<Query> {
+  readonly kind: 'insert';
+  readonly insertion: Insertion;
+  readonly query: Query;
+}
+
+/** `targets` resolves the table that is written, which needs other permissions than reading. */
+export function analyseInsert<Query extends Source>(
+  statement: ast.Insert,
+  targets: SchemaLookup,
+  analyseQuery: (node: ast.Query) => Query,
+): Analysed<Query> {
+  const schema = existingTable(statement.table, targets);
+  const stored = schema.columns.map(
+    ({ name, kind, type }): TableColumn => ({ name, kind, type: type.kind as StoredType }),
+  );
+  const { names, query } = sourceOf(statement, analyseQuery);
+  const { at, returnsId } = statement;
+  const columns = names?.map((name) => listedColumn(name, stored)) ?? impliedColumns(query, stored);
+  if (columns.length !== query.columns.length) {
+    const counts = `${columns.length} columns (${namesOf(columns)}), but the query has`;
+    throw analysisError(at, `INSERT expects ${counts} ${query.columns.length}`);
+  }
+  checkColumns(columns, at);
+  const insertion = { table: schema.ref, columns, returnsId };
+  return { kind: 'insert', insertion, query: converted(query, columns, at) };
+}
+
+export function analyseCreateTableAs<Query extends Source>(
+  statement: ast.CreateTableAs,
+  targets: SchemaLookup,
+  query: Query,
+): Analysed<Query> | { readonly kind: 'definition'; readonly definition: NewTable } {
+  const { columns: names, returnsId, at } = statement;
+  if (names !== undefined && names.length !== query.columns.length) {
+    const counts = `${names.length} column names, but the query has ${query.columns.length}`;
+    throw analysisError(at, `The statement has ${counts} columns`);
+  }
+  const declared = query.columns.map(({ name, type }, index) => {
+    if (names === undefined && name === `_col${index}`) {
+      throw analysisError(at, `Column ${index + 1} of the query needs a name: add one with AS`);
+    }
+    return { name: names?.[index]?.name ?? name, type, at };
+  });
+  const creates = newTable(statement, declared, targets);
+  if (!statement.hasData) return { kind: 'definition', definition: creates };
+  const { table, columns } = creates;
+  checkColumns(columns, at);
+  const insertion = { table, columns, creates, returnsId };
+  return { kind: 'insert', insertion, query: converted(query, columns, at) };
+}
+
+/**
+ * Tools such as dbt copy between relations by naming every column of the target on both sides. That
+ * includes measure_name, which the table got implicitly. If the source lacks it, it is left out.
+ */
+function sourceOf<Query>(
+  { columns: names, query: node }: ast.Insert,
+  analyseQuery: (node: ast.Query) => Query,
+): { readonly names: ast.Insert['columns']; readonly query: Query } {
+  try {
+    return { names, query: analyseQuery(node) };
+  } catch (error) {
+    const { body } = node;
+    const isMissing = error instanceof ServiceError && MISSING_MEASURE_NAME.test(error.message);
+    if (!isMissing || names === undefined || body.kind !== 'select') throw error;
+    const isCopy =
+      body.items.length === names.length &&
+      body.items.every((item, at) => nameSelectedBy(item) === names[at]?.name);
+    const index = names.findIndex(({ name }) => name === 'measure_name');
+    if (!isCopy || index < 0 || body.groupBy !== undefined || node.orderBy.length > 0) throw error;
+    const query = analyseQuery({
+      ...node,
+      body: { ...body, items: body.items.toSpliced(index, 1) },
+    });
+    return { names: names.toSpliced(index, 1), query };
+  }
+}
+
+const MISSING_MEASURE_NAME = /: Column 'measure_name' (does not exist|cannot be resolved)/;
+
+function nameSelectedBy(item: ast.SelectItem): string | undefined {
+  const isName = item.kind === 'select-expression' && item.value.kind === 'identifier';
+  return isName ? item.value.name : undefined;
+}
+
+/** As in queries, an exact match takes precedence over a case-insensitive one. */
+function columnNamed(name: string, stored: readonly TableColumn[]): TableColumn | undefined {
+  const matches = (column: TableColumn): boolean => sameName(column.name, name);
+  const exact = stored.find((column) => column.name === name);
+  return exact ?? stored.find(matches) ?? BUILT_IN_COLUMNS.find(matches);
+}
+
+function listedColumn({ name, at }: ast.Identifier, stored: readonly TableColumn[]): TableColumn {
+  const column = columnNamed(name, stored);
+  if (column !== undefined) return column;
+  throw analysisError(at, `Column '${name}' does not exist: add it with ALTER TABLE … ADD COLUMN`);
+}
+
+/** By position, measure_name may be left out and time may come first, as people declare it. */
+function impliedColumns(query: Source, stored: readonly TableColumn[]): readonly TableColumn[] {
+  const named = query.columns.flatMap(({ name }) => columnNamed(name, stored) ?? []);
+  if (named.length === query.columns.length) return named;
+  const hasMeasureName = query.columns.length >= stored.length;
+  const columns = stored.filter(({ kind }) => hasMeasureName || kind !== 'measure_name');
+  const first = query.columns[0]?.type.kind;
+  if (first !== 'timestamp' && first !== 'date') return columns;
+  return columns.toSorted((a, b) => Number(b.kind === 'time') - Number(a.kind === 'time'));
+}
+
+/** Rejects a list of columns with which no row could be stored. */
+function checkColumns(columns: readonly TableColumn[], at: ast.Position): void {
+  const names = new Set<string>();
+  for (const { name } of columns) {
+    if (names.has(name)) throw analysisError(at, `Column name '${name}' specified more than once`);
+    names.add(name);
+  }
+  const kinds = new Set(columns.map(({ kind }) => kind));
+  if (!kinds.has('time')) throw analysisError(at, 'Every row needs a value for the column time');
+  if (!kinds.has('dimension')) {
+    const text = "Every row needs a dimension, which is a varchar column such as 'all' AS series";
+    throw analysisError(at, text);
+  }
+  if (!kinds.has('multi') && !kinds.has('measure_value')) {
+    throw analysisError(at, `Every row needs a measure, and none is among: ${namesOf(columns)}`);
+  }
+}
+
+/** Returns the query with its columns coerced to the types of the table's columns. */
+function converted<Query extends Source>(
+  query: Query,
+  targets: readonly TableColumn[],
+  at: ast.Position,
+): Query {
+  let { lastColumn } = query;
+  const additions: ComputedColumn[] = [];
+  const columns = query.columns.map((output, index) => {
+    const target = targets[index]!;
+    const type = { kind: target.type };
+    if (output.type.kind === type.kind) return output;
+    if (!canCoerce(output.type, type)) {
+      throw analysisError(
+        at,
+        `Cannot insert ${displayType(output.type)} into column '${target.name}' of type ` +
+          `${type.kind}. The values are for the columns (${namesOf(targets)}): name other ` +
+          'columns after the table, or use CAST',
+      );
+    }
+    const column = { id: ++lastColumn, type };
+    const value = { kind: 'column', type: output.type, column: output.column.id } as const;
+    additions.push({ column, expression: { kind: 'cast', mode: 'coerce', type, value } });
+    return { ...output, column, type };
+  });
+  if (additions.length === 0) return query;
+  const input: Relation = { kind: 'extend', input: query.relation, additions };
+  const kept = [...new Map(columns.map(({ column }) => [column.id, column])).values()];
+  return { ...query, relation: { kind: 'project', input, columns: kept }, columns, lastColumn };
+}
+
+function namesOf(columns: readonly TableColumn[]): string {
+  return columns.map(({ name }) => name).join(', ');
+}

@@ -1,0 +1,57 @@
+/** Answers SHOW CREATE with the statement that creates an equal database or table, without rows. */
+import {
+  MAGNETIC_RETENTION_DAYS_DEFAULT,
+  MEMORY_RETENTION_HOURS_DEFAULT,
+} from '../../../base/limits/catalog.ts';
+import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
+import { CATALOG } from '../../analyse/api.ts';
+import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
+
+const INDENT = '   ';
+
+export function showCreateDatabase(database: string): FixedResult {
+  const text = `CREATE SCHEMA ${quotedName(CATALOG)}.${quotedName(database)}`;
+  return { columns: columnsOf({ 'Create Schema': 'varchar' }), rows: [[text]] };
+}
+
+export function showCreateTable(table: TableEntry): FixedResult {
+  const name = [CATALOG, table.database, table.name].map(quotedName).join('.');
+  const properties = propertiesOf(table);
+  const lines = [
+    `CREATE TABLE ${name} ${listOf(table.schema.columns.map(definitionOf))}`,
+    ...commentOf(table),
+    ...(properties.length === 0 ? [] : [`WITH ${listOf(properties)}`]),
+  ];
+  return { columns: columnsOf({ 'Create Table': 'varchar' }), rows: [[lines.join('\n')]] };
+}
+
+function definitionOf(column: SchemaColumn): string {
+  return [quotedName(column.name), column.type, ...commentOf(column)].join(' ');
+}
+
+function commentOf({ comment }: { readonly comment?: string | undefined }): readonly string[] {
+  return comment ? [`COMMENT ${quotedText(comment)}`] : [];
+}
+
+/** Lists the properties that differ from the defaults of CREATE TABLE. */
+function propertiesOf(table: TableEntry): readonly string[] {
+  const { retention, magneticWrites, partitionKey: key, schema } = table;
+  const { memoryHours, magneticDays } = retention;
+  const hasTextMeasure = schema.columns.some(
+    ({ kind, type }) => kind === 'multi' && type === 'varchar',
+  );
+  const isDimensionKey = key.kind === 'dimension';
+  return [
+    hasTextMeasure && `dimensions = ARRAY[${schema.dimensions.map(quotedText).join(', ')}]`,
+    memoryHours !== MEMORY_RETENTION_HOURS_DEFAULT && `memory_retention = '${memoryHours}h'`,
+    magneticDays !== MAGNETIC_RETENTION_DAYS_DEFAULT && `magnetic_retention = '${magneticDays}d'`,
+    !magneticWrites.enabled && 'magnetic_writes = false',
+    isDimensionKey && `partition_key = ${quotedText(key.name)}`,
+    isDimensionKey && key.enforcement === 'OPTIONAL' && 'partition_key_required = false',
+  ].filter((property) => property !== false);
+}
+
+function listOf(items: readonly string[]): string {
+  return `(\n${items.map((item) => INDENT + item).join(',\n')}\n)`;
+}

@@ -1,0 +1,91 @@
+/**
+ * The nodes of statements that define databases and tables, and of INSERT. Timestream has none of
+ * them. They cannot follow EXPLAIN, so they are not part of `Statement`.
+ */
+import type {
+  Expression,
+  Identifier,
+  Node,
+  QualifiedName,
+  Query,
+  Statement,
+  StringLiteral,
+  TypeSyntax,
+} from './ast.ts';
+
+/** Everything that a client can send. */
+export type AnyStatement = Statement | Definition | Insert;
+
+export type Definition =
+  | DatabaseStatement
+  | CreateTable
+  | CreateTableAs
+  | DropTable
+  | SetProperties
+  | AddColumn;
+
+/** SCHEMA and DATABASE are synonyms. */
+export interface DatabaseStatement
+  extends Node<'create-database' | 'drop-database' | 'show-create-database'> {
+  readonly database: QualifiedName;
+  /** Whether the statement has IF EXISTS or IF NOT EXISTS. */
+  readonly isConditional: boolean;
+}
+
+interface NewTable {
+  readonly table: QualifiedName;
+  readonly isConditional: boolean;
+  readonly comment: StringLiteral | undefined;
+  readonly properties: readonly Property[];
+}
+
+export interface CreateTable extends Node<'create-table'>, NewTable {
+  readonly columns: readonly ColumnDefinition[];
+}
+
+export interface CreateTableAs extends Node<'create-table-as'>, NewTable {
+  /** Names that replace those of the query's columns. */
+  readonly columns: readonly Identifier[] | undefined;
+  readonly query: Query;
+  /** False for WITH NO DATA. */
+  readonly hasData: boolean;
+  readonly returnsId: boolean;
+}
+
+export interface ColumnDefinition extends Node<'column-definition'> {
+  readonly name: Identifier;
+  readonly type: TypeSyntax;
+  readonly isNotNull: boolean;
+  readonly comment: StringLiteral | undefined;
+  readonly properties: readonly Property[];
+}
+
+/** An entry of WITH (…) or SET PROPERTIES. */
+export interface Property extends Node<'property'> {
+  readonly name: Identifier;
+  /** Undefined for DEFAULT. */
+  readonly value: Expression | undefined;
+}
+
+interface DropTable extends Node<'drop-table'> {
+  readonly table: QualifiedName;
+  readonly isConditional: boolean;
+}
+
+interface SetProperties extends Node<'set-properties'> {
+  readonly table: QualifiedName;
+  readonly properties: readonly Property[];
+}
+
+export interface AddColumn extends Node<'add-column'> {
+  readonly table: QualifiedName;
+  readonly column: ColumnDefinition;
+  readonly isConditional: boolean;
+}
+
+export interface Insert extends Node<'insert'> {
+  readonly table: QualifiedName;
+  readonly columns: readonly Identifier[] | undefined;
+  readonly query: Query;
+  readonly returnsId: boolean;
+}

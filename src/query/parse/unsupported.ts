@@ -1,0 +1,73 @@
+/**
+ * Names the statements of other databases that do not exist here, and says what to use instead.
+ * They are recognised by their first words. Any other text gets the usual syntax error.
+ */
+import type { Position } from './ast.ts';
+import type { Cursor } from './cursor.ts';
+import { ParseError } from './lexer.ts';
+
+const POLICIES = 'Permissions are IAM policies: see `tessera user --help`.';
+const UPSERT =
+  'Use INSERT for new rows and UPDATE for stored ones. To replace rows, DELETE them first, or ' +
+  'write them with a higher Version.';
+const NO_INDEXES =
+  'Tables are indexed by time, dimensions and measure name automatically. With pandas.to_sql, ' +
+  'pass index=False.';
+const NO_TRANSACTIONS = 'There are no transactions: each statement takes effect by itself.';
+const NO_SESSION = 'The Query API has no sessions: Trino clients do.';
+const NO_MAINTENANCE = 'Compaction and statistics are automatic.';
+
+/** The first words of a statement, and the advice. The first group of a pattern is its name. */
+const STATEMENTS: readonly (readonly [RegExp, string])[] = [
+  [/^(MERGE|UPSERT|REPLACE) INTO /, UPSERT],
+  [/^(INSERT OVERWRITE|INSERT OR REPLACE) /, UPSERT],
+  [/^(TRUNCATE) \w/, 'Use DELETE FROM database.table WHERE true.'],
+  [/^(GRANT|REVOKE|DENY) \w/, POLICIES],
+  [/^((?:CREATE|ALTER|DROP) (?:USER|ROLE)|SHOW (?:GRANTS|ROLES)) /, POLICIES],
+  [/^((?:CREATE|CREATE UNIQUE|DROP) INDEX) /, NO_INDEXES],
+  [
+    /^(COPY) [\w(]/,
+    'Use `tessera import` to load a file, and `tessera export` or UNLOAD to write one.',
+  ],
+  [/^(LOAD DATA) /, 'Use `tessera import`.'],
+  [/^(CREATE OR REPLACE TABLE) /, 'Use DROP TABLE IF EXISTS, and then CREATE TABLE.'],
+  [/^(CREATE (?:TEMP|TEMPORARY|EXTERNAL) TABLE) /, 'Use CREATE TABLE, or a WITH clause.'],
+  [
+    /^(CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE|TRIGGER)) /,
+    'SHOW FUNCTIONS lists the built-in functions, and scheduled queries run SQL periodically.',
+  ],
+  [
+    /^(ALTER (?:SCHEMA|DATABASE)) /,
+    'Create another database, and move each table with ALTER TABLE … RENAME TO.',
+  ],
+  [/^(BEGIN|COMMIT|ROLLBACK) (?:$|;|WORK |TRANSACTION )/, NO_TRANSACTIONS],
+  [/^(START TRANSACTION) /, NO_TRANSACTIONS],
+  [/^(USE) \w/, `${NO_SESSION} Write table names as database.table.`],
+  [/^(SET SESSION|RESET SESSION|SET TIME ZONE|PREPARE|EXECUTE) \w/, NO_SESSION],
+  [/^(VACUUM) /, NO_MAINTENANCE],
+  [/^(OPTIMIZE|ANALYZE) TABLE /, NO_MAINTENANCE],
+  [/^(EXPLAIN(?: ANALYZE)? (?:INSERT|CREATE|DROP)) /, 'EXPLAIN accepts the query by itself.'],
+];
+
+/** No pattern is longer. */
+const WORDS_MAX = 4;
+
+/** Throws if the text begins like a statement that is not supported. */
+export function rejectUnsupported(cursor: Cursor): void {
+  if (cursor.isWord('SELECT') || cursor.isWord('WITH')) return;
+  let start = '';
+  for (let ahead = 0; ahead < WORDS_MAX && cursor.peek(ahead).kind !== 'end'; ahead++) {
+    const { kind, word, text } = cursor.peek(ahead);
+    start += `${word || (kind === 'symbol' ? text : kind)} `;
+  }
+  for (const [pattern, advice] of STATEMENTS) {
+    const [, name] = pattern.exec(start) ?? [];
+    if (name !== undefined) throw unsupported(cursor.at, name, advice);
+  }
+}
+
+export function unsupported(at: Position, name: string, advice: string): ParseError {
+  const error = new ParseError(at, `${name} is not supported`);
+  error.message = `line ${at.line}:${at.column}: ${error.hint}. ${advice}`;
+  return error;
+}
