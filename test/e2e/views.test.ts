@@ -49,7 +49,9 @@ describe('a materialized view', () => {
 
   beforeAll(async () => {
     firstMs = await history('raw', 48);
-    await life.rows(`CREATE MATERIALIZED VIEW life.hourly COMMENT 'Sums' AS ${hourly('raw')}`);
+    await life.rows(
+      `CREATE MATERIALIZED VIEW life.hourly COMMENT 'Sums' WITH (retention = 400d) AS ${hourly('raw')}`,
+    );
   });
 
   test('is right at once, and is backfilled in the background', async () => {
@@ -135,6 +137,8 @@ describe('a materialized view', () => {
       ['ALTER TABLE life.hourly DROP COLUMN n', 'defined by its query'],
       ["DELETE FROM life.hourly WHERE host = 'a'", 'follows its source'],
       ["UNDO IMPORT 'X' FROM life.hourly", 'is a view'],
+      ['INSERT INTO life.hourly SELECT * FROM life.hourly', 'needs a table'],
+      ['ALTER TABLE life.hourly ADD COLUMN x double', 'needs a table'],
       ['DROP VIEW life.hourly', 'is a materialized view, not a view'],
       ['DROP MATERIALIZED VIEW life.raw', 'is a table'],
       [
@@ -233,6 +237,18 @@ test('a bin that cannot be stored stays right, and keeps its source rows from ex
   expect(await storedRows('long')).toBe(0);
 });
 
+test('a materialized view has a retention of its own, for stored and live bins alike', async () => {
+  await history('week', 70);
+  await life.rows(`CREATE MATERIALIZED VIEW life.recent AS ${hourly('week')}`);
+  await life.rows(
+    'ALTER MATERIALIZED VIEW life.recent SET PROPERTIES memory_retention = 1h, magnetic_retention = 1d',
+  );
+  for (const _ of ['live', 'stored']) {
+    await expectSame('recent', `SELECT * FROM (${hourly('week')}) WHERE hour >= ago(25h)`);
+    await life.advance('11m');
+  }
+});
+
 test('a materialized view outlives its source rows, whose bins can then be changed', async () => {
   await history('short', 10, 1);
   await life.rows(`CREATE MATERIALIZED VIEW life.kept AS ${hourly('short')}`);
@@ -311,6 +327,6 @@ describe('a plain view', () => {
     );
     await life.rows('ALTER VIEW life.second RENAME TO first');
     await expect(life.rows('SELECT * FROM life.first')).rejects.toThrow('read one another');
-    await expect(life.rows('DELETE FROM life.first WHERE true')).rejects.toThrow('is a plain view');
+    await expect(life.rows('DELETE FROM life.first WHERE true')).rejects.toThrow('is a view');
   });
 });

@@ -7,9 +7,10 @@
 import { VIEW_BIN_MS_MAX, VIEW_BIN_MS_MIN } from '../../base/limits/views.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { CreateView, ViewColumn } from '../../catalog/api.ts';
-import type * as ast from '../parse/ast.ts';
+import type * as ast from '../parse/api.ts';
 import { analysisError, type Location } from './errors.ts';
 import type { SchemaLookup } from './schema-lookup.ts';
+import { retentionOf, tableProperties } from './table-properties.ts';
 import { subqueryOf, walk } from './tree.ts';
 import type { Column, ColumnId, Expression, Relation, RelationOf, Scan } from './typed.ts';
 import { displayType, type SqlType } from './types.ts';
@@ -23,6 +24,8 @@ interface ViewQuery {
   }[];
   readonly parameters: readonly unknown[];
 }
+
+const VIEW_PROPERTIES = ['retention', 'memory_retention', 'magnetic_retention'] as const;
 
 /** `query` is the statement's analysed query. Throws ValidationException. */
 export function createdView(
@@ -53,7 +56,14 @@ export function createdView(
   const columns = checkedNames(storedColumns(query, { aggregate, bin: bin.column }, at), at);
   const { database, table } = scan.table;
   const sourceColumns = usedColumns(query.relation, scan, aggregate);
-  const materialized = { source: { database, table }, sourceColumns, binMs: bin.widthMs };
+  const properties = tableProperties(statement.properties, VIEW_PROPERTIES);
+  const retention = statement.properties.length > 0 && { retention: retentionOf(properties) };
+  const materialized = {
+    source: { database, table },
+    sourceColumns,
+    binMs: bin.widthMs,
+    ...retention,
+  };
   return { ...common, columns, materialized };
 }
 

@@ -27,6 +27,7 @@ export type {
   ViewObjects,
   ViewReplacement,
 } from './service/change-rows.ts';
+export { undoAdvice } from './service/insert-pages.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
@@ -35,6 +36,11 @@ export {
   type QueryRequest,
   type QueryService,
 } from './service/query-service.ts';
+export type {
+  InsertRequest,
+  StatementSender,
+  TableStatements,
+} from './service/table-statements.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
 export type { SnapshotLender } from './threads/snapshot-lender.ts';
 export type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './threads/snapshot-loan.ts';

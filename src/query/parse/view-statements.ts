@@ -1,12 +1,18 @@
 /** Parses statements about views, in Trino's syntax. */
 import { quotedName } from '../../base/sql-quotes.ts';
-import type { CreateView, Statement, ViewProperty } from './ast.ts';
+import type { AnyStatement, CreateView } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
-import { parseString } from './literals.ts';
-import { parseIdentifier, parseQualifiedName } from './names.ts';
+import {
+  parseComment,
+  parseProperties,
+  parseProperty,
+  takeIfExists,
+  takeIfNotExists,
+} from './definitions.ts';
+import { parseQualifiedName } from './names.ts';
 
 /** Returns undefined, and consumes nothing, unless such a statement begins here. */
-export function parseViewStatement(cursor: Cursor): Statement | undefined {
+export function parseViewStatement(cursor: Cursor): AnyStatement | undefined {
   const { word, at } = cursor.peek();
   const replaces = word === 'CREATE' && cursor.isWord('OR', 1) && cursor.isWord('REPLACE', 2);
   const ahead = replaces ? 3 : word === 'SHOW' && cursor.isWord('CREATE', 1) ? 2 : 1;
@@ -16,7 +22,7 @@ export function parseViewStatement(cursor: Cursor): Statement | undefined {
   if (!isKnown || !cursor.isWord('VIEW', length - 1)) return undefined;
   for (let taken = 0; taken < length; taken++) cursor.next();
   if (word === 'CREATE') return parseCreateView(cursor, { replaces, isMaterialized, at });
-  const ifExists = word === 'DROP' && takeWords(cursor, 'IF', 'EXISTS');
+  const ifExists = word === 'DROP' && takeIfExists(cursor);
   const table = parseQualifiedName(cursor);
   if (word === 'DROP') return { kind: 'drop-view', table, isMaterialized, ifExists, at };
   if (word === 'SHOW') return { kind: 'show-create-table', table, like: undefined, at };
@@ -25,6 +31,10 @@ export function parseViewStatement(cursor: Cursor): Statement | undefined {
     const name = table.parts.map((part) => quotedName(part.name)).join('.');
     const query = cursor.reading(`SELECT count(*) AS "rows" FROM ${name} WHERE false`).query();
     return { kind: 'query-statement', query, at };
+  }
+  if (isMaterialized && cursor.takeWord('SET')) {
+    cursor.expectWord('PROPERTIES');
+    return { kind: 'set-properties', table, properties: cursor.list(parseProperty), at };
   }
   cursor.expectWord('RENAME');
   cursor.expectWord('TO');
@@ -45,31 +55,17 @@ function parseCreateView(
     at,
   }: Pick<CreateView, 'isMaterialized' | 'at'> & { replaces: boolean },
 ): CreateView {
-  const keeps = !replaces && takeWords(cursor, 'IF', 'NOT', 'EXISTS');
+  const keeps = !replaces && takeIfNotExists(cursor);
   const table = parseQualifiedName(cursor);
-  const comment = cursor.takeWord('COMMENT') ? parseString(cursor) : undefined;
+  const comment = parseComment(cursor);
   if (!isMaterialized && cursor.takeWord('SECURITY') && !cursor.takeWord('DEFINER')) {
     cursor.expectWord('INVOKER');
   }
-  const hasProperties = isMaterialized && cursor.takeWord('WITH');
-  const properties = hasProperties ? cursor.enclosedList(parseProperty) : [];
+  const properties = isMaterialized ? parseProperties(cursor) : [];
   cursor.expectWord('AS');
   const first = cursor.peek();
   const query = cursor.query();
   const ifExists = replaces ? 'replace' : keeps ? 'keep' : 'fail';
   const definition = { query, sql: cursor.textFrom(first), comment, properties };
   return { kind: 'create-view', table, isMaterialized, ifExists, ...definition, at };
-}
-
-function parseProperty(cursor: Cursor): ViewProperty {
-  const { at } = cursor;
-  const name = parseIdentifier(cursor);
-  cursor.expectSymbol('=');
-  return { kind: 'view-property', name, value: cursor.expression(), at };
-}
-
-function takeWords(cursor: Cursor, ...words: readonly string[]): boolean {
-  if (!words.every((word, ahead) => cursor.isWord(word, ahead))) return false;
-  for (const word of words) cursor.expectWord(word);
-  return true;
 }

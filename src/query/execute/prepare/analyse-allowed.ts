@@ -10,6 +10,9 @@
  *     ALTER TABLE … DROP …     DeleteRecords
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
  *     UNDELETE TABLE a.b       CreateTable
+ *     CREATE, DROP             CreateTable, DeleteTable, CreateDatabase or DeleteDatabase
+ *     INSERT INTO a.b …        WriteRecords of a.b, and Select of the tables that it reads
+ *     CREATE TABLE a.b AS …    the same, and CreateTable of a.b
  *     CREATE VIEW a.v AS …     Select of its tables, CreateTable of a.v; to replace it UpdateTable
  *     DROP VIEW a.v            DeleteTable
  *     SHOW, DESCRIBE           the API action that returns the same information
@@ -19,8 +22,13 @@ import type { TableId } from '../../../base/brand.ts';
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import type { AccountState } from '../../../catalog/api.ts';
-import { type AlteredTable, type AnalysedStatement, analyse } from '../../analyse/api.ts';
-import type { Statement } from '../../parse/api.ts';
+import {
+  type AlteredTable,
+  type AnalysedStatement,
+  analyse,
+  databaseNameOf,
+} from '../../analyse/api.ts';
+import type { AnyStatement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 
 interface AnalysisContext {
@@ -35,7 +43,7 @@ interface AnalysisContext {
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
-  tree: Statement,
+  tree: AnyStatement,
   { state, caller, action, schema, refreshed }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
@@ -55,7 +63,15 @@ export function analysed(
   // If the client has set a default database, the name may also refer to a table in it.
   const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
   if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
-  const statement = withMeasureResolved(analyse(tree, lookup), lookup);
+  const onTarget = TARGET_ACTIONS[inner.kind];
+  const actions = [...more, ...(onTarget ?? [])];
+  if ('isConditional' in inner && 'database' in inner) {
+    for (const each of actions) lookup.use(each, databaseResource(databaseNameOf(inner)));
+  }
+  const writer: Reader = { require: (each, resource) => lookup.use(each, resource) };
+  const viewsAs = inner.kind === 'insert' || inner.kind === 'add-column' ? 'error' : 'query';
+  const targets = onTarget && new CatalogLookup(state, writer, { actions, schema, viewsAs });
+  const statement = withMeasureResolved(analyse(tree, lookup, targets), lookup);
   if (statement.kind === 'alter-table') authorizeView(statement, lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
@@ -73,7 +89,7 @@ export function analysed(
   return { statement, lookup };
 }
 
-function viewModeOf(statement: Statement) {
+function viewModeOf(statement: AnyStatement) {
   if (statement.kind === 'create-view' && statement.isMaterialized) return 'result';
   return statement.kind in CHANGE_ACTIONS ? 'stored' : 'query';
 }
@@ -125,8 +141,21 @@ export const CHANGE_ACTIONS = {
   update: 'UpdateRecords',
 } as const;
 
+/** The actions on the database or table that a definition or an INSERT is about. */
+const TARGET_ACTIONS: Readonly<Partial<Record<AnyStatement['kind'], readonly Action[]>>> = {
+  'create-database': ['timestream:CreateDatabase'],
+  'drop-database': ['timestream:DeleteDatabase'],
+  'show-create-database': ['timestream:DescribeDatabase'],
+  'create-table': ['timestream:CreateTable'],
+  'create-table-as': ['timestream:CreateTable', 'timestream:WriteRecords'],
+  'drop-table': ['timestream:DeleteTable'],
+  'set-properties': ['timestream:UpdateTable'],
+  'add-column': ['timestream:UpdateTable'],
+  insert: ['timestream:WriteRecords'],
+};
+
 /** Returns the actions that the caller must be allowed on each table in the statement. */
-function actionsOf({ kind }: Statement): readonly Action[] {
+function actionsOf({ kind }: AnyStatement): readonly Action[] {
   switch (kind) {
     case 'describe':
     case 'show-tiles':

@@ -10,6 +10,7 @@ import { LOAD_COLUMNS } from '../../../base/load-column.ts';
 import {
   type AccountState,
   isMaterialized,
+  kindOfTable,
   type SchemaColumn,
   type TableEntry,
 } from '../../../catalog/api.ts';
@@ -26,9 +27,9 @@ export type Reader = Pick<Caller, 'require'>;
 
 /**
  * What the name of a view stands for: its query, a table with the columns of its result, or the
- * table of its stored rows.
+ * table of its stored rows. With `error`, the name must not be that of a view.
  */
-type ViewMode = 'query' | 'result' | 'stored';
+type ViewMode = 'query' | 'result' | 'stored' | 'error';
 
 export class CatalogLookup implements SchemaLookup {
   readonly state: AccountState;
@@ -114,12 +115,11 @@ export class CatalogLookup implements SchemaLookup {
     const ref = { database, table };
     const entry = this.#authorized(ref);
     if (!entry) return undefined;
+    const kind = kindOfTable(entry);
     if (
-      entry.view !== undefined &&
-      entry.materialization === undefined &&
-      this.#viewsAs !== 'query'
+      kind === 'view' ? this.#viewsAs !== 'query' : kind !== 'table' && this.#viewsAs === 'error'
     ) {
-      throw validation(`${database}.${table} is a plain view, and this statement needs a table.`);
+      throw validation(`${database}.${table} is a ${kind}, and this statement needs a table.`);
     }
     if (entry.view !== undefined && this.#viewsAs !== 'stored')
       return { ref, columns: declaredColumns(entry) };

@@ -17,7 +17,7 @@ import { quotedText } from '../../../base/sql-quotes.ts';
 import { type AccountState, isMaterialized, kindOfTable } from '../../../catalog/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
-import { progressOf } from './view-reports.ts';
+import { progressOf } from './view-progress.ts';
 
 type Reader = Pick<Caller, 'require'>;
 
