@@ -1,4 +1,4 @@
-/** The table details page: size, series cardinality and per-column statistics. */
+/** The details page: a table's size, series cardinality and column statistics, or a view's query. */
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { quotedText } from '../../src/base/sql-quotes.ts';
@@ -10,23 +10,59 @@ import { chosenTable, showNewest, timeRange } from '../query/tabs.ts';
 import { boundsOf, type TimeRange } from '../query/time-range.ts';
 import { ageText, type TableGrowth } from '../schema/growth.ts';
 import { useGrowth } from '../schema/use-growth.ts';
-import { columnsOf, schemaVersion } from '../server/schema.ts';
+import { columnsOf, schemaVersion, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
 import type { TableName } from './address.ts';
 import { Column } from './column.tsx';
 import { quantitiesOf, seriesStatement, type TableRows } from './statements.ts';
 import { useRejections } from './use-rejections.ts';
+import { ViewDetails } from './view-details.tsx';
 
 /** Maximum number of columns listed. The others can be found by searching the schema tree. */
 const COLUMNS_MAX = 100;
 
 export function Details({ name }: { name: TableName }) {
   const { database, table } = name;
+  const kind = viewKindOf(database, table);
+  useEffect(() => {
+    chosenTable.value = name;
+  }, [database, table]);
+  const show = (open: () => unknown) => () => {
+    location.hash = 'query';
+    void open();
+  };
+  return (
+    <main class="page">
+      <header class="heading">
+        <h1>
+          <a href="#tables">Tables</a> / {database}.{table}
+        </h1>
+        {kind !== 'view' && (
+          <button type="button" class="primary" onClick={show(() => drawTable(name))}>
+            Chart
+          </button>
+        )}
+        <button type="button" onClick={show(() => showNewest(name))}>
+          Newest rows
+        </button>
+        {kind !== 'view' && (
+          <a class="button" href="#tiles">
+            Tiles
+          </a>
+        )}
+      </header>
+      <Comment name={name} />
+      {kind === undefined ? <TableDetails name={name} /> : <ViewDetails name={name} kind={kind} />}
+    </main>
+  );
+}
+
+function TableDetails({ name }: { name: TableName }) {
+  const { database, table } = name;
   const growth = useGrowth(database, table);
   const isChosen = useSignal(false);
   useEffect(() => {
-    chosenTable.value = name;
     void growthOf(name)
       .then((found) => {
         timeRange.value = rangeWithRows(found);
@@ -36,36 +72,17 @@ export function Details({ name }: { name: TableName }) {
         isChosen.value = true;
       });
   }, [database, table]);
-  const show = (open: () => unknown) => () => {
-    location.hash = 'query';
-    void open();
-  };
   const choose = (range: TimeRange) => {
     timeRange.value = range;
   };
   return (
-    <main class="page">
-      <header class="heading">
-        <h1>
-          <a href="#tables">Tables</a> / {database}.{table}
-        </h1>
-        <button type="button" class="primary" onClick={show(() => drawTable(name))}>
-          Chart
-        </button>
-        <button type="button" onClick={show(() => showNewest(name))}>
-          Newest rows
-        </button>
-        <a class="button" href="#tiles">
-          Tiles
-        </a>
-      </header>
-      <Comment name={name} />
+    <>
       <div class="toolbar">
         <RangePicker choose={choose} />
         <span class="hint">Series and column statistics cover this time range.</span>
       </div>
       {isChosen.value && <Contents name={name} growth={growth} />}
-    </main>
+    </>
   );
 }
 

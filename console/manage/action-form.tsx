@@ -6,6 +6,7 @@ import { useComputed, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { ErrorMessage } from '../error-message.tsx';
+import { queryTexts } from '../server/query.ts';
 import { call, callUnlessThere } from '../server/request.ts';
 import { cliText } from './cli-text.ts';
 
@@ -19,6 +20,8 @@ export interface Action {
   readonly fields?: ComponentChildren;
   /** An operation that first creates a required resource, unless it already exists. */
   readonly before?: Pick<Action, 'operation' | 'input'>;
+  /** Another way to reach the same goal, which the user can switch to. */
+  readonly alternative?: { readonly label: string; readonly action: Action };
   /** Explains what the operation will do with the current fields, or warns about them. */
   readonly notice?: (fields: (name: string) => string) => Notice;
   /** Builds the operation's input. `fields` returns the value of a form field by name. */
@@ -35,7 +38,15 @@ export interface ActionFormProps {
   readonly close: (isDone: boolean) => void;
 }
 
-export function ActionForm({ action, close }: ActionFormProps) {
+export function ActionForm({ action: first, close }: ActionFormProps) {
+  const chosen = useSignal(first);
+  const choose = (next: Action) => {
+    chosen.value = next;
+  };
+  return <Form key={chosen.value.title} action={chosen.value} close={close} choose={choose} />;
+}
+
+function Form({ action, close, choose }: ActionFormProps & { choose: (next: Action) => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const form = useRef<HTMLFormElement>(null);
   const input = useSignal<object>({});
@@ -43,7 +54,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
   const notice = useSignal<Notice | undefined>(undefined);
   const errorText = useSignal('');
   const isBusy = useSignal(false);
-  const { service, operation, title, verb, isDangerous, before } = action;
+  const { service, operation, title, verb, isDangerous, before, alternative } = action;
   const command = useComputed(() => {
     const own = cliText(service, operation, input.value);
     return before ? `${cliText('write', before.operation, needed.value)}\n${own}` : own;
@@ -65,7 +76,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
     isBusy.value = true;
     try {
       if (before) await callUnlessThere(before.operation, needed.value);
-      await call(operation, input.value);
+      await perform(operation, input.value);
       close(true);
     } catch (error) {
       errorText.value = (error as Error).message;
@@ -84,6 +95,11 @@ export function ActionForm({ action, close }: ActionFormProps) {
         </details>
         <ErrorMessage text={errorText.value} />
         <div class="buttons">
+          {alternative && (
+            <button type="button" class="quiet" onClick={() => choose(alternative.action)}>
+              {alternative.label}
+            </button>
+          )}
           <button type="button" onClick={() => dialog.current?.close()}>
             Cancel
           </button>
@@ -94,6 +110,11 @@ export function ActionForm({ action, close }: ActionFormProps) {
       </form>
     </dialog>
   );
+}
+
+/** A statement has succeeded only when its last page has arrived. */
+function perform(operation: string, input: { readonly QueryString?: string }): Promise<unknown> {
+  return operation === 'Query' ? queryTexts(input.QueryString ?? '') : call(operation, input);
 }
 
 function NoticeText({ notice, isWarning }: Notice) {

@@ -6,7 +6,7 @@ import { type FactColumn, FactTable } from '../fact-table.tsx';
 import { droppedFiles } from '../import/dropped-file.ts';
 import { FileButton } from '../import/file-button.tsx';
 import { call } from '../server/request.ts';
-import { databases, reloadSchema } from '../server/schema.ts';
+import { databases, reloadSchema, viewKindOf } from '../server/schema.ts';
 import { countText } from '../texts.ts';
 import { minuteText } from '../times.ts';
 import { type Action, ActionForm } from './action-form.tsx';
@@ -154,6 +154,10 @@ function Tables({ all }: { all: readonly TableFacts[] }) {
   );
 }
 
+function kindOf({ DatabaseName, TableName }: TableFacts) {
+  return viewKindOf(DatabaseName, TableName) ?? 'table';
+}
+
 const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
   { head: 'Database', cell: ({ DatabaseName }) => DatabaseName },
   {
@@ -163,36 +167,51 @@ const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
       <a href={detailsAddress({ database, table })}>{table}</a>
     ),
   },
+  { head: 'Kind', cell: kindOf },
   {
     head: 'Memory retention',
     kind: 'number',
-    cell: ({ RetentionProperties: { MemoryStoreRetentionPeriodInHours: hours } }) =>
-      `${countText(hours)} h`,
+    cell: (table) =>
+      kindOf(table) === 'view'
+        ? '–'
+        : `${countText(table.RetentionProperties.MemoryStoreRetentionPeriodInHours)} h`,
   },
   {
     head: 'Magnetic retention',
     kind: 'number',
-    cell: ({ RetentionProperties: { MagneticStoreRetentionPeriodInDays: days } }) =>
-      `${countText(days)} d`,
+    cell: (table) =>
+      kindOf(table) === 'view'
+        ? '–'
+        : `${countText(table.RetentionProperties.MagneticStoreRetentionPeriodInDays)} d`,
   },
   {
     head: 'Late records',
-    cell: ({ MagneticStoreWriteProperties: late }) =>
-      late?.EnableMagneticStoreWrites ? 'accepted' : 'rejected',
+    cell: (table) => {
+      if (kindOf(table) !== 'table') return '–';
+      return table.MagneticStoreWriteProperties?.EnableMagneticStoreWrites
+        ? 'accepted'
+        : 'rejected';
+    },
   },
   {
     head: 'Partition key',
-    cell: ({ Schema }) => Schema?.CompositePartitionKey?.[0]?.Name ?? 'measure name',
+    cell: (table) =>
+      kindOf(table) === 'table'
+        ? (table.Schema?.CompositePartitionKey?.[0]?.Name ?? 'measure name')
+        : '–',
   },
   {
     head: '',
     kind: 'actions',
-    cell: (table) => (
-      <>
-        <Do action={updateTable(table)}>Retention</Do>
-        <Do action={deleteTable(table)}>Delete</Do>
-      </>
-    ),
+    cell: (table) => {
+      const kind = kindOf(table);
+      return (
+        <>
+          {kind !== 'view' && <Do action={updateTable(table, kind)}>Retention</Do>}
+          <Do action={deleteTable(table, kind)}>Delete</Do>
+        </>
+      );
+    },
   },
 ];
 

@@ -1,7 +1,7 @@
 /** Form actions for scheduled queries. */
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
-import { DEFAULT_SCHEDULE, type ScheduleStart, scheduleStart } from './schedule-start.ts';
+import { DEFAULT_SCHEDULE, type ScheduleStart } from './schedule-start.ts';
 import { fitWindow } from './schedule-window.ts';
 
 export interface ScheduleFacts {
@@ -34,11 +34,6 @@ GROUP BY host, bin(time, 1h)`,
   integers: [],
   isNamed: false,
 };
-
-/** Returns the form prefilled from a query, or from the example if its result fits no table. */
-export function scheduleOf(...query: Parameters<typeof scheduleStart>): Action {
-  return createSchedule(scheduleStart(...query));
-}
 
 export function createSchedule(start: ScheduleStart = EXAMPLE): Action {
   const fitted = (field: (name: string) => string) =>

@@ -1,4 +1,5 @@
 /** Form actions for databases and tables. */
+import type { ViewKind } from '../server/schema.ts';
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
 
@@ -59,6 +60,7 @@ export function createTable(databases: readonly string[]): Action {
         </label>
         <Field name="name" label="Name" />
         <Retention />
+        <LateRecords />
         <Field
           name="key"
           label="Partition key"
@@ -71,6 +73,7 @@ export function createTable(databases: readonly string[]): Action {
       DatabaseName: field('database'),
       TableName: field('name'),
       ...retentionOf(field),
+      ...lateRecordsOf(field),
       ...(field('key') && {
         Schema: {
           CompositePartitionKey: [
@@ -82,30 +85,45 @@ export function createTable(databases: readonly string[]): Action {
   };
 }
 
-export function updateTable(table: TableFacts): Action {
+export function updateTable(table: TableFacts, kind: 'table' | 'materialized view'): Action {
   const { DatabaseName, TableName } = table;
   return {
     service: 'write',
     operation: 'UpdateTable',
     title: `Retention of ${TableName}`,
     verb: 'Save',
-    fields: <Retention table={table} />,
+    fields: (
+      <>
+        <Retention table={table} />
+        {kind === 'table' && <LateRecords table={table} />}
+      </>
+    ),
     input: (field) => ({
       DatabaseName,
       TableName,
-      ...retentionOf(field, table.MagneticStoreWriteProperties),
+      ...retentionOf(field),
+      ...(kind === 'table' && lateRecordsOf(field, table.MagneticStoreWriteProperties)),
     }),
   };
 }
 
-export function deleteTable({ DatabaseName, TableName }: TableFacts): Action {
+const DELETED = {
+  table: 'All its rows are deleted. This cannot be undone.',
+  view: 'The tables that it reads are not changed.',
+  'materialized view': 'All its bins are deleted, including those whose source rows have expired.',
+} as const;
+
+export function deleteTable(
+  { DatabaseName, TableName }: TableFacts,
+  kind: ViewKind | 'table',
+): Action {
   return {
     service: 'write',
     operation: 'DeleteTable',
-    title: `Delete the table ${TableName}?`,
+    title: `Delete the ${kind} ${TableName}?`,
     verb: 'Delete',
     isDangerous: true,
-    fields: <p>All its rows are deleted. This cannot be undone.</p>,
+    fields: <p>{DELETED[kind]}</p>,
     input: () => ({ DatabaseName, TableName }),
   };
 }
@@ -115,26 +133,36 @@ function Retention({ table }: { table?: TableFacts }) {
     MemoryStoreRetentionPeriodInHours: hours = 6,
     MagneticStoreRetentionPeriodInDays: days = 73_000,
   } = table?.RetentionProperties ?? {};
-  const isLate = table?.MagneticStoreWriteProperties?.EnableMagneticStoreWrites ?? true;
   return (
     <>
       <Field name="hours" label="Hours in the memory store" min={1} value={hours} />
       <Field name="days" label="Days in the magnetic store after that" min={1} value={days} />
-      <label class="check">
-        <input name="late" type="checkbox" checked={isLate} />
-        Accept records older than the memory store retention
-      </label>
     </>
   );
 }
 
-/** UpdateTable replaces all of MagneticStoreWriteProperties, so existing values are resent. */
-function retentionOf(field: Read, late?: TableFacts['MagneticStoreWriteProperties']): object {
+function LateRecords({ table }: { table?: TableFacts }) {
+  const isLate = table?.MagneticStoreWriteProperties?.EnableMagneticStoreWrites ?? true;
+  return (
+    <label class="check">
+      <input name="late" type="checkbox" checked={isLate} />
+      Accept records older than the memory store retention
+    </label>
+  );
+}
+
+function retentionOf(field: Read): object {
   return {
     RetentionProperties: {
       MemoryStoreRetentionPeriodInHours: Number(field('hours')),
       MagneticStoreRetentionPeriodInDays: Number(field('days')),
     },
+  };
+}
+
+/** UpdateTable replaces all of MagneticStoreWriteProperties, so existing values are resent. */
+function lateRecordsOf(field: Read, late?: TableFacts['MagneticStoreWriteProperties']): object {
+  return {
     MagneticStoreWriteProperties: { ...late, EnableMagneticStoreWrites: field('late') === 'on' },
   };
 }

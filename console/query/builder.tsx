@@ -7,7 +7,7 @@ import { useMemo } from 'preact/hooks';
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import { databases, tablesOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
-import type { Built, Filter, How, TableShape } from './built.ts';
+import { type Built, type Filter, type How, type TableShape, timeFilterOf } from './built.ts';
 import { drawTable, showBuilt } from './table-chart.ts';
 import { builtOf, expand, tab } from './tabs.ts';
 
@@ -149,6 +149,7 @@ function Filters({ built, shape, choose }: FiltersProps) {
         <Value
           key={column.value}
           built={built}
+          shape={shape}
           column={column.value}
           choose={(value) => {
             const filter = { column: column.value, value };
@@ -174,15 +175,16 @@ function Filters({ built, shape, choose }: FiltersProps) {
 
 interface ValueProps {
   readonly built: Built;
+  readonly shape: TableShape;
   readonly column: string;
   readonly choose: (value: string) => void;
 }
 
 /** An input that suggests the column's values within the page's time range. */
-function Value({ built: { database, table }, column, choose }: ValueProps) {
+function Value({ built: { database, table }, shape, column, choose }: ValueProps) {
   const name = columnText(column);
   const sql = `SELECT DISTINCT ${name} FROM ${quotedName(database)}.${quotedName(table)}
-    WHERE $__timeFilter AND ${name} IS NOT NULL ORDER BY 1 LIMIT ${VALUES_MAX}`;
+    WHERE ${timeFilterOf(shape)} AND ${name} IS NOT NULL ORDER BY 1 LIMIT ${VALUES_MAX}`;
   // Expand the macros only once: a relative range would change the SQL on every render.
   const expanded = useMemo(() => expand(sql).sql, [sql]);
   const values = useRows(expanded);

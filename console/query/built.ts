@@ -34,6 +34,8 @@ export interface TableShape {
   readonly measures: readonly string[];
   /** In a single-measure table, the columns that hold the values of all measures. */
   readonly valueColumns: readonly string[];
+  /** The bin of a materialized view, which need not be named `time`. */
+  readonly time?: string | undefined;
 }
 
 /** A chart with more measures would be slow and unreadable. */
@@ -53,14 +55,22 @@ export function shapeOf(
     dimensions: columns.filter(({ kind }) => kind === 'dimension').map(({ name }) => name),
     measures: valueColumns.length > 0 ? measureNames : multi,
     valueColumns,
+    time: columns.find(({ kind }) => kind === 'time')?.name,
   };
+}
+
+/** Returns the condition that a row is in the page's time range. */
+export function timeFilterOf({ time = 'time' }: TableShape): string {
+  if (time === 'time') return '$__timeFilter';
+  return `${columnText(time)} BETWEEN from_milliseconds($__timeFrom) AND from_milliseconds($__timeTo)`;
 }
 
 export function statementOf(built: Built, shape: TableShape): string {
   const { database, table, by, every, measure } = built;
+  const time = columnText(shape.time ?? 'time');
   const columns: string[] = [];
   if (every !== 'all') {
-    columns.push(`bin(time, ${every === 'auto' ? '$__interval_ms' : every}) AS time`);
+    columns.push(`bin(${time}, ${every === 'auto' ? '$__interval_ms' : every}) AS ${time}`);
   }
   if (by !== undefined) columns.push(columnText(by));
   const isSingle = shape.valueColumns.length > 0;
@@ -68,7 +78,7 @@ export function statementOf(built: Built, shape: TableShape): string {
   const groups = columns.map((_, at) => at + 1).join(', ');
   columns.push(...valuesOf(built, shape));
   const conditions = [
-    '$__timeFilter',
+    timeFilterOf(shape),
     ...(isSingle && measure !== undefined ? [`measure_name = ${textOf(measure)}`] : []),
     ...built.filters.map(({ column, value }) => `${columnText(column)} = ${textOf(value)}`),
   ];
@@ -81,19 +91,17 @@ export function statementOf(built: Built, shape: TableShape): string {
 }
 
 function valuesOf({ how, measure }: Built, shape: TableShape): readonly string[] {
-  const { measures, valueColumns } = shape;
+  const { measures, valueColumns, time = 'time' } = shape;
+  const aggregate = (value: string) =>
+    how === 'last' ? `max_by(${value}, ${columnText(time)})` : `${how}(${value})`;
   if (valueColumns.length > 0) {
     const values = valueColumns.map((name) => `CAST(${name} AS double)`);
     const [only = ''] = valueColumns;
     const value = values.length > 1 ? `coalesce(${values.join(', ')})` : only;
-    return [`${aggregate(how, value)} AS ${quotedName(measure ?? 'value')}`];
+    return [`${aggregate(value)} AS ${quotedName(measure ?? 'value')}`];
   }
   const chosen = measure === undefined ? measures.slice(0, MEASURES_MAX) : [measure];
-  return chosen.map((name) => `${aggregate(how, quotedName(name))} AS ${quotedName(name)}`);
-}
-
-function aggregate(how: How, value: string): string {
-  return how === 'last' ? `max_by(${value}, time)` : `${how}(${value})`;
+  return chosen.map((name) => `${aggregate(quotedName(name))} AS ${quotedName(name)}`);
 }
 
 function textOf(value: string): string {

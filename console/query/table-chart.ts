@@ -1,9 +1,9 @@
 /** Builds the default chart that is shown when the user clicks a table. */
-import { quotedName } from '../../src/query/edit/api.ts';
+import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import type { TableName } from '../details/address.ts';
 import { grown, type TableGrowth } from '../schema/growth.ts';
 import { queryTexts } from '../server/query.ts';
-import { columnsOf, type TableColumn, whenKnown } from '../server/schema.ts';
+import { columnsOf, type TableColumn, viewKindOf, whenKnown } from '../server/schema.ts';
 import { type Built, type Filter, shapeOf, statementOf, type TableShape } from './built.ts';
 import { chosenTable, openText, runTexts, showNewest, tab, timeRange, view } from './tabs.ts';
 import { LAST_HOUR, PRESETS, type TimeRange } from './time-range.ts';
@@ -16,18 +16,20 @@ const MINUTE_MS = 60_000;
 
 /**
  * Charts the average of each measure over the last hour, or up to the newest row if that is older.
- * For a table without numeric measures, shows the newest rows instead.
+ * For a plain view, or a table without numeric measures, shows the newest rows instead.
  */
 export async function drawTable(name: TableName, filters: readonly Filter[] = []): Promise<void> {
   chosenTable.value = name;
-  const growing = growthOf(name).catch(() => undefined);
-  const [shape, growth] = [await shapeOfTable(name), await growing];
+  const [shape, kind] = await Promise.all([
+    shapeOfTable(name),
+    whenKnown(() => viewKindOf(name.database, name.table)),
+  ]);
+  const isCharted = shape.measures.length > 0 && shape.time !== undefined;
+  const extentOf = kind === undefined ? growthOf : binsOf;
+  const growth = isCharted ? await extentOf(name, shape).catch(() => undefined) : undefined;
   // The user may have clicked another table in the meantime.
   if (chosenTable.value !== name) return;
-  if (shape.measures.length === 0) {
-    showNewest(name);
-    return;
-  }
+  if (!isCharted) return await showNewest(name);
   timeRange.value = growth ? rangeWithRows(growth) : LAST_HOUR;
   if (view.value !== 'chart') view.value = 'both';
   const [only, ...others] = shape.measures;
@@ -65,6 +67,21 @@ async function measureNames(
 export async function growthOf({ database, table }: TableName): Promise<TableGrowth> {
   const tiles = await queryTexts(`SHOW TILES FROM ${quotedName(database)}.${quotedName(table)}`);
   return grown(tiles, Date.now(), undefined);
+}
+
+/** Counts each bin of a materialized view as one row. Its tiles have only the stored bins. */
+async function binsOf(
+  { database, table }: TableName,
+  { time = 'time' }: TableShape,
+): Promise<TableGrowth> {
+  const ms = `to_milliseconds(${columnText(time)})`;
+  const [row = []] = await queryTexts(
+    `SELECT count(DISTINCT ${ms}), min(${ms}), max(${ms}) FROM ${quotedName(database)}.${quotedName(table)}`,
+  );
+  const [rows = 0, oldestMs, newestMs] = row.map((text) =>
+    text === null ? undefined : Number(text),
+  );
+  return { atMs: Date.now(), rows, bytes: 0, oldestMs, newestMs, perSecond: undefined };
 }
 
 /**

@@ -3,9 +3,11 @@
  * state that all tabs share: the time range and the result view.
  */
 import { batch, computed, effect, type Signal, signal } from '@preact/signals';
-import { quotedName, statementAt, statementsIn } from '../../src/query/edit/api.ts';
+import { columnText, quotedName, statementAt, statementsIn } from '../../src/query/edit/api.ts';
+import type { TableName } from '../details/address.ts';
 import type { ChartOptions } from '../results/chart.tsx';
 import { NoResponse } from '../server/request.ts';
+import { timeColumnOf } from '../server/schema.ts';
 import { keep, kept } from '../storage.ts';
 import type { Built, TableShape } from './built.ts';
 import { type Expanded, expandMacros } from './macros.ts';
@@ -169,10 +171,14 @@ export function runTexts(texts: readonly string[], first = 0): void {
 }
 
 /** Opens a query for the newest rows of a table. */
-export function showNewest({ database, table }: { database: string; table: string }): void {
-  chosenTable.value = { database, table };
-  const from = `${quotedName(database)}.${quotedName(table)}`;
-  const sql = `SELECT * FROM ${from} ORDER BY time DESC LIMIT 100`;
+export async function showNewest({ database, table }: TableName): Promise<void> {
+  const chosen = { database, table };
+  chosenTable.value = chosen;
+  const time = await timeColumnOf(database, table);
+  // The user may have clicked another table in the meantime.
+  if (chosenTable.value !== chosen) return;
+  const order = time === undefined ? '' : ` ORDER BY ${columnText(time)} DESC`;
+  const sql = `SELECT * FROM ${quotedName(database)}.${quotedName(table)}${order} LIMIT 100`;
   openText(`${sql}\n`);
   runTexts([sql]);
 }

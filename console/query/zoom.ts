@@ -8,6 +8,8 @@
  * If there is none, one is added. In nested queries the innermost WHERE clause is rewritten,
  * because that is where the table is read.
  */
+import { columnText } from '../../src/query/edit/api.ts';
+
 interface Word {
   readonly text: string;
   readonly from: number;
@@ -20,21 +22,32 @@ const WORD = /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|[\w$@:.]+|
 /** Ranges at least this long are rounded to whole seconds for readability. */
 const SECONDS_FROM_MS = 60_000;
 const COMPARISON = /^(=|<|>|<=|>=|between)$/i;
-const TIME = /^(?:(?:[\w$]+|"[^"]+")\.)?"?time"?$/i;
+/** A column with an optional qualifier. The group is its name. */
+const COLUMN = /^(?:(?:[\w$]+|"[^"]+")\.)?"?([^"']+)"?$/;
 const AFTER_WHERE = /^(group|order|having|limit|union|intersect|except|window|qualify|offset)$/i;
 
-export function withTimeBetween(sql: string, fromMs: number, toMs: number): string | undefined {
+/** `time` is the name of the time column, which a view can choose. */
+export function withTimeBetween(
+  sql: string,
+  fromMs: number,
+  toMs: number,
+  time = 'time',
+): string | undefined {
   const unit = toMs - fromMs >= SECONDS_FROM_MS ? 1000 : 1;
   const [from, to] = [Math.floor(fromMs / unit), Math.ceil(toMs / unit)].map(
     (count) => `TIMESTAMP '${textOfTime(count * unit)}'`,
   );
-  return withTimeCondition(sql, `time BETWEEN ${from} AND ${to}`);
+  return withTimeCondition(sql, `${columnText(time)} BETWEEN ${from} AND ${to}`, time);
 }
 
 /** Replaces the statement's time condition. Returns undefined if the statement reads no table. */
-export function withTimeCondition(sql: string, condition: string): string | undefined {
+export function withTimeCondition(
+  sql: string,
+  condition: string,
+  time = 'time',
+): string | undefined {
   const words = wordsOf(sql);
-  const found = conditionsOnTime(words);
+  const found = conditionsOnTime(words, time);
   const [first, ...others] = found;
   if (first !== undefined) {
     let changed = sql;
@@ -79,10 +92,14 @@ function innermost(words: readonly Word[], pattern: RegExp): Word | undefined {
 }
 
 /** Finds conditions such as `time > ago(1h)` in the innermost WHERE clause that has any. */
-function conditionsOnTime(words: readonly Word[]): readonly { from: number; until: number }[] {
+function conditionsOnTime(
+  words: readonly Word[],
+  time: string,
+): readonly { from: number; until: number }[] {
   const begins = words.flatMap((word, at) => {
     const next = words[at + 1];
-    const isOne = TIME.test(word.text) && next !== undefined && COMPARISON.test(next.text);
+    const isTime = COLUMN.exec(word.text)?.[1]?.toLowerCase() === time.toLowerCase();
+    const isOne = isTime && next !== undefined && COMPARISON.test(next.text);
     return isOne && isInWhere(words, at) ? [at] : [];
   });
   const depth = Math.max(...begins.map((at) => words[at]?.depth ?? 0));

@@ -1,6 +1,7 @@
 /** The result of a statement: state, chart, rows, plan and downloads. */
 import { type Signal, useSignal } from '@preact/signals';
 import { useCallback, useEffect, useMemo } from 'preact/hooks';
+import { tablesIn } from '../../src/query/edit/api.ts';
 import { DeleteButton, type DeleteButtonProps } from '../delete/delete-button.tsx';
 import { later, loadPart } from '../later.tsx';
 import type { Action } from '../manage/action-form.tsx';
@@ -12,6 +13,7 @@ import { rangeLabel } from '../query/time-range.ts';
 import { wayBack, zoomTo } from '../query/way-back.ts';
 import { withTimeBetween } from '../query/zoom.ts';
 import { isQuery } from '../server/query.ts';
+import { timeColumnOf, viewKindOf } from '../server/schema.ts';
 import { countText, msText, rowsText } from '../texts.ts';
 import { barsOf } from './bar-data.ts';
 import { linesOf } from './chart-data.ts';
@@ -77,7 +79,7 @@ function Result({ run }: { run: Run }) {
     [run, doublings],
   );
   const marks = useMarks(run);
-  const zoom = useCallback((from: number, to: number) => zoomInto(run, from, to), [run]);
+  const zoom = useCallback((from: number, to: number) => void zoomInto(run, from, to), [run]);
   const now = view.value;
   const { chartOptions } = tab.value;
   const hasRows = run.rows.columns.length > 0;
@@ -109,7 +111,7 @@ function Result({ run }: { run: Run }) {
             chartOptions.value = next;
           }}
           onZoom={zoom}
-          {...(isQuery(run.text) && { onMark: marks.markStretch })}
+          {...(isQuery(run.text) && !readsView(run) && { onMark: marks.markStretch })}
           onBack={wayBack(tab.value)}
         />
       )}
@@ -125,12 +127,15 @@ function Result({ run }: { run: Run }) {
 }
 
 /** Zooms into a time range, by changing the page's range or the statement's time condition. */
-function zoomInto({ text: statement }: Run, fromMs: number, toMs: number): void {
+async function zoomInto({ text: statement }: Run, fromMs: number, toMs: number): Promise<void> {
   if (statement.includes('$__time')) {
     zoomTo(() => chooseRange({ kind: 'between', fromMs, toMs }));
     return;
   }
-  const changed = withTimeBetween(statement, fromMs, toMs);
+  const [source] = tablesIn(statement);
+  const isView = source !== undefined && viewKindOf(source.database, source.table) !== undefined;
+  const time = isView ? await timeColumnOf(source.database, source.table) : 'time';
+  const changed = time && withTimeBetween(statement, fromMs, toMs, time);
   if (changed === undefined) return;
   zoomTo(() => {
     const { text } = tab.value;
@@ -219,6 +224,11 @@ function useMarks(run: Run): Marks {
   return { marked, stretch, markStretch };
 }
 
+/** The rows of a view follow its source, so they are deleted there. */
+function readsView({ expanded }: Run): boolean {
+  return tablesIn(expanded.sql).some(({ database, table }) => viewKindOf(database, table));
+}
+
 interface UsesProps {
   readonly run: Run;
   readonly marks: Marks;
@@ -230,8 +240,8 @@ function Uses({ run, marks }: UsesProps) {
   if (!isQuery(run.text)) return null;
   const isOpen = popup.value === 'pin';
   const schedule = async () => {
-    const actions = await loadPart(() => import('../manage/schedule-actions.tsx'));
-    form.value = actions?.scheduleOf(run.text, run.expanded.values, run.rows.columns);
+    const actions = await loadPart(() => import('../manage/view-actions.tsx'));
+    form.value = await actions?.scheduleOf(run.text, run.expanded.values, run.rows.columns);
   };
   return (
     <div class="uses">
@@ -247,19 +257,21 @@ function Uses({ run, marks }: UsesProps) {
       <button
         type="button"
         class="quiet"
-        title="Run this query on a schedule and store its results in a table"
+        title="Store this query's results in a materialized view, or in a table on a schedule"
         onClick={schedule}
       >
         Schedule
       </button>
-      <DeleteButton run={run} marked={marks.marked.value} stretch={marks.stretch} />
+      {!readsView(run) && (
+        <DeleteButton run={run} marked={marks.marked.value} stretch={marks.stretch} />
+      )}
       {isOpen && <Pin run={run} />}
       {form.value && (
         <ActionForm
           action={form.value}
           close={(isDone) => {
             form.value = undefined;
-            // That page lists the new scheduled query.
+            // That page lists the new view or scheduled query.
             if (isDone) location.hash = 'tables';
           }}
         />

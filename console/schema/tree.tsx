@@ -21,6 +21,7 @@ import {
   reloadSchema,
   schemaVersion,
   tablesOf,
+  viewKindOf,
 } from '../server/schema.ts';
 import { countText } from '../texts.ts';
 import { growthText } from './growth.ts';
@@ -221,7 +222,13 @@ function Row({ row }: { row: TreeRow }) {
     case 'table':
       return <Table row={row} />;
     case 'growth':
-      return <Growth database={row.database} table={row.table} />;
+      return viewKindOf(row.database, row.table) === undefined ? (
+        <Growth database={row.database} table={row.table} />
+      ) : (
+        <a class="hint" href={detailsAddress(row)} tabIndex={-1}>
+          definition
+        </a>
+      );
     case 'column': {
       const { name, kind, type } = row.column;
       return (
@@ -248,6 +255,7 @@ function Row({ row }: { row: TreeRow }) {
 
 function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
   const { key, database, table, isOpen } = row;
+  const kind = viewKindOf(database, table);
   const choose = () => {
     toggle(key);
     if (!isOpen) void drawTable({ database, table });
@@ -257,12 +265,17 @@ function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
       <button type="button" tabIndex={-1} title={`Chart the measures of ${table}`} onClick={choose}>
         {table}
       </button>
+      {kind && (
+        <span class="type" title={kind}>
+          view
+        </span>
+      )}
       <button
         type="button"
         tabIndex={-1}
         class="quiet preview"
         title={`Show the newest rows of ${table}`}
-        onClick={() => showNewest(row)}
+        onClick={() => void showNewest(row)}
       >
         rows
       </button>

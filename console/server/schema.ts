@@ -4,12 +4,15 @@
  * arrives.
  */
 import { signal } from '@preact/signals';
+import { quotedText } from '../../src/base/sql-quotes.ts';
 import type { SchemaLookup } from '../../src/query/analyse/api.ts';
 import { type DescribedColumn, describedColumn, quotedName } from '../../src/query/edit/api.ts';
 import { queryTexts, type Texts } from './query.ts';
 import { isDenied, isReachable } from './request.ts';
 
 export type TableColumn = DescribedColumn;
+
+export type ViewKind = 'view' | 'materialized view';
 
 /** Thrown by a lookup whose result is still being fetched. */
 export class NotYetKnown extends Error {}
@@ -21,6 +24,8 @@ export const databases = signal<readonly string[] | undefined>(undefined);
 
 const tables = new Map<string, readonly string[]>();
 const columns = new Map<string, readonly TableColumn[]>();
+/** The views of each database, by name. */
+const views = new Map<string, ReadonlyMap<string, ViewKind>>();
 /** The fetches started so far. Each resolves to whether repeating the lookup could find more. */
 const requests = new Map<string, Promise<boolean>>();
 /** Collects the fetches that the callback of whenKnown() depends on. */
@@ -46,6 +51,22 @@ export function tablesOf(database: string): readonly string[] | undefined {
     });
   }
   return known;
+}
+
+/** Returns undefined for a table, and until the database's views have been fetched. */
+export function viewKindOf(database: string, table: string): ViewKind | undefined {
+  void schemaVersion.value;
+  const known = views.get(database);
+  if (known === undefined && databases.value?.includes(database)) {
+    const name = quotedText(database);
+    const sql = `SELECT table_name, 'view' FROM information_schema.views WHERE table_schema = ${name}
+UNION ALL SELECT name, 'materialized view' FROM system.metadata.materialized_views
+WHERE schema_name = ${name}`;
+    void fetchOnce(`\n${database}`, sql, (rows) => {
+      views.set(database, new Map(rows.map(([view, kind]) => [view ?? '', kind as ViewKind])));
+    });
+  }
+  return known?.get(table);
 }
 
 /** Returns the first cached table, if any. */
@@ -75,6 +96,14 @@ export function fetchedColumns(
  */
 function keyOf(database: string, table: string): string {
   return `${database}\n${table}`;
+}
+
+/** Resolves with the column that orders a table's rows. A plain view may have none. */
+export async function timeColumnOf(database: string, table: string): Promise<string | undefined> {
+  const all = await whenKnown(() => columnsOf(database, table));
+  if (all === undefined) return 'time';
+  const timestamps = all.filter(({ type }) => type.kind === 'timestamp');
+  return (timestamps.find(({ kind }) => kind === 'time') ?? timestamps[0])?.name;
 }
 
 function fetchColumns(database: string, table: string): Promise<boolean> {
@@ -185,7 +214,7 @@ export async function reloadSchema(): Promise<void> {
     throw error;
   });
   const names = rows?.map(([name]) => name ?? '');
-  for (const map of [tables, columns, requests]) map.clear();
+  for (const map of [tables, columns, views, requests]) map.clear();
   databases.value = names;
   schemaVersion.value += 1;
 }

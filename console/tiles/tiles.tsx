@@ -4,7 +4,7 @@ import { useMemo } from 'preact/hooks';
 import { quotedName } from '../../src/query/edit/api.ts';
 import { chosenTable, tab } from '../query/tabs.ts';
 import { isQuery } from '../server/query.ts';
-import { databases, tablesOf } from '../server/schema.ts';
+import { databases, tablesOf, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
 import { minuteText } from '../times.ts';
@@ -36,7 +36,9 @@ export function Tiles() {
   const chosen = useSignal<string | undefined>(undefined);
   const last = useSignal(0);
   const names = (databases.value ?? []).flatMap((database) =>
-    (tablesOf(database) ?? []).map((table) => ({ database, table })),
+    (tablesOf(database) ?? [])
+      .filter((table) => viewKindOf(database, table) !== 'view')
+      .map((table) => ({ database, table })),
   );
   const { database, table } = chosenTable.value ?? {};
   // The selected table may have been deleted.

@@ -109,6 +109,7 @@ test("scheduling a chart's query prefills the form", async () => {
   await page.getByLabel('For each').selectOption('pump');
   await page.locator('.legend-names').getByText('north').waitFor();
   await page.getByRole('button', { name: 'Schedule' }).click();
+  await page.getByRole('button', { name: 'Use a scheduled query' }).click();
   const form = page.getByRole('dialog');
   const statement = form.getByLabel('Statement');
   const original = await statement.inputValue();

@@ -10,8 +10,9 @@
  * parser locally.
  */
 import { ServiceError } from '../../base/errors.ts';
-import { analyse, type SchemaLookup } from '../analyse/api.ts';
-import { ParseError, parseStatement } from '../parse/api.ts';
+import { analyse, type ColumnRef, type SchemaLookup } from '../analyse/api.ts';
+import { typeNamed } from '../analyse/types.ts';
+import { ParseError, parseExpression, parseStatement } from '../parse/api.ts';
 import { adviceFor } from './advice.ts';
 import { offsetOf } from './statements.ts';
 
@@ -37,7 +38,7 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
     table(database, table) {
       const found = schema.table(database, table);
       for (const { name } of found?.columns ?? []) names.add(name);
-      return found;
+      return found && { ...found, columns: found.columns.map(withParsedType) };
     },
   };
   try {
@@ -53,6 +54,19 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
       ? mistake
       : { ...mistake, text: `${mistake.text}; ${advice}`, advice };
   }
+}
+
+/** DESCRIBE gives only the name of a type, and a plain view can have one such as `array(double)`. */
+function withParsedType(column: ColumnRef): ColumnRef {
+  const { kind } = column.type;
+  if (!/[ (]/.test(kind)) return column;
+  try {
+    const cast = parseExpression(`CAST(NULL AS ${kind})`);
+    if (cast.kind === 'cast') return { ...column, type: typeNamed(cast.type) };
+  } catch (error) {
+    if (!(error instanceof ServiceError)) throw error;
+  }
+  return { ...column, type: { kind: 'unknown' } };
 }
 
 /** Splits a server error into the position that it refers to and the rest of the message. */
