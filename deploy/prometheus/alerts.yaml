@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: "Scheduled queries on {{ $labels.instance }} wait more than a minute for their turn"
           runbook: docs/guides/runbooks.md#background-work-behind
+      - alert: TesseraViewsBehind
+        expr: tessera_views_wait_seconds > 600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "A materialized view on {{ $labels.instance }} has not been refreshed for 10 minutes, so its source's rows may not expire"
+          runbook: docs/guides/runbooks.md#background-work-behind
       - alert: TesseraDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(tessera_wal_fsync_duration_seconds_bucket[5m]))) > 0.05
         for: 10m
