@@ -35,6 +35,9 @@ export async function readSamples(
   const { database, table = TABLE_DEFAULT } = destinationOf(db, query);
   context.caller.require('timestream:Select', tableResource({ database, table }));
   context.catalog.database(database);
+  if (context.catalog.findTable({ database, table })?.view !== undefined) {
+    throw validation(`${database}.${table} is a view, and remote read needs a table.`);
+  }
   const results: (readonly ReadSeries[])[] = [];
   let samplesLeft = REMOTE_READ_SAMPLES_MAX;
   for (const requested of readQueries(decompressSnappy(body, REMOTE_READ_BODY_BYTES_MAX))) {

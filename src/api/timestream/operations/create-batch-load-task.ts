@@ -14,6 +14,7 @@ import type { Handler, Needs } from '../operation.ts';
 import { requireReports } from '../require-reports.ts';
 import { csvError, DEFINITION, definitionFrom, modelFrom } from '../shapes/batch-load.ts';
 import { readRequest, text } from '../shapes/shape.ts';
+import { writableTable } from '../writable-table.ts';
 
 const REQUEST = { ...DEFINITION, ClientToken: text({ min: 1, max: 64 }) };
 
@@ -28,7 +29,7 @@ export function createBatchLoadTask({
     requireLoad(caller, definition);
     const own = catalog.forAccount(accountId);
     const buckets = bucketsOf(accountId);
-    const target = own.table({ database, table });
+    const target = writableTable(own, { database, table });
     const error = definitionError(definition);
     if (error !== undefined) throw validation(error);
     const model = await inBucket(async () => {
@@ -61,7 +62,7 @@ function requireLoad(caller: Caller, definition: BatchLoadDefinition): void {
     definition.dataSourceConfiguration.dataSourceS3Configuration;
   caller.require('s3:ListBucket', bucketName, { prefix });
   requireReports(caller, definition.reportConfiguration.reportS3Configuration);
-  const { dataModelS3Configuration: model } = definition.dataModelConfiguration;
+  const { dataModelS3Configuration: model } = definition.dataModelConfiguration ?? {};
   if (model?.bucketName !== undefined) {
     caller.require('s3:GetObject', `${model.bucketName}/${model.objectKey ?? ''}`);
   }

@@ -11,6 +11,7 @@ import { requireReports } from '../require-reports.ts';
 import { DEFINITION, definitionFrom } from '../shapes/scheduled-query.ts';
 import { readRequest, text } from '../shapes/shape.ts';
 import { TAGS, tagsFrom } from '../shapes/tag.ts';
+import { writableTable } from '../writable-table.ts';
 
 const REQUEST = { ...DEFINITION, ClientToken: text({ min: 32, max: 128 }), Tags: TAGS };
 const RUNTIME = 'scheduled_runtime';
@@ -38,7 +39,7 @@ export function createScheduledQuery({
     const own = catalog.forAccount(context.accountId);
     const name = { database: target.databaseName, table: target.tableName };
     context.caller.require('timestream:WriteRecords', tableResource(name));
-    const table = own.table(name);
+    const table = writableTable(own, name);
     const named = columns.map(({ name, type }) => ({
       name,
       type: 'ScalarType' in type ? type.ScalarType : undefined,

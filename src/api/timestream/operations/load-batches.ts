@@ -20,6 +20,7 @@ import type { LoadedRows, LoadTarget } from '../../../jobs/api.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { NAME } from '../shapes/names.ts';
 import { integer, long, type readRequest, required, text } from '../shapes/shape.ts';
+import { writableTable } from '../writable-table.ts';
 
 export const BATCH_HEADER = {
   TargetDatabaseName: NAME,
@@ -81,7 +82,7 @@ export function loadBatches<Header extends BatchHeader>(
           load: header.LoadId ?? '',
           rejectedMax,
           target: () => {
-            const entry = catalog.forAccount(accountId).table({ database, table });
+            const entry = writableTable(catalog.forAccount(accountId), { database, table });
             return { accountId, database, table: entry };
           },
         });
