@@ -37,5 +37,6 @@ export function isUserChange({ index, payload }: LogEntry): boolean {
   const record = parseRecord(payload, index) as CatalogRecord;
   // Other kinds are the metadata log's own marks. Garbage collection writes changes of no tiles.
   if (!(record.kind in catalogModel.versions)) return false;
-  return record.kind === 'rows-changed' ? record.tiles.length > 0 : !MAINTENANCE.has(record.kind);
+  if (record.kind !== 'rows-changed') return !MAINTENANCE.has(record.kind);
+  return record.tiles.length > 0 && record.refreshCommitted === undefined;
 }

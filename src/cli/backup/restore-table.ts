@@ -23,6 +23,7 @@ import { findTable } from '../transfer/target-table.ts';
 import { writeOut } from '../write-out.ts';
 import { withTemporaryDirectory } from './open.ts';
 import { describePoint, requestOf } from './restore-point.ts';
+import { withViewsAsTables } from './restored-views.ts';
 import { newNameOf, selectTables } from './table-names.ts';
 
 interface Upload {
@@ -43,8 +44,10 @@ export async function restoreTables(backup: OpenBackup, flags: RestoreFlags): Pr
   printTarget(server);
   const client = writeClient(server, { maxAttempts: ATTEMPTS_MAX });
   await withTemporaryDirectory(async (stagingDir) => {
+    const notes: string[] = [];
     const select = async (state: CatalogState) => {
-      const tables = selectTables(state, flags, time);
+      const { tables, notes: onViews } = withViewsAsTables(state, selectTables(state, flags, time));
+      notes.push(...onViews);
       for (const table of tables) await rejectExisting({ client, server }, newNameOf(table, flags));
       return tables;
     };
@@ -55,6 +58,7 @@ export async function restoreTables(backup: OpenBackup, flags: RestoreFlags): Pr
       const rows = rowsText(objects.reduce((sum, object) => sum + object.rows, 0));
       await writeOut(`${fullName(newNameOf(table, flags))} has ${rows}, as of ${time}\n`);
     }
+    for (const note of notes) await writeOut(`${note}\n`);
     await writeOut(describePoint(backup, selected));
   });
 }

@@ -4,12 +4,14 @@
  * corruption and fails.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type {
-  CatalogState,
-  DatabaseEntry,
-  PartitionKey,
-  TableEntry,
-  Tags,
+import {
+  type CatalogState,
+  type DatabaseEntry,
+  kindOfTable,
+  type PartitionKey,
+  pendingBins,
+  type TableEntry,
+  type Tags,
 } from '../../catalog/api.ts';
 import { LogCorruption } from '../../substrate/wal/api.ts';
 import { type Tile, WHOLE_PLANE } from '../../tiles/api.ts';
@@ -123,12 +125,18 @@ function tableItem(table: TableEntry, tiles: readonly Tile[]): Item {
     ),
   }));
   const { memoryHours, magneticDays } = retention;
+  const { view, materialization } = table;
+  const stale = (materialization ? pendingBins(materialization) : []).map((range) =>
+    range.map((ms) => new Date(ms).toISOString()),
+  );
   return {
     text: [
-      `  table ${database}.${name}`,
+      `  ${kindOfTable(table)} ${database}.${name}`,
       ...details([
         ['  id', String(id)],
         ['  created', times.created],
+        ['  query', printable(view?.sql ?? '')],
+        ['  stale bins', list(stale.map((range) => range.join(' to ')))],
         ['  retention', `memory ${memoryHours} h, magnetic ${magneticDays} d`],
         ['  magnetic writes', magneticWrites.enabled ? 'on' : 'off'],
         ['  partition key', partitionText(partitionKey)],
@@ -153,6 +161,8 @@ function tableItem(table: TableEntry, tiles: readonly Tile[]): Item {
       measures,
       attributes: schema.attributes,
       tiles: tiles.map(tileJson),
+      ...(view && { view }),
+      ...(materialization && { materialization }),
     },
   };
 }

@@ -22,6 +22,7 @@ import {
   UTC,
 } from '../../formats/api.ts';
 import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
+import type { TableName } from '../demo/write.ts';
 import { exitWith } from '../exit.ts';
 import { explainFailure, isConnectionError } from '../explain-failure.ts';
 import type { ExportFlags, ExportKind } from '../flags.ts';
@@ -37,7 +38,7 @@ import {
 import { findSlices, timeLiteral } from './export-slices.ts';
 import { CONNECTIONS_MAX, usage, wholeNumber } from './import-flags.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
-import { findTable, tableShape } from './target-table.ts';
+import { findTable, tableShape, type ViewShape, viewShape } from './target-table.ts';
 
 const EXTENSIONS: Readonly<Record<ExportKind, string>> = {
   arrow: 'arrows',
@@ -89,7 +90,8 @@ async function startOrResume(
   sql: string | undefined,
   flags: ExportFlags,
 ): Promise<ExportManifest> {
-  const query = sql ?? `SELECT * FROM ${tableSource(flags)}`;
+  const view = sql === undefined ? await viewShape(job.client, nameOf(flags)) : undefined;
+  const query = sql ?? `SELECT * FROM ${tableSource(flags, view)}`;
   const begun = readManifest(job.directory);
   const { kind, isCompressed } = job;
   const isSame =
@@ -97,7 +99,7 @@ async function startOrResume(
   // An export that failed before its first file, e.g. on a query error, can be overwritten.
   const isEmpty = begun?.files.every(({ rows }) => rows === undefined) === true;
   if (begun === undefined || (isEmpty && !isSame)) {
-    const manifest = await (sql === undefined
+    const manifest = await (sql === undefined && view === undefined
       ? tableManifest(job, flags, query)
       : queryManifest(job, query));
     saveManifest(job.directory, manifest);
@@ -113,14 +115,22 @@ async function startOrResume(
   );
 }
 
-/** The table with the conditions of the flags, as it follows FROM. */
-function tableSource({ database, table, from, until }: ExportFlags): string {
-  if (database === undefined || table === undefined) {
-    throw usage('specify what to export: a query, or --database and --table');
+function nameOf({ database, table }: ExportFlags): TableName {
+  if (database !== undefined && table !== undefined) return { database, table };
+  throw usage('specify what to export: a query, or --database and --table');
+}
+
+/** The table or view with the conditions of the flags, as it follows FROM. */
+function tableSource(flags: ExportFlags, view?: ViewShape): string {
+  const { database, table } = nameOf(flags);
+  const { from, until } = flags;
+  if (view !== undefined && view.time === undefined && (from ?? until) !== undefined) {
+    throw usage(`${database}.${table} is a view; export a query instead of --from and --until`);
   }
+  const time = view?.time === undefined ? 'time' : quotedName(view.time);
   const conditions = [
-    ...(from === undefined ? [] : [`time >= ${timeLiteral(timeOf('--from', from))}`]),
-    ...(until === undefined ? [] : [`time < ${timeLiteral(timeOf('--until', until))}`]),
+    ...(from === undefined ? [] : [`${time} >= ${timeLiteral(timeOf('--from', from))}`]),
+    ...(until === undefined ? [] : [`${time} < ${timeLiteral(timeOf('--until', until))}`]),
   ];
   const where = conditions.length === 0 ? '' : ` WHERE ${conditions.join(' AND ')}`;
   return `${quotedName(database)}.${quotedName(table)}${where}`;
@@ -137,7 +147,7 @@ async function tableManifest(
   flags: ExportFlags,
   query: string,
 ): Promise<ExportManifest> {
-  const name = { database: flags.database!, table: flags.table! };
+  const name = nameOf(flags);
   const { columns } = await tableShape(job.client, name);
   const settings = await settingsOf(flags);
   const slices = await findSlices(job.client, tableSource(flags));
@@ -169,7 +179,7 @@ async function tableManifest(
 /** Absent when the key may not describe tables, or the write API is elsewhere. */
 async function settingsOf(flags: ExportFlags): Promise<TableSettings> {
   const client = writeClient(findServer(flags, 'WRITE'));
-  const table = await findTable(client, { database: flags.database!, table: flags.table! });
+  const table = await findTable(client, nameOf(flags));
   return {
     retention: table?.RetentionProperties,
     magneticWrites: table?.MagneticStoreWriteProperties,
@@ -177,7 +187,7 @@ async function settingsOf(flags: ExportFlags): Promise<TableSettings> {
   };
 }
 
-/** The result of a query is one file, as nothing says how to divide it. */
+/** The result of a query or a view is one file, as nothing says how to divide it. */
 function queryManifest({ kind, isCompressed, ...job }: ExportJob, query: string): ExportManifest {
   if (kind === 'lines') throw usage('line protocol needs a table; choose another --format');
   const name = fileName({ ...job, kind, isCompressed }, 0);

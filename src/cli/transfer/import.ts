@@ -43,6 +43,7 @@ import {
   makeTable,
   type TableShape,
   tableShape,
+  viewShape,
 } from './target-table.ts';
 import { openUnloaded } from './unloaded-directory.ts';
 
@@ -185,7 +186,11 @@ function versionOf({ recordVersion, replace }: ImportFlags): number | undefined 
 }
 
 async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShape> {
-  const shape = await tableShape(queryClient(findServer(flags, 'QUERY')), target);
+  const client = queryClient(findServer(flags, 'QUERY'));
+  if (await viewShape(client, target)) {
+    throw usage(`${target.database}.${target.table} is a view; import into its source instead`);
+  }
+  const shape = await tableShape(client, target);
   const server = findServer(flags, 'WRITE');
   if (server.url === 'aws') return shape;
   // A dry run also works for a user who may only query.

@@ -129,6 +129,22 @@ export async function tableShape(
   return { columns, measureName: only };
 }
 
+export interface ViewShape {
+  /** The name of a materialized view's bin. A plain view has none. */
+  readonly time: string | undefined;
+}
+
+/** Resolves with undefined for a table. A view is known by its lack of a measure name. */
+export async function viewShape(
+  client: TimestreamQueryClient,
+  { database, table }: TableName,
+): Promise<ViewShape | undefined> {
+  const columns = await rowsOf(client, `DESCRIBE ${quotedName(database)}.${quotedName(table)}`);
+  const nameOf = (wanted: string) => columns.find(([, , kind]) => kind === wanted)?.[0];
+  const isView = columns.length > 0 && nameOf('MEASURE_NAME') === undefined;
+  return isView ? { time: nameOf('TIMESTAMP') } : undefined;
+}
+
 /** Returns the current name of each renamed column by its former name. Only Tessera has any. */
 export async function formerColumnNames(
   client: TimestreamWriteClient,

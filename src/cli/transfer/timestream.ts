@@ -9,6 +9,7 @@
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import {
   paginateListDatabases,
   paginateListTables,
@@ -27,6 +28,7 @@ import { writeFiles } from './export.ts';
 import { readManifest } from './export-manifest.ts';
 import { storeFiles } from './import.ts';
 import { numberText } from './progress.ts';
+import { viewShape } from './target-table.ts';
 
 const FILE_MODE = 0o644;
 
@@ -35,7 +37,8 @@ export async function importTimestream(flags: TimestreamFlags): Promise<void> {
   let server = findServer(from, 'WRITE');
   try {
     const source = writeClient(server);
-    const { databases, tables } = await namesOf(source, flags.only);
+    const { databases, tables: all } = await namesOf(source, flags.only);
+    const tables = await withoutViews(queryClient(findServer(from, 'QUERY')), all);
     process.stderr.write(`${tables.length} tables are copied from ${server.url}.\n`);
     server = findServer(flags, 'WRITE');
     printTarget(server);
@@ -78,6 +81,24 @@ async function namesOf(client: TimestreamWriteClient, only: string | undefined):
   if (databases.length > 0) return { databases, tables };
   const what = only === undefined ? 'no database' : `no database or table ${only}`;
   throw new CommandError(EXIT.failed, `there is ${what}.`);
+}
+
+/** A copy of a view's rows would not follow its source, so each view is reported instead. */
+async function withoutViews(
+  client: TimestreamQueryClient,
+  names: readonly TableName[],
+): Promise<readonly TableName[]> {
+  const tables: TableName[] = [];
+  for (const name of names) {
+    if ((await viewShape(client, name)) === undefined) tables.push(name);
+    else {
+      const advice = 'SHOW CREATE VIEW returns its definition';
+      process.stderr.write(
+        `${name.database}.${name.table} is a view, and is not copied; ${advice}.\n`,
+      );
+    }
+  }
+  return tables;
 }
 
 async function copyTable(name: TableName, flags: TimestreamFlags): Promise<Comparison> {

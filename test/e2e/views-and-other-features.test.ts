@@ -1,0 +1,388 @@
+/** Views where they meet the other features that read or write tables, on one server. */
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as iam from '@aws-sdk/client-iam';
+import * as query from '@aws-sdk/client-timestream-query';
+import * as write from '@aws-sdk/client-timestream-write';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { callOperation } from '../../src/cli/call-operation.ts';
+import { ShellSchema } from '../../src/cli/shell/schema.ts';
+import { mistakeIn, proposalsAt } from '../../src/query/edit/api.ts';
+import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
+import { type Life, point, retention, startLife } from '../support/life.ts';
+import { compressed, readRequestOf } from '../support/messages.ts';
+import { hasPip, pythonPackages } from '../support/python-packages.ts';
+import { rowsOf } from '../support/rows.ts';
+import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
+
+const HOUR_MS = 3_600_000;
+const VALUE = 'measure_value::bigint';
+const HOURLY = `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, avg(${VALUE}) AS mean
+  FROM life.raw WHERE host <> 'secret' GROUP BY 1, 2`;
+const VIEWS = ['hourly', 'plain'];
+
+let life: Life;
+let folder: string;
+let firstMs: number;
+
+const tessera = (...args: string[]) => runCommand([...args, '--data', life.server.dataDir]);
+const all = (table: string) => life.rows(`SELECT * FROM ${table} ORDER BY 1, 2`);
+const expected = () => all(`(${HOURLY})`);
+
+async function send(path: string, init: RequestInit = {}) {
+  const { url, accessKeyId, secretAccessKey } = life.server;
+  const headers = { ...init.headers, authorization: `Bearer ${accessKeyId}:${secretAccessKey}` };
+  const response = await fetch(url + path, { ...init, headers });
+  return { status: response.status, text: await response.text() };
+}
+
+function settings(credentials: { accessKeyId: string; secretAccessKey: string } = life.server) {
+  const { accessKeyId, secretAccessKey } = credentials;
+  const key = { accessKeyId, secretAccessKey };
+  return { endpoint: life.server.url, region: 'us-east-1', credentials: key, maxAttempts: 1 };
+}
+
+/** Four stored hours of two hosts, and one current row. */
+beforeAll(async () => {
+  folder = await makeDataDir();
+  life = await startLife({ args: ['--backup', join(folder, 'backup'), '--query-workers', '1'] });
+  const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
+  await life.createTable('raw', { ...retention(1, 30), ...late });
+  firstMs = (Math.floor((await life.now()) / HOUR_MS) - 8) * HOUR_MS;
+  const records = Array.from({ length: 8 }, (_, step) =>
+    ['1', '2', 'secret'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
+  );
+  await life.write('raw', records.flat());
+  await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS ${HOURLY}`);
+  await life.rows(`CREATE MATERIALIZED VIEW life.ratios AS
+    SELECT bin(time, 1h), min(${VALUE}) / 0e0 AS ratio FROM life.raw GROUP BY 1`);
+  await life.rows(`CREATE VIEW life.plain AS ${HOURLY}`);
+  await life.advance('11m');
+  await life.write('raw', [point('1', await life.now(), 100)]);
+  await mkdir(join(life.server.dataDir, 'buckets', 'files'), { recursive: true });
+});
+
+afterAll(async () => {
+  await life?.server.dispose();
+  await rm(folder, { recursive: true, force: true });
+});
+
+describe('policies', () => {
+  let client: query.TimestreamQueryClient;
+  const asUser = (sql: string) => rowsOf(client, sql);
+  const refusalOf = (sql: string) => asUser(sql).then(JSON.stringify, String);
+
+  /** Each permission is an action and a table. */
+  async function allow(...permissions: string[]): Promise<void> {
+    const Statement = permissions.map((permission) => {
+      const [action, table] = permission.split(' ');
+      const Resource = table ? `arn:aws:timestream:*:*:database/life/table/${table}` : '*';
+      return { Effect: 'Allow', Action: `timestream:${action}`, Resource };
+    });
+    const PolicyDocument = JSON.stringify({ Version: '2012-10-17', Statement });
+    const policy = { UserName: 'ann', PolicyName: 'test', PolicyDocument };
+    await new iam.IAMClient(settings()).send(new iam.PutUserPolicyCommand(policy));
+  }
+
+  beforeAll(async () => {
+    const admin = new iam.IAMClient(settings());
+    await admin.send(new iam.CreateUserCommand({ UserName: 'ann' }));
+    const { AccessKey } = await admin.send(new iam.CreateAccessKeyCommand({ UserName: 'ann' }));
+    const { AccessKeyId: accessKeyId = '', SecretAccessKey: secretAccessKey = '' } =
+      AccessKey ?? {};
+    client = new query.TimestreamQueryClient(settings({ accessKeyId, secretAccessKey }));
+  });
+
+  test('a materialized view needs Select on itself, and a plain view also on its tables', async () => {
+    await allow('Select hourly', 'Select plain');
+    expect(await asUser('SELECT * FROM life.hourly ORDER BY 1, 2')).toEqual(await expected());
+    // The owner's queries put the plans into the cache.
+    for (const name of ['plain', 'raw', 'plain']) {
+      await all(`life.${name}`);
+      const refusal = await refusalOf(`SELECT * FROM life.${name} ORDER BY 1, 2`);
+      expect(refusal).toMatch(/^AccessDenied.*table\/raw/);
+    }
+    const joined = 'SELECT count(*) FROM life.hourly, life.raw';
+    expect(await refusalOf(joined)).toMatch(/^AccessDenied/);
+    await allow('Select raw', 'Select plain');
+    expect(await asUser('SELECT * FROM life.plain ORDER BY 1, 2')).toEqual(await expected());
+  });
+
+  test('a user without permission cannot tell a view from a missing table', async () => {
+    await allow('Select raw', 'SelectValues');
+    for (const sql of [
+      'SELECT * FROM $',
+      'EXPLAIN SELECT * FROM $',
+      'DESCRIBE $',
+      'SHOW CREATE VIEW $',
+      'REFRESH MATERIALIZED VIEW $',
+      'DROP VIEW $',
+      'DELETE FROM $ WHERE true',
+      'INSERT INTO $ VALUES (1)',
+      'CREATE VIEW $ AS SELECT 1 AS x',
+      'CREATE MATERIALIZED VIEW life.mine AS SELECT bin(hour, 1d) FROM $ GROUP BY 1',
+    ]) {
+      const refusal = async (name: string) =>
+        (await refusalOf(sql.replace('$', `life.${name}`))).replaceAll(name, 'NAME');
+      const missing = await refusal('missing');
+      expect.soft(missing, sql).toMatch(/^AccessDenied/);
+      for (const view of VIEWS) expect.soft(await refusal(view), sql).toBe(missing);
+    }
+    expect(await asUser('SELECT table_name FROM information_schema.tables')).toEqual([['raw']]);
+    expect(await asUser('SELECT * FROM information_schema.views')).toEqual([]);
+    expect(await asUser('SELECT * FROM system.metadata.materialized_views')).toEqual([]);
+  });
+
+  test('a condition on a materialized view never sees the rows that it leaves out', async () => {
+    await life.write('raw', [point('secret', await life.now(), 1)]);
+    await life.rows(`CREATE MATERIALIZED VIEW life.large AS
+      SELECT bin(time, 1h) AS hour, host FROM life.raw GROUP BY 1, 2 HAVING max(${VALUE}) > 50`);
+    await allow('Select hourly', 'Select large');
+    for (const view of ['hourly', 'large']) {
+      const sql = `SELECT DISTINCT host FROM life.${view} WHERE CAST(host AS bigint) = 1`;
+      expect.soft(await refusalOf(sql), view).toBe('[["1"]]');
+    }
+    await life.rows('DROP MATERIALIZED VIEW life.large');
+  });
+
+  test('creating a view needs Select on its source, and dropping it DeleteTable', async () => {
+    for (const kind of ['VIEW', 'MATERIALIZED VIEW']) {
+      const create = `CREATE ${kind} life.mine AS ${HOURLY}`;
+      await allow('CreateTable mine', 'Select mine');
+      expect(await refusalOf(create)).toMatch(/^AccessDenied.*Select.*table\/raw/);
+      await allow('CreateTable mine', 'Select raw');
+      await asUser(create);
+      expect(await refusalOf(`DROP ${kind} life.mine`)).toMatch(/^AccessDenied.*DeleteTable/);
+      await allow('DeleteTable mine');
+      await asUser(`DROP ${kind} life.mine`);
+    }
+  });
+});
+
+describe('backups', () => {
+  async function restore(...flags: string[]) {
+    await expect.poll(() => life.metric('tessera_backup_lag_seconds')).toBe(0);
+    const args = ['backup', 'restore', join(folder, 'backup'), ...flags];
+    return await (flags.includes('--into') ? runCommand(args) : tessera(...args));
+  }
+
+  test('a restored directory has the views, which follow their source', async () => {
+    const dataDir = join(folder, 'restored');
+    expect(await restore('--into', dataDir)).toMatchObject({ code: 0 });
+    const { stdout } = await runCommand(['inspect', 'catalog', dataDir]);
+    expect(stdout).toMatch(/materialized view life\.hourly\n.*\n.*\n +query +SELECT bin/);
+    expect(stdout).toContain('  view life.plain\n');
+    for (const part of ['log', 'objects']) {
+      expect(await runCommand(['inspect', part, dataDir]), part).toMatchObject({ code: 0 });
+    }
+    const server = await startTessera({ dataDir, key: life.server });
+    try {
+      await rowsOf(server.query, "DELETE FROM life.raw WHERE host = '2'");
+      const left = (await expected()).filter(([, host]) => host !== '2');
+      for (const view of VIEWS) {
+        expect(await rowsOf(server.query, `SELECT * FROM life.${view} ORDER BY 1, 2`)).toEqual(
+          left,
+        );
+      }
+    } finally {
+      await server.dispose();
+    }
+  });
+
+  test('in a restored database, materialized views are tables of their stored bins', async () => {
+    const { code, stdout, stderr } = await restore('--database', 'life', '--as', 'before');
+    expect(code, stderr).toBe(0);
+    expect(stdout).toMatch(/life.hourly was a materialized view.* those from 20.* may be missing/);
+    expect(stdout).toContain('life.plain was a view, which has no rows to restore');
+    expect((await life.rows('SHOW TABLES FROM before')).flat()).toEqual([
+      'hourly',
+      'ratios',
+      'raw',
+    ]);
+    const bins = await all('(SELECT time, host, total, mean FROM before.hourly)');
+    expect(bins).toEqual((await expected()).slice(0, 8));
+    const marks = await life.rows('SELECT non_finite FROM before.ratios ORDER BY time');
+    expect(marks.flat()).toEqual(['.n', '.+', '.+', '.+']);
+    for (const table of ['hourly', 'ratios']) {
+      const [[create] = []] = await life.rows(`SHOW CREATE TABLE before.${table}`);
+      await life.rows(String(create).replace(table, `${table}_copy`));
+    }
+    await life.rows("INSERT INTO before.hourly (time, host, total) VALUES (now(), '3', 1)");
+    expect(await life.rows("DELETE FROM before.hourly WHERE host <> '2'")).toEqual([['5']]);
+  });
+
+  test('a plain view alone is refused', async () => {
+    const { code, stderr } = await restore('--table', 'life.plain', '--as', 'life.again');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('life.plain was a view')]);
+  });
+});
+
+describe('reading', () => {
+  test('tessera export writes the current rows of a view', async () => {
+    const exported = async (view: string, ...flags: string[]) => {
+      const to = join(folder, `export-${view}`);
+      const names = ['--database', 'life', '--table', view];
+      const { code, stderr } = await tessera('export', ...names, '--to', to, ...flags);
+      return code === 0 ? (await readFile(join(to, '0001.csv'), 'utf8')).trim() : stderr;
+    };
+    const from = ['--from', new Date(firstMs + HOUR_MS).toISOString()];
+    const [header, ...lines] = (await exported('hourly', ...from)).split(/\r?\n/);
+    expect([header, lines.length]).toEqual(['hour,host,total,mean', 7]);
+    expect(await exported('plain', ...from)).toContain('life.plain is a view');
+    expect((await exported('plain')).split('\n')).toHaveLength(10);
+  });
+
+  test.each(VIEWS)('UNLOAD writes the current rows of life.%s', async (view) => {
+    const sql = `UNLOAD (SELECT * FROM life.${view}) TO 's3://files/${view}' WITH (format = 'CSV')`;
+    expect((await life.rows(sql))[0]?.[0]).toBe('9');
+  });
+
+  test("the shell completes and checks a view's columns", async () => {
+    await life.rows("CREATE VIEW life.lists AS SELECT ARRAY[1] AS list, 1h AS span, 'a' AS text");
+    const schema = new ShellSchema((sql) => life.rows(sql) as Promise<string[][]>);
+    const sql = 'SELECT * FROM life.hourly WHERE to';
+    const found = await schema.known(() => proposalsAt(sql, sql.length, schema));
+    expect(JSON.stringify(found)).toContain('"total"');
+    const valid = "SELECT list[1] + 1, now() - span, text || 'b' FROM life.lists";
+    expect(await schema.known(() => mistakeIn(valid, schema.lookup))).toBeUndefined();
+    await life.rows('DROP VIEW life.lists');
+  });
+
+  test('Prometheus remote read refuses a view', async () => {
+    const body = Uint8Array.from(compressed(readRequestOf(0n, 1n, [])));
+    const headers = { 'content-encoding': 'snappy', 'content-type': 'application/x-protobuf' };
+    const response = await send('/api/v1/read?db=life/hourly', { method: 'POST', headers, body });
+    expect(response).toEqual({ status: 400, text: expect.stringContaining('is a view') });
+  });
+
+  test.skipIf(!hasPip)(
+    'PyIceberg sees the stored bins, and no plain view',
+    async () => {
+      const reader = startReader(
+        life.server,
+        'life.hourly',
+        pythonPackages('iceberg', ICEBERG_PACKAGES),
+      );
+      const { rows } = await reader.read().finally(reader.stop);
+      const stored = await life.rows(
+        'SELECT to_milliseconds(hour), host, total FROM life.hourly WHERE total < 100',
+      );
+      const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
+      expect(seen.sort()).toEqual(stored.map(String).sort());
+      const { text } = await send('/v1/namespaces/life/tables');
+      expect([text.includes('hourly'), text.includes('plain')]).toEqual([true, false]);
+      expect(await send('/v1/namespaces/life/tables/plain')).toMatchObject({ status: 404 });
+    },
+    300_000,
+  );
+
+  test('a repeated small query, which request threads may run, sees every write', async () => {
+    for (let total = 1; total <= 12; total++) {
+      await life.write('raw', [point('9', firstMs + total, 1)]);
+      if (total === 6) await life.advance('11m');
+      for (const view of VIEWS) {
+        const sql = `SELECT total FROM life.${view} WHERE host = '9' AND hour = from_milliseconds(${firstMs})`;
+        const results = await Promise.all([life.rows(sql), life.rows(sql)]);
+        expect(results.flat(2)).toEqual([`${total}`, `${total}`]);
+      }
+    }
+  });
+});
+
+describe('writing', () => {
+  function schedule(source: string, TableName: string) {
+    return new query.CreateScheduledQueryCommand({
+      Name: `${source}-${TableName}`,
+      QueryString: `SELECT * FROM life.${source} WHERE hour < @scheduled_runtime`,
+      ScheduleConfiguration: { ScheduleExpression: 'cron(0 0 1 1 ? 2099)' },
+      NotificationConfiguration: { SnsConfiguration: { TopicArn: 'none' } },
+      TargetConfiguration: {
+        TimestreamConfiguration: {
+          DatabaseName: 'life',
+          TableName,
+          TimeColumn: 'hour',
+          DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
+          MixedMeasureMappings: [{ SourceColumn: 'total', MeasureValueType: 'BIGINT' }],
+        },
+      },
+      ScheduledQueryExecutionRoleArn: 'none',
+      ErrorReportConfiguration: { S3Configuration: { BucketName: 'files' } },
+    });
+  }
+
+  test.each(VIEWS)('a scheduled query can read life.%s', async (view) => {
+    const target = `from_${view}`;
+    await life.createTable(target, retention(24, 30));
+    const { Arn } = await life.server.query.send(schedule(view, target));
+    const run = { ScheduledQueryArn: Arn, InvocationTime: new Date((await life.now()) + 1000) };
+    await life.server.query.send(new query.ExecuteScheduledQueryCommand(run));
+    await life.advance('1s');
+    const totals = (await expected()).map((row) => row.slice(0, 3));
+    await expect
+      .poll(() => life.rows(`SELECT count(*) FROM life.${target}`))
+      .toEqual([[`${totals.length}`]]);
+    expect(await all(`(SELECT time, host, ${VALUE} FROM life.${target})`)).toEqual(totals);
+  });
+
+  test.each(VIEWS)('nothing can write to life.%s', async (view) => {
+    const refusal = `life.${view} is a view`;
+    await expect(life.server.query.send(schedule('hourly', view))).rejects.toThrow(refusal);
+    const load = new write.CreateBatchLoadTaskCommand({
+      TargetDatabaseName: 'life',
+      TargetTableName: view,
+      DataSourceConfiguration: {
+        DataFormat: 'CSV',
+        DataSourceS3Configuration: { BucketName: 'files' },
+      },
+      ReportConfiguration: { ReportS3Configuration: { BucketName: 'files' } },
+    });
+    await expect(life.server.write.send(load)).rejects.toThrow(refusal);
+    const line = await send(`/write?db=life/${view}`, {
+      method: 'POST',
+      body: 'm,host=1 total=1i',
+    });
+    expect(line).toEqual({ status: 400, text: expect.stringContaining(refusal) });
+    const file = join(folder, 'rows.csv');
+    await writeFile(file, `time,host,total\n${new Date(firstMs).toISOString()},a,1\n`);
+    const { code, stderr } = await tessera('import', file, '--database', 'life', '--table', view);
+    expect([code, stderr]).toEqual([2, expect.stringContaining(refusal)]);
+  });
+});
+
+test('tessera import timestream copies the tables, and names the views', async () => {
+  const target = await startTessera({ key: life.server, args: ['--auth', 'none'] });
+  try {
+    const { accessKeyId, secretAccessKey, url } = life.server;
+    const sides = ['--source', url, '--endpoint', target.url, '--work', join(folder, 'work')];
+    const { code, stderr } = await runCommand(
+      ['import', 'timestream', ...sides, '--only', 'life.raw,life.hourly'],
+      { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey },
+    );
+    expect([code, stderr]).toEqual([
+      0,
+      expect.stringContaining('life.hourly is a view, and is not'),
+    ]);
+    expect(await rowsOf(target.query, 'SHOW TABLES FROM life')).toEqual([['raw']]);
+  } finally {
+    await target.dispose();
+  }
+});
+
+test('a database is given away with its views, unless one connects it with another', async () => {
+  const give = (DatabaseName: string) => {
+    const body = JSON.stringify({ DatabaseName, AccountId: '123456789012' });
+    return callOperation(life.server.write, 'GiveDatabase', Buffer.from(body));
+  };
+  await life.rows('CREATE SCHEMA other');
+  await life.rows(`CREATE MATERIALIZED VIEW other.hourly AS ${HOURLY}`);
+  for (const database of ['life', 'other']) {
+    await expect(give(database)).rejects.toThrow('with another database: other.hourly');
+  }
+  await life.rows('DROP MATERIALIZED VIEW other.hourly');
+  await life.rows("DELETE FROM life.raw WHERE host = '2'");
+  await give('life');
+  await expect(life.rows('UNDELETE TABLE other.hourly')).rejects.toThrow('another account');
+  await expect(all('life.hourly')).rejects.toThrow("database 'life' not found");
+  await life.advance('1s');
+  expect(await life.metric('tessera_views_stale')).toBe(0);
+});
