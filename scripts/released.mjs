@@ -6,7 +6,8 @@
  * Older rows are sealed into objects by advancing the manual clock two days, and their tiles are
  * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns
  * and a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
- * UNLOAD, a user and a database of another account.
+ * UNLOAD, a user, a database of another account, a plain view, and a materialized view with stored
+ * and stale bins.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -43,6 +44,12 @@ const ALTERATIONS = [
   `ALTER TABLE ${DATABASE}.recent RENAME COLUMN note TO remark`,
   `ALTER TABLE ${DATABASE}.recent DROP COLUMN at`,
 ];
+const VIEWS = [
+  `CREATE MATERIALIZED VIEW ${DATABASE}.hourly COMMENT 'By the hour' AS
+   SELECT bin(time, 1h) AS hour, host, count(*) AS n, sum(load) AS load, min(load) / 0e0 AS ratio
+   FROM ${DATABASE}.hosts GROUP BY 1, 2`,
+  `CREATE VIEW ${DATABASE}.totals AS SELECT host, sum(n) AS n FROM ${DATABASE}.hourly GROUP BY 1`,
+];
 const QUERIES = [
   'SHOW DATABASES',
   `SHOW TABLES FROM ${DATABASE}`,
@@ -56,6 +63,10 @@ const QUERIES = [
   `SELECT * FROM ${DATABASE}.loaded ORDER BY time`,
   `SELECT * FROM ${DATABASE}.recent ORDER BY time LIMIT 20`,
   `SHOW CREATE TABLE ${DATABASE}.recent`,
+  `SELECT * FROM ${DATABASE}.hourly WHERE host = 'h1' ORDER BY hour`,
+  `SELECT * FROM ${DATABASE}.totals ORDER BY host`,
+  `SHOW CREATE MATERIALIZED VIEW ${DATABASE}.hourly`,
+  `SHOW CREATE VIEW ${DATABASE}.totals`,
 ];
 
 const [name] = process.argv.slice(2);
@@ -142,13 +153,14 @@ async function fill(url) {
   run(process.execPath, [program, 'give', 'given', '123456789012', ...there]);
   const policy = ['--policy', 'AmazonTimestreamReadOnlyAccess'];
   run(process.execPath, [program, 'user', 'create', 'reader', ...policy, ...there]);
+  for (const QueryString of VIEWS) await call(url, 'Query', { QueryString });
   await fetch(`${url}/clock/advance`, { method: 'POST', body: '{"by": "50h"}' });
   await wait(5000);
   await writeHosts(url, Date.now() - 1000, 'recent');
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.
   await writeHosts(url, Date.now() - 500, 'recent');
-  // The server stops before its background work has applied the deletion lists.
+  // The server stops before its background work has applied the deletion lists, or refreshed the view.
   await call(url, 'Query', { QueryString: `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'` });
 }
 
