@@ -2,8 +2,9 @@
  * Executes CREATE, DROP, SET PROPERTIES and ADD COLUMN with the catalog calls of the corresponding
  * API operations, under whose names they appear in the audit log.
  *
- * A table is created with several metadata records: the table, its columns, and each comment. All
- * of them are validated first, and the table is removed again if one fails nevertheless.
+ * A new table must not be visible without its columns and comments, even after a crash, or a retry
+ * with IF NOT EXISTS would accept it. It is therefore created like the restore of an empty table
+ * (catalog/decide-table-restore.ts): hidden, and then given its name by one record.
  */
 import { assertNever } from '../../base/assert.ts';
 import { databaseResource, tableResource } from '../../base/caller.ts';
@@ -11,21 +12,16 @@ import { ServiceError, validation } from '../../base/errors.ts';
 import {
   type AccountCatalog,
   type Catalog,
-  COMMIT_PROTOCOL_FORMAT,
   dimensionNameError,
+  missingTable,
   type PartitionKeyRequest,
+  TABLE_RESTORE_FORMAT,
   type TableEntry,
-  TableSchema,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
-import {
-  type Definition,
-  type NewTable,
-  retentionOf,
-  type TableColumn,
-} from '../../query/analyse/api.ts';
+import { type Definition, type NewTable, retentionOf } from '../../query/analyse/api.ts';
 import type { StatementSender } from '../../query/execute/api.ts';
-import { addColumns, checkColumns, checkComment } from './declared-columns.ts';
+import { checkedAdditions, definitionOf, schemaError } from './declared-columns.ts';
 
 export interface AuditedChange {
   readonly operation: string;
@@ -77,12 +73,20 @@ export class Definitions {
     return this.#logged(definition, () => this.#createTable(definition));
   }
 
-  /** Removes a table whose statement has failed. */
-  async discard(table: TableEntry): Promise<void> {
-    const name = await this.#remove(table);
-    if (name === undefined) return;
-    this.#deps.audit({ operation: 'DeleteTable', resource: tableResource(name) }, this.#sender);
-    await this.#deps.catalogBarrier();
+  /**
+   * Removes a table whose statement has failed. It is removed for good, so that UNDELETE TABLE
+   * still finds an earlier table of that name.
+   */
+  async discard({ id }: TableEntry): Promise<void> {
+    const { catalog, audit, catalogBarrier } = this.#deps;
+    await catalog.catchUp();
+    const table = catalog.tableById(id);
+    if (table === undefined || table.droppedMs !== undefined) return;
+    const name = { database: table.database, table: table.name };
+    await this.#account.deleteTable(name);
+    await this.#account.removeDroppedTable(id);
+    audit({ operation: 'DeleteTable', resource: tableResource(name) }, this.#sender);
+    await catalogBarrier();
   }
 
   /** `change` resolves with undefined if there is nothing to do. */
@@ -135,42 +139,22 @@ export class Definitions {
     }
   }
 
-  async #createTable({ table: name, columns, comment, properties }: NewTable): Promise<TableEntry> {
-    const { catalog, clock } = this.#deps;
+  async #createTable(newTable: NewTable): Promise<TableEntry> {
+    const { table: name, properties } = newTable;
     const { magneticWrites = true, partitionKey, isPartitionKeyRequired = true } = properties;
-    checkColumns(TableSchema.empty, columns);
-    checkComment(comment);
     const keyError = partitionKey === undefined ? undefined : dimensionNameError(partitionKey);
     if (keyError !== undefined) throw validation(keyError);
-    this.#checkMembers(columns, comment);
-    const table = await this.#account.createTable({
+    requireUpgraded(this.#deps.olderMembers(TABLE_RESTORE_FORMAT));
+    const table = await this.#account.startTableRestore({
       ...name,
+      definition: definitionOf(newTable, this.#deps.clock.nowMs()),
       retention: retentionOf(properties),
       magneticWrites: { enabled: magneticWrites },
       ...(partitionKey && { partitionKey: dimensionKey(partitionKey, isPartitionKeyRequired) }),
     });
-    try {
-      await addColumns(catalog, table, columns, clock.nowMs());
-      if (comment)
-        await this.#account.alterTable({ ...name, change: { kind: 'comment', comment } });
-    } catch (error) {
-      await this.#remove(table);
-      throw error;
-    }
+    // If another statement takes the name first, the hidden table expires by itself.
+    await this.#account.completeTableRestore(table.id);
     return table;
-  }
-
-  /**
-   * Removes the table for good, so that UNDELETE TABLE still finds an earlier one of that name.
-   * Resolves with its name, or with undefined if it was gone.
-   */
-  async #remove({ id }: TableEntry) {
-    const table = this.#deps.catalog.tableById(id);
-    if (table === undefined || table.droppedMs !== undefined) return undefined;
-    const name = { database: table.database, table: table.name };
-    await this.#account.deleteTable(name);
-    await this.#account.removeDroppedTable(id);
-    return name;
   }
 
   #setProperties(definition: Extract<Definition, { kind: 'set-properties' }>): Promise<TableEntry> {
@@ -192,7 +176,7 @@ export class Definitions {
 
   async #addColumn(definition: Extract<Definition, { kind: 'add-column' }>) {
     const { column, isConditional } = definition;
-    const { name } = column;
+    const { name, comment } = column;
     const table = this.#account.table(definition.table);
     const { schema, partitionKey: key } = table;
     const existing = schema.columns.find((each) => each.name.toLowerCase() === name.toLowerCase());
@@ -207,19 +191,18 @@ export class Definitions {
     if (key.kind === 'dimension' && key.name === name && column.kind !== 'dimension') {
       throw validation(`The partition key '${name}' must be a dimension`);
     }
-    checkColumns(schema, [column]);
-    this.#checkMembers([column]);
-    await addColumns(this.#deps.catalog, table, [column], this.#deps.clock.nowMs());
-    return true;
-  }
-
-  /** Comments and measure_value columns need records that the first release cannot read. */
-  #checkMembers(columns: readonly TableColumn[], comment?: string): void {
-    const { olderMembers } = this.#deps;
-    if (columns.some(({ kind }) => kind === 'measure_value')) {
-      requireUpgraded(olderMembers(COMMIT_PROTOCOL_FORMAT));
+    if (column.kind === 'measure_value') {
+      throw validation(`Column '${name}' is added by the first row that has a value for it.`);
     }
-    if (comment || columns.some((column) => column.comment)) requireUpgraded(olderMembers());
+    const additions = checkedAdditions(schema, [column]);
+    if (comment) requireUpgraded(this.#deps.olderMembers());
+    const outcome = await this.#deps.catalog.extendSchema(table.id, additions);
+    if (outcome.kind === 'table-gone') throw missingTable(table.name);
+    if (outcome.kind === 'refused') throw schemaError(outcome.error);
+    if (!comment) return true;
+    const change = { kind: 'comment', column: name, comment } as const;
+    await this.#account.alterTable({ ...definition.table, change });
+    return true;
   }
 }
 

@@ -16,6 +16,7 @@ import { ArchivedTable } from './archived-table.ts';
 import { CellFaults, JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
+import { InsertedTable } from './inserted-table.ts';
 import { MutationWorkload } from './mutation-workload.ts';
 import { RestoredTable } from './restored-table.ts';
 import { rolesOf, Scaling } from './scaling.ts';
@@ -52,6 +53,8 @@ export interface CellReport {
   readonly addedShardEntries: number;
   /** The manifests that existed at the end of some step. */
   readonly manifests: number;
+  /** Rows of INSERT statements that were compared. */
+  readonly insertedRows: number;
 }
 
 export interface CellRunOptions {
@@ -64,6 +67,8 @@ export interface CellRunOptions {
   readonly mutates?: boolean | undefined;
   /** Whether the members have roles, and shards are added. */
   readonly scales?: boolean | undefined;
+  /** Whether a client creates tables and inserts rows with SQL. */
+  readonly inserts?: boolean | undefined;
   /** Receives the event trace, line by line. */
   readonly tell?: (line: string) => void;
 }
@@ -103,6 +108,7 @@ class CellRun {
   readonly #restored: RestoredTable;
   /** Absent with an injected bug, where no tiles are offloaded. */
   readonly #archived: ArchivedTable | undefined;
+  readonly #inserted: InsertedTable | undefined;
   readonly #auditor: StoreAuditor;
   readonly #scaling: Scaling | undefined;
   readonly #violations: string[] = [];
@@ -120,6 +126,7 @@ class CellRun {
     this.#dropped = new DroppedTable(sdk);
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
+    this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
     this.schedule = new ScheduleWatcher(sdk);
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
@@ -131,7 +138,7 @@ class CellRun {
 
   get #clients() {
     const always = [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
-    return this.#archived ? [...always, this.#archived] : always;
+    return [...always, this.#archived, this.#inserted].filter((client) => client !== undefined);
   }
 
   onLog({ member, level, what, text = '' }: LogLine): void {
@@ -187,6 +194,7 @@ class CellRun {
       tables: this.#dropped.lives,
       restoredRows: this.#restored.rowsCompared,
       manifests: this.#auditor.manifests.size,
+      insertedRows: this.#inserted?.rowsCompared ?? 0,
       stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
       addedShardEntries: this.#scaling?.addedShardEntries ?? 0,
     };
@@ -203,6 +211,7 @@ class CellRun {
     await this.#within(this.#dropped.check());
     await this.#within(this.#restored.check());
     if (this.#archived) await this.#within(this.#archived.check());
+    if (this.#inserted) await this.#within(this.#inserted.check());
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -261,7 +270,7 @@ class CellRun {
 
   /** Clients act at random moments of a step, so that faults begin in the middle of their work. */
   #startClients(): void {
-    const archived = this.#archived;
+    const [archived, inserted] = [this.#archived, this.#inserted];
     const acts = [
       ...Array.from({ length: this.#random.integer(8) }, () => () => this.#table.write()),
       ...Array.from({ length: this.#random.integer(4) }, () => () => this.#table.ask()),
@@ -269,6 +278,7 @@ class CellRun {
       ...(this.#random.integer(3) === 0 ? [() => this.#dropped.act()] : []),
       ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
       ...(archived ? [() => archived.act()] : []),
+      ...(inserted && this.#random.integer(2) === 0 ? [() => inserted.act()] : []),
     ];
     for (const act of acts) {
       this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));

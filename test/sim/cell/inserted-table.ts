@@ -1,0 +1,102 @@
+/**
+ * Tables of a simulated cell that are created and filled with SQL. A table is never visible without
+ * its columns, the rows of an acknowledged INSERT are there exactly once however often it was sent,
+ * and its id undoes all of them.
+ */
+import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
+
+const BATCHES_PER_TABLE = 4;
+/** The ways in which faults may stop a statement. Its rows are then in doubt. */
+const STOPPED = /stored\. To remove them|cancelled query|was stopped|ran for more than/;
+
+interface Batch {
+  readonly rows: number;
+  /** `undone` only if no duplicate of the INSERT can still arrive. */
+  state: 'in doubt' | 'stored' | 'undone';
+}
+
+export class InsertedTable {
+  readonly violations: string[] = [];
+  rowsCompared = 0;
+  #sdk: SimSdk;
+  /** The batches of each table. */
+  readonly #tables: Batch[][] = [];
+  #working: Promise<void> = Promise.resolve();
+
+  constructor(sdk: SimSdk) {
+    this.#sdk = sdk;
+  }
+
+  moveTo(sdk: SimSdk): void {
+    this.#sdk = sdk;
+  }
+
+  async begin(): Promise<void> {
+    const create = `CREATE TABLE IF NOT EXISTS ${nameOf(this.#tables.length)}
+      (time timestamp, host varchar, batch bigint COMMENT 'from 0')`;
+    while ((await this.#execute(create)) === undefined);
+    this.#tables.push([]);
+  }
+
+  /** Performs an action once the previous one has finished. */
+  act(): Promise<void> {
+    this.#working = this.#working.then(async () => {
+      if (this.#tables.at(-1)?.length === BATCHES_PER_TABLE) await this.begin();
+      await this.#insert();
+      await this.#checkTable(this.#tables.length - 1);
+    });
+    return this.#working;
+  }
+
+  async check(): Promise<void> {
+    await this.#working;
+    for (const index of this.#tables.keys()) await this.#checkTable(index);
+  }
+
+  async #insert(): Promise<void> {
+    const { random, nowMs } = this.#sdk;
+    const name = nameOf(this.#tables.length - 1);
+    const batches = this.#tables.at(-1)!;
+    const batch: Batch = { rows: 1 + random.integer(250), state: 'in doubt' };
+    const number = batches.push(batch) - 1;
+    const outcome = await this.#execute(`INSERT INTO ${name} (time, host, batch)
+      SELECT from_milliseconds(${Math.floor(nowMs)} - n), concat('${number}-', CAST(n % 5 AS varchar)), ${number}
+      FROM UNNEST(sequence(1, ${batch.rows})) AS t(n) RETURNING mutation_id`);
+    if (outcome === undefined) return;
+    const { rows, mutation_id: id } = outcome.result;
+    if (rows !== `${batch.rows}`)
+      this.violations.push(`${rows} of ${batch.rows} rows are inserted`);
+    batch.state = 'stored';
+    if (!outcome.isClean || random.integer(3) > 0) return;
+    const undone = await this.#execute(`UNDO IMPORT '${id}' FROM ${name}`);
+    batch.state = undone === undefined ? 'in doubt' : 'undone';
+  }
+
+  /** Resolves with undefined if the outcome is unknown. */
+  async #execute(sql: string): Promise<Awaited<ReturnType<SimSdk['execute']>> | undefined> {
+    try {
+      return await this.#sdk.execute(sql, this.#sdk.newToken());
+    } catch (error) {
+      const { message } = error as Error;
+      if (!LOST_PAGE.test(message) && !STOPPED.test(message)) throw error;
+      this.#sdk.tell(`client: a statement has an unknown outcome: ${message}`);
+      return undefined;
+    }
+  }
+
+  async #checkTable(index: number): Promise<void> {
+    const sql = `SELECT batch, count(*) FROM ${nameOf(index)} GROUP BY 1`;
+    const counts = new Map((await this.#sdk.query(sql)).map(([of, count]) => [of, Number(count)]));
+    for (const [number, { rows, state }] of this.#tables[index]!.entries()) {
+      const count = counts.get(`${number}`) ?? 0;
+      const [least, most] = [state === 'stored' ? rows : 0, state === 'undone' ? 0 : rows];
+      this.rowsCompared += least;
+      if (count >= least && count <= most) continue;
+      this.violations.push(`batch ${number} is ${state}, but has ${count} of ${rows} rows: ${sql}`);
+    }
+  }
+}
+
+function nameOf(index: number): string {
+  return `sim.inserted_${index}`;
+}
