@@ -18,7 +18,6 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
     seed: testSeed,
     steps,
     scales: true,
-    inserts: true,
     tell: (line) => {
       lines.push(line);
       if (isVerbose) process.stderr.write(`${line}\n`);
@@ -31,7 +30,6 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
   expect(report.rowsCompared).toBeGreaterThan(steps);
   expect(report.restoredRows).toBeGreaterThan(0);
-  expect(report.insertedRows).toBeGreaterThan(0);
   expect(report.manifests).toBeGreaterThan(2);
   expect(report.stepsWithRoles).toBeGreaterThan(0);
   expect(report.addedShardEntries).toBeGreaterThan(0);

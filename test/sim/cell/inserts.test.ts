@@ -1,0 +1,14 @@
+/** CREATE TABLE and INSERT under faults, in a cell that has query-only members (inserted-table.ts). */
+import { expect, test } from 'vitest';
+import { testSeed } from '../../support/test-seed.ts';
+import { runCell } from './cell-run.ts';
+
+const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 30);
+
+test(`inserted rows are stored once (seed ${testSeed}, ${steps} steps)`, {
+  timeout: 600_000,
+}, async () => {
+  const options = { scales: true, mutates: false, inserts: true };
+  const report = await runCell({ seed: testSeed, steps, ...options });
+  expect(report.insertedRows).toBeGreaterThan(0);
+});
