@@ -23,12 +23,12 @@ flags: {send_anonymous_usage_stats: false}`,
     dev: {type: trino, method: none, user: "${server.accessKeyId}:${server.secretAccessKey}",
       host: 127.0.0.1, port: ${new URL(server.url).port}, http_scheme: http, database: tessera, schema: marts}`,
   'models/sources.yml': 'sources: [{name: raw, tables: [{name: sensors}]}]',
-  'models/valid.sql': `{{ config(materialized='ephemeral') }}
+  'models/valid.sql': `{{ config(materialized='view') }}
 select time, host, celsius from {{ source('raw', 'sensors') }} where celsius > -100`,
   'models/daily.sql': `{{ config(materialized='table', properties={'retention': "'100y'"}) }}
 select date_trunc('day', time) as time, host, avg(celsius) as celsius
 from {{ ref('valid') }} group by 1, 2`,
-  'models/fahrenheit.sql': `{{ config(materialized='incremental', views_enabled=false) }}
+  'models/fahrenheit.sql': `{{ config(materialized='incremental') }}
 select time, host, celsius * 1.8 + 32 as degrees from {{ ref('valid') }}
 {% if is_incremental() %} where time > (select max(time) from {{ this }}) {% endif %}`,
 };
@@ -56,6 +56,7 @@ test.skipIf(!hasPip)('models are built and updated', { timeout: 600_000 }, async
   await rows("INSERT INTO raw.sensors VALUES (TIMESTAMP '2025-03-01 03:00:00', 'a', 20.0)");
   run();
   expect(await rows('SELECT host, celsius FROM marts.daily')).toEqual([['a', '15.0']]);
+  expect(await rows('SELECT count(*) FROM marts.valid')).toEqual([['2']]);
   const degrees = await rows('SELECT degrees FROM marts.fahrenheit ORDER BY time');
   expect(degrees).toEqual([['50.0'], ['68.0']]);
 });

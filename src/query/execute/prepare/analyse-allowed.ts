@@ -13,13 +13,19 @@
  *     CREATE, DROP             CreateTable, DeleteTable, CreateDatabase or DeleteDatabase
  *     INSERT INTO a.b …        WriteRecords of a.b, and Select of the tables that it reads
  *     CREATE TABLE a.b AS …    the same, and CreateTable of a.b
+ *     CREATE VIEW a.v AS …     Select of its tables, CreateTable of a.v; to replace it UpdateTable
+ *     DROP VIEW a.v            DeleteTable
  *     SHOW, DESCRIBE           the API action that returns the same information
  */
+
+import type { TableId } from '../../../base/brand.ts';
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
+import { validation } from '../../../base/errors.ts';
 import type { AccountState } from '../../../catalog/api.ts';
-import { type AnalysedStatement, analyse, databaseNameOf } from '../../analyse/api.ts';
+import { type AlteredTable, type AnalysedStatement, analyse } from '../../analyse/api.ts';
 import type { AnyStatement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
+import { targetLookup } from './target-lookup.ts';
 
 interface AnalysisContext {
   readonly state: AccountState;
@@ -28,12 +34,13 @@ interface AnalysisContext {
   readonly action?: Action | undefined;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  readonly refreshed?: TableId | undefined;
 }
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
   tree: AnyStatement,
-  { state, caller, action, schema }: AnalysisContext,
+  { state, caller, action, schema, refreshed }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
@@ -41,6 +48,8 @@ export function analysed(
     actions: [...more, ...actionsOf(inner)],
     schema,
     hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
+    viewsAs: viewModeOf(inner),
+    refreshed,
   });
   if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
   if (inner.kind === 'show-tables') {
@@ -50,14 +59,9 @@ export function analysed(
   // If the client has set a default database, the name may also refer to a table in it.
   const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
   if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
-  const onTarget = TARGET_ACTIONS[inner.kind];
-  const actions = [...more, ...(onTarget ?? [])];
-  if ('isConditional' in inner && 'database' in inner) {
-    for (const each of actions) lookup.use(each, databaseResource(databaseNameOf(inner)));
-  }
-  const writer: Reader = { require: (each, resource) => lookup.use(each, resource) };
-  const targets = onTarget && new CatalogLookup(state, writer, { actions, schema });
+  const targets = targetLookup(inner, lookup, more);
   const statement = withMeasureResolved(analyse(tree, lookup, targets), lookup);
+  if (statement.kind === 'alter-table') authorizeView(statement, lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
   }
@@ -72,6 +76,22 @@ export function analysed(
     }
   }
   return { statement, lookup };
+}
+
+function viewModeOf(statement: AnyStatement) {
+  if (statement.kind === 'create-view' && statement.isMaterialized) return 'result';
+  return statement.kind in CHANGE_ACTIONS ? 'stored' : 'query';
+}
+
+function authorizeView({ table: { ref }, change }: AlteredTable, lookup: CatalogLookup): void {
+  if (change.kind === 'drop-view') lookup.use('timestream:DeleteTable', tableResource(ref));
+  if (change.kind !== 'create-view') return;
+  lookup.use('timestream:CreateTable', tableResource(ref));
+  if (change.ifExists !== 'replace') return;
+  lookup.use('timestream:UpdateTable', tableResource(ref));
+  const replaced = lookup.entry(ref);
+  if (lookup.views.all.some((view) => view === replaced))
+    throw validation('A view cannot read itself.');
 }
 
 /** DROP COLUMN means DROP MEASURE if the name is that of a measure, and of no column. */
@@ -109,19 +129,6 @@ export const CHANGE_ACTIONS = {
   'drop-measure': 'DeleteRecords',
   update: 'UpdateRecords',
 } as const;
-
-/** The actions on the database or table that a definition or an INSERT is about. */
-const TARGET_ACTIONS: Readonly<Partial<Record<AnyStatement['kind'], readonly Action[]>>> = {
-  'create-database': ['timestream:CreateDatabase'],
-  'drop-database': ['timestream:DeleteDatabase'],
-  'show-create-database': ['timestream:DescribeDatabase'],
-  'create-table': ['timestream:CreateTable'],
-  'create-table-as': ['timestream:CreateTable', 'timestream:WriteRecords'],
-  'drop-table': ['timestream:DeleteTable'],
-  'set-properties': ['timestream:UpdateTable'],
-  'add-column': ['timestream:UpdateTable'],
-  insert: ['timestream:WriteRecords'],
-};
 
 /** Returns the actions that the caller must be allowed on each table in the statement. */
 function actionsOf({ kind }: AnyStatement): readonly Action[] {

@@ -32,6 +32,7 @@ import { columnsOf, type FixedResult, type FixedValue } from '../run/fixed-pages
 import type { CatalogLookup } from './catalog-lookup.ts';
 import { BACKUPS, MEMBERS, RUNNING_QUERIES } from './present-rows.ts';
 import { showCreateDatabase, showCreateTable } from './show-create.ts';
+import { showCreateView } from './view-reports.ts';
 
 export function catalogRows(
   statement: CatalogStatement,
@@ -58,6 +59,7 @@ export function catalogRows(
     case 'show-mutations':
       return showMutations(state, entryOf(statement.table));
     case 'show-create-table':
+      if (entryOf(statement.table).view) return showCreateView(entryOf(statement.table));
       return showCreateTable(entryOf(statement.table));
     case 'show-create-database':
       return showCreateDatabase(statement.database);
@@ -143,7 +145,15 @@ function described(
   return { columns: textColumns(names), rows: rows.map((row) => row.slice(0, -1)) };
 }
 
-function descriptionOf({ schema }: TableEntry): readonly (readonly (string | null)[])[] {
+function descriptionOf({ schema, view }: TableEntry): readonly (readonly (string | null)[])[] {
+  if (view !== undefined) {
+    return view.columns.map(({ name, type, stored }) => [
+      name,
+      type,
+      stored ? ATTRIBUTE_TYPES[stored.kind] : '',
+      null,
+    ]);
+  }
   return schema.columns.map(({ name, type, kind, comment = null }) => {
     return [name, type, ATTRIBUTE_TYPES[kind], comment];
   });
