@@ -376,6 +376,27 @@ describe('CREATE TABLE … AS', () => {
   });
 });
 
+test('views can be read by INSERT, but are not changed like tables', async () => {
+  const [source, target] = [await newTable(), await newTable()];
+  const query = `SELECT bin(time, 1h) AS time, host, sum(v) AS v FROM ${source} GROUP BY 1, 2`;
+  await rows(`CREATE VIEW plant.plain AS ${query}`);
+  await rows(`CREATE MATERIALIZED VIEW plant.stored AS ${query}`);
+  await rows(`INSERT INTO ${source} ${generated(2)}`);
+  for (const view of ['plant.plain', 'plant.stored']) {
+    expect(await rows(`INSERT INTO ${target} SELECT * FROM ${view}`)).toEqual([['2']]);
+    for (const sql of [
+      `INSERT INTO ${view} SELECT * FROM ${source}`,
+      `ALTER TABLE ${view} ADD COLUMN w double`,
+      `DROP TABLE IF EXISTS ${view}`,
+    ]) {
+      await expect(rows(sql), sql).rejects.toThrow(/ is a (materialized )?view: /);
+    }
+    const create = `CREATE TABLE ${view} (time timestamp)`;
+    expect((await errorOf(create)).name).toBe('ConflictException');
+  }
+  expect(await rows(`SELECT v FROM ${target}`)).toEqual([['500500.0'], ['500500.0']]);
+});
+
 test('statements need the permissions of the API operations, and are logged as those', async () => {
   const { url, accessKeyId, secretAccessKey } = server;
   const credentials = { accessKeyId, secretAccessKey };

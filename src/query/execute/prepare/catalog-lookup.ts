@@ -27,9 +27,9 @@ export type Reader = Pick<Caller, 'require'>;
 
 /**
  * What the name of a view stands for: its query, a table with the columns of its result, or the
- * table of its stored rows. With `error`, the name must not be that of a view.
+ * table of its stored rows.
  */
-type ViewMode = 'query' | 'result' | 'stored' | 'error';
+type ViewMode = 'query' | 'result' | 'stored';
 
 export class CatalogLookup implements SchemaLookup {
   readonly state: AccountState;
@@ -115,11 +115,8 @@ export class CatalogLookup implements SchemaLookup {
     const ref = { database, table };
     const entry = this.#authorized(ref);
     if (!entry) return undefined;
-    const kind = kindOfTable(entry);
-    if (
-      kind === 'view' ? this.#viewsAs !== 'query' : kind !== 'table' && this.#viewsAs === 'error'
-    ) {
-      throw validation(`${database}.${table} is a ${kind}, and this statement needs a table.`);
+    if (kindOfTable(entry) === 'view' && this.#viewsAs !== 'query') {
+      throw validation(`${database}.${table} is a view, and this statement needs a table.`);
     }
     if (entry.view !== undefined && this.#viewsAs !== 'stored')
       return { ref, columns: declaredColumns(entry) };
