@@ -78,6 +78,7 @@ export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export {
+  dependencyError,
   isMaterialized,
   isNeededByView,
   liveBins,
@@ -144,3 +145,4 @@ export {
   VIEW_MEASURE_NAME,
   type ViewColumn,
 } from './view.ts';
+export type { TypeChange } from './type-change.ts';

@@ -89,9 +89,10 @@ function tileChangeOf(
 ): CatalogChange {
   const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
   if (record.kind !== 'rows-changed') return change;
-  const { droppedMeasure, refreshCommitted } = record;
+  const { droppedMeasure, typeChange, refreshCommitted } = record;
   if (refreshCommitted) return { ...change, refreshed: refreshCommitted.view };
-  return droppedMeasure ? { ...change, droppedMeasure } : change;
+  const retyped = (droppedMeasure ?? typeChange)?.table;
+  return retyped === undefined ? change : { ...change, retyped };
 }
 
 const NO_CHANGES: TileChanges = { touched: [], opened: [], frozen: [], dropped: [], retired: [] };

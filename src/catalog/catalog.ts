@@ -167,7 +167,8 @@ export type CatalogChange =
   | {
       readonly kind: 'tiles-changed';
       readonly tiles: TileChanges;
-      readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
+      /** The table in which a measure has been dropped, or has got another type. */
+      readonly retyped?: TableId;
       /** The materialized view whose refresh has been committed. */
       readonly refreshed?: TableId;
     }

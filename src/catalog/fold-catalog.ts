@@ -8,6 +8,7 @@
 
 import { assert } from '../base/assert.ts';
 import { CHANGES_REMEMBERED_MAX } from '../base/limits/write.ts';
+import { generationsOf } from '../tiles/api.ts';
 import {
   type AccountState,
   accountState,
@@ -58,7 +59,7 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     case 'rows-changed': {
       checkReadSet(state, record);
       const changed = foldViews(foldTiles(state, record), record);
-      return withBookkeeping(withoutMeasure(changed, record), record);
+      return withBookkeeping(withSchemaChange(changed, record), record);
     }
     case 'of-account':
       return foldAccount(state, record.account, record.record);
@@ -71,7 +72,16 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
   }
 }
 
-function withoutMeasure(state: CatalogState, { droppedMeasure }: RowsChanged): CatalogState {
+function withSchemaChange(
+  state: CatalogState,
+  { droppedMeasure, typeChange }: RowsChanged,
+): CatalogState {
+  if (typeChange !== undefined) {
+    const table = tableOf(state, typeChange.table);
+    const hot = state.tiles.resident(table.id).flatMap(generationsOf);
+    assert(hot.length === 0, 'no generation can have values of the old type');
+    return withTable(state, { ...table, schema: table.schema.retyped(typeChange) });
+  }
   if (droppedMeasure === undefined) return state;
   const table = tableOf(state, droppedMeasure.table);
   return withTable(state, { ...table, schema: table.schema.withoutMeasure(droppedMeasure.name) });

@@ -22,6 +22,7 @@ import type { ErasureProgress } from './erasures.ts';
 import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
+import type { TypeChange } from './type-change.ts';
 import type { UserEntry } from './user.ts';
 import type { Materialization, RefreshCommitted, RefreshStarted, ViewDefinition } from './view.ts';
 
@@ -38,7 +39,7 @@ export const COMMIT_PROTOCOL_FORMAT = 6;
 export const TABLE_RESTORE_FORMAT = 7;
 /** The first format that reads snapshots of version 10, and the records that lead to them. */
 export const SNAPSHOT_10_FORMAT = 8;
-/** The first format that supports views, and in which seals and mutations list the changed times. */
+/** The first format that supports views and type changes, and in which seals and mutations list the changed times. */
 export const VIEWS_FORMAT = 9;
 
 interface RecordOf<Kind extends string> {
@@ -315,6 +316,8 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
   readonly restoredRows?: number;
   /** A measure name that leaves the schema. No object of the table has rows of it afterwards. */
   readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
+  /** All objects have values of the new type afterwards. The table must have no generation. */
+  readonly typeChange?: TypeChange;
   /**
    * The following garbage collection steps change no rows. They reuse this record kind to allow a
    * rollback: earlier releases ignore unknown fields, but not unknown kinds.

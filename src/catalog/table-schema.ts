@@ -21,6 +21,7 @@
 import { assertDefined } from '../base/assert.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
+import type { TypeChange } from './type-change.ts';
 
 /** Types of single-measure records. Their indexes are the column ids. */
 export const SCALAR_TYPES = ['double', 'bigint', 'varchar', 'boolean'] as const;
@@ -266,6 +267,21 @@ export class TableSchema {
    */
   withoutMeasure(name: string): TableSchema {
     return new TableSchema({ ...this.#fields, measures: this.#fields.measures.without(name) });
+  }
+
+  /** A column is dropped and added again with a new id. It keeps its comment and former names. */
+  retyped({ kind, name, type }: TypeChange): TableSchema {
+    if (kind === 'measure')
+      return this.extended({ measures: [{ name, type, dimensions: [] }], attributes: [] });
+    const index = this.attributeIndex(name);
+    const aliases = [...this.#fields.attributeIndexes].filter(([, at]) => at === index);
+    const fields = this.dropped(name).extended({
+      measures: [],
+      attributes: [{ name, type }],
+    }).#fields;
+    const attributeIndexes = new Map(fields.attributeIndexes);
+    for (const [alias] of aliases) attributeIndexes.set(alias, this.attributes.length);
+    return new TableSchema({ ...fields, attributeIndexes, comments: this.#fields.comments });
   }
 
   /** How many attributes have been dropped. */

@@ -125,8 +125,8 @@ export class Ingest {
     options.catalog.onChange((change) => {
       if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
       if (change.kind === 'columns-renamed') this.#forgetNames(change.table.id);
-      if (change.kind === 'tiles-changed' && change.droppedMeasure !== undefined) {
-        this.#forgetNames(change.droppedMeasure.table);
+      if (change.kind === 'tiles-changed' && change.retyped !== undefined) {
+        this.#forgetNames(change.retyped);
       }
     });
   }

@@ -69,6 +69,7 @@ export {
   positionsStatement,
   type ReadableObject,
   type RowSelector,
+  updatedDimension,
   updatedValues,
 } from './read-objects.ts';
 export {

@@ -53,6 +53,8 @@ export interface RowSelector {
   readonly selection: 'these' | 'others' | 'all' | 'updated';
   /** Ids of the measure columns for which the file has new values. */
   readonly changed?: readonly number[];
+  /** Ids of the dimensions for which it has new values, which are equal within a series. */
+  readonly dimensions?: readonly number[];
 }
 
 /** DuckDB estimates that a condition selects a fifth of the rows. */
@@ -104,22 +106,28 @@ function joinText({ path, selection }: RowSelector, alias: string): string {
 
 function valueText(column: ObjectColumn, named: RowSelector | undefined): string {
   const { holds } = column;
-  const isChanged = holds.kind === 'measure' && named?.changed?.includes(holds.columnId);
+  const isChanged =
+    (holds.kind === 'measure' && named?.changed?.includes(holds.columnId)) ||
+    (holds.kind === 'dimension' && named?.dimensions?.includes(holds.dimensionId));
   if (!isChanged) return readText(column);
   return `CASE WHEN n.position IS NULL THEN ${readText(column)} ELSE n.new_${column.name} END`;
 }
 
 /**
  * Returns SQL that writes the result of a SELECT to a position file and returns the row count. The
- * columns are the positions and the new measure values. If `list` is given, the positions in that
+ * columns are the positions, the new dimensions and the new measures. If `list` is given, the positions in that
  * deletion list are added.
  */
 export function positionsStatement(
   select: string,
-  { path, changed = [] }: Pick<RowSelector, 'path' | 'changed'>,
+  { path, changed = [], dimensions = [] }: Omit<RowSelector, 'selection'>,
   list?: string,
 ): string {
-  const names = ['position', ...changed.map((id) => `new_c${id}`)];
+  const names = [
+    'position',
+    ...dimensions.map((id) => `new_d${id}`),
+    ...changed.map((id) => `new_c${id}`),
+  ];
   const rows = `SELECT * FROM (${select}) AS n(${names.join(', ')})`;
   const listed = list === undefined ? '' : ` UNION ALL ${listedRows(list)}`;
   // Ascending positions are delta-encoded, and take at most a byte each.
@@ -138,6 +146,12 @@ export function updatedValues(
   { columnId, type }: Extract<ColumnContent, { readonly kind: 'measure' }>,
 ): string {
   const value = `CAST(new_c${columnId} AS ${TYPES[type === 'timestamp' ? 'bigint' : type]})`;
+  return `SELECT position, ${value} FROM read_parquet(${plainLiteral(path)}, hive_partitioning = false)`;
+}
+
+/** A SELECT of the positions in a position file, and of the new values of one changed dimension. */
+export function updatedDimension(path: string, dimensionId: number): string {
+  const value = `CAST(new_d${dimensionId} AS VARCHAR)`;
   return `SELECT position, ${value} FROM read_parquet(${plainLiteral(path)}, hive_partitioning = false)`;
 }
 

@@ -7,6 +7,8 @@
  *   PERMANENTLY  some            the other rows              nothing; for an object of deleted
  *                                                            rows, the other rows
  *   UPDATE       some            all rows, with new values
+ *   … of keys    some            the other rows, and the moved
+ *                                ones in their new order
  *   UNDELETE     deleted ones    those whose key is free     the other rows
  *
  * An object without matching rows is unchanged. If a row was deleted twice, only the newer version
@@ -18,18 +20,26 @@
  * the deleted rows otherwise. Overwritten rows that cannot be restored because their key is in use
  * stay retained, as do those of an UNDELETE … MUTATION.
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
-import type { CatalogState } from '../catalog/api.ts';
+import type { Catalog } from '../catalog/api.ts';
 import type { MagneticStore, RowSelector } from '../magnetic/api.ts';
-import type { FileOfRows, Precondition, RowsChange, SelectedRows } from '../query/execute/api.ts';
+import {
+  type FileOfRows,
+  keyCollision,
+  type Precondition,
+  type RowsChange,
+  type SelectedRows,
+} from '../query/execute/api.ts';
 import { type TileObject, thinned } from '../tiles/api.ts';
+import { splitTileError, validateDimensions } from './dimension-validation.ts';
 import { hasReplacedRows, type StepInput, type StepOutcome } from './mutation-steps.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
 import { validateUpdate } from './update-validation.ts';
 
 export interface ChangedObjectsOptions {
-  readonly catalog: { readonly state: CatalogState };
+  readonly catalog: Pick<Catalog, 'state' | 'extendSchema'>;
   readonly magnetic: MagneticStore;
   readonly scheduler: Pick<TileScheduler, 'between' | 'retire'>;
   /** Whether deleted rows are retained for UNDELETE. */
@@ -95,6 +105,7 @@ export class ChangedObjects {
           path,
           selection: requested,
           changed: changedIn(object, step),
+          ...(requested === 'updated' && { dimensions: step.changedDimensions }),
         });
         if (objects === undefined) throw new ObjectReplaced();
         written.push(...objects);
@@ -103,6 +114,8 @@ export class ChangedObjects {
       const change = { ...input, step, rows, write, written };
       if (kind === 'undelete') outcome = await this.#restored(change, returning);
       else if (kind === 'delete') outcome = await this.#deleted(change, positionsPath);
+      else if (step.changedDimensions.length > 0)
+        outcome = await this.#moved(change, positionsPath);
       else outcome = await this.#updated(change, positionsPath);
       return outcome;
     } catch (error) {
@@ -160,12 +173,29 @@ export class ChangedObjects {
   }
 
   async #updated(change: ObjectChange, path: string): Promise<StepOutcome> {
-    const { step, object, rows, write, written } = change;
+    const { step, object, rows, write, written, deletion } = change;
     if (!this.#isPending(change)) throw new ObjectReplaced();
     const { schema } = this.#table();
     const updated = { schema, file: this.#fileOf(object), columns: object.columns, path };
     await validateUpdate(step, updated, this.#change.execute);
-    return { ...UNCHANGED, isChanged: true, rows, added: await write('all'), written };
+    const outcome = { ...UNCHANGED, isChanged: true, rows, written };
+    const all = await write('all');
+    return deletion === undefined ? { ...outcome, added: all } : { ...outcome, deleted: all };
+  }
+
+  /** The rows stay in their tile, which is possible only if it has all series of its time. */
+  async #moved(change: ObjectChange, path: string): Promise<StepOutcome> {
+    const { step, object, rows, write, written, isSplit } = change;
+    if (!this.#isPending(change)) throw new ObjectReplaced();
+    if (isSplit) throw splitTileError();
+    const updated = { table: this.#table(), file: this.#fileOf(object), path };
+    const additions = await validateDimensions(step, updated, this.#change.execute);
+    await this.#options.catalog.extendSchema(updated.table.id, additions);
+    const moved = await write('updated');
+    // Rows with the same key have been merged.
+    if (sumOf(moved, (each) => each.rows) < rows) throw keyCollision();
+    const others = rows === object.rows ? [] : await write('others');
+    return { ...UNCHANGED, isChanged: true, rows, added: [...others, ...moved], moved, written };
   }
 
   /** Resolves with undefined if the object has been replaced. */
@@ -177,7 +207,8 @@ export class ChangedObjects {
     const isReturning = step.kind === 'undelete' && selection.selection === 'these';
     const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
     // A DELETE's positions include the existing deletion list, so they refer to the base.
-    const source = selection.selection === 'others' ? (object.base ?? object) : object;
+    const isOfBase = step.kind === 'delete' && selection.selection === 'others';
+    const source = isOfBase ? (object.base ?? object) : object;
     return await this.#options.scheduler.between(async (work) => {
       if (!this.#isPending(input)) return undefined;
       return await work.rewrite(this.#table(), { ...source, columns }, selection);
@@ -186,10 +217,11 @@ export class ChangedObjects {
 
   /** An object may be newer than the statement, and have columns that its plan does not know. */
   #table() {
-    return assertDefined(
-      this.#options.catalog.state.tables.get(this.#change.table.id),
-      'the table',
-    );
+    const { table: planned, typeChange } = this.#change;
+    const table = assertDefined(this.#options.catalog.state.tables.get(planned.id), 'the table');
+    return typeChange === undefined
+      ? table
+      : { ...table, schema: table.schema.retyped(typeChange) };
   }
 
   #fileOf(object: TileObject): FileOfRows {

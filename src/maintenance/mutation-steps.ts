@@ -25,6 +25,7 @@ import {
   type Tile,
   type TileObject,
   tileObjectToJson,
+  WHOLE_PLANE,
 } from '../tiles/api.ts';
 
 /** An object that may contain rows matched by a step. */
@@ -37,6 +38,8 @@ export interface StepInput {
   readonly others: readonly TileObject[];
   /** Present if the object holds deleted rows. */
   readonly deletion?: DeletedRows;
+  /** Whether the object's tile has only some of the series of its time range. */
+  readonly isSplit: boolean;
 }
 
 export interface StepOutcome {
@@ -47,6 +50,8 @@ export interface StepOutcome {
   readonly added: readonly TileObject[];
   /** Objects whose rows are kept as deleted. */
   readonly deleted: readonly TileObject[];
+  /** Those of `added` whose rows have new dimensions. */
+  readonly moved?: readonly TileObject[];
   /** The objects written for this outcome. */
   readonly written: readonly TileObject[];
 }
@@ -74,8 +79,9 @@ export function pendingInputs(
   outcomes: Outcomes,
 ): readonly StepInput[] {
   let tiles = tilesOf(state, change);
+  const moved = movedBy(outcomes);
   for (const [at, step] of change.steps.entries()) {
-    const inputs = tiles.map((tile) => inputsOf(tile, step, at));
+    const inputs = tiles.map((tile) => inputsOf(tile, step, { at, moved }));
     const pending = inputs.flat().filter(({ basis }) => !outcomes.has(basis));
     if (pending.length > 0 || at === change.steps.length - 1) return pending;
     tiles = tiles.map((tile, i) => applyStep(tile, inputs[i]!, outcomes, { atMs: 0 }).tile);
@@ -98,11 +104,12 @@ export function differenceOf(
 } {
   const rows = change.steps.map(() => 0);
   const changed: MsRange[] = [];
+  const moved = movedBy(outcomes);
   const tiles = tilesOf(state, change).flatMap((before) => {
     let after = before;
     const remainderOf: Record<string, string> = {};
     for (const [at, step] of change.steps.entries()) {
-      const inputs = inputsOf(after, step, at);
+      const inputs = inputsOf(after, step, { at, moved });
       for (const input of inputs) changed.push(...changedBy(input, outcomes));
       const applied = applyStep(after, inputs, outcomes, stamp);
       after = applied.tile;
@@ -128,8 +135,18 @@ function changedBy(
   );
 }
 
-function inputsOf(tile: Tile, step: MutationStep, at: number): readonly StepInput[] {
-  return candidatesOf(tile, step)
+function movedBy(outcomes: Outcomes): ReadonlySet<TileObject> {
+  return new Set([...outcomes.values()].flatMap(({ moved = [] }) => moved));
+}
+
+function inputsOf(
+  tile: Tile,
+  step: MutationStep,
+  { at, moved }: { readonly at: number; readonly moved: ReadonlySet<TileObject> },
+): readonly StepInput[] {
+  const { spaceLo, spaceHi } = tile.rectangle;
+  const isSplit = spaceLo !== WHOLE_PLANE.spaceLo || spaceHi !== WHOLE_PLANE.spaceHi;
+  return candidatesOf(tile, step, moved)
     .filter(({ object }) => canHold(object, step.request))
     .map(({ object, others: all, deletion }) => {
       const others = all.filter(
@@ -138,22 +155,30 @@ function inputsOf(tile: Tile, step: MutationStep, at: number): readonly StepInpu
       // An object keeps its key when all its rows are deleted or restored.
       const role = deletion === undefined ? 'current' : 'deleted';
       const basis = [at, role, object.key, ...others.map(({ key }) => key)].join();
-      return { step, object, others, basis, ...(deletion && { deletion }) };
+      return { step, object, others, basis, isSplit, ...(deletion && { deletion }) };
     });
 }
 
 type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion'>;
 
-function candidatesOf({ objects, deleted = [] }: Tile, step: MutationStep): readonly Candidate[] {
+function candidatesOf(
+  { objects, deleted = [] }: Tile,
+  step: MutationStep,
+  moved: ReadonlySet<TileObject>,
+): readonly Candidate[] {
   const current = objects.map((object) => ({ object, others: [] }));
   const against = (others: readonly TileObject[]) => (deletion: DeletedRows) => {
     return { object: deletion.object, others, deletion };
   };
   if (step.kind === 'check') {
     if (step.among === 'current') return current;
+    if (step.among === 'moved') {
+      const own = objects.filter((object) => moved.has(object));
+      return own.map((object) => ({ object, others: objects.filter((other) => other !== object) }));
+    }
     return deleted.filter(({ object }) => hasReplacedRows(object)).map(against(objects));
   }
-  if (step.isPermanent) return [...current, ...deleted.map(against([]))];
+  if (step.isPermanent || step.includesDeleted) return [...current, ...deleted.map(against([]))];
   if (step.kind !== 'undelete') return current;
   if (step.deletedBy !== undefined) {
     return deleted.filter(({ mutationId }) => mutationId === step.deletedBy).map(against(objects));

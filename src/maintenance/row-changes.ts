@@ -14,7 +14,7 @@
  * Rows written while the statement runs may be ordered before or after it.
  */
 import { assertDefined } from '../base/assert.ts';
-import type { GenerationId, TileId } from '../base/brand.ts';
+import type { TileId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
 import {
@@ -32,6 +32,7 @@ import {
   type ReadSet,
   readSetOf,
   type TileRecord,
+  VIEWS_FORMAT,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
@@ -42,12 +43,10 @@ import {
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
-import { prunedEntries, RunFailure, TableSnapshot } from '../scan/api.ts';
+import { RunFailure, TableSnapshot } from '../scan/api.ts';
 import {
-  generationsOf,
   type LoadedManifests,
   type Manifest,
-  type Tile,
   type TileObject,
   tileObjectToJson,
 } from '../tiles/api.ts';
@@ -62,6 +61,8 @@ import {
   type StepOutcome,
   tilesOf,
 } from './mutation-steps.ts';
+import { residentTiles, sealHotRows } from './seal-hot-rows.ts';
+import { checkTypeChange, hasGenerations, keptWritingError } from './type-change.ts';
 import { checkReplacement, withReplacement } from './view-replacement.ts';
 
 export interface RowChangesOptions extends ChangedObjectsOptions {
@@ -80,11 +81,16 @@ export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalogBarrier: () => Promise<void>;
 }
 
-const REMOTE_SEAL_POLL_MS = 100;
 /** Size of a tile's entry in the record, excluding its objects. */
 const TILE_BYTES = 100;
 /** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
 const DELETION_BYTES = 150;
+
+/** An older member would keep the type of the measure. */
+const FORMATS: Partial<Record<RowsChange['kind'], number>> = {
+  'drop-measure': COMMIT_PROTOCOL_FORMAT,
+  'set-data-type': VIEWS_FORMAT,
+};
 
 /** The combined outcome of the mutation. The record is undefined if nothing changes. */
 interface Decision {
@@ -131,9 +137,11 @@ class Mutation {
     try {
       this.#checkMembers();
       this.#checkTargets(this.#options.catalog.state);
-      await this.#sealHotRows();
+      const { typeChange } = this.#change;
       for (let tries = 0; decision === undefined; tries++) {
-        if (tries === CHANGE_TRIES_MAX) throw busyError();
+        if (tries === CHANGE_TRIES_MAX) throw typeChange ? keptWritingError() : busyError();
+        if (tries === 0 || typeChange)
+          await sealHotRows(this.#options, this.#change, () => this.#checkSignal());
         decision = await this.#options.magnetic.manifests.reading(async () => {
           await this.#computeOutcomes();
           return await this.#commit();
@@ -171,15 +179,10 @@ class Mutation {
     return { ...state, tiles: state.tiles.reading(this.#loaded) };
   }
 
-  /** Returns the tiles that may have both hot rows and rows of the statement. */
-  #residentTiles(): readonly Tile[] {
-    const { table, request } = this.#change;
-    return prunedEntries(this.#options.catalog.state.tiles, table, request).tiles;
-  }
-
   /** Throws ValidationException if a column or a mutation that the statement names is gone. */
   #checkTargets(state: CatalogState): void {
-    const { table, steps, reverts, replacement } = this.#change;
+    const { table, steps, reverts, replacement, typeChange } = this.#change;
+    if (typeChange !== undefined) checkTypeChange(state, this.#change, typeChange);
     if (replacement !== undefined) checkReplacement(state, replacement);
     const schema = state.tables.get(table.id)?.schema;
     // Compactions remove the values of a dropped column, so even reading one would be wrong.
@@ -202,34 +205,6 @@ class Mutation {
       `Mutation '${reverts}' has no deleted rows in this table: the id is unknown, or its rows have ` +
         'expired or been restored already. SHOW MUTATIONS lists what can be undone.',
     );
-  }
-
-  /**
-   * Seals the hot rows of the tiles that the statement may affect. For a tile owned by another
-   * member, freezing the generation makes that member seal it.
-   */
-  async #sealHotRows(): Promise<void> {
-    const { catalog, scheduler, isOwned, timers } = this.#options;
-    const onlyRestores = this.#change.steps.every(({ kind }) => kind === 'undelete');
-    const hot = new Set<GenerationId>();
-    const snapshot = new TableSnapshot(this.#options);
-    for (const tile of this.#residentTiles()) {
-      // UNDELETE only affects tiles that have deleted rows.
-      if (onlyRestores && tile.deleted === undefined) continue;
-      if (isOwned(tile.id) && !snapshot.hasHotRows(tile, this.#change.request)) continue;
-      for (const generation of generationsOf(tile)) hot.add(generation);
-    }
-    for (;;) {
-      this.#checkSignal();
-      const tiles = this.#residentTiles();
-      const next = tiles.filter((tile) => generationsOf(tile).some((one) => hot.has(one)));
-      if (next.length === 0) return;
-      for (const { id } of next) {
-        if (isOwned(id)) await scheduler.between((work) => work.flushHotRows(id));
-        else await catalog.changeTiles((state) => frozenRecord(state.tiles.tile(id), hot));
-      }
-      if (next.some(({ id }) => !isOwned(id))) await timers.sleep(REMOTE_SEAL_POLL_MS);
-    }
   }
 
   /** Computes outcomes until no input is pending. */
@@ -309,10 +284,13 @@ class Mutation {
     const earlier = this.#earlierResult(state);
     if (earlier !== undefined) return { result: earlier, record: undefined };
     if (this.#pending(state).length > 0) return undefined;
-    const { droppedMeasure, request } = this.#change;
+    const { droppedMeasure, request, typeChange } = this.#change;
+    if (typeChange !== undefined && hasGenerations(state, typeChange)) return undefined;
     if (droppedMeasure !== undefined) {
       const snapshot = new TableSnapshot(this.#options);
-      const owned = this.#residentTiles().filter(({ id }) => this.#options.isOwned(id));
+      const owned = residentTiles(state, this.#change).filter(({ id }) =>
+        this.#options.isOwned(id),
+      );
       if (owned.some((tile) => snapshot.hasHotRows(tile, request)))
         throw measureInUse(droppedMeasure);
     }
@@ -346,10 +324,7 @@ class Mutation {
   }
 
   #checkMembers(): void {
-    // An older member would keep the type of a dropped measure.
-    const { kind } = this.#change;
-    const format = kind === 'drop-measure' ? COMMIT_PROTOCOL_FORMAT : undefined;
-    const older = this.#options.olderMembers(format);
+    const older = this.#options.olderMembers(FORMATS[this.#change.kind]);
     if (older.length === 0) return;
     const names = older.join(', ');
     throw validation(`Rows can be changed when all members run this version. Older: ${names}.`);
@@ -366,7 +341,7 @@ function decide(
   outcomes: ReadonlyMap<string, StepOutcome>,
   atMs: number,
 ): Decision {
-  const { id, kind, table, isPermanent, droppedMeasure, replacement } = change;
+  const { id, kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
   const mutationId = newMutationId(state, change);
   const {
     tiles,
@@ -376,7 +351,11 @@ function decide(
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
   const [rows = 0, restoredRows = 0] = counts;
   const result = { mutationId, rows, restoredRows };
-  if (tiles.length === 0 && !isPermanent && droppedMeasure === undefined && !replacement) {
+  if (
+    tiles.length === 0 &&
+    !isPermanent &&
+    (droppedMeasure ?? replacement ?? typeChange) === undefined
+  ) {
     return { result, record: undefined };
   }
   const record: Decision['record'] = {
@@ -388,6 +367,7 @@ function decide(
     tiles,
     changed,
     ...(id && { id }),
+    ...(typeChange && { typeChange }),
     ...(isPermanent && { purged: table.id }),
     ...(kind === 'undo-import' && { restoredRows }),
     ...(droppedMeasure !== undefined && {
@@ -395,15 +375,6 @@ function decide(
     }),
   };
   return { result, record: replacement ? withReplacement(record, state, replacement) : record };
-}
-
-/** Returns a record that freezes the tile's active generation, if it is one of `generations`. */
-function frozenRecord(
-  tile: Tile | undefined,
-  generations: ReadonlySet<GenerationId>,
-): TileRecord | undefined {
-  const isHot = tile?.active !== undefined && generations.has(tile.active);
-  return isHot ? { v: 1, kind: 'generation-frozen', tile: tile.id } : undefined;
 }
 
 function tooLargeError(): ServiceError {

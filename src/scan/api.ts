@@ -122,6 +122,7 @@ export {
   type ClusterSnapshotDeps,
   hasLocalRows,
   isOutdated,
+  type SnapshotDeps,
   type SnapshotReader,
   type TableRead,
   TableSnapshot,

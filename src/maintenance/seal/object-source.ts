@@ -2,6 +2,7 @@
  * Reads an object as an input of a seal job, with its deletion list and a statement's position file
  * applied. Positions are those of the file that has the rows.
  */
+import { lowerBound } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
 import { type Engine, type VectorView, viewOf } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
@@ -14,6 +15,7 @@ import {
   type RowSelector,
   readKeyAt,
   seriesStarts,
+  updatedDimension,
   updatedValues,
 } from '../../magnetic/api.ts';
 import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
@@ -73,6 +75,9 @@ export class ObjectSource implements RowSource {
     runs: Int32Array,
     visit: (at: number, text: string) => void,
   ): Promise<void> {
+    if (key.kind === 'dimension' && this.#named?.dimensions?.includes(key.dimensionId)) {
+      return this.#readNewKey(updatedDimension(this.#named.path, key.dimensionId), runs, visit);
+    }
     if (this.#file.groupsWith(key).length === 0) return Promise.resolve();
     const positions = runs.map((run) => this.runStarts[run]!);
     return readKeyAt(this.#file, { key, positions }, visit);
@@ -91,6 +96,26 @@ export class ObjectSource implements RowSource {
 
   close(): Promise<void> {
     return this.#file.close();
+  }
+
+  /** Takes each run's value from the first of its rows that the SELECT returns. */
+  #readNewKey(
+    select: string,
+    runs: Int32Array,
+    visit: (at: number, text: string) => void,
+  ): Promise<void> {
+    const starts = runs.map((run) => this.runStarts[run]!);
+    const isVisited = new Uint8Array(runs.length);
+    return this.#stream(select, (positions, chunk) => {
+      const values = viewOf(chunk.column(1), 'varchar');
+      for (let row = 0; row < positions.length; row++) {
+        const position = Number(positions[row]);
+        const at = lowerBound(starts, position + 1) - 1;
+        if (at < 0 || isVisited[at] === 1 || position >= this.runStarts[runs[at]! + 1]!) continue;
+        isVisited[at] = 1;
+        if (!values.isNull(row)) visit(at, values.text(row));
+      }
+    });
   }
 
   #apply({ selection, changed = [] }: RowSelector, isNamed: Uint8Array): void {

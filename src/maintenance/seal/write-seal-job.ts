@@ -102,7 +102,8 @@ class SealRun {
     const sources = [...this.#objects.values(), ...this.#generations];
     const spans = await timeSpans(sources, objectsFor(weight, job.objectRowsMax));
     const [only] = sources;
-    if (only instanceof ObjectSource && sources.length === 1 && spans.length === 1) {
+    const isInOrder = sources.length === 1 && spans.length === 1 && !job.named?.dimensions?.length;
+    if (only instanceof ObjectSource && isInOrder) {
       await this.#rewrite(only, spans[0]!);
     } else {
       for (const [at, span] of spans.entries()) await this.#merge(sources, span, at);

@@ -23,6 +23,7 @@ import { analyseCreateTableAs, analyseInsert, type Insertion } from './insert.ts
 import { analyseQuery } from './query.ts';
 import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
 import type { ColumnOrigin } from './scope.ts';
+import { storedTypeOf } from './table-columns.ts';
 import { walk } from './tree.ts';
 import type { Column, ColumnId, Expression, Relation } from './typed.ts';
 import { displayType, hasTrait, type ResultColumn, type SqlType } from './types.ts';
@@ -177,6 +178,8 @@ export function analyse(
     case 'rename-table':
     case 'undelete-table':
       return tableStatement(statement, lookup);
+    case 'set-data-type':
+      return typeChange(statement, lookup);
     case 'create-view':
     case 'drop-view':
       return viewStatement(statement, lookup);
@@ -273,6 +276,16 @@ function tableStatement(statement: ast.TableStatement, lookup: SchemaLookup): An
   // A caller who may not create the table must not learn whether it existed.
   lookup.table(ref.database, ref.table);
   return alteredTable(statement, { ref }, lookup);
+}
+
+function typeChange(statement: ast.SetDataType, lookup: SchemaLookup): AnalysedStatement {
+  const { kind, column } = statement;
+  const { ref: table } = tableNamed(statement.table, lookup);
+  const conversion = { type: storedTypeOf(statement.type), statement };
+  return {
+    kind: 'named-change',
+    change: { kind, table, target: column.name, conversion, returnsId: false },
+  };
 }
 
 function viewStatement(

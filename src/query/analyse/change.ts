@@ -9,14 +9,15 @@
  * messages as in a SELECT.
  */
 import { parseExpression } from '../parse/api.ts';
-import type * as ast from '../parse/ast.ts';
+import type { StoredType } from '../../base/types.ts';
+import type * as ast from '../parse/api.ts';
 import { canCoerce } from './coercion.ts';
 import { analysisError } from './errors.ts';
 import { checkMutationCondition } from './long-conditions.ts';
 import type { ColumnRef, SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
-import { anyWithin, expressionsOf, subqueryOf } from './tree.ts';
-import type { Column, ColumnId, ComputedColumn, Relation } from './typed.ts';
+import { anyWithin, expressionsOf, subqueryOf, walk } from './tree.ts';
+import type { Column, ColumnId, ComputedColumn, Expression, Relation } from './typed.ts';
 import { displayType } from './types.ts';
 
 export interface AnalysedChange {
@@ -27,7 +28,7 @@ export interface AnalysedChange {
   readonly returnsId: boolean;
   /** The rows that the statement changes, with their new values: filtered rows of one scan. */
   readonly rows: Relation;
-  /** The measures that an UPDATE sets. */
+  /** The measures that an UPDATE sets, or else its dimensions. */
   readonly values: readonly NewValue[];
   /** The highest column id in use. */
   readonly lastColumn: ColumnId;
@@ -35,10 +36,12 @@ export interface AnalysedChange {
 
 /** A statement that selects its rows by an id or a name instead of a condition. */
 export interface NamedChange {
-  readonly kind: ast.Undo['kind'] | 'drop-measure';
+  readonly kind: ast.Undo['kind'] | 'drop-measure' | 'set-data-type';
   readonly table: TableRef;
   /** The id of the mutation or the import, or the name of the measure. */
   readonly target: string;
+  /** Present for SET DATA TYPE. */
+  readonly conversion?: { readonly type: StoredType; readonly statement: ast.SetDataType };
   readonly returnsId: boolean;
 }
 
@@ -112,6 +115,7 @@ export function analysedChange(
     return { column, measure };
   });
   checkOnce(statement, values);
+  checkDimensions(statement, values, query);
   return { ...change, rows: { kind: 'extend', input: rows, additions }, values, lastColumn };
 }
 
@@ -145,10 +149,41 @@ function measureNamed(
   const column =
     columns.find((each) => each.name === name) ?? columns.find((each) => sameName(each.name, name));
   if (column === undefined) throw analysisError(at, `Column '${name}' cannot be resolved`);
-  if (column.kind === 'measure_value' || column.kind === 'multi') return column;
+  if (column.kind !== 'time' && column.kind !== 'measure_name') return column;
+  const advice = 'Copy the rows with INSERT … SELECT, and DELETE the old ones';
+  throw analysisError(at, `UPDATE can set measures and dimensions, but not '${name}'. ${advice}`);
+}
+
+/** New dimensions must be the same for all selected rows of a series, which then move together. */
+function checkDimensions(
+  { at }: ast.Change,
+  values: readonly NewValue[],
+  query: AnalysedRows,
+): void {
+  const dimensions = values.filter(({ measure }) => measure.kind === 'dimension');
+  if (dimensions.length === 0) return;
+  if (dimensions.length < values.length) {
+    throw analysisError(at, 'UPDATE can set either measures or dimensions. Use two statements');
+  }
+  const perRow = new Set<ColumnId>();
+  const varies = (each: Expression): boolean =>
+    (each.kind === 'column' && perRow.has(each.column)) ||
+    (each.kind === 'call' && each.overload.volatility === 'volatile');
+  walk(query.relation, {
+    relation(each) {
+      for (const { column, source } of each.kind === 'scan' ? each.columns : []) {
+        if (source.kind !== 'dimension' && source.kind !== 'measure_name') perRow.add(column.id);
+      }
+      for (const { column, expression } of each.kind === 'extend' ? each.additions : []) {
+        if (anyWithin(expression, varies)) perRow.add(column.id);
+      }
+    },
+  });
+  if (!query.columns.some(({ column }) => perRow.has(column.id))) return;
+  const advice = 'Select the rows for each value with WHERE';
   throw analysisError(
     at,
-    `UPDATE can set measures only, and '${name}' is part of the key of each row`,
+    `A new dimension value can depend only on dimensions and measure_name. ${advice}`,
   );
 }
 

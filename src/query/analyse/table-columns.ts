@@ -70,6 +70,14 @@ export function declaredColumn(definition: ColumnDefinition): DeclaredColumn {
   return { name: name.name, type: declaredType(type), at, comment: comment?.value, isDimension };
 }
 
+/** Throws ValidationException unless a measure can have the type. */
+export function storedTypeOf(syntax: TypeSyntax): StoredType {
+  const type = declaredType(syntax);
+  const stored = STORED[type.kind];
+  if (stored !== undefined) return stored;
+  throw analysisError(syntax.at, `A measure cannot have the type ${displayType(type)}`);
+}
+
 function declaredType(syntax: TypeSyntax): SqlType {
   return (syntax.kind === 'named-type' && SYNONYMS.get(syntax.name)) || typeNamed(syntax);
 }

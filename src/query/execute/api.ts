@@ -1,7 +1,12 @@
 /** Public interface of query execution. */
 
 export { CHANGE_ACTIONS } from './prepare/analyse-allowed.ts';
-export { type MutationStep, measureInUse, type Precondition } from './prepare/plan-mutation.ts';
+export {
+  keyCollision,
+  type MutationStep,
+  measureInUse,
+  type Precondition,
+} from './prepare/plan-mutation.ts';
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';

@@ -14,7 +14,7 @@ import type {
 } from './ast.ts';
 
 /** Everything that a client can send. */
-export type AnyStatement = Statement | Definition | Insert | CreateView | DropView;
+export type AnyStatement = Statement | Definition | Insert | CreateView | DropView | SetDataType;
 
 export type Definition =
   | DatabaseStatement
@@ -106,4 +106,13 @@ export interface DropView extends Node<'drop-view'> {
   readonly table: QualifiedName;
   readonly isMaterialized: boolean;
   readonly ifExists: boolean;
+}
+
+/** ALTER TABLE … ALTER COLUMN, whose `column` may also be a measure name. */
+export interface SetDataType extends Node<'set-data-type'> {
+  readonly table: QualifiedName;
+  readonly column: Identifier;
+  readonly type: TypeSyntax;
+  /** Computes the new value. The default is a CAST of the old one. */
+  readonly using: Expression | undefined;
 }

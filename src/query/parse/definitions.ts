@@ -9,6 +9,7 @@
  *     AS query [WITH [NO] DATA] [RETURNING mutation_id]
  *   DROP TABLE [IF EXISTS] table
  *   ALTER TABLE table {SET PROPERTIES property, … | ADD [COLUMN] [IF NOT EXISTS] column}
+ *   ALTER TABLE table ALTER [COLUMN] name [SET DATA] TYPE type [USING expression]
  *   INSERT INTO table [(name, …)] query [RETURNING mutation_id]
  *
  *   column   : name type [NOT NULL] [COMMENT '…'] [WITH (property, …)]
@@ -21,6 +22,7 @@ import type {
   Definition,
   Insert,
   Property,
+  SetDataType,
 } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
 import { parseString } from './literals.ts';
@@ -28,10 +30,11 @@ import { parseIdentifier, parseQualifiedName } from './names.ts';
 import { parseType } from './types.ts';
 import { unsupported } from './unsupported.ts';
 
+const ALTERATIONS: ReadonlySet<string> = new Set(['ADD', 'ALTER', 'SET']);
 const DATABASE: ReadonlySet<string> = new Set(['SCHEMA', 'DATABASE']);
 
 /** Returns undefined, and reads nothing, if another kind of statement begins here. */
-export function parseDefinition(cursor: Cursor): Definition | Insert | undefined {
+export function parseDefinition(cursor: Cursor): Definition | Insert | SetDataType | undefined {
   const isTable = cursor.isWord('TABLE', 1);
   const isDatabase = cursor.isAnyWord(DATABASE, 1);
   switch (cursor.peek().word) {
@@ -98,13 +101,22 @@ function parseDropTable(cursor: Cursor): Definition {
 }
 
 /** The other forms are in table-statements.ts. */
-function parseAlterTable(cursor: Cursor): Definition | undefined {
+function parseAlterTable(cursor: Cursor): Definition | SetDataType | undefined {
   let afterName = 3;
   while (cursor.isSymbol('.', afterName)) afterName += 2;
-  if (!cursor.isWord('ADD', afterName) && !cursor.isWord('SET', afterName)) return undefined;
+  if (!cursor.isAnyWord(ALTERATIONS, afterName)) return undefined;
   const { at } = cursor.next();
   cursor.next();
   const table = parseQualifiedName(cursor);
+  if (cursor.takeWord('ALTER')) {
+    cursor.takeWord('COLUMN');
+    const column = parseIdentifier(cursor);
+    if (cursor.takeWord('SET')) cursor.expectWord('DATA');
+    cursor.expectWord('TYPE');
+    const type = parseType(cursor);
+    const using = cursor.takeWord('USING') ? cursor.expression() : undefined;
+    return { kind: 'set-data-type', table, column, type, using, at };
+  }
   if (cursor.next().word === 'SET') {
     cursor.expectWord('PROPERTIES');
     return { kind: 'set-properties', table, properties: cursor.list(parseProperty), at };

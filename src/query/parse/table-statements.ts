@@ -30,7 +30,7 @@ export function parseAlterTable(cursor: Cursor): TableStatement {
     if (!cursor.takeWord('COLUMN')) throw cursor.error('COLUMN or MEASURE');
     return { kind: 'drop-column', table, column: parseIdentifier(cursor), at };
   }
-  if (!cursor.takeWord('RENAME')) throw cursor.error('ADD, DROP, RENAME or SET');
+  if (!cursor.takeWord('RENAME')) throw cursor.error('ADD, ALTER, DROP, RENAME or SET');
   if (cursor.takeWord('TO')) {
     return { kind: 'rename-table', table, to: parseQualifiedName(cursor), at };
   }

@@ -18,6 +18,7 @@ import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
 import { InsertedTable } from './inserted-table.ts';
 import { MutationWorkload } from './mutation-workload.ts';
+import { RepairedTable } from './repaired-table.ts';
 import { RestoredTable } from './restored-table.ts';
 import { rolesOf, Scaling } from './scaling.ts';
 import { ScheduleWatcher } from './schedule-watcher.ts';
@@ -55,6 +56,7 @@ export interface CellReport {
   readonly manifests: number;
   /** Rows of INSERT statements that were compared. */
   readonly insertedRows: number;
+  readonly repairs: number;
 }
 
 export interface CellRunOptions {
@@ -67,7 +69,7 @@ export interface CellRunOptions {
   readonly mutates?: boolean | undefined;
   /** Whether the members have roles, and shards are added. */
   readonly scales?: boolean | undefined;
-  /** Whether a client creates tables and inserts rows with SQL. */
+  /** Whether clients create tables, insert rows, and change types and dimensions with SQL. */
   readonly inserts?: boolean | undefined;
   /** Receives the event trace, line by line. */
   readonly tell?: (line: string) => void;
@@ -109,6 +111,7 @@ class CellRun {
   /** Absent with an injected bug, where no tiles are offloaded. */
   readonly #archived: ArchivedTable | undefined;
   readonly #inserted: InsertedTable | undefined;
+  readonly #repaired: RepairedTable | undefined;
   readonly #auditor: StoreAuditor;
   readonly #scaling: Scaling | undefined;
   readonly #violations: string[] = [];
@@ -127,6 +130,7 @@ class CellRun {
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
     this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
+    this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
     this.schedule = new ScheduleWatcher(sdk);
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
@@ -138,7 +142,7 @@ class CellRun {
 
   get #clients() {
     const always = [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
-    return [...always, this.#archived, this.#inserted].filter((client) => client !== undefined);
+    return [...always, this.#archived, this.#inserted, this.#repaired].filter((client) => client !== undefined);
   }
 
   onLog({ member, level, what, text = '' }: LogLine): void {
@@ -195,6 +199,7 @@ class CellRun {
       restoredRows: this.#restored.rowsCompared,
       manifests: this.#auditor.manifests.size,
       insertedRows: this.#inserted?.rowsCompared ?? 0,
+      repairs: this.#repaired?.repairs ?? 0,
       stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
       addedShardEntries: this.#scaling?.addedShardEntries ?? 0,
     };
@@ -212,6 +217,7 @@ class CellRun {
     await this.#within(this.#restored.check());
     if (this.#archived) await this.#within(this.#archived.check());
     if (this.#inserted) await this.#within(this.#inserted.check());
+    if (this.#repaired) await this.#within(this.#repaired.check());
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -270,7 +276,7 @@ class CellRun {
 
   /** Clients act at random moments of a step, so that faults begin in the middle of their work. */
   #startClients(): void {
-    const [archived, inserted] = [this.#archived, this.#inserted];
+    const [archived, inserted, repaired] = [this.#archived, this.#inserted, this.#repaired];
     const acts = [
       ...Array.from({ length: this.#random.integer(8) }, () => () => this.#table.write()),
       ...Array.from({ length: this.#random.integer(4) }, () => () => this.#table.ask()),
@@ -279,6 +285,7 @@ class CellRun {
       ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
       ...(archived ? [() => archived.act()] : []),
       ...(inserted && this.#random.integer(2) === 0 ? [() => inserted.act()] : []),
+      ...(repaired ? [() => repaired.act()] : []),
     ];
     for (const act of acts) {
       this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));

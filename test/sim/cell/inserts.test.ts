@@ -1,4 +1,7 @@
-/** CREATE TABLE and INSERT under faults, in a cell that has query-only members (inserted-table.ts). */
+/**
+ * CREATE TABLE, INSERT and repairs under faults, in a cell that has query-only members
+ * (inserted-table.ts, repaired-table.ts).
+ */
 import { expect, test } from 'vitest';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
@@ -11,4 +14,5 @@ test(`inserted rows are stored once (seed ${testSeed}, ${steps} steps)`, {
   const options = { scales: true, mutates: false, inserts: true };
   const report = await runCell({ seed: testSeed, steps, ...options });
   expect(report.insertedRows).toBeGreaterThan(0);
+  expect(report.repairs).toBeGreaterThan(0);
 });

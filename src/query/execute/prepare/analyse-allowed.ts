@@ -8,6 +8,7 @@
  *     UNDO IMPORT … FROM a.b   the same
  *     UPDATE a.b …             Select and UpdateRecords of a.b, also to EXPLAIN it
  *     ALTER TABLE … DROP …     DeleteRecords
+ *     … SET DATA TYPE          Select, UpdateRecords and UpdateTable
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
  *     UNDELETE TABLE a.b       CreateTable
  *     CREATE, DROP             CreateTable, DeleteTable, CreateDatabase or DeleteDatabase
@@ -128,6 +129,7 @@ export const CHANGE_ACTIONS = {
   'undo-import': 'DeleteRecords',
   'drop-measure': 'DeleteRecords',
   update: 'UpdateRecords',
+  'set-data-type': 'UpdateRecords',
 } as const;
 
 /** Returns the actions that the caller must be allowed on each table in the statement. */
@@ -148,6 +150,8 @@ function actionsOf({ kind }: AnyStatement): readonly Action[] {
     case 'undo-import':
     case 'update':
       return ['timestream:Select', `timestream:${CHANGE_ACTIONS[kind]}`];
+    case 'set-data-type':
+      return ['timestream:Select', 'timestream:UpdateRecords', 'timestream:UpdateTable'];
     case 'drop-column':
     case 'drop-measure':
       return ['timestream:DeleteRecords'];

@@ -3,6 +3,8 @@
  * previous one left it, and one record commits the difference (maintenance/mutation-steps.ts).
  *
  *     DELETE, UNDELETE, UPDATE   the statement itself
+ *     UPDATE of dimensions       move the rows to their new series ─► check that no key exists twice
+ *     SET DATA TYPE              an UPDATE, also of deleted rows (plan-type-change.ts)
  *     UNDELETE … MUTATION        undelete all rows that the mutation deleted
  *     UNDO IMPORT                check that no later import replaced its rows ─► delete its rows
  *                                ─► undelete the rows that it replaced
@@ -18,7 +20,8 @@ import {
   REPLACED_COLUMN_NAME,
 } from '../../../base/load-column.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
-import type { TableEntry } from '../../../catalog/api.ts';
+import { ALL_TIMES } from '../../../base/types.ts';
+import type { TableEntry, TypeChange } from '../../../catalog/api.ts';
 import {
   type ColumnContent,
   objectColumn,
@@ -38,6 +41,7 @@ import { parseStatement } from '../../parse/api.ts';
 import type { PlanContext } from '../../plan/api.ts';
 import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
 import { CatalogLookup } from './catalog-lookup.ts';
+import { planTypeChange } from './plan-type-change.ts';
 import { type FileOfRows, rowKeyOf, type SelectedRows, selectedRows } from './selected-rows.ts';
 
 export interface Mutation {
@@ -53,6 +57,7 @@ export interface Mutation {
   /** The mutation that an UNDELETE … MUTATION reverts. */
   readonly reverts?: string;
   readonly droppedMeasure?: string;
+  readonly typeChange?: TypeChange;
 }
 
 export type MutationStep = SelectedRows | Precondition;
@@ -60,10 +65,10 @@ export type MutationStep = SelectedRows | Precondition;
 /** A step that changes nothing, but rejects the whole statement if its query finds a row. */
 export interface Precondition {
   readonly kind: 'check';
-  /** Whether it reads the table's current rows, or those that loads have replaced. */
-  readonly among: 'current' | 'replaced';
+  /** Whether it reads current rows, those that loads have replaced, or those that a step has moved. */
+  readonly among: 'current' | 'replaced' | 'moved';
   readonly request: SnapshotRequest;
-  /** Returns a query of one varchar column. For replaced rows, `current` may have their keys. */
+  /** Returns a query of one varchar column. For other rows, `current` may have their keys. */
   sqlFor(object: FileOfRows, current: readonly FileOfRows[]): string;
   errorFor(value: string): ServiceError;
 }
@@ -77,7 +82,7 @@ export function mutationColumns({
   kind,
   returnsId,
 }: AnalysedChange | NamedChange): FixedResult['columns'] {
-  if (kind === 'drop-measure') return ALTER_COLUMNS;
+  if (kind === 'drop-measure' || kind === 'set-data-type') return ALTER_COLUMNS;
   return columnsOf({
     rows: 'bigint',
     ...(kind === 'undo-import' && { restored_rows: 'bigint' }),
@@ -102,6 +107,11 @@ export function planMutation(
     const isRefresh = lookup.refreshed !== undefined;
     const selected = selectedRows(change, lookup, context, isPermanent || isRefresh);
     if (!isRefresh && kind !== 'undelete') requireFinalBins(table, selected.request);
+    if (selected.changedDimensions.length > 0) {
+      // Rows of any series may have one of the new keys.
+      const { dimensions: _, ...request } = selected.request;
+      return { kind, name, table, isPermanent, request, steps: [selected, hasUniqueKeys(request)] };
+    }
     // A refresh keeps no copy of the rows that it replaces.
     const step = isRefresh ? { ...selected, isPermanent: true } : selected;
     return { kind, name, table, isPermanent, request: step.request, steps: [step] };
@@ -112,6 +122,9 @@ export function planMutation(
   const plan = stepPlanner(name, lookup, context);
   const { target } = change;
   const common = { kind, name, table, isPermanent: false };
+  if (kind === 'set-data-type') {
+    return { ...common, request: ALL_TIMES, ...planTypeChange(change, table, lookup, context) };
+  }
   if (kind === 'undelete-mutation') {
     const step = { ...plan('UNDELETE', 'true'), deletedBy: target };
     return { ...common, request: step.request, steps: [step], reverts: target };
@@ -190,6 +203,30 @@ function notReplacedSince(id: string, request: SnapshotRequest): Precondition {
           `rows. Undo import ${later} first. Nothing was changed.`,
       ),
   };
+}
+
+function hasUniqueKeys(request: SnapshotRequest): Precondition {
+  return {
+    kind: 'check',
+    among: 'moved',
+    request,
+    sqlFor(object, current) {
+      const { key, isSame } = rowKeyOf([object, ...current]);
+      const [moved, others] = [[object], current].map((objects) =>
+        objectsRelation({ objects, columns: key }),
+      );
+      const from = others === undefined ? 'WHERE false' : `SEMI JOIN (${others}) AS t ON ${isSame}`;
+      return `SELECT CAST(o.time AS VARCHAR) FROM (${moved}) AS o ${from} LIMIT 1`;
+    },
+    errorFor: (time) => keyCollision(` at ${formatTimestamp(BigInt(time))}`),
+  };
+}
+
+export function keyCollision(when = ''): ServiceError {
+  return validation(
+    `UPDATE would give two rows the same dimensions, measure name and time${when}. ` +
+      'DELETE the rows that should give way first. Nothing was changed.',
+  );
 }
 
 function hasNoRows(measure: string, visible: SnapshotRequest): Precondition {

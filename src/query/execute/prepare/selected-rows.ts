@@ -8,7 +8,7 @@
  * with the same condition shows. For UPDATE the file has their new values, too.
  */
 
-import { assert, assertDefined } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
 import { renderSql } from '../../../base/sql-template.ts';
@@ -19,6 +19,7 @@ import {
   objectsRelation,
   positionsStatement,
   type ReadableObject,
+  type RowSelector,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { AnalysedChange } from '../../analyse/api.ts';
@@ -48,6 +49,10 @@ export interface SelectedRows {
   readonly columns: readonly number[];
   /** Ids of the measure columns that it changes. */
   readonly changed: readonly number[];
+  /** Ids of the dimensions that it changes. It then changes no measure. */
+  readonly changedDimensions: readonly number[];
+  /** Whether an UPDATE also changes the rows that UNDELETE could restore. */
+  readonly includesDeleted?: true;
   /**
    * Returns SQL that writes the positions of the selected rows to a file and returns their count.
    * Rows that also exist in one of `others` are excluded. For a DELETE, the file also includes the
@@ -87,15 +92,16 @@ export function selectedRows(
     return `${objectColumn(held[at]!).name} AS ${column.name}`;
   });
   items.push(`position AS ${columnName(position.id)}`);
-  const changed = values.map(({ measure }) => {
-    const source = scanned.sourceOf(measure);
-    assert(source.kind === 'measure', 'an UPDATE sets measures');
-    return source.columnId;
-  });
+  const targets = values.map(({ measure }) => scanned.sourceOf(measure));
+  const changed = targets.flatMap((each) => (each.kind === 'measure' ? each.columnId : []));
+  const changedDimensions = targets.flatMap((each) =>
+    each.kind === 'dimension' ? each.dimensionId : [],
+  );
   return {
     kind,
     request,
     changed,
+    changedDimensions,
     isPermanent,
     columns: [...scanned.measures.map(({ id }) => id), ...changed],
     namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
@@ -109,7 +115,8 @@ export function selectedRows(
       const stored = assertDefined(objectsRelation(read), 'a relation');
       const relation = `(SELECT ${items.join(', ')} FROM (${stored}))`;
       const select = renderSql(sql, () => relation);
-      if (kind === 'update') return updateStatement(select, file, changed);
+      if (kind === 'update')
+        return updateStatement(select, { path: file, changed, dimensions: changedDimensions });
       const left = others.length === 0 ? select : withoutRowsOf(others, object, select);
       const list = kind === 'delete' && object.base ? object.path : undefined;
       return positionsStatement(left, { path: file }, list);
@@ -118,9 +125,9 @@ export function selectedRows(
 }
 
 /** An updated row no longer belongs to its load, so the file also has NULL for the load's id. */
-function updateStatement(select: string, path: string, changed: readonly number[]): string {
+function updateStatement(select: string, file: Required<Omit<RowSelector, 'selection'>>): string {
   const rows = `SELECT *, CAST(NULL AS VARCHAR) FROM (${select})`;
-  return positionsStatement(rows, { path, changed: [...changed, LOAD_COLUMN_ID] });
+  return positionsStatement(rows, { ...file, changed: [...file.changed, LOAD_COLUMN_ID] });
 }
 
 /** Returns the primary key of the objects' rows, and a join condition on it for `o` and `t`. */
