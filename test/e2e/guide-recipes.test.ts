@@ -39,6 +39,8 @@ const recipe = (guide: string, text: string) => codeBlockWith(`docs/guides/${gui
 const SQL = {
   alter: recipe('alter-tables', 'RENAME COLUMN'),
   uniteColumns: recipe('alter-tables', 'coalesce('),
+  convert: recipe('alter-tables', 'SET DATA TYPE'),
+  moveRows: recipe('change-rows', 'SET host'),
   dropMeasure: recipe('alter-tables', 'DROP MEASURE'),
   create: recipe('create-and-insert', 'CREATE SCHEMA'),
   retention: recipe('retention', 'SET PROPERTIES'),
@@ -137,8 +139,10 @@ test('every SQL block of the README and the guides is run here, or has a reason 
   const guides = readdirSync('docs/guides').map((name) => `docs/guides/${name}`);
   const blocks = ['README.md', ...guides].flatMap((path) => codeBlocks(path));
   const sql = blocks.filter(({ language }) => language === 'sql').map(({ code }) => code);
-  // sql-cookbook.test.ts runs these.
-  const cookbook = codeBlocks('docs/guides/sql-cookbook.md').map(({ code }) => code);
+  // sql-cookbook.test.ts and downsampling-guide.test.ts run these.
+  const cookbook = ['sql-cookbook', 'downsampling']
+    .flatMap((name) => codeBlocks(`docs/guides/${name}.md`))
+    .map(({ code }) => code);
   const covered = [...Object.values(SQL), ...cookbook, ...NOT_RUN];
   expect(sql.filter((code) => !covered.includes(code))).toEqual([]);
 });
@@ -148,6 +152,17 @@ test('create-and-insert.md creates, fills and alters a table', async () => {
   expect(await rows('SELECT host, celsius, humidity FROM plant.sensors ORDER BY 1')).toEqual([
     ['a', '21.5', null],
     ['b', '19.0', null],
+  ]);
+});
+
+test('alter-tables.md converts columns, and change-rows.md renames a series', async () => {
+  await rows('CREATE SCHEMA plant');
+  await rows(`CREATE TABLE plant.sensors WITH (dimensions = ARRAY['host']) AS
+    SELECT now() AS time, * FROM (VALUES ('a7', 1013, '3'), ('b', 990, 'n/a')) AS t(host, pressure, level)`);
+  for (const sql of [...statementsOf(SQL.convert), ...statementsOf(SQL.moveRows)]) await rows(sql);
+  expect(await rows('SELECT host, pressure, level FROM plant.sensors ORDER BY 1')).toEqual([
+    ['b', '990.0', null],
+    ['press-7', '1013.0', '3'],
   ]);
 });
 
