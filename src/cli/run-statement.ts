@@ -88,8 +88,8 @@ export class StatementRunner {
 
 /**
  * Makes queries cancel when their connection closes, as on Ctrl+C, by removing the SDK's client
- * token. With a token, the server keeps running the query in case the client retries. UNLOAD, INSERT
- * and CREATE keep their token, so that a retry does not write twice.
+ * token. With a token, the server keeps running the query in case the client retries. UNLOAD,
+ * INSERT and CREATE keep their token, so that a retry does not write twice.
  */
 function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
   middlewareStack.add(

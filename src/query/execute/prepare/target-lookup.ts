@@ -1,6 +1,6 @@
 /**
  * Authorizes and resolves the database or table that a definition or an INSERT changes. It needs
- * other permissions than the tables that the statement reads, and is usually not allowed to be a view.
+ * other permissions than the tables that the statement reads, and usually cannot be a view.
  */
 import { type Action, databaseResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';

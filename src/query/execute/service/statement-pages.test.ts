@@ -14,6 +14,7 @@ it('a statement fails as soon as an object cannot be fetched, and stops its part
   const pages = new StatementPages({ workerPool, preparer: { send } } as never);
   const prepared = {
     kind: 'query',
+    planned: {},
     parts: [{ scanId: 1 }],
     localFragments: [],
     fetch: () => Promise.reject(new Error('503 SlowDown')),
