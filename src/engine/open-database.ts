@@ -78,6 +78,8 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL parquet_metadata_cache = true`,
     `SET GLOBAL validate_external_file_cache = 'NO_VALIDATION'`,
     `SET GLOBAL disabled_optimizers = 'common_subexpressions'`,
+    // DuckDB would compare all pairs of rows if it estimates that the left side is small.
+    `SET GLOBAL asof_loop_join_threshold = 0`,
     `SET GLOBAL max_expression_depth = ${ENGINE_EXPRESSION_DEPTH_MAX}`,
     `SET GLOBAL autoinstall_known_extensions = false`,
     `SET GLOBAL autoload_known_extensions = false`,

@@ -176,6 +176,10 @@ export const NAMED_QUERIES_MAX = 1000;
 export const COMBINATIONS_MAX = 100_000;
 /** Entries that sequence() and repeat() return, as in Presto. @public */
 export const SEQUENCE_ENTRIES_MAX = 10_000;
+/** Bins in the time range that FILL completes. @public */
+export const FILL_BINS_MAX = 100_000;
+/** Rows that FILL produces: the bins of its time range times the number of series. @public */
+export const FILL_ROWS_MAX = 5_000_000;
 /** Size of a string that a function returns: four times the size of a result page. @public */
 export const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 /**

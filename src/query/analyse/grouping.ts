@@ -22,6 +22,7 @@ import type { Environment } from './environment.ts';
 import { analysisError, type Location, misplacedCall } from './errors.ts';
 import { analyseExpression } from './expression.ts';
 import { ordinalOf } from './ordering.ts';
+import { resolveField, sameName } from './scope.ts';
 import type { SelectItem } from './select-items.ts';
 import { structuralKey } from './structural-key.ts';
 import { anyWithin, mapOperands, refersTo, subqueryOf } from './tree.ts';
@@ -150,7 +151,7 @@ export function groupingSets(
 ): Sets {
   const key = (node: ast.Expression): Expression => {
     const ordinal = ordinalOf(node, items.length, 'GROUP BY');
-    const item = ordinal === undefined ? undefined : items[ordinal];
+    const item = ordinal === undefined ? aliasedItem(node, items, env) : items[ordinal];
     if (item) {
       checkPlain(item, calls);
       env.analysis.repetitions.add(item.expression, 1, node.at);
@@ -178,7 +179,24 @@ export function groupingSets(
   return groupBy.distinct ? withoutRepeats(sets) : sets;
 }
 
-/** Rejects an ordinal that refers to an aggregate or window call. */
+/**
+ * Returns the select item that a key names by its alias. As in PostgreSQL, the key must be the bare
+ * name, and a column of that name takes precedence.
+ */
+function aliasedItem(
+  key: ast.Expression,
+  items: readonly SelectItem[],
+  { scope }: Environment,
+): SelectItem | undefined {
+  if (key.kind !== 'identifier' || resolveField(scope, [key.name], key.at)) return undefined;
+  const named = items.filter(({ name }) => name !== undefined && sameName(name, key.name));
+  if (new Set(named.map(({ expression }) => structuralKey(expression))).size > 1) {
+    throw analysisError(key.at, `Column '${key.name}' is ambiguous`);
+  }
+  return named[0];
+}
+
+/** Rejects an ordinal or an alias that refers to an aggregate or window call. */
 function checkPlain({ expression, at, text }: SelectItem, calls: CallCollector): void {
   const staged = new Set([...calls.groupedColumns(), ...calls.windowColumns()]);
   const isStaged = anyWithin(

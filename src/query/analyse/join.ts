@@ -3,19 +3,20 @@
  *
  * USING merges a column of each side into one, which comes first and has no qualifier. Its value is
  * that of the left side, in a RIGHT join that of the right side, and in a FULL join that of the
- * side that has one.
+ * side that has one. In an ASOF join, the last column of USING is compared by `>=`.
  */
 
 import { assertNever } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
+import { asofJoin, asofLeftSide } from './asof-join.ts';
 import { coerce, conjunction, literal } from './build.ts';
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { operation } from './operators.ts';
 import { isCorrelated, namedRelation } from './outer-columns.ts';
 import { type Field, resolveField, type Scope, sameName } from './scope.ts';
-import { anyWithin, mapOperands, refersTo, subqueryOf } from './tree.ts';
+import { anyWithin, mapOperands, subqueryOf, usesAny } from './tree.ts';
 import type { Column, ColumnId, ComputedColumn, Cte, Expression, Relation } from './typed.ts';
 import { BOOLEAN } from './types.ts';
 
@@ -46,6 +47,8 @@ export function join(
   switch (criteria.kind) {
     case 'on': {
       const conditionOf: ConditionOf = (...sides) => analyse(criteria.condition, ...sides);
+      const asofLeft = asofLeftSide(options);
+      if (asofLeft) return asofJoin({ ...options, left: asofLeft }, conditionOf(asofLeft, right));
       const condition = conditionOf(left, right);
       if (node.type === 'inner' || options.lateral) return plain(options, condition);
       return outerJoin(options, condition, conditionOf);
@@ -109,17 +112,25 @@ function plain(options: JoinOptions, condition?: Expression): AnalysedRelation {
 function using(options: JoinOptions, criteria: ast.JoinUsing): AnalysedRelation {
   const { analysis, node } = options;
   checkRepeats(criteria);
+  const isAsof = node.asof === 'keyword';
   const pairsOf = (left: AnalysedRelation, right: AnalysedRelation) =>
-    criteria.columns.map(({ name, at }) => {
+    criteria.columns.map(({ name, at }, index) => {
       const [a, b] = [side(left, name, at, 'left'), side(right, name, at, 'right')];
-      const equal = operation('=', [columnExpression(a.column), columnExpression(b.column)], at);
+      const operator = isAsof && index === criteria.columns.length - 1 ? '>=' : '=';
+      const equal = operation(
+        operator,
+        [columnExpression(a.column), columnExpression(b.column)],
+        at,
+      );
       return { name, a, b, equal };
     });
   const conditionOf = (left: AnalysedRelation, right: AnalysedRelation) =>
     conjunction(pairsOf(left, right).map(({ equal }) => equal)) as Expression;
   const condition = conditionOf(options.left, options.right);
   const { relation, fields } =
-    node.type === 'full' ? outerJoin(options, condition, conditionOf) : plain(options, condition);
+    node.type === 'full'
+      ? outerJoin(options, condition, conditionOf)
+      : (isAsof ? asofJoin : plain)(options, condition);
 
   const count = options.left.fields.length;
   const left = { relation, fields: fields.slice(0, count) };
@@ -206,11 +217,6 @@ function withoutSubqueries(
 
 function holdsSubquery(condition: Expression): boolean {
   return anyWithin(condition, (each) => subqueryOf(each) !== undefined);
-}
-
-function usesAny(condition: Expression, columns: ReadonlySet<ColumnId>): boolean {
-  const input = { kind: 'single-row' } as const;
-  return refersTo({ kind: 'filter', condition, input }, (each) => columns.has(each));
 }
 
 function side(

@@ -18,6 +18,7 @@ import {
 } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { analyseCondition, analyseExpression } from './expression.ts';
+import { filled } from './fill.ts';
 import { analyseFrom, fromEnvironment } from './from.ts';
 import { type Grouped, group, groupingSets, type Written } from './grouping.ts';
 import { limited, ordinalOf, type Page, sortKey } from './ordering.ts';
@@ -72,7 +73,13 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
     order: orderParts(ordering.orderBy, items, env),
   };
 
-  const grouped = groupStage({ options, calls, input: filtered, fields: from.fields, sets, parts });
+  let grouped = groupStage({ options, calls, input: filtered, fields: from.fields, sets, parts });
+  const fill = select.groupBy?.fill;
+  if (fill && grouped && sets) {
+    const condition = select.where && filtered.kind === 'filter' ? filtered.condition : undefined;
+    const constants = fromEnvironment(context, source, 'FILL clause');
+    grouped = filled({ fill, grouped, sets, where: condition, scope, env: constants });
+  }
   const rewrite = (part: SelectExpression): Expression =>
     grouped ? grouped.regroup(part.expression, part) : part.expression;
 

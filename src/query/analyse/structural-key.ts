@@ -195,7 +195,7 @@ class Keys {
       case 'join': {
         const condition =
           relation.condition === undefined ? '' : this.expression(relation.condition);
-        return `${relation.type}|${condition}`;
+        return `${relation.type}|${relation.asof}|${condition}`;
       }
       case 'unnest': {
         const arrays = this.#all(expressionsOf(relation));

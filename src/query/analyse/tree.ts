@@ -261,6 +261,12 @@ export function refersTo(relation: Relation, matches: (column: ColumnId) => bool
   return columns.some(matches);
 }
 
+/** Whether the expression refers to one of the columns, including in sub-queries. */
+export function usesAny(condition: Expression, columns: ReadonlySet<ColumnId>): boolean {
+  const input = { kind: 'single-row' } as const;
+  return refersTo({ kind: 'filter', condition, input }, (each) => columns.has(each));
+}
+
 /**
  * Columns that a relation refers to without an expression. They may come from outside, as in
  * `(SELECT t.x)`.

@@ -13,7 +13,7 @@
  *
  * A SELECT is a pipe of these, in this order:
  *
- *     from → filter (WHERE) → extend (grouping keys) → aggregate → filter (HAVING)
+ *     from → filter (WHERE) → extend (grouping keys) → aggregate → (FILL) → filter (HAVING)
  *          → extend/window → extend (select list) → distinct → sort → project
  *
  * Coercions are explicit (`cast` with mode `coerce`), so that later stages need not know them.
@@ -264,6 +264,12 @@ export type Relation =
       readonly condition?: Expression;
       /** Whether the right side refers to columns of the left side. */
       readonly lateral: boolean;
+      /**
+       * Present if each left row is joined only with the nearest right row that satisfies the
+       * condition. The condition then consists of equalities followed by one inequality, each of
+       * which compares a column of the left side with one of the right side, in this order.
+       */
+      readonly asof?: true;
     }
   | {
       readonly kind: 'unnest';

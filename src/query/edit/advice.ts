@@ -79,7 +79,7 @@ function aboutColumn(column: string, sql: string, names: Iterable<string>): stri
   if (near !== undefined) return didYouMean(near);
   const word = column.replace(/[^\w\s]/g, '\\$&');
   if (new RegExp(`\\bas\\s+"?${word}(?!\\w)`, 'i').test(sql)) {
-    return 'only ORDER BY knows the names that SELECT gives: repeat the expression';
+    return 'only GROUP BY and ORDER BY know the names that SELECT gives: repeat the expression';
   }
   return sql.includes(`"${column}"`) ? `text stands in single quotes: '${column}'` : undefined;
 }

@@ -39,7 +39,9 @@ test('an unhelpful error message is supplemented with advice', () => {
   expect(found('SELECT 1 FROM other.urns')).toMatch(/^other.urns: [^;]*$/);
   expect(found('SELECT 1 FROM runs')).toMatch(/; write the database before the table/);
   expect(found('SELECT host::date FROM lab.runs')).toMatch(/; write CAST\(host AS date\)$/);
-  expect(found('SELECT host AS h FROM lab.runs WHERE h = 1')).toMatch(/; only ORDER BY knows/);
+  expect(found('SELECT host AS h FROM lab.runs WHERE h = 1')).toMatch(
+    /; only GROUP BY and ORDER BY know/,
+  );
   expect(found('SELECT 1 FROM lab.runs WHERE host = "a.b("')).toMatch(/single quotes: 'a.b\('$/);
   expect(found('SELECT host * 2 FROM lab.runs')).toMatch(/; a dimension is text/);
   expect(found('SELECT histogram(host) FROM lab.runs')).toMatch(/; write json_format/);

@@ -1,5 +1,6 @@
 /** Makes all functions that are written in TypeScript callable from the SQL of an engine. */
 import type { Engine } from '../../engine/api.ts';
+import { binFunctions } from './bins.ts';
 import type { SqlFunction } from './define-functions.ts';
 import { hashFunctions } from './hash-functions.ts';
 import { jsonCastFunctions, jsonFunctions } from './json-functions.ts';
@@ -19,6 +20,7 @@ import { urlFunctions } from './url-functions.ts';
 
 const FUNCTIONS: readonly SqlFunction[] = [
   ...timeFunctions,
+  ...binFunctions,
   ...numberFunctions,
   ...stringFunctions,
   ...regexpFunctions,

@@ -7,7 +7,7 @@ import { zoneNamed } from '../../formats/api.ts';
 
 const SECOND = 1_000_000_000n;
 
-const zoneOf = withPatternCache((name) => {
+export const zoneOf = withPatternCache((name) => {
   const zone = zoneNamed(name);
   if (zone === undefined) throw new Error(`'${name}' is not a valid time zone`);
   return zone;

@@ -50,9 +50,10 @@ export function isLargeJoin(
   return rewrittenRows * (JOIN_ROW_BYTES + rowBytesOf(scan)) > engineBytesMax * JOIN_SHARE_MAX;
 }
 
-/** Whether the statement has a window or an unlimited ORDER BY over unaggregated rows. */
+/** Whether the statement has a window, an ASOF join or an unlimited ORDER BY over raw rows. */
 export function sortsAllRows({ relation: root }: QueryPlan): boolean {
   return contains(root, (relation) => {
+    if (relation.kind === 'join') return relation.asof === true;
     const isSort =
       relation.kind === 'sort' && relation.keys.length > 0 && relation.limit === undefined;
     if (!isSort && relation.kind !== 'window') return false;

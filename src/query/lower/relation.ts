@@ -347,7 +347,7 @@ export class RelationLowering {
     if (condition === undefined && join.type === 'inner')
       return `${leftText} CROSS JOIN ${rightText}`;
     const on = condition === undefined ? 'true' : this.#text(condition);
-    return `${leftText} ${JOINS[join.type]} ${rightText} ON ${on}`;
+    return `${leftText} ${join.asof ? 'ASOF ' : ''}${JOINS[join.type]} ${rightText} ON ${on}`;
   }
 
   /**

@@ -171,6 +171,19 @@ export interface TableQuery extends Node<'table-query'> {
 export interface GroupBy extends Node<'group-by'> {
   readonly distinct: boolean;
   readonly elements: readonly GroupingElement[];
+  readonly fill?: Fill;
+}
+
+/** An extension: FILL (method, …), with one method for all aggregates or one for each. */
+export interface Fill extends Node<'fill'> {
+  readonly methods: readonly FillMethod[];
+}
+
+export type FillMethod = Node<'fill-previous'> | Node<'fill-linear'> | FillValue;
+
+/** A constant, which may be NULL. */
+export interface FillValue extends Node<'fill-value'> {
+  readonly value: Expression;
 }
 
 export type GroupingElement = GroupingKeys | GroupingSets;
@@ -220,6 +233,11 @@ export interface Join extends Node<'join'> {
   readonly right: Relation;
   /** Undefined for a cross join, and only there. */
   readonly criteria: JoinCriteria | undefined;
+  /**
+   * An extension: ASOF before an inner or left join. It is `ambiguous` in `t ASOF JOIN u`, where
+   * the word has been read as the alias of `left` (analyse/asof-join.ts).
+   */
+  readonly asof?: 'keyword' | 'ambiguous';
 }
 
 export type JoinCriteria = JoinOn | JoinUsing | JoinNatural;

@@ -3,6 +3,7 @@
  *
  *   a JOIN b JOIN c ON x ON y     the right side of a join may contain joins
  *   a, b JOIN c ON x              the comma binds loosest
+ *   a x ASOF JOIN b               ASOF is not reserved: it is a keyword only where no alias can be
  */
 import type { Join, JoinCriteria, Relation, Sample } from './ast.ts';
 import type { Cursor } from './cursor.ts';
@@ -31,6 +32,8 @@ function parseRelation(cursor: Cursor): Relation {
   return left;
 }
 
+const JOIN_WORDS: ReadonlySet<string> = new Set(['JOIN', 'INNER', 'LEFT', 'RIGHT', 'FULL']);
+
 function parseJoin(cursor: Cursor, left: Relation): Join | undefined {
   const { at } = left;
   if (cursor.takeWord('CROSS')) {
@@ -38,6 +41,8 @@ function parseJoin(cursor: Cursor, left: Relation): Join | undefined {
     const right = parseSampled(cursor);
     return { kind: 'join', type: 'cross', left, right, criteria: undefined, at };
   }
+  if (cursor.isWord('ASOF') && cursor.isAnyWord(JOIN_WORDS, 1)) return parseAsofJoin(cursor, left);
+  const isAmbiguous = left.kind === 'aliased' && followsBareAsof(cursor);
   const natural = cursor.isWord('NATURAL') ? cursor.next() : undefined;
   const type = parseJoinType(cursor);
   if (type === undefined) {
@@ -49,7 +54,25 @@ function parseJoin(cursor: Cursor, left: Relation): Join | undefined {
     return { kind: 'join', type, left, right: parseSampled(cursor), criteria, at };
   }
   const right = parseRelation(cursor);
-  return { kind: 'join', type, left, right, criteria: parseCriteria(cursor), at };
+  const join: Join = { kind: 'join', type, left, right, criteria: parseCriteria(cursor), at };
+  return isAmbiguous && (type === 'inner' || type === 'left')
+    ? { ...join, asof: 'ambiguous' }
+    : join;
+}
+
+/** Whether the previous token is ASOF, without quotes and without AS before it. */
+function followsBareAsof(cursor: Cursor): boolean {
+  return cursor.isWord('ASOF', -1) && !cursor.isWord('AS', -2);
+}
+
+function parseAsofJoin(cursor: Cursor, left: Relation): Join {
+  cursor.next();
+  const isOther = cursor.isWord('RIGHT') || cursor.isWord('FULL');
+  const type = isOther ? undefined : parseJoinType(cursor);
+  if (type === undefined) throw cursor.error('JOIN or LEFT JOIN');
+  const right = parseRelation(cursor);
+  const criteria = parseCriteria(cursor);
+  return { kind: 'join', type, left, right, criteria, asof: 'keyword', at: left.at };
 }
 
 const OUTER = { LEFT: 'left', RIGHT: 'right', FULL: 'full' } as const;

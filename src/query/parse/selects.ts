@@ -1,6 +1,8 @@
 /** SELECT … FROM … WHERE … GROUP BY … HAVING … */
 import type {
   Expression,
+  Fill,
+  FillMethod,
   GroupBy,
   GroupingElement,
   Identifier,
@@ -62,7 +64,22 @@ function parseGroupBy(cursor: Cursor): GroupBy | undefined {
   const { at } = cursor.next();
   cursor.expectWord('BY');
   const distinct = parseQuantifier(cursor) === 'distinct';
-  return { kind: 'group-by', distinct, elements: cursor.list(parseGroupingElement), at };
+  const elements = cursor.list(parseGroupingElement);
+  const fill = parseFill(cursor);
+  return { kind: 'group-by', distinct, elements, ...(fill && { fill }), at };
+}
+
+function parseFill(cursor: Cursor): Fill | undefined {
+  const { at } = cursor;
+  if (!cursor.takeWord('FILL')) return undefined;
+  return { kind: 'fill', methods: cursor.enclosedList(parseFillMethod), at };
+}
+
+function parseFillMethod(cursor: Cursor): FillMethod {
+  const { at } = cursor;
+  if (cursor.takeWord('PREVIOUS')) return { kind: 'fill-previous', at };
+  if (cursor.takeWord('LINEAR')) return { kind: 'fill-linear', at };
+  return { kind: 'fill-value', value: cursor.expression(), at };
 }
 
 function parseGroupingElement(cursor: Cursor): GroupingElement {

@@ -8,8 +8,10 @@
  */
 
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
+import { EPOCH_BIN, gridOfCall } from '../analyse/functions/bin.ts';
 import { type Constants, constantsFor } from '../analyse/functions/overload.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
+import { type BinGrid, binStart } from '../functions/bins.ts';
 import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
 
@@ -146,9 +148,10 @@ function foldCall(
     }
     case 'bin': {
       const time = foldTyped(args[0], 'timestamp', constants);
-      const interval = foldTyped(args[1], 'interval-day-second', constants);
-      if (time === undefined || interval === undefined || interval <= 0n) return undefined;
-      return inRange(floorTo(time, interval));
+      const grid = foldGrid(args, constants);
+      if (time === undefined || grid === undefined) return undefined;
+      if (overload.id === EPOCH_BIN) return inRange(floorTo(time, grid.nanos));
+      return attempt(() => binStart(time, grid));
     }
     case 'from_nanoseconds':
       return foldScaled(args[0], 1n, constants);
@@ -163,6 +166,18 @@ function foldCall(
     default:
       return undefined;
   }
+}
+
+/** Returns the grid of a call of bin() with these arguments, if it is constant and has a width. */
+export function foldGrid(args: readonly Expression[], constants: Constants): BinGrid | undefined {
+  const given = gridOfCall(args);
+  const nanos = given.nanos ? foldToNanos(given.nanos, constants) : 0n;
+  const months = given.months ? fold(given.months, constants) : 0;
+  const zone = given.zone ? foldToText(given.zone, constants) : 'UTC';
+  const origin = given.origin ? foldToNanos(given.origin, constants) : 0n;
+  if (nanos === undefined || typeof months !== 'number') return undefined;
+  if (zone === undefined || origin === undefined) return undefined;
+  return nanos > 0n || months > 0 ? { nanos, months, zone, origin } : undefined;
 }
 
 function foldTyped(

@@ -23,13 +23,15 @@ import { literal } from '../analyse/build.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, ComputedColumn, Expression } from '../analyse/typed.ts';
 import { BIGINT, BOOLEAN } from '../analyse/types.ts';
+import { ALIGNED_OFFSETS_FROM, binAlignments } from '../functions/bins.ts';
 import { NANOS_PER_DAY } from '../functions/calendar.ts';
-import { foldToNanos, foldToText, truncationNanos } from './fold.ts';
+import { attempt } from '../functions/parse-time.ts';
+import { foldGrid, foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader } from './kernel-filter.ts';
 import { belongsToSeries, type KernelInput } from './kernel-input.ts';
 import { columnOf, type NewColumn, operationOf } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
-import { isMeasure } from './predicate.ts';
+import { isMeasure, predicatesOf } from './predicate.ts';
 
 const DAY = NANOS_PER_DAY;
 const HOUR = 3_600_000_000_000n;
@@ -175,7 +177,10 @@ export class GroupReader {
     const { name } = value.overload;
     switch (name) {
       case 'bin': {
-        const nanos = second && foldToNanos(second, this.#context);
+        const grid = foldGrid(value.arguments, this.#context);
+        if (grid?.zone !== 'UTC' && !this.#isTimeFrom(first, ALIGNED_OFFSETS_FROM))
+          return undefined;
+        const nanos = grid && attempt(() => binAlignments(grid))?.reduce(commonDivisor);
         const isLong = nanos !== undefined && nanos > BIN_NANOS_MAX;
         return this.#shifted(first, isLong ? commonDivisor(nanos, DAY) : nanos);
       }
@@ -207,6 +212,16 @@ export class GroupReader {
     const [left, right] = value.operands;
     if (left === undefined || right?.type.kind !== 'interval-day-second') return undefined;
     return this.#isTime(left) ? foldToNanos(right, this.#context) : undefined;
+  }
+
+  /** Whether the expression is the time, and the conditions exclude all times before `earliest`. */
+  #isTimeFrom(expression: Expression | undefined, earliest: bigint): boolean {
+    if (expression === undefined || !this.#isTime(expression)) return false;
+    const { conditions, sources } = this.#input;
+    return conditions
+      .flatMap((condition) => predicatesOf(condition, this.#context))
+      .filter(({ column }) => sources.get(column)?.kind === 'time')
+      .some((each) => each.kind === 'range' && each.from !== undefined && each.from >= earliest);
   }
 
   /** BI tools add a redundant cast of the time to its own type. */

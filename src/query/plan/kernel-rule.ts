@@ -21,6 +21,7 @@ import {
   type KernelWindow,
   type ScanKernel,
 } from '../../scan/api.ts';
+import { EPOCH_BIN } from '../analyse/functions/bin.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Column, Expression, Relation, RelationOf, WindowCall } from '../analyse/typed.ts';
 import { foldToNanos, foldToText, truncationNanos } from './fold.ts';
@@ -32,7 +33,6 @@ import { isMeasure } from './predicate.ts';
 import { TextReader } from './text-reader.ts';
 import { LAG } from './value-reader.ts';
 
-const BIN = 'bin(timestamp, interval day to second) -> timestamp';
 const DATE_TRUNC = 'date_trunc(varchar, timestamp) -> timestamp';
 
 export interface PlannedKernel {
@@ -167,7 +167,7 @@ function binNanos(key: Expression, input: KernelInput, context: PlanContext): bi
   if (key.kind !== 'call' || key.type.kind !== 'timestamp') return undefined;
   const [first, second] = key.arguments;
   if (first === undefined || second === undefined) return undefined;
-  if (key.overload.id === BIN && input.sourceOf(first)?.kind === 'time') {
+  if (key.overload.id === EPOCH_BIN && input.sourceOf(first)?.kind === 'time') {
     return foldToNanos(second, context);
   }
   if (key.overload.id === DATE_TRUNC && input.sourceOf(second)?.kind === 'time') {

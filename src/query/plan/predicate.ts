@@ -9,10 +9,13 @@
  */
 
 import { narrowed, type TimeRange } from '../../scan/api.ts';
+import { type Compared, comparisonsIn } from '../analyse/conditions.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';
 import { fold } from './fold.ts';
 import type { PlanContext } from './plan-context.ts';
+
+export { type Compared, comparisonsIn, conjunctsOf, isComparison } from '../analyse/conditions.ts';
 
 export type SimplePredicate =
   | ({ readonly kind: 'range'; readonly column: ColumnId } & TimeRange)
@@ -22,11 +25,6 @@ export type SimplePredicate =
 export interface ColumnEquality {
   readonly left: ColumnId;
   readonly right: ColumnId;
-}
-
-/** The operands of nested ANDs. */
-export function conjunctsOf(expression: Expression): readonly Expression[] {
-  return expression.kind === 'and' ? expression.operands.flatMap(conjunctsOf) : [expression];
 }
 
 export function equalityOf(expression: Expression): ColumnEquality | undefined {
@@ -124,47 +122,6 @@ function predicatesIn(condition: Expression): number | undefined {
 }
 
 const isNoColumn = ({ kind }: Expression): boolean => kind !== 'column';
-
-/** A comparison of an expression with a constant. */
-export interface Compared {
-  readonly operator: Comparison;
-  readonly value: Expression;
-  readonly constant: Expression;
-}
-
-/** Returns the condition as a conjunction of comparisons with constants, if it is one. */
-export function comparisonsIn(
-  condition: Expression,
-  isConstant: (side: Expression) => boolean,
-): readonly Compared[] | undefined {
-  if (condition.kind === 'between') {
-    const { value, low, high } = condition;
-    return [
-      { operator: '>=', value, constant: low },
-      { operator: '<=', value, constant: high },
-    ];
-  }
-  if (condition.kind !== 'operation' || !isComparison(condition.operator)) return undefined;
-  const [left, right] = condition.operands;
-  if (!left || !right || isConstant(left) === isConstant(right)) return undefined;
-  const { operator } = condition;
-  return isConstant(left)
-    ? [{ operator: MIRRORED[operator], value: right, constant: left }]
-    : [{ operator, value: left, constant: right }];
-}
-
-const MIRRORED: Readonly<Record<Comparison, Comparison>> = {
-  '=': '=',
-  '<>': '<>',
-  '<': '>',
-  '<=': '>=',
-  '>': '<',
-  '>=': '<=',
-};
-
-export function isComparison(operator: string): operator is Comparison {
-  return operator in MIRRORED;
-}
 
 function comparison(compared: Compared, context: PlanContext): readonly SimplePredicate[] {
   if (compared.value.kind !== 'column') return [];

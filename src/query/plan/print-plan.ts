@@ -66,7 +66,7 @@ function describeRelation(relation: Relation, names: ColumnNames): string {
     case 'join': {
       const on = relation.condition ? ` on ${printExpression(relation.condition, names)}` : '';
       const type = relation.condition ? relation.type : 'cross';
-      return `Join ${type}${relation.lateral ? ' lateral' : ''}${on}`;
+      return `Join ${relation.asof ? 'asof ' : ''}${type}${relation.lateral ? ' lateral' : ''}${on}`;
     }
     case 'unnest': {
       const arrays = relation.arrays.map(({ array }) => printExpression(array, names));

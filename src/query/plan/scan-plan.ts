@@ -10,7 +10,7 @@
  *     window           on a column that every call partitions by: it removes whole partitions
  *     join             to both sides. A predicate never holds for NULL, so it also removes the rows
  *                      that an outer join fills up with NULL. The condition of ON prunes only a
- *                      side that the join does not preserve
+ *                      side that the join does not preserve. For ASOF, see asof-pruning.ts
  *     set              to both branches, with their own column numbers
  *     cte              if it follows from the predicates of all uses
  *
@@ -37,6 +37,7 @@ import type {
   Scan,
   ScanId,
 } from '../analyse/typed.ts';
+import { candidatePredicates } from './asof-pruning.ts';
 import type { ChosenKernel } from './choose-kernels.ts';
 import type { Filters } from './kernel-filter.ts';
 import { addDefinitions, KernelInput } from './kernel-input.ts';
@@ -307,7 +308,7 @@ class Pusher {
 
   #join(join: RelationOf<'join'>, demand: Demand): void {
     // A lateral join prunes like any other: its right side only uses the values of left rows.
-    const { kind: _kind, lateral: _lateral, type, left, right, condition, ...rest } = join;
+    const { kind: _kind, lateral: _lateral, type, left, right, condition, asof, ...rest } = join;
     noOtherFields(rest);
     const both = condition === undefined ? demand : this.#and(demand, condition);
     const leftPreserved = type === 'left' || type === 'full';
@@ -321,6 +322,10 @@ class Pusher {
       ...(leftPreserved ? demand : both),
       conditions: conditionsOf(leftPreserved, rightPreserved),
     });
+    if (asof && condition) {
+      this.push(right, { ...EVERYTHING, predicates: candidatePredicates(condition, closed(both)) });
+      return;
+    }
     this.push(right, {
       ...(rightPreserved ? demand : both),
       conditions: conditionsOf(rightPreserved, leftPreserved),

@@ -150,6 +150,17 @@ export class Context {
     return `date_add('second', date_diff('second', ${epoch}, ${time}) / ${ms / 1000} * ${ms / 1000}, ${epoch})`;
   }
 
+  /** Returns a bin with a time zone, an origin or a width in months, which Trino lacks. */
+  shiftedBin(time: string, ms: number): string {
+    const { choices } = this;
+    const width = choices.chance(15) ? "INTERVAL '1' MONTH" : this.interval(ms);
+    const zone = () => quoted(this.varying(['Asia/Kathmandu', 'Europe/Berlin', '-00:07', 'UTC']));
+    const origin = () =>
+      timestamp(this.options.dataset.endMs + this.varying([20, 0, 60, 0.01]) * MINUTE_MS);
+    const further = choices.pick([[zone], [origin], [zone, origin]]).map((part) => part());
+    return `bin(${time}, ${width}, ${further.join(', ')})`;
+  }
+
   /** Returns a time at or near the edge of a span, inside one, or outside of all rows. */
   #time(): string {
     const { startMs, spanMs } = this.options.dataset;

@@ -80,7 +80,11 @@ export class Expressions {
     const { choices, options } = this.#context;
     const { spanMs } = options.dataset;
     const ms = choices.pick([spanMs, 2 * spanMs, DAY_MS, spanMs / 5, HOUR_MS, 7 * MINUTE_MS]);
-    return this.#context.bin(this.#mainTime(), ms);
+    const time = this.#mainTime();
+    return choices.oneOf('bin', [
+      [3, () => this.#context.bin(time, ms)],
+      [this.#context.ownWeight(1), () => this.#context.shiftedBin(time, ms)],
+    ]);
   }
 
   /** Returns a function of the time that keeps its value for a minute or longer. */

@@ -17,6 +17,8 @@ import {
 } from './context.ts';
 import { Expressions } from './expressions.ts';
 import { lastRowsQuery } from './last-rows.ts';
+import { TABLE, TABLE_COLUMNS } from './table.ts';
+import { asofSource, filledQuery } from './time-series.ts';
 
 export interface Statement extends Comparison {
   readonly sql: string;
@@ -48,29 +50,6 @@ interface Source extends Scope {
   readonly ownPredicate?: (() => string) | undefined;
 }
 
-const TABLE_COLUMNS: readonly Term[] = [
-  { sql: 'd', type: 'double' },
-  { sql: 'n', type: 'int' },
-  { sql: 'host', type: 'string' },
-  { sql: 'time', type: 'time' },
-  { sql: 'region', type: 'string' },
-  { sql: 'measure_name', type: 'string' },
-  { sql: 'e', type: 'double' },
-  { sql: '"measure_value::double"', type: 'double' },
-  { sql: 'counter', type: 'int' },
-  { sql: 's', type: 'string' },
-  { sql: 'b', type: 'boolean' },
-  { sql: 'ts', type: 'time' },
-  { sql: 'huge', type: 'huge' },
-  { sql: 'big', type: 'big' },
-];
-
-const TABLE: Scope = {
-  columns: TABLE_COLUMNS,
-  uniqueTime: 'time',
-  series: ['host', 'region', 'measure_name'],
-};
-
 class Statements {
   readonly #context: Context;
   readonly #choices: Choices;
@@ -91,6 +70,10 @@ class Statements {
       [8, () => this.#rows(this.#source(depth))],
       [2, () => this.#extremeRows()],
       [6, () => lastRowsQuery(this.#context, TABLE, this.#where(this.#table, 50, 0))],
+      [
+        this.#context.ownWeight(3),
+        () => filledQuery(this.#context, this.#where(this.#table, 50, 0)),
+      ],
       [2, () => this.#distinct(this.#source(depth))],
       [this.#context.sqlWeight(4 * nested), () => this.#setOperation(depth - 1)],
       [this.#context.sqlWeight(3 * nested), () => this.#withClause(depth - 1)],
@@ -109,6 +92,10 @@ class Statements {
       [2 * nested, () => this.#withComputedColumn(this.#source(depth - 1))],
       [this.#context.sqlWeight(6 * nested), () => this.#subquery(this.query(depth - 1))],
       [this.#context.sqlWeight(5 * nested), () => this.#join(depth - 1)],
+      [
+        this.#context.ownWeight(this.#context.sqlWeight(4 * nested)),
+        () => asofSource(this.#context, this.#where(this.#table, 50, 0)),
+      ],
     ]);
   }
 
@@ -314,8 +301,9 @@ class Statements {
     if (keys.length > 0 && choices.chance(25)) return this.#groupingSets(source, drawn);
     const terms = this.#aggregateList(source);
     const { list, columns, series } = this.#selectList([...keys, ...terms], source);
-    const ordinals = ` GROUP BY ${keys.map((_, at) => at + 1).join(', ')}`;
-    const groupBy = keys.length > 0 ? ordinals : choices.chance(10) ? this.#emptySets() : '';
+    const byAlias = choices.chance(30) && !this.#context.options.isPortable;
+    const named = ` GROUP BY ${keys.map((_, at) => (byAlias ? columns[at]?.sql : at + 1)).join(', ')}`;
+    const groupBy = keys.length > 0 ? named : choices.chance(10) ? this.#emptySets() : '';
     const sql = `SELECT ${list} FROM ${source.from}${this.#where(source, 60)}${groupBy}${this.#having(source)}`;
     const query = { sql, columns, series };
     return choices.chance(30) ? this.#ordered(query) : query;

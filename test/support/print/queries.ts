@@ -5,6 +5,7 @@
 import { assertNever } from '../../../src/base/assert.ts';
 import type {
   Expression,
+  FillMethod,
   GroupBy,
   GroupingElement,
   Join,
@@ -104,8 +105,14 @@ function printSelectItem(item: SelectItem): string {
   }
 }
 
-function printGroupBy({ distinct, elements }: GroupBy): string {
-  return `GROUP BY ${distinct ? 'DISTINCT ' : ''}${elements.map(printElement).join(', ')}`;
+function printGroupBy({ distinct, elements, fill }: GroupBy): string {
+  const keys = `GROUP BY ${distinct ? 'DISTINCT ' : ''}${elements.map(printElement).join(', ')}`;
+  return fill ? `${keys} FILL (${fill.methods.map(printFillMethod).join(', ')})` : keys;
+}
+
+function printFillMethod(method: FillMethod): string {
+  if (method.kind === 'fill-value') return `(${printExpression(method.value)})`;
+  return method.kind === 'fill-linear' ? 'LINEAR' : 'PREVIOUS';
 }
 
 function printElement(element: GroupingElement): string {
@@ -162,10 +169,10 @@ function printPrimary(relation: Relation): string {
   return compound ? `(${text})` : text;
 }
 
-function printJoin({ type, left, right, criteria }: Join): string {
-  const natural = criteria?.kind === 'natural' ? 'NATURAL ' : '';
+function printJoin({ type, left, right, criteria, asof }: Join): string {
+  const prefix = criteria?.kind === 'natural' ? 'NATURAL ' : asof === 'keyword' ? 'ASOF ' : '';
   const side = right.kind === 'join' ? printPrimary(right) : printRelation(right);
-  return `${printRelation(left)} ${natural}${type.toUpperCase()} JOIN ${side}${printCriteria(criteria)}`;
+  return `${printRelation(left)} ${prefix}${type.toUpperCase()} JOIN ${side}${printCriteria(criteria)}`;
 }
 
 function printCriteria(criteria: Join['criteria']): string {

@@ -7,6 +7,7 @@
  */
 import { UNIT_NANOS } from '../../functions/api.ts';
 import { DATE, type SqlType, TIMESTAMP, VARCHAR } from '../types.ts';
+import { binFunctions } from './bin.ts';
 import { calendarDate, castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import type { Constants, FunctionOverload, SqlTextOf } from './overload.ts';
@@ -18,7 +19,6 @@ import {
   NANOS_PER_DAY,
   nanosOfDay,
   timeText,
-  writtenNumber,
 } from './sql-text.ts';
 
 const CALENDAR = ['month', 'quarter', 'year'];
@@ -105,16 +105,6 @@ const current = scalars({
 });
 
 const truncation = scalars({
-  'bin(timestamp, interval day to second) -> timestamp': {
-    doc: 'The start of the bin that the time falls into; bins are counted from the Unix epoch.',
-    example: "bin('2022-06-17 10:15:20', 5m) → 2022-06-17 10:15:00.000000000",
-    errors: ['bin interval must be positive'],
-    lower: sql(([time = '', interval = '']) => {
-      const size = writtenNumber(interval);
-      if (size !== undefined && /^[1-9]\d*$/.test(size)) return floorTo(time, size);
-      return `fn_bin(${time}, ${interval})`;
-    }),
-  },
   'date_trunc(varchar, timestamp) -> timestamp': {
     doc: 'The start of the second, minute, hour, day, week, month, quarter or year.',
     errors: ["'x' is not a valid Timestamp field"],
@@ -285,6 +275,7 @@ const texts = scalars({
 
 export const datetimeFunctions: readonly FunctionOverload[] = [
   ...current,
+  ...binFunctions,
   ...truncation,
   ...arithmetic,
   ...conversion,

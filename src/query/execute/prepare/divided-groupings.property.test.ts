@@ -153,3 +153,23 @@ test('nothing overflows in rows that a condition of SQL leaves out', async () =>
   const answer = await ways.summedAnswer(world, sql);
   expect(answer).toEqual({ rows: [[FIRST.region, '2']] });
 });
+
+test.each([
+  ["bin(time, 1h, TIMESTAMP '2000-01-01 00:20:00')", 'true', true],
+  ["bin(time, INTERVAL '1' MONTH)", 'true', true],
+  ["bin(time, 1h, 'Asia/Kathmandu')", "time > '2000-01-01'", true],
+  ["bin(time, 1h, '+00:07')", "time > '2000-01-01'", true],
+  // Older offsets are not multiples of a quarter of an hour.
+  ["bin(time, 1h, 'Africa/Monrovia')", "time > '1970-01-01'", false],
+  ["bin(time, 1h, 'Africa/Monrovia')", 'true', false],
+])('%s where %s is made of smaller bins: %s', async (bin, condition, isDivided) => {
+  const world = await newIngest();
+  await write(
+    world,
+    Array.from({ length: 100 }, (_, index) => ({ ...FIRST, second: index * 40 })),
+    1,
+  );
+  const sql = `SELECT ${bin} AS t, count(*) FROM iot.sensors WHERE ${condition} GROUP BY t`;
+  expect((await ways.explain(world, sql)).join().includes('Tile kernel')).toBe(isDivided);
+  if (isDivided) expect(await ways.expectSameRows(world, sql)).toHaveProperty('rows');
+});

@@ -1,0 +1,161 @@
+/**
+ * Time bins with an origin, a time zone, or a width in months.
+ *
+ * The grid consists of the wall-clock times `origin + k × width`, for all integers k. A bin starts
+ * at the instant at which the zone's clocks show a time of the grid:
+ *
+ *   - If the clocks skip that time, the bin starts when they are set forward.
+ *   - If they show it twice, the bin starts at the first occurrence. The second one starts another
+ *     bin only if the width is no longer than the repeated period, so hourly bins stay an hour long.
+ *
+ * A time belongs to the latest bin that starts at or before it, so bins never overlap.
+ */
+import { floorDiv, floorTo } from '../../base/arithmetic.ts';
+import { FILL_BINS_MAX, FILL_ROWS_MAX } from '../../base/limits/query.ts';
+import type { TimeZone } from '../../formats/api.ts';
+import { addMonthsToDays, checkedNanos, civilFromDays, NANOS_PER_DAY } from './calendar.ts';
+import { defineFunctions } from './define-functions.ts';
+import { zoneOf } from './zones.ts';
+
+const SECOND = 1_000_000_000n;
+const QUARTER_HOUR = 900n * SECOND;
+const MONTH_MAX = 31n * NANOS_PER_DAY;
+
+/** Since 1980, the UTC offsets of all named zones have been multiples of a quarter of an hour. */
+export const ALIGNED_OFFSETS_FROM = 315_532_800n * SECOND;
+
+export interface BinGrid {
+  /** The width is either `nanos` or `months`, and the other one is zero. */
+  readonly nanos: bigint;
+  readonly months: number;
+  readonly zone: string;
+  /** A wall-clock time in the zone. */
+  readonly origin: bigint;
+}
+
+/** Returns the start of the bin that contains the time. Throws if the grid is invalid. */
+export function binStart(time: bigint, grid: BinGrid): bigint {
+  checkWidth(grid);
+  const zone = zoneOf(grid.zone);
+  const offset = offsetAt(time, zone);
+  const local = time + offset;
+  const point = gridPoint(local, grid);
+  const [first = time] = instantsOf(local, zone);
+  if (first === time) return checkedNanos(startAt(point, time, grid, zone));
+  // The clocks have been set back, and show this time for the second time.
+  const change = changeBetween(first, time, zone);
+  const repeated = time - first;
+  if (isShort(grid, repeated) && point - offset >= change) return point - offset;
+  // Otherwise the bin that was current before the change continues.
+  return binStart(change - 1n, grid);
+}
+
+/**
+ * Returns durations whose greatest common divisor divides the start of every bin. In a zone other
+ * than UTC, that holds only for bins that start after ALIGNED_OFFSETS_FROM.
+ */
+export function binAlignments({ nanos, months, zone, origin }: BinGrid): readonly bigint[] {
+  const ofZone = zone === 'UTC' ? [] : [QUARTER_HOUR, offsetAt(ALIGNED_OFFSETS_FROM, zoneOf(zone))];
+  return [months === 0 ? nanos : NANOS_PER_DAY, origin, ...ofZone];
+}
+
+function checkWidth({ nanos, months }: BinGrid): void {
+  if (nanos <= 0n && months <= 0) throw new Error('bin interval must be positive');
+}
+
+function isShort({ nanos, months }: BinGrid, repeated: bigint): boolean {
+  return months === 0 && nanos <= repeated;
+}
+
+/** The latest time of the grid that is not after a wall-clock time. */
+function gridPoint(local: bigint, { nanos, months, origin }: BinGrid): bigint {
+  if (months === 0) return origin + floorTo(local - origin, nanos);
+  const day = floorDiv(origin, NANOS_PER_DAY);
+  const pointAt = (index: number): bigint =>
+    origin + (BigInt(addMonthsToDays(Number(day), index * months)) - day) * NANOS_PER_DAY;
+  const index = Math.floor((monthOf(local) - monthOf(origin)) / months);
+  const point = pointAt(index);
+  return point <= local ? point : pointAt(index - 1);
+}
+
+function monthOf(nanos: bigint): number {
+  const { year, month } = civilFromDays(Number(floorDiv(nanos, NANOS_PER_DAY)));
+  return year * 12 + month;
+}
+
+/** The last instant up to `time` at which a time of the grid starts a bin. */
+function startAt(point: bigint, time: bigint, grid: BinGrid, zone: TimeZone): bigint {
+  const [first, second] = instantsOf(checkedNanos(point), zone);
+  if (first === undefined) return changeBetween(point - NANOS_PER_DAY, point + NANOS_PER_DAY, zone);
+  return second !== undefined && second <= time && isShort(grid, second - first) ? second : first;
+}
+
+function offsetAt(time: bigint, zone: TimeZone): bigint {
+  const seconds = Number(floorDiv(time, SECOND));
+  return BigInt(zone.toLocal(seconds) - seconds) * SECOND;
+}
+
+/** The instants at which the clocks show a time, in order: none, one or two. */
+function instantsOf(local: bigint, zone: TimeZone): readonly bigint[] {
+  const before = offsetAt(local - NANOS_PER_DAY, zone);
+  const after = offsetAt(local + NANOS_PER_DAY, zone);
+  if (before === after) return [local - before];
+  return [before, after].flatMap((offset) =>
+    offsetAt(local - offset, zone) === offset ? [local - offset] : [],
+  );
+}
+
+/** Finds the instant at which the offset changes, given two times with different offsets. */
+function changeBetween(from: bigint, to: bigint, zone: TimeZone): bigint {
+  const before = offsetAt(from, zone);
+  let [low, high] = [floorDiv(from, SECOND), floorDiv(to, SECOND)];
+  while (high - low > 1n) {
+    const middle = (low + high) >> 1n;
+    if (offsetAt(middle * SECOND, zone) === before) low = middle;
+    else high = middle;
+  }
+  return high * SECOND;
+}
+
+/** The starts of the bins from the one that contains `first` to the one that contains `last`. */
+function binsToFill(first: bigint, last: bigint, series: bigint, grid: BinGrid): readonly bigint[] {
+  checkWidth(grid);
+  if (first > last || series === 0n) return [];
+  // The estimate rejects a range that is far too long without listing its bins.
+  checkFillSize((last - first) / (grid.nanos + BigInt(grid.months) * MONTH_MAX) / 2n, series);
+  let start = binStart(last, grid);
+  const starts = [start];
+  while (start > first && starts.length <= FILL_BINS_MAX) {
+    start = binStart(start - 1n, grid);
+    starts.push(start);
+  }
+  checkFillSize(BigInt(starts.length), series);
+  return starts.reverse();
+}
+
+function checkFillSize(bins: bigint, series: bigint): void {
+  const advice = 'Use wider bins or a shorter time range.';
+  if (bins > FILL_BINS_MAX) {
+    throw new Error(`FILL cannot produce more than ${FILL_BINS_MAX} bins per series. ${advice}`);
+  }
+  if (bins * series > FILL_ROWS_MAX) {
+    throw new Error(
+      `FILL cannot produce more than ${FILL_ROWS_MAX} rows, and the query has ${series} series. ${advice}`,
+    );
+  }
+}
+
+export const binFunctions = defineFunctions({
+  'fn_bin_start(bigint, bigint, integer, varchar, bigint) -> bigint': (time, ...grid) =>
+    binStart(time, gridOf(grid)),
+  'fn_fill_bins(bigint, bigint, bigint, bigint, integer, varchar, bigint) -> bigint[]': (
+    first,
+    last,
+    series,
+    ...grid
+  ) => binsToFill(first, last, series, gridOf(grid)),
+});
+
+function gridOf([nanos, months, zone, origin]: [bigint, number, string, bigint]): BinGrid {
+  return { nanos, months, zone, origin };
+}

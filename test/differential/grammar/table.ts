@@ -1,0 +1,25 @@
+/** The columns of the table that all statements read (dataset.ts). */
+import type { Scope, Term } from './context.ts';
+
+export const TABLE_COLUMNS: readonly Term[] = [
+  { sql: 'd', type: 'double' },
+  { sql: 'n', type: 'int' },
+  { sql: 'host', type: 'string' },
+  { sql: 'time', type: 'time' },
+  { sql: 'region', type: 'string' },
+  { sql: 'measure_name', type: 'string' },
+  { sql: 'e', type: 'double' },
+  { sql: '"measure_value::double"', type: 'double' },
+  { sql: 'counter', type: 'int' },
+  { sql: 's', type: 'string' },
+  { sql: 'b', type: 'boolean' },
+  { sql: 'ts', type: 'time' },
+  { sql: 'huge', type: 'huge' },
+  { sql: 'big', type: 'big' },
+];
+
+export const TABLE: Scope = {
+  columns: TABLE_COLUMNS,
+  uniqueTime: 'time',
+  series: ['host', 'region', 'measure_name'],
+};
