@@ -50,7 +50,7 @@ const CONDITIONS: readonly (readonly [string, (pair: Pair) => boolean])[] = [
 const statement = fc.record({
   operator: fc.constantFrom('>=' as const, '>' as const, '<=' as const, '<' as const),
   isLeft: fc.boolean(),
-  isKeyed: fc.boolean(),
+  keys: fc.shuffledSubarray(['host' as const, 'code' as const]),
   isSwapped: fc.boolean(),
   isFiltered: fc.boolean(),
   shift: fc.constantFrom(0n, 0n, 2n),
@@ -61,8 +61,7 @@ const statement = fc.record({
 test('each left row is joined with the nearest right row, whatever WHERE says', async () => {
   await fc.assert(
     fc.asyncProperty(rows, rows, statement, async (left, right, options) => {
-      const { operator, isLeft, isKeyed, isSwapped, isFiltered, shift, conditions, limit } =
-        options;
+      const { operator, isLeft, keys, isSwapped, isFiltered, shift, conditions, limit } = options;
       const time = shift === 0n ? 'l.time' : `l.time - ${shift}ns`;
       const inequality = isSwapped
         ? `r.time ${SWAPPED[operator]} ${time}`
@@ -70,14 +69,14 @@ test('each left row is joined with the nearest right row, whatever WHERE says', 
       const sql = `SELECT l.time, r.time, r.code
         FROM (SELECT host, time, measure_value::bigint AS code FROM db.cpu) l
         ASOF ${isLeft ? 'LEFT' : ''} JOIN (SELECT * FROM db.status ${isFiltered ? 'WHERE code > 0' : ''}) r
-        ON ${inequality} ${isKeyed ? 'AND r.host = l.host' : ''}
+        ON ${inequality} ${keys.map((key) => `AND r.${key} = l.${key}`).join(' ')}
         WHERE ${['true', ...conditions.map(([text]) => text)].join(' AND ')}
         ORDER BY r.time DESC, l.time LIMIT ${limit}`;
       const expected = left
         .map((l): Pair => {
           const candidates = right
             .filter((r) => !isFiltered || (r.code ?? 0n) > 0n)
-            .filter((r) => !isKeyed || (l.host !== null && l.host === r.host))
+            .filter((r) => keys.every((key) => l[key] !== null && l[key] === r[key]))
             .filter((r) => COMPARE[operator](l.time - shift, r.time))
             .toSorted((a, b) => Number(a.time - b.time));
           return [l, candidates.at(operator.startsWith('>') ? -1 : 0)];
@@ -118,6 +117,12 @@ test.each<[string, unknown[]]>([
     'SELECT y FROM (VALUES 1.0, NULL, nan(), infinity()) l (x) ASOF LEFT JOIN (VALUES 0.5, NULL, nan(), infinity()) r (y) ON x <= y ORDER BY x',
     [Infinity, Infinity, null, null],
   ],
+  [
+    `SELECT y FROM (VALUES (0.0, 1), (0.0, NULL), (nan(), 1)) l (a, x)
+      ASOF LEFT JOIN (VALUES (-0.0, 0), (0.0, NULL), (nan(), 0)) r (b, y) ON a = b AND x >= y ORDER BY y`,
+    [0, null, null],
+  ],
+  ['SELECT v FROM a l ASOF LEFT JOIN (SELECT NULL AS t, 1 AS v) r ON l.t >= r.t', [null, null]],
   // Directly after a table, the word is an alias unless ON uses the name that an alias would hide.
   ['SELECT v FROM a ASOF JOIN b ON a.t >= b.t ORDER BY a.t', [10, 40]],
   ['SELECT v FROM a ASOF LEFT JOIN b ON a.k = b.k AND a.t > b.t ORDER BY a.t', [null, 40]],
@@ -153,4 +158,15 @@ test('the right side is pruned only by keys and by the end of the left range', (
   expect(scans).toMatchObject([{ dimensionEquals }, { dimensionEquals }]);
   expect(scans.map(({ time }) => time)).toEqual([{ from: 5n, until: 9n }, { until: 9n }]);
   expect(scans[1]?.measureNames).toBeUndefined();
+});
+
+test('a join of many rows with NULL keys agrees with a window', async () => {
+  const select = `, n AS (
+      SELECT x * 300 + y AS t, nullif(CAST(y % 7 AS varchar), '3') AS g, nullif(x % 5, 0) AS h
+      FROM UNNEST(sequence(0, 299)) xs (x), UNNEST(sequence(0, 299)) ys (y))
+    SELECT count(r.t), count_if(r.t IS DISTINCT FROM l.earlier)
+    FROM (SELECT *, if(g IS NOT NULL AND h > 0, lag(t) OVER (PARTITION BY g, h ORDER BY t)) AS earlier FROM n) l
+    ASOF LEFT JOIN n r ON l.g = r.g AND l.h = r.h AND l.t > r.t`;
+  // 240 values of x and 257 of y have keys, and the first row of each of 24 partitions has no match.
+  expect(await run(select)).toEqual([[240n * 257n - 24n, 0n]]);
 });

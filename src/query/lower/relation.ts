@@ -34,6 +34,7 @@ import {
   type PlannedPasses,
   type WindowPasses,
 } from '../plan/api.ts';
+import { asofConditionText } from './asof-condition.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
 import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
@@ -346,8 +347,12 @@ export class RelationLowering {
     const rightText = isJoin ? `(${this.#from(right)})` : this.#from(right);
     if (condition === undefined && join.type === 'inner')
       return `${leftText} CROSS JOIN ${rightText}`;
+    if (join.asof && condition) {
+      const nearest = asofConditionText(condition, (operand) => this.#text(operand));
+      return `${leftText} ASOF ${JOINS[join.type]} ${rightText} ON ${nearest}`;
+    }
     const on = condition === undefined ? 'true' : this.#text(condition);
-    return `${leftText} ${join.asof ? 'ASOF ' : ''}${JOINS[join.type]} ${rightText} ON ${on}`;
+    return `${leftText} ${JOINS[join.type]} ${rightText} ON ${on}`;
   }
 
   /**
