@@ -8,6 +8,7 @@
  *     UNDO IMPORT … FROM a.b   the same
  *     UPDATE a.b …             Select and UpdateRecords of a.b, also to EXPLAIN it
  *     ALTER TABLE … DROP …     DeleteRecords
+ *     … SET DATA TYPE          Select, UpdateRecords and UpdateTable
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
  *     UNDELETE TABLE a.b       CreateTable
  *     CREATE, DROP             CreateTable, DeleteTable, CreateDatabase or DeleteDatabase
@@ -22,14 +23,10 @@ import type { TableId } from '../../../base/brand.ts';
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import type { AccountState } from '../../../catalog/api.ts';
-import {
-  type AlteredTable,
-  type AnalysedStatement,
-  analyse,
-  databaseNameOf,
-} from '../../analyse/api.ts';
+import { type AlteredTable, type AnalysedStatement, analyse } from '../../analyse/api.ts';
 import type { AnyStatement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
+import { targetLookup } from './target-lookup.ts';
 
 interface AnalysisContext {
   readonly state: AccountState;
@@ -63,14 +60,7 @@ export function analysed(
   // If the client has set a default database, the name may also refer to a table in it.
   const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
   if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
-  const onTarget = TARGET_ACTIONS[inner.kind];
-  const actions = [...more, ...(onTarget ?? [])];
-  if ('isConditional' in inner && 'database' in inner) {
-    for (const each of actions) lookup.use(each, databaseResource(databaseNameOf(inner)));
-  }
-  const writer: Reader = { require: (each, resource) => lookup.use(each, resource) };
-  const viewsAs = inner.kind === 'insert' || inner.kind === 'add-column' ? 'error' : 'query';
-  const targets = onTarget && new CatalogLookup(state, writer, { actions, schema, viewsAs });
+  const targets = targetLookup(inner, lookup, more);
   const statement = withMeasureResolved(analyse(tree, lookup, targets), lookup);
   if (statement.kind === 'alter-table') authorizeView(statement, lookup);
   if (lookup.uses.length === 0) {
@@ -139,20 +129,8 @@ export const CHANGE_ACTIONS = {
   'undo-import': 'DeleteRecords',
   'drop-measure': 'DeleteRecords',
   update: 'UpdateRecords',
+  'set-data-type': 'UpdateRecords',
 } as const;
-
-/** The actions on the database or table that a definition or an INSERT is about. */
-const TARGET_ACTIONS: Readonly<Partial<Record<AnyStatement['kind'], readonly Action[]>>> = {
-  'create-database': ['timestream:CreateDatabase'],
-  'drop-database': ['timestream:DeleteDatabase'],
-  'show-create-database': ['timestream:DescribeDatabase'],
-  'create-table': ['timestream:CreateTable'],
-  'create-table-as': ['timestream:CreateTable', 'timestream:WriteRecords'],
-  'drop-table': ['timestream:DeleteTable'],
-  'set-properties': ['timestream:UpdateTable'],
-  'add-column': ['timestream:UpdateTable'],
-  insert: ['timestream:WriteRecords'],
-};
 
 /** Returns the actions that the caller must be allowed on each table in the statement. */
 function actionsOf({ kind }: AnyStatement): readonly Action[] {
@@ -172,6 +150,8 @@ function actionsOf({ kind }: AnyStatement): readonly Action[] {
     case 'undo-import':
     case 'update':
       return ['timestream:Select', `timestream:${CHANGE_ACTIONS[kind]}`];
+    case 'set-data-type':
+      return ['timestream:Select', 'timestream:UpdateRecords', 'timestream:UpdateTable'];
     case 'drop-column':
     case 'drop-measure':
       return ['timestream:DeleteRecords'];
