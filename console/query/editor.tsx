@@ -32,7 +32,7 @@ import { knownSchema, schemaVersion } from '../server/schema.ts';
 import { editorColours, editorTheme } from './editor-theme.ts';
 import { sqlLanguage } from './language.ts';
 import { setOpenEditor } from './open-editor.ts';
-import { expand, runAll, runAt, type Tab, tab, timeRange } from './tabs.ts';
+import { expand, isUntouched, runAll, runAt, type Tab, tab, timeRange } from './tabs.ts';
 
 /** Debounce delay before the text is validated. */
 const CHECK_AFTER_MS = 150;
@@ -159,6 +159,8 @@ async function proposals(context: CompletionContext): Promise<CompletionResult |
 }
 
 async function mistakes(text: string): Promise<readonly Diagnostic[]> {
+  // The analyser is large, so it is loaded only when there is something to check.
+  if (isUntouched(tab.value)) return [];
   const part = await loadPart(() => import('./check.ts'));
   if (part === undefined) return [];
   return statementsIn(text).flatMap(({ from, until }) => {
