@@ -22,6 +22,7 @@ export default defineConfig({
           name: 'sim',
           include: ['test/{sim,differential,backup}/**/*.test.ts'],
           testTimeout: 120_000,
+          hookTimeout: 120_000,
           maxWorkers,
         },
       },

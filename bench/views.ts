@@ -4,7 +4,7 @@
  * Measures an hourly materialized view of the TSBS cpu table, after one day of history and after
  * all days. The defaults load 43 million rows, and a further nine million for the last two figures.
  *
- *   backfill    from CREATE until no bin is stale, beside DuckDB computing the same from the objects
+ *   backfill    from CREATE until no bin is stale; DuckDB computes the same from the objects
  *   queries     on the view, and the equivalent on the table; their results must be equal
  *   late row    the number of bins that are recomputed after it
  *   ingestion   server CPU time per row until all is sealed and refreshed, with and without a view

@@ -17,7 +17,9 @@ export function wholeBins([from, until]: MsRange, binMs: number): MsRange {
   return [Math.floor(from / binMs) * binMs, Math.ceil(until / binMs) * binMs];
 }
 
-/** Returns the union as a set. If it has more than `countMax` ranges, the smallest gaps are filled. */
+/**
+ * Returns the union as a set. If it has more than `countMax` ranges, the smallest gaps are filled.
+ */
 export function unionOf(ranges: readonly MsRange[], countMax = Infinity): readonly MsRange[] {
   const sorted = ranges.filter(([from, until]) => from < until).sort(([a], [b]) => a - b);
   const union = joined(sorted, (gap) => gap <= 0);

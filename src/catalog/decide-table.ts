@@ -72,6 +72,7 @@ export function decideUpdateTable(
   const { retention, magneticWrites } = request;
   const table = requireTable(state, request);
   if (table instanceof ServiceError) return table;
+  if (isPlainView(table)) return validation('A plain view has no rows, and so no settings.');
   const partitionKey =
     request.partitionKey && changedPartitionKey(table.partitionKey, request.partitionKey);
   if (partitionKey instanceof ServiceError) return partitionKey;
@@ -99,8 +100,7 @@ export function decideDeleteTable(
   const refused = `Table ${name.database}.${name.table} cannot be deleted`;
   const error = dependencyError(viewsOf(state, table), refused);
   if (error !== undefined) return error;
-  const isPlainView = table.view !== undefined && table.materialization === undefined;
-  if (keptMs === undefined || isPlainView) return { v: 1, kind: 'table-deleted', id };
+  if (keptMs === undefined || isPlainView(table)) return { v: 1, kind: 'table-deleted', id };
   return { v: 1, kind: 'table-dropped', id, atMs: keptMs };
 }
 
@@ -151,6 +151,10 @@ export function requireTable(state: AccountState, name: TableName): TableEntry |
   return state.databases.has(name.database)
     ? missingTable(name.table)
     : missingDatabase(name.database);
+}
+
+function isPlainView({ view, materialization }: TableEntry): boolean {
+  return view !== undefined && materialization === undefined;
 }
 
 function newPartitionKey(key: PartitionKeyRequest = { kind: 'measure' }): PartitionKey {

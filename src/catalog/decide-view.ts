@@ -1,4 +1,6 @@
-/** Validates statements that create or drop a view and builds their records; see decide-database.ts. */
+/**
+ * Validates statements that create or drop a view and builds their records; see decide-database.ts.
+ */
 import { assert } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { COMMENT_CHARS_MAX } from '../base/limits/catalog.ts';

@@ -39,7 +39,10 @@ export const COMMIT_PROTOCOL_FORMAT = 6;
 export const TABLE_RESTORE_FORMAT = 7;
 /** The first format that reads snapshots of version 10, and the records that lead to them. */
 export const SNAPSHOT_10_FORMAT = 8;
-/** The first format that supports views and type changes, and in which seals and mutations list the changed times. */
+/**
+ * The first format that supports views and type changes, and in which seals and mutations list the
+ * changed times.
+ */
 export const VIEWS_FORMAT = 9;
 
 interface RecordOf<Kind extends string> {

@@ -1,7 +1,7 @@
 /**
- * Views. A view is a table entry with a definition, so it has the names, policies, tags and comments
- * of a table. A plain view has no rows. A materialized view stores the result of its query, bin by
- * bin, in the objects of its own tiles (docs/internals/views.md).
+ * Views. A view is a table entry with a definition, so it has the names, policies, tags and
+ * comments of a table. A plain view has no rows. A materialized view stores the result of its
+ * query, bin by bin, in the objects of its own tiles (docs/internals/views.md).
  */
 import type { TableId } from '../base/brand.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
@@ -24,7 +24,9 @@ export interface ViewColumn {
   readonly stored?: StoredViewColumn;
 }
 
-/** The bin is stored as the time, the other grouping keys as dimensions, and the rest as measures. */
+/**
+ * The bin is stored as the time, the other grouping keys as dimensions, and the rest as measures.
+ */
 export interface StoredViewColumn {
   readonly kind: 'time' | 'dimension' | 'multi';
   readonly name: string;
@@ -55,7 +57,9 @@ export function storedSchema({ columns }: ViewDefinition): TableSchema {
 /** Which bins of a materialized view are stored. All times are multiples of `binMs`. */
 export interface Materialization {
   readonly source: TableId;
-  /** The only columns of the source that the query sees, so that new ones cannot change its meaning. */
+  /**
+   * The only columns of the source that the query sees, so that new ones cannot change its meaning.
+   */
   readonly sourceColumns: readonly string[];
   readonly binMs: number;
   /** The first bin that was complete in the source when the view was created. */

@@ -115,8 +115,8 @@ function valueText(column: ObjectColumn, named: RowSelector | undefined): string
 
 /**
  * Returns SQL that writes the result of a SELECT to a position file and returns the row count. The
- * columns are the positions, the new dimensions and the new measures. If `list` is given, the positions in that
- * deletion list are added.
+ * columns are the positions, the new dimensions and the new measures. If `list` is given, the
+ * positions in that deletion list are added.
  */
 export function positionsStatement(
   select: string,

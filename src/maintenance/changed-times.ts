@@ -5,12 +5,14 @@ import { type MsRange, msRangeOf, unionOf, wholeBins } from '../base/ms-ranges.t
 import { type Catalog, viewsOf } from '../catalog/api.ts';
 import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
 
-/** A generation with more rows counts as one range, because each bin costs a walk over its series. */
+/**
+ * A generation with more rows counts as one range, because each bin costs a walk over its series.
+ */
 const LISTED_ROWS_MAX = 5000;
 
 /**
- * Returns ranges that contain all rows of the snapshots. If the table has views, the ranges leave out
- * their bins between a few late rows.
+ * Returns ranges that contain all rows of the snapshots. If the table has views, the ranges leave
+ * out their bins between a few late rows.
  */
 export function changedTimes(
   {

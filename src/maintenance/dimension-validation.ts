@@ -1,4 +1,6 @@
-/** Validates the dimensions that an UPDATE would give rows of one object, by the rules of a write. */
+/**
+ * Validates the dimensions that an UPDATE would give rows of one object, by the rules of a write.
+ */
 import { assertDefined } from '../base/assert.ts';
 import { type ServiceError, validation } from '../base/errors.ts';
 import { SERIES_BYTES_MAX } from '../base/limits/write.ts';

@@ -90,7 +90,8 @@ export function pendingInputs(
 }
 
 /**
- * Returns the changed tiles and times, and the number of rows of each step. No input may be pending.
+ * Returns the changed tiles and times, and the number of rows of each step. No input may be
+ * pending.
  */
 export function differenceOf(
   state: CatalogState,

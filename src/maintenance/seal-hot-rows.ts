@@ -25,8 +25,9 @@ export function residentTiles(
 }
 
 /**
- * For a tile owned by another member, freezing the generation makes that member seal it. A change of
- * type also ends generations without rows, and opens no new ones. `checkpoint` may throw to give up.
+ * For a tile owned by another member, freezing the generation makes that member seal it. A change
+ * of type also ends generations without rows, and opens no new ones. `checkpoint` may throw to give
+ * up.
  */
 export async function sealHotRows(
   deps: SealingDeps,

@@ -72,7 +72,9 @@ function positionsOf(
   return (view?.columns ?? []).flatMap(({ stored }, at) => (stored?.kind === kind ? at : []));
 }
 
-/** The view's schema has its dimensions and measures in the order of its columns (catalog/view.ts). */
+/**
+ * The view's schema has its dimensions and measures in the order of its columns (catalog/view.ts).
+ */
 function* imageOf(view: TableEntry, rows: readonly ResultRow[]): Steps<TileImage> {
   const { attributes, dimensions } = view.schema;
   const [keys, measures] = [positionsOf(view, 'dimension'), positionsOf(view, 'multi')];

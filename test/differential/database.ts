@@ -14,6 +14,7 @@ import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
+import { refreshView } from '../../src/jobs/schedules/view-refresh.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
   inlineManifest,
@@ -22,6 +23,7 @@ import {
   TileScheduler,
   tableChanges,
   tileSettings,
+  viewObjects,
 } from '../../src/maintenance/api.ts';
 import {
   columnInfoJson,
@@ -195,6 +197,23 @@ export class Database {
     );
     for (const manifest of others()) await inlineManifest(deps, manifest);
     return catalog.state.tiles.manifests.size;
+  }
+
+  /** Stores all stale bins of a materialized view. */
+  async refresh(view: string): Promise<void> {
+    const { catalog, clock, memory } = this.world;
+    const { id } = catalog.own.table({ database: 'iot', table: view });
+    const stores = { catalog, memory, magnetic: this.#magnetic, scheduler: this.#maintenance };
+    const queries = this.#executors.get('default') as QueryService;
+    const deps = {
+      catalog,
+      clock,
+      queries,
+      viewObjects: viewObjects(stores),
+      creatorOf: () => OWNER,
+    };
+    while ((await refreshView(id, new AbortController().signal, deps)) > 0);
+    if (catalog.state.tiles.sizeOf(id).objects === 0) throw new Error('the view stores nothing');
   }
 
   /** Resolves when the overlap check has its summaries, and the last-value caches are updated. */

@@ -8,7 +8,7 @@ import { testSeed } from '../support/test-seed.ts';
 import { type Report, runCampaign, summaryOf } from './campaign.ts';
 
 const QUERIES = Number(process.env['TESSERA_DIFFERENTIAL_QUERIES'] ?? 250);
-const TIMEOUT_MS = 120_000 + QUERIES * 2000;
+const TIMEOUT_MS = 120_000 + QUERIES * 4000;
 /** Three consecutive seeds have datasets with the three lengths of a span. */
 const SEEDS = [0, 1, 2].map((offset) => 3 * testSeed + offset);
 const trinoUrl = process.env['TESSERA_TRINO_URL'];

@@ -3,7 +3,7 @@
  * the same result from all of them.
  */
 import type { Database } from './database.ts';
-import { type Dataset, MEASURES, type MeasureName, type Row } from './dataset.ts';
+import { type Dataset, DIMENSIONS, MEASURES, type MeasureName, type Row } from './dataset.ts';
 
 const RECORDS_PER_REQUEST = 100;
 
@@ -41,6 +41,10 @@ class TableWriter {
 
   async offload(): Promise<void> {
     if ((await this.#database.offload(this.#table)) === 0) throw new Error('there is no manifest');
+  }
+
+  refresh(view: string): Promise<void> {
+    return this.#database.refresh(view);
   }
 
   execute(sql: string): Promise<void> {
@@ -132,17 +136,20 @@ const HISTORIES = {
     await table.execute("DELETE FROM $table WHERE s = 'stale'");
   },
 
-  /** Columns were renamed, one was dropped, and an UPDATE has corrected values. */
+  /** Columns were renamed, converted or dropped, and UPDATEs have corrected values and a host. */
   async renamed(table, dataset) {
     const [first = [], second = [], third = []] = bySpan(dataset);
     const before = [...first, ...second].map((row) => {
-      if (row.value !== undefined) return row;
+      if (row.value !== undefined) return { ...row, host: 'misnamed' };
       const counter = String(Number(row.measures.counter) + (row.host === 'b' ? 7 : 0));
       return { ...row, measures: { ...row.measures, counter, noise: '1' } };
     });
     await table.write(before, { names: { host: 'machine', d: 'd_old', n: 'n_old' } });
     await table.seal();
     await table.execute("UPDATE $table SET counter = counter - 7 WHERE machine = 'b'");
+    await table.execute("UPDATE $table SET machine = 'a' WHERE machine = 'misnamed'");
+    await table.execute('ALTER TABLE $table ALTER COLUMN big SET DATA TYPE varchar');
+    await table.execute('ALTER TABLE $table ALTER COLUMN big SET DATA TYPE bigint');
     await table.execute('ALTER TABLE $table RENAME COLUMN machine TO host');
     await table.execute('ALTER TABLE $table RENAME COLUMN d_old TO d');
     await table.execute('ALTER TABLE $table RENAME COLUMN n_old TO n');
@@ -173,6 +180,38 @@ const HISTORIES = {
     await table.compact();
     await table.offload();
     await table.write(third);
+  },
+
+  /**
+   * A plain view over a materialized one, whose bins are so short that each group is one row. They
+   * are stored, stale after an UPDATE, or computed from hot rows.
+   */
+  async viewed(table, dataset) {
+    const [first = [], second = [], third = []] = bySpan(dataset);
+    const isWrong = (row: Row, at: number) => at < 100 && row.value === undefined;
+    const wrong = (row: Row): Row => ({
+      ...row,
+      measures: { ...row.measures, counter: `-${Number(row.measures.counter) + 1}` },
+    });
+    for (const rows of [first.map((row, at) => (isWrong(row, at) ? wrong(row) : row)), second]) {
+      await table.write(rows);
+      await table.seal();
+    }
+    await table.write(third);
+    const keys = [...DIMENSIONS, 'measure_name'].join(', ');
+    const values = ['time', 'measure_value::double', ...Object.keys(MEASURES)];
+    await table.execute('ALTER TABLE $table RENAME TO viewed_rows');
+    await table.execute(`CREATE MATERIALIZED VIEW iot.viewed_bins AS
+      SELECT ${keys}, bin(time, 1s) AS start, ${values.map((name) => `max(${name}) AS "${name}"`).join(', ')}
+      FROM iot.viewed_rows GROUP BY 1, 2, 3, 4`);
+    await table.refresh('viewed_bins');
+    const end = `from_milliseconds(${first[99]?.timeMs})`;
+    await table.execute(
+      `UPDATE iot.viewed_rows SET counter = -counter - 1 WHERE counter < 0 AND time <= ${end}`,
+    );
+    await table.execute(
+      `CREATE VIEW $table AS SELECT ${keys}, ${values.join(', ')} FROM iot.viewed_bins`,
+    );
   },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
 

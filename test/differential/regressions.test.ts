@@ -30,6 +30,8 @@ async function expectSameEverywhere(sql: string): Promise<void> {
 
 test.each([
   'SELECT count(*) FROM (SELECT time > ago(30m) AS recent FROM $table) WHERE recent',
+  'SELECT * FROM (SELECT bin(time, 7m) AS b, count(*) FROM $table GROUP BY 1) WHERE b > ago(100m) AND b <= ago(50m)',
+  'SELECT count(*), max(time) FROM (SELECT bin(time, 1h) AS b, time FROM $table) WHERE b = ago(2h)',
   'SELECT sum(d) FROM $table WHERE (time > ago(90m)) = true',
   `SELECT count(*), max(time) FROM (SELECT *, ${LAG} AS before FROM $table) WHERE counter < before`,
   'SELECT corr(n, d) FILTER (WHERE b), regr_slope(counter, n) FILTER (WHERE b) FROM $table',

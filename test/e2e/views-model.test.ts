@@ -1,6 +1,6 @@
 /**
- * After any sequence of writes, late rows, mutations, expiry and crashes, a materialized view and one
- * that is stacked on it equal their queries over a model that never forgets a row.
+ * After any sequence of writes, late rows, mutations, expiry and crashes, a materialized view and
+ * one that is stacked on it equal their queries over a model that never forgets a row.
  */
 import { rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';

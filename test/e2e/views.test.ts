@@ -109,6 +109,7 @@ describe('a materialized view', () => {
       ['total', 'bigint', 'MULTI'],
       ['n', 'bigint', 'MULTI'],
     ]);
+    expect(await life.rows('SHOW MEASURES FROM life.hourly')).toEqual([]);
     const [[text] = []] = await life.rows('SHOW CREATE MATERIALIZED VIEW life.hourly');
     await life.rows(String(text).replace('"hourly"', 'copy'));
     const [[again] = []] = await life.rows('SHOW CREATE MATERIALIZED VIEW life.copy');

@@ -35,7 +35,9 @@ export const STALE_RANGES_MAX = 64;
 /** Scans of its source in one reading of a materialized view. Further ranges are joined. */
 export const VIEW_SCANS_MAX = 4;
 
-/** Source rows that one refresh of a materialized view reads, unless a bin or an object has more. */
+/**
+ * Source rows that one refresh of a materialized view reads, unless a bin or an object has more.
+ */
 export const REFRESH_ROWS_MAX = 4_000_000;
 
 /** Bytes of a string that a materialized view can store. A bin with a longer one stays stale. */

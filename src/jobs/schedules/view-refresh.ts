@@ -5,8 +5,8 @@
  *                                                       └──────► the same record adds the objects
  *
  * Claimed bins are live, so the SELECT computes them from the source. A change of the source after
- * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or is
- * overtaken at any step therefore changes nothing.
+ * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
+ * is overtaken at any step therefore changes nothing.
  */
 import type { Caller, CreatorOf } from '../../base/caller.ts';
 import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';

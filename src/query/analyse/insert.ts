@@ -3,7 +3,8 @@
  * converts its values to the stored type.
  *
  * A table does not keep the order in which its columns were declared. Without a column list, the
- * query's columns are therefore matched by name if possible, and otherwise in the order of DESCRIBE.
+ * query's columns are therefore matched by name if possible, and otherwise in the order of
+ * DESCRIBE.
  */
 import { ServiceError } from '../../base/errors.ts';
 import type { StoredType } from '../../base/types.ts';

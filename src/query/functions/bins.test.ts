@@ -1,4 +1,6 @@
-/** Tests bins in time zones against hand-computed times and a model that walks through the clock. */
+/**
+ * Tests bins in time zones against hand-computed times and a model that walks through the clock.
+ */
 import { describe, expect, test } from 'vitest';
 import { type BinGrid, binAlignments, binStart } from './bins.ts';
 

@@ -1,5 +1,6 @@
 /**
- * Parses CREATE, DROP and INSERT, and the forms of ALTER TABLE that go with them, in Trino's syntax.
+ * Parses CREATE, DROP and INSERT, and the forms of ALTER TABLE that go with them, in Trino's
+ * syntax.
  *
  *   CREATE {SCHEMA | DATABASE} [IF NOT EXISTS] name
  *   DROP {SCHEMA | DATABASE} [IF EXISTS] name [RESTRICT]

@@ -3,7 +3,9 @@ import { Aggregates } from './aggregates.ts';
 import type { Context, Scope, Term } from './context.ts';
 import { TABLE, TABLE_COLUMNS } from './table.ts';
 
-/** Joins the table with those of its rows that satisfy `where`. Its times are unique, so none tie. */
+/**
+ * Joins the table with those of its rows that satisfy `where`. Its times are unique, so none tie.
+ */
 export function asofSource(context: Context, where: string): Scope & { readonly from: string } {
   const { choices, options } = context;
   const [left, right] = [context.newName('l'), context.newName('r')];

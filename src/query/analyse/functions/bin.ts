@@ -103,8 +103,8 @@ export const binFunctions: readonly FunctionOverload[] = [
 ];
 
 /**
- * The function with which FILL lists its bins; statements cannot call it. It takes the first and the
- * last time, the number of series, and the arguments of bin() that follow the time.
+ * The function with which FILL lists its bins; statements cannot call it. It takes the first and
+ * the last time, the number of series, and the arguments of bin() that follow the time.
  */
 export const FILL_BINS: FunctionOverload = assertDefined(
   scalars({

@@ -63,6 +63,7 @@ export function analysed(
   const targets = targetLookup(inner, lookup, more);
   const statement = withMeasureResolved(analyse(tree, lookup, targets), lookup);
   if (statement.kind === 'alter-table') authorizeView(statement, lookup);
+  if (tree.kind === 'explain') authorizeSources(lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
   }
@@ -82,6 +83,15 @@ export function analysed(
 function viewModeOf(statement: AnyStatement) {
   if (statement.kind === 'create-view' && statement.isMaterialized) return 'result';
   return statement.kind in CHANGE_ACTIONS ? 'stored' : 'query';
+}
+
+/** A plan counts the rows that each scan reads, which a materialized view may otherwise hide. */
+function authorizeSources(lookup: CatalogLookup): void {
+  for (const { materialization } of lookup.views.all) {
+    const source = materialization && lookup.state.tables.get(materialization.source);
+    if (source === undefined) continue;
+    lookup.use('timestream:Select', tableResource({ database: source.database, table: source.name }));
+  }
 }
 
 function authorizeView({ table: { ref }, change }: AlteredTable, lookup: CatalogLookup): void {

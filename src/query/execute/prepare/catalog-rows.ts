@@ -96,7 +96,8 @@ const DIMENSIONS = arrayOf(
 
 function showMeasures(table: TableEntry, like: LikePattern | undefined): FixedResult {
   const { measures, measureNames, dimensions } = table.schema;
-  const names = measureNames.filter(likeMatcher(like));
+  // The rows of a materialized view are stored under a measure name that its queries cannot see.
+  const names = table.view ? [] : measureNames.filter(likeMatcher(like));
   return {
     columns: [
       { name: 'measure_name', type: VARCHAR },

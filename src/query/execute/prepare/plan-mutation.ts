@@ -3,7 +3,7 @@
  * previous one left it, and one record commits the difference (maintenance/mutation-steps.ts).
  *
  *     DELETE, UNDELETE, UPDATE   the statement itself
- *     UPDATE of dimensions       move the rows to their new series ─► check that no key exists twice
+ *     UPDATE of dimensions       move the rows to other series ─► check that all keys are unique
  *     SET DATA TYPE              an UPDATE, also of deleted rows (plan-type-change.ts)
  *     UNDELETE … MUTATION        undelete all rows that the mutation deleted
  *     UNDO IMPORT                check that no later import replaced its rows ─► delete its rows
@@ -65,7 +65,9 @@ export type MutationStep = SelectedRows | Precondition;
 /** A step that changes nothing, but rejects the whole statement if its query finds a row. */
 export interface Precondition {
   readonly kind: 'check';
-  /** Whether it reads current rows, those that loads have replaced, or those that a step has moved. */
+  /**
+   * Whether it reads current rows, those that loads have replaced, or those that a step has moved.
+   */
   readonly among: 'current' | 'replaced' | 'moved';
   readonly request: SnapshotRequest;
   /** Returns a query of one varchar column. For other rows, `current` may have their keys. */

@@ -2,9 +2,8 @@
  * Plans SET DATA TYPE as an UPDATE that moves the values into a column of the new type. That column
  * exists only for this statement until the commit, which also changes the schema.
  *
- *     column of multi-measure records    UPDATE t SET <new column> = CAST(x …) WHERE x IS NOT NULL
- *     single measure                     UPDATE t SET measure_value::new = CAST(…),
- *                                                     measure_value::old = NULL WHERE measure_name = …
+ *     column     SET <new column> = CAST(x …) WHERE x IS NOT NULL
+ *     measure    SET measure_value::new = CAST(…), measure_value::old = NULL WHERE measure_name = …
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { validation } from '../../../base/errors.ts';

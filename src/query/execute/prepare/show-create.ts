@@ -1,4 +1,7 @@
-/** Answers SHOW CREATE with the statement that creates an equal database, table or view, without rows. */
+/**
+ * Answers SHOW CREATE with the statement that creates an equal database, table or view, without
+ * rows.
+ */
 import {
   MAGNETIC_RETENTION_DAYS_DEFAULT,
   MEMORY_RETENTION_HOURS_DEFAULT,

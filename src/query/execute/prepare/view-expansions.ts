@@ -93,7 +93,9 @@ export function columnRef({ name, kind, type }: SchemaColumn): ColumnRef {
   return { name, kind, type: { kind: type } };
 }
 
-/** Returns the result columns of a materialized view as if it were a table, or none for a plain one. */
+/**
+ * Returns the result columns of a materialized view as if it were a table, or none for a plain one.
+ */
 export function declaredColumns({ view }: TableEntry): readonly ColumnRef[] {
   return (view?.columns ?? []).flatMap(({ name, type, stored }) => {
     if (stored === undefined) return [];

@@ -95,7 +95,9 @@ export function materializedViewQuery(
   return { ...stored, body };
 }
 
-/** Returns the name under which queries see the time of a table or the bin of a materialized view. */
+/**
+ * Returns the name under which queries see the time of a table or the bin of a materialized view.
+ */
 export function timeColumnOf({ view }: TableEntry): string {
   return view?.columns.find(({ stored }) => stored?.kind === 'time')?.name ?? 'time';
 }

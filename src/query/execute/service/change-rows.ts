@@ -39,7 +39,10 @@ export interface ViewReplacement {
 
 /** Writes the rows of a materialized view as objects, which no tile references yet. */
 export interface ViewObjects {
-  /** The rows must be in time order. Objects are reported as they are stored, even if a later one fails. */
+  /**
+   * The rows must be in time order. Objects are reported as they are stored, even if a later one
+   * fails.
+   */
   write(
     view: TableEntry,
     rows: readonly ResultRow[],

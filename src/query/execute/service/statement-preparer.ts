@@ -89,7 +89,9 @@ export interface StatementRequest {
   readonly schema?: string | undefined;
   /** Rejects statements that change rows, tables or buckets. */
   readonly isReadOnly?: true;
-  /** Set by the server for a step of a materialized view's refresh (jobs/schedules/view-refresh.ts). */
+  /**
+   * Set by the server for a step of a materialized view's refresh (jobs/schedules/view-refresh.ts).
+   */
   readonly refresh?: { readonly view: TableId; readonly replacement?: ViewReplacement };
 }
 
