@@ -1,6 +1,6 @@
 /**
  * The methods of FILL, which replace the NULLs of each aggregate: those of the rows that fill.ts
- * adds, and those of groups whose rows have no value. PREVIOUS and LINEAR are windows over a series.
+ * adds, and those of groups whose rows have no value. PREVIOUS and LINEAR use windows.
  */
 import { assertDefined } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';

@@ -6,7 +6,7 @@
  *
  *   - If the clocks skip that time, the bin starts when they are set forward.
  *   - If they show it twice, the bin starts at the first occurrence. The second one starts another
- *     bin only if the width is no longer than the repeated period, so hourly bins stay an hour long.
+ *     bin only if the width is no longer than the repeated period, as with hourly bins.
  *
  * A time belongs to the latest bin that starts at or before it, so bins never overlap.
  */

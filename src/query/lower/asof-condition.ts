@@ -2,9 +2,9 @@
  * Lowers the condition of an ASOF join, which compares columns of the left side with columns of the
  * right side.
  *
- * DuckDB 1.5 ignores NULLs only in the first comparison of such a join, and matches them like values
- * in the others. It also matches NaN. So the condition begins with an equality that holds only if
- * neither row has such a value.
+ * DuckDB 1.5 ignores NULLs only in the first comparison of such a join, and matches them like
+ * values in the others. It also matches NaN. So the condition begins with an equality that holds
+ * only if neither row has such a value.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { Expression } from '../analyse/typed.ts';

@@ -103,7 +103,7 @@ export const binFunctions: readonly FunctionOverload[] = [
 ];
 
 /**
- * The function with which FILL lists its bins; statements cannot call it. It takes the first and the
+ * The function with which FILL lists its bins; statements cannot call it. It takes the first and
  * last time, the number of series, and the arguments of bin() that follow the time.
  */
 export const FILL_BINS: FunctionOverload = assertDefined(
