@@ -165,7 +165,9 @@ test('a join of many rows with NULL keys agrees with a window', async () => {
       SELECT x * 300 + y AS t, nullif(CAST(y % 7 AS varchar), '3') AS g, nullif(x % 5, 0) AS h
       FROM UNNEST(sequence(0, 299)) xs (x), UNNEST(sequence(0, 299)) ys (y))
     SELECT count(r.t), count_if(r.t IS DISTINCT FROM l.earlier)
-    FROM (SELECT *, if(g IS NOT NULL AND h > 0, lag(t) OVER (PARTITION BY g, h ORDER BY t)) AS earlier FROM n) l
+    FROM (
+      SELECT *, if(g <> '' AND h > 0, lag(t) OVER (PARTITION BY g, h ORDER BY t)) AS earlier
+      FROM n) l
     ASOF LEFT JOIN n r ON l.g = r.g AND l.h = r.h AND l.t > r.t`;
   // 240 values of x and 257 of y have keys, and 24 rows are the first of their partition.
   expect(await run(select)).toEqual([[240n * 257n - 24n, 0n]]);
