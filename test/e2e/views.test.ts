@@ -12,7 +12,7 @@ let life: Life;
 const at = (ms: number) => `from_milliseconds(${ms})`;
 const refreshedBins = () => life.metric('tessera_view_bins_refreshed_total');
 const hourly = (table: string) =>
-  `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, count(*) AS n FROM life.${table} GROUP BY 1, 2`;
+  `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, count(*) AS n FROM life.${table} GROUP BY hour, 2`;
 
 /** Writes three hosts every ten minutes, and seals them. Resolves with the first hour. */
 async function history(table: string, hours: number, days = 30): Promise<number> {
@@ -187,6 +187,9 @@ describe('a materialized view', () => {
       'SELECT bin(time, 1h), array_agg(host) AS all_hosts FROM life.raw GROUP BY 1',
       'of type array',
     ],
+    ["SELECT bin(time, 1d, 'Asia/Kolkata') AS t FROM life.raw GROUP BY 1", 'no zone'],
+    ['SELECT bin(time, 1month) AS t FROM life.raw GROUP BY 1', 'days or less'],
+    ['SELECT bin(time, 1h) AS t, count(*) AS n FROM life.raw GROUP BY t FILL (0)', 'fill gaps'],
     ['SELECT bin(time, 1h), (SELECT 1) AS n FROM life.raw GROUP BY 1', 'sub-query'],
     [
       'SELECT bin(time, 1h), host FROM life.raw GROUP BY bin(time, 1h), ROLLUP(host)',
@@ -330,4 +333,17 @@ describe('a plain view', () => {
     await expect(life.rows('SELECT * FROM life.first')).rejects.toThrow('read one another');
     await expect(life.rows('DELETE FROM life.first WHERE true')).rejects.toThrow('is a view');
   });
+});
+
+test('resetting a test server deletes views before their sources', async () => {
+  const other = await startLife({ args: ['--in-memory'] });
+  try {
+    await other.createTable('raw');
+    await other.write('raw', [point('a', await other.now(), 1)]);
+    await other.rows(`CREATE MATERIALIZED VIEW life.sums AS ${hourly('raw')}`);
+    expect((await fetch(`${other.server.url}/reset`, { method: 'POST' })).status).toBe(200);
+    expect(await other.rows('SHOW DATABASES')).toEqual([]);
+  } finally {
+    await other.server.dispose();
+  }
 });

@@ -1,5 +1,6 @@
 /** Translates a range on the start of a bin into the range of the times in those bins. */
 import { floorTo } from '../../base/arithmetic.ts';
+import { EPOCH_BIN } from '../analyse/functions/bin.ts';
 import type { RelationOf } from '../analyse/typed.ts';
 import { foldToNanos } from './fold.ts';
 import type { PlanContext } from './plan-context.ts';
@@ -15,11 +16,10 @@ export function binnedRanges(
   return predicates.flatMap((predicate): readonly SimplePredicate[] => {
     if (predicate.kind !== 'range') return [];
     const bin = relation.additions.find(({ column }) => column.id === predicate.column)?.expression;
-    if (bin?.kind !== 'call' || bin.overload.name !== 'bin') return [];
-    const [time, interval, ...others] = bin.arguments;
-    if (time?.kind !== 'column' || time.type.kind !== 'timestamp' || others.length > 0) return [];
-    const width =
-      interval?.type.kind === 'interval-day-second' ? foldToNanos(interval, context) : undefined;
+    if (bin?.kind !== 'call' || bin.overload.id !== EPOCH_BIN) return [];
+    const [time, interval] = bin.arguments;
+    if (time?.kind !== 'column') return [];
+    const width = interval && foldToNanos(interval, context);
     if (width === undefined || width <= 0n) return [];
     const { from, until } = predicate;
     const roundedUp = (nanos: bigint): bigint => floorTo(nanos + width - 1n, width);
