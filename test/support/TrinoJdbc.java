@@ -49,6 +49,17 @@ public class TrinoJdbc {
         expect(rows.next(), false);
       }
 
+      var updates = connection.createStatement();
+      expect(updates.executeUpdate("CREATE TABLE jdbc (time timestamp, k varchar, v double)"), 0);
+      try (var insert = connection.prepareStatement("INSERT INTO jdbc VALUES (?, ?, ?)")) {
+        insert.setTimestamp(1, Timestamp.valueOf("2025-01-02 03:04:05.678"));
+        insert.setString(2, "a");
+        insert.setDouble(3, 1.5);
+        expect(insert.executeUpdate(), 1);
+      }
+      expect(updates.executeUpdate("DELETE FROM jdbc WHERE v = 1.5"), 1);
+      updates.executeUpdate("DROP TABLE jdbc");
+
       connection.createStatement().execute("USE tessera.other");
       expect(connection.getSchema(), "other");
       try {

@@ -60,3 +60,4 @@ expected = pandas.concat([written, later], ignore_index=True)
 expected["time"] = expected["time"].dt.tz_convert(None)
 stored = pandas.read_sql("SELECT * FROM weather ORDER BY time", engine)[list(written.columns)]
 pandas.testing.assert_frame_equal(stored, expected, check_dtype=False, check_exact=True)
+cursor.execute("DROP TABLE weather").fetchall()

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { QUERIES_OPEN_MAX } from '../../../base/limits/query.ts';
+import { QUERIES_OPEN_MAX, QUERY_RETURN_MS_MAX } from '../../../base/limits/query.ts';
 import { OpenRuns } from './open-runs.ts';
 import { QueryRun } from './query-run.ts';
 
@@ -201,4 +201,23 @@ it('results that are not read on end when writes are about to need what they hol
   bench.check();
   bench.check();
   expect(ended()).toEqual([old, read]);
+});
+
+it('an INSERT outlasts memory pressure between two polls, and explains a later expiry', async () => {
+  const bench = new Bench();
+  const source = {
+    page: () => new Promise<never>(() => {}),
+    cancel: () => {},
+    cancelNotice: () => 'Undo it.',
+  };
+  const run = new QueryRun({ ...newRun('INSERT').facts, source, isRepeatable: false });
+  bench.runs.add(run);
+  bench.runs.enter(run);
+  bench.runs.leave(run);
+  bench.usage = { usedBytes: 90, limboBytes: 50 };
+  bench.check();
+  expect(run.state).toBe('running');
+  bench.nowMs += QUERY_RETURN_MS_MAX;
+  bench.check();
+  await expect(bench.runs.get('INSERT')?.page(0, LIMITS, FOREVER)).rejects.toThrow('Undo it.');
 });

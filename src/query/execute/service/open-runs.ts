@@ -193,15 +193,21 @@ export class OpenRuns {
     let most = openMin - 1;
     for (const run of this.#open.values()) {
       if (run.calls.waiting > 0) continue;
-      if (nowMs - (run.calls.leftMs ?? nowMs) < unreadMs) break;
+      const idleMs = nowMs - (run.calls.leftMs ?? nowMs);
+      if (idleMs < unreadMs) break;
+      // The pause between two polls of a client must not stop an INSERT halfway.
+      if (run.isWriting && idleMs < QUERY_RETURN_MS_MAX) continue;
       const open = this.#shares.of(run.facts.accountId);
       if (open <= most) continue;
       oldest = run;
       most = open;
     }
     if (oldest === undefined) return false;
+    const { isWriting } = oldest;
     oldest.cancel();
-    this.#close(oldest);
+    // The client of an INSERT has to learn how to undo its rows.
+    if (isWriting) this.#end(oldest);
+    else this.#close(oldest);
     return true;
   }
 

@@ -148,6 +148,11 @@ export class QueryRun {
     return this.#source?.isImmediate === true;
   }
 
+  /** Whether the statement is storing rows, which it also does while no call waits for it. */
+  get isWriting(): boolean {
+    return this.#source?.cancelNotice !== undefined;
+  }
+
   /** Whether a client may still ask for the query after it has ended. */
   get isWorthKeeping(): boolean {
     return this.#clientHasToken || this.#state === 'cancelled';
