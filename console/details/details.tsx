@@ -1,4 +1,6 @@
-/** The details page: a table's size, series cardinality and column statistics, or a view's query. */
+/**
+ * The details page: a table's size, series cardinality and column statistics, or a view's query.
+ */
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { quotedText } from '../../src/base/sql-quotes.ts';

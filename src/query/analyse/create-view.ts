@@ -87,7 +87,8 @@ interface Shape {
   readonly aggregate: RelationOf<'aggregate'>;
 }
 
-const NEEDS_BIN = 'must GROUP BY bin(time, width) with a constant width of days or less, no zone and no origin, and select that bin';
+const NEEDS_BIN =
+  'must GROUP BY bin(time, width) with a constant width of days or less, no zone and no origin, and select that bin';
 
 const CLAUSES: Partial<Record<Relation['kind'], string>> = {
   window: 'window functions',

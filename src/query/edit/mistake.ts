@@ -56,7 +56,9 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
   }
 }
 
-/** DESCRIBE gives only the name of a type, and a plain view can have one such as `array(double)`. */
+/**
+ * DESCRIBE gives only the name of a type, and a plain view can have one such as `array(double)`.
+ */
 function withParsedType(column: ColumnRef): ColumnRef {
   const { kind } = column.type;
   if (!/[ (]/.test(kind)) return column;

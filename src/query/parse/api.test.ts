@@ -144,7 +144,7 @@ describe('parseStatement()', () => {
     ['', '1:1'],
     ['INSERT t VALUES (1)', '1:1'],
     ['  CREATE THING t (a int)', '1:3'],
-    ['SHOW CREATE VIEW t', '1:13'],
+    ['SHOW CREATE THING t', '1:13'],
     ['SHOW COLUMNS db.t', '1:14'],
     ['SHOW MEASURES', '1:14'],
     ['SELECT', '1:7'],

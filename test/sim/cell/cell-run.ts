@@ -142,7 +142,9 @@ class CellRun {
 
   get #clients() {
     const always = [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
-    return [...always, this.#archived, this.#inserted, this.#repaired].filter((client) => client !== undefined);
+    return [...always, this.#archived, this.#inserted, this.#repaired].filter(
+      (client) => client !== undefined,
+    );
   }
 
   onLog({ member, level, what, text = '' }: LogLine): void {

@@ -90,7 +90,10 @@ function authorizeSources(lookup: CatalogLookup): void {
   for (const { materialization } of lookup.views.all) {
     const source = materialization && lookup.state.tables.get(materialization.source);
     if (source === undefined) continue;
-    lookup.use('timestream:Select', tableResource({ database: source.database, table: source.name }));
+    lookup.use(
+      'timestream:Select',
+      tableResource({ database: source.database, table: source.name }),
+    );
   }
 }
 
