@@ -110,11 +110,14 @@ async function clearAccount(account: AccountCatalog): Promise<void> {
   for (const id of batchLoads.keys()) await account.forgetBatchLoad(id);
   for (const view of settings.views ?? []) await account.deleteView(view);
   for (const name of users.keys()) await account.changeUser(name, () => 'deleted');
-  for (const [database, { tables }] of databases) {
-    for (const table of tables.keys())
-      await ignoreNotFound(account.deleteTable({ database, table }));
-    await ignoreNotFound(account.deleteDatabase(database));
+  const tables = [...databases].flatMap(([database, own]) =>
+    [...own.tables].map(([table, id]) => ({ database, table, id })),
+  );
+  // A materialized view is newer than its source, and has to be deleted before it.
+  for (const { database, table } of tables.sort((a, b) => b.id - a.id)) {
+    await ignoreNotFound(account.deleteTable({ database, table }));
   }
+  for (const database of databases.keys()) await ignoreNotFound(account.deleteDatabase(database));
   const initial = { maxQueryTcu: QUERY_TCU_DEFAULT, computeMode: 'ON_DEMAND' } as const;
   // The region only affects which other compute modes are allowed.
   await account.updateAccountSettings({ ...initial, region: '' });

@@ -9,6 +9,7 @@ import type { StoredType } from '../../base/types.ts';
 import type { CreateView, ViewColumn } from '../../catalog/api.ts';
 import type * as ast from '../parse/api.ts';
 import { analysisError, type Location } from './errors.ts';
+import { EPOCH_BIN } from './functions/bin.ts';
 import type { SchemaLookup } from './schema-lookup.ts';
 import { retentionOf, tableProperties } from './table-properties.ts';
 import { subqueryOf, walk } from './tree.ts';
@@ -86,7 +87,8 @@ interface Shape {
   readonly aggregate: RelationOf<'aggregate'>;
 }
 
-const NEEDS_BIN = 'must GROUP BY bin(time, width) with a constant width, and select that bin';
+const NEEDS_BIN =
+  'must GROUP BY bin(time, width) with a constant width of days or less, no zone and no origin, and select that bin';
 
 const CLAUSES: Partial<Record<Relation['kind'], string>> = {
   window: 'window functions',
@@ -105,6 +107,7 @@ function checkedShape({ body, with: named, at }: ast.Query, root: Relation): Sha
   if (named !== undefined || (isAlias ? from.relation : from)?.kind !== 'table') {
     throw unsuitable(at, 'must be one SELECT from one table or materialized view');
   }
+  if (body.kind === 'select' && body.groupBy?.fill) throw unsuitable(at, 'cannot fill gaps');
   const scans: Scan[] = [];
   const aggregates: Shape['aggregate'][] = [];
   walk(root, {
@@ -117,7 +120,7 @@ function checkedShape({ body, with: named, at }: ast.Query, root: Relation): Sha
       if (each.kind === 'scan') scans.push(each);
       else if (each.kind === 'aggregate') aggregates.push(each);
       else if (each.kind !== 'filter' && each.kind !== 'extend' && each.kind !== 'project') {
-        throw unsuitable(at, `cannot contain ${CLAUSES[each.kind] ?? 'joins or gap filling'}`);
+        throw unsuitable(at, `cannot contain ${CLAUSES[each.kind] ?? 'joins'}`);
       }
     },
   });
@@ -150,9 +153,9 @@ function binOf(root: Relation, { scan, aggregate }: Shape, at: Location) {
 }
 
 function binWidth(expression: Expression, time: ColumnId | undefined): bigint | undefined {
-  if (expression.kind !== 'call' || expression.overload.name !== 'bin') return undefined;
-  const [value, width, ...others] = expression.arguments;
-  if (others.length > 0 || value?.kind !== 'column' || value.column !== time) return undefined;
+  if (expression.kind !== 'call' || expression.overload.id !== EPOCH_BIN) return undefined;
+  const [value, width] = expression.arguments;
+  if (value?.kind !== 'column' || value.column !== time) return undefined;
   return width?.kind === 'literal' && typeof width.value === 'bigint' ? width.value : undefined;
 }
 
