@@ -50,10 +50,11 @@ export const METRIC_MODULES = [
   },
   {
     module: 'jobs/metrics',
-    title: 'Scheduled queries and batch loads',
+    title: 'Scheduled queries, views and batch loads',
     make: (m, registry) => {
       m.scheduledRunCounter(registry);
       m.scheduleBacklogGauges(registry, () => ({ queries: 0, waitedMs: 0 }));
+      m.viewMetrics(registry, () => ({ views: 0, waitedMs: 0 }));
       m.batchLoadCounter(registry);
       m.notificationCounter(registry);
     },

@@ -102,6 +102,8 @@ describe('policies', () => {
       const refusal = await refusalOf(`SELECT * FROM life.${name} ORDER BY 1, 2`);
       expect(refusal).toMatch(/^AccessDenied.*table\/raw/);
     }
+    const explained = await refusalOf('EXPLAIN SELECT * FROM life.hourly');
+    expect(explained).toMatch(/^AccessDenied/);
     const joined = 'SELECT count(*) FROM life.hourly, life.raw';
     expect(await refusalOf(joined)).toMatch(/^AccessDenied/);
     await allow('Select raw', 'Select plain');
