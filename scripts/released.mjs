@@ -160,7 +160,7 @@ async function fill(url) {
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.
   await writeHosts(url, Date.now() - 500, 'recent');
-  // The server stops before its background work has applied the deletion lists, or refreshed the view.
+  // The server stops before it has applied the deletion lists or refreshed the view.
   await call(url, 'Query', { QueryString: `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'` });
 }
 
