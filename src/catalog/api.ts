@@ -129,6 +129,7 @@ export {
   TableSchema,
 } from './table-schema.ts';
 export { areEpochsCurrent, isWithinSchema, readSetOf } from './tile-commit.ts';
+export type { TypeChange } from './type-change.ts';
 export type {
   PolicyVersion,
   SealedSecret,
@@ -145,4 +146,3 @@ export {
   VIEW_MEASURE_NAME,
   type ViewColumn,
 } from './view.ts';
-export type { TypeChange } from './type-change.ts';

@@ -18,7 +18,11 @@
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
-import { KEYS_PER_TURN, MANIFEST_CACHE_BYTES_MAX, MANIFESTS_IN_USE_BYTES_MAX } from '../base/limits/manifests.ts';
+import {
+  KEYS_PER_TURN,
+  MANIFEST_CACHE_BYTES_MAX,
+  MANIFESTS_IN_USE_BYTES_MAX,
+} from '../base/limits/manifests.ts';
 import type { StoredFiles } from '../catalog/api.ts';
 import { type Clock, systemClock } from '../host/clock.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';

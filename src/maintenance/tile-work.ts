@@ -32,14 +32,12 @@ import {
 import type { Clock } from '../host/clock.ts';
 import type { Ingest } from '../ingest/api.ts';
 import {
-  type MagneticStore,
   type RejectedReports,
   type RowSelector,
   rejectedOf,
   rejectedRecords,
 } from '../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
-import type { ObjectCache } from '../scan/api.ts';
 import {
   generationsOf,
   shardOf,
@@ -49,26 +47,22 @@ import {
   tileObjectToJson,
 } from '../tiles/api.ts';
 import { changedTimes } from './changed-times.ts';
-import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
+import type { CrashPoint } from './crash-points.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
 import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
-import type { Sealer } from './sealer.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
 import type { TileTask } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
+import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
 
-export interface TileWorkOptions {
+export interface TileWorkOptions extends WritingDeps {
   readonly catalog: Catalog;
   readonly ingest: Ingest;
   readonly memory: MemoryStore;
-  readonly magnetic: MagneticStore;
-  readonly sealer: Sealer;
   readonly reports: RejectedReports;
-  /** Receives newly written objects, so that the first queries find them cached. */
-  readonly objectCache?: Pick<ObjectCache, 'take' | 'forget' | 'objectBytesMax'>;
   readonly settings: TileSettings;
   readonly clock: Pick<Clock, 'nowMs'>;
   /**
@@ -78,7 +72,6 @@ export interface TileWorkOptions {
    */
   readonly isOwned?: (tile: TileId) => boolean;
   readonly metrics: TileTaskMetrics | undefined;
-  readonly reached: ReachCrashPoint;
 }
 
 /** A consistent snapshot of a tile and its table, with the corresponding read set. */
@@ -91,13 +84,6 @@ interface TileRead {
 }
 
 type SealSources = TileRead & { readonly snapshots: readonly TileSnapshot[] };
-
-/** The objects that a seal job has stored. */
-interface PutObjects {
-  readonly added: readonly TileObject[];
-  /** Objects with rows that loads have replaced. */
-  readonly displaced: readonly TileObject[];
-}
 
 export class TileWork {
   readonly #options: TileWorkOptions;
@@ -337,7 +323,8 @@ export class TileWork {
     const job = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
     let isCommitted = false;
-    await this.#write(
+    await writeObjects(
+      this.#options,
       {
         table,
         objects: plan.objects,
@@ -387,71 +374,21 @@ export class TileWork {
     );
     const points = ['change: written', 'change: put'] as const;
     let added: readonly TileObject[] = [];
-    await this.#write({ table, objects, job: { ...job, ...selection } }, points, (put) => {
-      added = put.added;
-      metrics?.sealed({ hotRows: 0, replaced: objects, added });
-    });
+    await writeObjects(
+      this.#options,
+      { table, objects, job: { ...job, ...selection } },
+      points,
+      (put) => {
+        added = put.added;
+        metrics?.sealed({ hotRows: 0, replaced: objects, added });
+      },
+    );
     return added;
-  }
-
-  /** Runs a seal job. `use` receives the new objects while the old ones are still pinned. */
-  async #write(
-    work: {
-      readonly table: TableEntry;
-      readonly objects: readonly TileObject[];
-      /** Undefined if there are no rows to write. */
-      readonly job: SealJob | undefined;
-    },
-    points: readonly [written: CrashPoint, put: CrashPoint],
-    use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
-  ): Promise<void> {
-    const { magnetic, reached, objectCache, sealer } = this.#options;
-    const { table, objects, job } = work;
-    const bytesMax = objectCache?.objectBytesMax ?? 0;
-    const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
-    // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
-    const pin = magnetic.pin(objects, { forceVerify: true });
-    try {
-      await pin.fetch?.();
-      const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }));
-      reached(points[0]);
-      const { written = [], displaced = [] } = result ?? {};
-      const put = await this.#put(table, [...written, ...displaced]);
-      reached(points[1]);
-      await use(
-        { added: put.slice(0, written.length), displaced: put.slice(written.length) },
-        result,
-      );
-    } finally {
-      const staging = [job?.staging ?? [], ...(job?.displaced?.staging ?? [])].flat();
-      for (const staged of staging) await magnetic.discard(staged);
-      pin.release();
-    }
-  }
-
-  async #put(table: TableEntry, written: SealResult['written']): Promise<TileObject[]> {
-    const { magnetic, reached, objectCache } = this.#options;
-    const put: TileObject[] = [];
-    try {
-      for (const { staged, summary, decoded, ...contents } of written) {
-        const file = await magnetic.put(table.id, staged, summary);
-        put.push({ ...contents, ...file });
-        if (decoded !== undefined) await objectCache?.take(magnetic.path(file.key), decoded);
-        reached('seal: put one');
-      }
-      return put;
-    } catch (error) {
-      this.retire(put);
-      throw error;
-    }
   }
 
   /** Retires objects that no tile references. */
   retire(objects: readonly TileObject[]): void {
-    const { magnetic, objectCache } = this.#options;
-    const keys = objects.map(({ key }) => key);
-    objectCache?.forget(keys.map((key) => magnetic.path(key)));
-    magnetic.retire(keys);
+    retireObjects(this.#options, objects);
   }
 
   /**

@@ -8,9 +8,10 @@
  * All three are analysed as queries, so a condition has the same meaning and the same error
  * messages as in a SELECT.
  */
-import { parseExpression } from '../parse/api.ts';
+
 import type { StoredType } from '../../base/types.ts';
 import type * as ast from '../parse/api.ts';
+import { parseExpression } from '../parse/api.ts';
 import { canCoerce } from './coercion.ts';
 import { analysisError } from './errors.ts';
 import { checkMutationCondition } from './long-conditions.ts';

@@ -69,7 +69,7 @@ describe.each([
   ['Australia/Lord_Howe', '2026-10-04', 30],
   ['Antarctica/Troll', '2026-10-25', 120],
   ['Pacific/Apia', '2011-12-30', DAY_MINUTES],
-])('around the clock change in %s on %s', (zone, day, shift) => {
+])('near the clock change in %s on %s', (zone, day, shift) => {
   const STEP = 5;
   const format = new Intl.DateTimeFormat('sv', {
     timeZone: zone,

@@ -1,0 +1,88 @@
+/** Runs a seal job, and puts the files that it has written into the magnetic store. */
+import type { TableEntry } from '../catalog/api.ts';
+import type { MagneticStore } from '../magnetic/api.ts';
+import type { ObjectCache } from '../scan/api.ts';
+import type { TileObject } from '../tiles/api.ts';
+import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
+import type { SealJob, SealResult } from './seal-protocol.ts';
+import type { Sealer } from './sealer.ts';
+
+export interface WritingDeps {
+  readonly magnetic: MagneticStore;
+  readonly sealer: Sealer;
+  /** Receives newly written objects, so that the first queries find them cached. */
+  readonly objectCache?: Pick<ObjectCache, 'take' | 'forget' | 'objectBytesMax'>;
+  readonly reached: ReachCrashPoint;
+}
+
+/** The objects that a seal job has stored. */
+export interface PutObjects {
+  readonly added: readonly TileObject[];
+  /** Objects with rows that loads have replaced. */
+  readonly displaced: readonly TileObject[];
+}
+
+/** Runs a seal job. `use` receives the new objects while the old ones are still pinned. */
+export async function writeObjects(
+  deps: WritingDeps,
+  work: {
+    readonly table: TableEntry;
+    readonly objects: readonly TileObject[];
+    /** Undefined if there are no rows to write. */
+    readonly job: SealJob | undefined;
+  },
+  points: readonly [written: CrashPoint, put: CrashPoint],
+  use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
+): Promise<void> {
+  const { magnetic, reached, objectCache, sealer } = deps;
+  const { table, objects, job } = work;
+  const bytesMax = objectCache?.objectBytesMax ?? 0;
+  const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
+  // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
+  const pin = magnetic.pin(objects, { forceVerify: true });
+  try {
+    await pin.fetch?.();
+    const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }));
+    reached(points[0]);
+    const { written = [], displaced = [] } = result ?? {};
+    const put = await putAll(deps, table, [...written, ...displaced]);
+    reached(points[1]);
+    await use(
+      { added: put.slice(0, written.length), displaced: put.slice(written.length) },
+      result,
+    );
+  } finally {
+    const staging = [job?.staging ?? [], ...(job?.displaced?.staging ?? [])].flat();
+    for (const staged of staging) await magnetic.discard(staged);
+    pin.release();
+  }
+}
+
+async function putAll(
+  deps: WritingDeps,
+  table: TableEntry,
+  written: SealResult['written'],
+): Promise<TileObject[]> {
+  const { magnetic, reached, objectCache } = deps;
+  const put: TileObject[] = [];
+  try {
+    for (const { staged, summary, decoded, ...contents } of written) {
+      const file = await magnetic.put(table.id, staged, summary);
+      put.push({ ...contents, ...file });
+      if (decoded !== undefined) await objectCache?.take(magnetic.path(file.key), decoded);
+      reached('seal: put one');
+    }
+    return put;
+  } catch (error) {
+    retireObjects(deps, put);
+    throw error;
+  }
+}
+
+/** Retires objects that no tile references. */
+export function retireObjects(deps: WritingDeps, objects: readonly TileObject[]): void {
+  const { magnetic, objectCache } = deps;
+  const keys = objects.map(({ key }) => key);
+  objectCache?.forget(keys.map((key) => magnetic.path(key)));
+  magnetic.retire(keys);
+}
