@@ -9,12 +9,23 @@ import { tableChanges } from './table-changes.ts';
 
 const message = /when all members run this version\. Older: member-b, member-c\.$/;
 const olderMembers = () => ['member-b', 'member-c'];
+/** Stands for the stores of a table without objects. */
+const NO_OBJECTS = {
+  magnetic: {
+    manifests: {
+      newReader: () => () => undefined,
+      view: (tiles: unknown) => tiles,
+      reading: (work: () => unknown) => work(),
+    },
+  },
+  scheduler: { retire() {} },
+};
 
 test('statements are refused while there are members that could not read of the change', async () => {
   const { catalog, clock } = await newCatalog();
   const catalogBarrier = async () => {};
   const change = {} as Parameters<ReturnType<typeof rowChanges>>[0];
-  const options = { catalog, clock, olderMembers, catalogBarrier };
+  const options = { ...NO_OBJECTS, catalog, clock, olderMembers, catalogBarrier };
   const { signal } = new AbortController();
   await expect(rowChanges(options as unknown as RowChangesOptions)(change, signal)).rejects.toThrow(
     message,
@@ -38,7 +49,7 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
     olderMembers: () => [],
     catalogBarrier: async () => {},
     reached() {},
-    scheduler: { retire() {} },
+    ...NO_OBJECTS,
     isOwned: () => true,
     memory,
   };
@@ -59,7 +70,8 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
 test('a measure is not dropped while a member would keep its type', async () => {
   const { catalog, clock } = await newCatalog();
   const older = (format?: number) => (format === COMMIT_PROTOCOL_FORMAT ? olderMembers() : []);
-  const options = { catalog, clock, olderMembers: older } as unknown as RowChangesOptions;
+  const given = { ...NO_OBJECTS, catalog, clock, olderMembers: older };
+  const options = given as unknown as RowChangesOptions;
   const change = { kind: 'drop-measure' } as RowsChange;
   await expect(rowChanges(options)(change, new AbortController().signal)).rejects.toThrow(message);
 });

@@ -4,9 +4,9 @@ import type { MagneticStore } from '../magnetic/api.ts';
 import type { WorkerPool } from '../query/execute/api.ts';
 import { warmUp } from './warm-up.ts';
 
-/** A room that throws when it is asked for anything but its settings. */
+/** A stand-in that throws when it is asked for anything but its settings and the tile index. */
 const UNASKED = new Proxy(
-  { workers: 1, summaryBytesMax: 1 },
+  { workers: 1, summaryBytesMax: 1, manifests: { view: (tiles: unknown) => tiles } },
   {
     get(target, name) {
       if (name in target) return target[name as keyof typeof target];
