@@ -86,8 +86,7 @@ describe.each(versions)('version %s', (version) => {
   test('returns the same result as that version for every query on its data', async () => {
     expect(answers.queries.length).toBeGreaterThan(0);
     for (const { sql, info, rows } of answers.queries) {
-      const expected = sql.startsWith('SHOW CREATE TABLE') ? withDimensions(rows) : rows;
-      expect.soft(await ask(sql), sql).toEqual({ info, rows: expected });
+      expect.soft(await ask(sql), sql).toEqual({ info, rows });
     }
   });
 
@@ -117,15 +116,4 @@ function helpOf(words: string): string {
       )
       ?.helpInformation() ?? ''
   );
-}
-
-/**
- * Versions without CREATE TABLE did not say which varchar columns are dimensions. Their statement
- * would now create a different table, so it has gained that property.
- */
-function withDimensions(rows: unknown): unknown {
-  const [row] = rows as readonly { readonly Data: readonly { readonly ScalarValue: string }[] }[];
-  const statement = row?.Data[0]?.ScalarValue ?? '';
-  if (statement.includes('\nWITH (')) return rows;
-  return [{ Data: [{ ScalarValue: `${statement}\nWITH (\n   dimensions = ARRAY['machine']\n)` }] }];
 }

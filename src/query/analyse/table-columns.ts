@@ -3,7 +3,7 @@
  *
  *   time, measure_name          the two columns that every table has
  *   measure_value::double …     the values of single-measure records
- *   other varchar columns       dimensions, unless a property says otherwise
+ *   other varchar columns       dimensions, unless a property or the order of columns says otherwise
  *   all other columns           measures of multi-measure records
  */
 import type { StoredType } from '../../base/types.ts';
@@ -90,10 +90,12 @@ export function tableColumns(
 ): readonly TableColumn[] {
   const names = new Set<string>();
   const listed = dimensions && new Set(dimensions);
-  const columns = declared.map((each) => {
+  const measuresAt = firstMeasureAt(declared);
+  const columns = declared.map((each, position) => {
+    const byPosition = position >= measuresAt ? false : undefined;
     const column = tableColumn({
       ...each,
-      isDimension: each.isDimension ?? listed?.has(each.name),
+      isDimension: each.isDimension ?? listed?.has(each.name) ?? byPosition,
     });
     if (names.has(column.name)) {
       throw analysisError(each.at, `Column name '${each.name}' specified more than once`);
@@ -109,6 +111,19 @@ export function tableColumns(
   const missing = dimensions?.find((name) => !names.has(name));
   if (missing !== undefined) throw analysisError(at, `The dimension '${missing}' is not a column`);
   return columns;
+}
+
+/**
+ * DESCRIBE, SHOW CREATE TABLE and `SELECT *` list the dimensions, `measure_name`, `time` and then
+ * the measures. Columns in that order keep those roles, so that a copy equals its original.
+ */
+function firstMeasureAt(declared: readonly DeclaredColumn[]): number {
+  const at = declared.findIndex(({ name }) => sameName(name, 'measure_name'));
+  const isInOrder =
+    at > 0 &&
+    sameName(declared[at + 1]?.name ?? '', 'time') &&
+    declared.slice(0, at).every(({ type }) => type.kind === 'varchar');
+  return isInOrder ? at + 2 : declared.length;
 }
 
 export function tableColumn(declared: DeclaredColumn): TableColumn {

@@ -57,7 +57,8 @@ function propertiesOf(table: TableEntry): readonly string[] {
   );
   const isDimensionKey = key.kind === 'dimension';
   return [
-    hasTextMeasure && `dimensions = ARRAY[${schema.dimensions.map(quotedText).join(', ')}]`,
+    // Otherwise the order of the columns shows which are dimensions.
+    hasTextMeasure && schema.dimensions.length === 0 && 'dimensions = ARRAY[]',
     memoryHours !== MEMORY_RETENTION_HOURS_DEFAULT && `memory_retention = '${memoryHours}h'`,
     magneticDays !== MAGNETIC_RETENTION_DAYS_DEFAULT && `magnetic_retention = '${magneticDays}d'`,
     !magneticWrites.enabled && 'magnetic_writes = false',
