@@ -91,7 +91,7 @@ export function viewMetrics(
     }),
     failures: new Counter({
       name: 'tessera_view_refresh_failures_total',
-      help: 'Refreshes of materialized views that have failed and will be retried',
+      help: 'Refreshes of materialized views that have failed, other than by a conflict, and will be retried',
       registers,
     }),
   };

@@ -23,6 +23,7 @@ import { type MemoryStore, SealedTile, type TileImage } from '../memory/api.ts';
 import type { ResultRow, ViewObjects } from '../query/execute/api.ts';
 import { type InliningDeps, inlineManifest } from './inline-manifest.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
+import { superseded } from './view-replacement.ts';
 
 export interface ViewObjectsOptions extends InliningDeps {
   readonly memory: Pick<MemoryStore, 'adoptImage'>;
@@ -54,7 +55,7 @@ export function viewObjects(options: ViewObjectsOptions): ViewObjects {
         const manifest = catalog.state.tiles.manifestAt(view.id, 0n, time);
         if (manifest !== undefined) await inlineManifest(options, manifest);
         const tile = catalog.state.tiles.at(view.id, 0n, time);
-        if (tile === undefined) throw validation('The tiles of the view have changed.');
+        if (tile === undefined) throw superseded();
         let until = from;
         while (until < rows.length && (rows[until]![timeAt] as Nanos) < tile.rectangle.timeHi)
           until++;

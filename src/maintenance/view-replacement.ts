@@ -36,6 +36,6 @@ export function withReplacement(
   return { ...record, tiles: [...changes.values()], changed, refreshCommitted: refresh };
 }
 
-function superseded(): ServiceError {
+export function superseded(): ServiceError {
   return new ServiceError('ThrottlingException', 'The view has changed during its refresh.');
 }

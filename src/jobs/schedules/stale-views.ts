@@ -72,12 +72,15 @@ export class StaleViews {
     } catch (err) {
       const view = catalog.tableById(id);
       if (signal.aborted || !needsRefresh(catalog.state, view)) return;
+      this.#postpone(id);
+      // A conflict with other changes, or a lack of free workers, passes by itself. If it does not,
+      // the view falls behind, which has a metric of its own.
+      if (err instanceof ServiceError && err.name === 'ThrottlingException') return;
       this.#metrics.failures.inc();
       const fields = { view: `${view.database}.${view.name}` };
       const message = 'a refresh of a materialized view failed; queries compute its bins meanwhile';
       if (err instanceof ServiceError) logger.warn({ ...fields, reason: err.message }, message);
       else logger.error({ ...fields, err }, message);
-      this.#postpone(id);
     }
   }
 
