@@ -25,6 +25,7 @@ const ROOT = join(import.meta.dirname, '..', '..');
 const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera query "INSERT INTO plant.sensors (host,': 'needs a table with a misspelt measure',
   'npx tessera cluster dev': 'needs nats-server; test/cluster/dev.test.ts runs it',
+  'npx tessera cluster add-shards': 'needs a cluster; test/cluster/roles.test.ts has one',
   'export NATS_ZONE': 'is for a machine in each of three zones; test/cluster has them on one',
   'npx tessera serve --host 10.0.': 'is for a machine of that address, in a cluster',
   'npx tessera serve --role': 'is for a machine of that address, in a cluster',
@@ -36,12 +37,15 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera backup create s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'spark-sql ': 'needs Spark; test/e2e/iceberg.test.ts has another client of the catalog',
   'docker ': 'needs Docker; test/e2e/containers.test.ts runs what the image has',
+  'kubectl ': 'needs Kubernetes',
   'rm -f tessera.env': 'leaves a server behind; test/e2e/containers.test.ts runs it, and ends that',
   'cp -a /var/lib/tessera/cell1': 'is for machines of these addresses, as the one before',
 };
 
 /** These commands run until they are stopped, while the rest of the document is tried out. */
 const SERVER = /^(npm start|npx tessera serve)\b/;
+/** An IP address other than loopback, or a URL of a host by name. */
+const OTHER_MACHINE = /\b(?!127\.|0\.0\.0\.0)(\d+\.){3}\d+\b|\bhttps?:\/\/(?!localhost\b)[a-z]/;
 const ALL = 'all documents';
 const DEMO = /^npx tessera demo( --data \S+)?$/m;
 const hasAwsCommand = spawnSync('aws', ['--version']).status === 0;
@@ -75,6 +79,7 @@ describe.each(documents.filter(({ blocks }) => blocks.length > 0))('$path', ({ p
     const reason = reasonAgainst(block);
     const title = `line ${block.line}: ${block.script.split('\n')[0]}`;
     test.skipIf(reason !== undefined)(reason ? `${title} (${reason})` : title, async () => {
+      expect(block.script, 'a command for another machine is never run').not.toMatch(OTHER_MACHINE);
       if (SERVER.test(block.script)) return await startServer(path, block.script);
       if (served !== path && served !== ALL) await startServer(ALL, 'npm start');
       runBlock(block.script, path);
