@@ -10,9 +10,12 @@ import {
 } from '@aws-sdk/client-timestream-query';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { onTestFinished } from 'vitest';
+import { READ_BARRIER_MS_MAX } from '../../src/base/limits/cluster.ts';
 import type { Tessera } from '../support/tessera.ts';
 
 const RECORDS = 10;
+/** A partitioned member refuses a query after READ_BARRIER_MS_MAX, and later on a busy machine. */
+const QUERY_MS_MAX = 2 * READ_BARRIER_MS_MAX;
 /** Each client's pause between requests, which leaves CPU time for starting members. */
 const PAUSE_MS = 50;
 /** Age of the oldest row. Each value has a millisecond of its own after that. */
@@ -196,7 +199,7 @@ export async function rowsOf(client: TimestreamQueryClient, sql: string): Promis
   let NextToken: string | undefined;
   do {
     const command = new QueryCommand({ QueryString: sql, ...(NextToken && { NextToken }) });
-    const page = await client.send(command, { abortSignal: AbortSignal.timeout(15_000) });
+    const page = await client.send(command, { abortSignal: AbortSignal.timeout(QUERY_MS_MAX) });
     rows.push(...(page.Rows ?? []));
     NextToken = page.NextToken;
   } while (NextToken !== undefined);

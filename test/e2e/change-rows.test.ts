@@ -203,7 +203,7 @@ test.each([
     'DELETE FROM life.loads WHERE host IN (SELECT host FROM life.loads)',
     /DELETE cannot contain a sub-query/,
   ],
-  ["UPDATE life.loads SET host = 'a' WHERE true", /UPDATE can set measures only/],
+  ['UPDATE life.loads SET time = now() WHERE true', /but not 'time'/],
   ['UPDATE life.loads SET measure_value::bigint = 0.5 WHERE true', /types don't match/],
   [
     'UPDATE life.loads SET measure_value::bigint = max(1) WHERE true',

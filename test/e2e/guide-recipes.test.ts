@@ -48,6 +48,7 @@ const SQL = {
   undoImport: recipe('change-rows', 'UNDO IMPORT'),
   changeRows: recipe('change-rows', 'EXPLAIN DELETE'),
   prometheus: recipe('prometheus', 'node_load1'),
+  staleViews: recipe('runbooks', 'stale_bins'),
   unload: recipe('unload', 'UNLOAD (SELECT'),
 };
 /** This block is for DuckDB, which would have to download its Iceberg extension. */
@@ -164,6 +165,16 @@ test('alter-tables.md converts columns, and change-rows.md renames a series', as
     ['b', '990.0', null],
     ['press-7', '1013.0', '3'],
   ]);
+});
+
+test('runbooks.md lists no view that is up to date', async () => {
+  await createTable('plant.sensors', [single({ host: 'a' }, 'celsius', Date.now(), 21)]);
+  await rows(`CREATE MATERIALIZED VIEW plant.hourly AS
+    SELECT bin(time, 1h) AS hour, count(*) AS samples FROM plant.sensors GROUP BY 1`);
+  const everyView = SQL.staleViews.replace('> 0', '>= 0');
+  expect((await rows(everyView)).map(([, name]) => name)).toEqual(['hourly']);
+  await expect.poll(() => rows(SQL.staleViews)).toEqual([]);
+  await rows('DROP MATERIALIZED VIEW plant.hourly');
 });
 
 test('retention.md sets both periods in SQL', async () => {
