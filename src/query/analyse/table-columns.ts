@@ -3,7 +3,7 @@
  *
  *   time, measure_name          the two columns that every table has
  *   measure_value::double …     the values of single-measure records
- *   other varchar columns       dimensions, unless a property or the order of columns says otherwise
+ *   other varchar columns       dimensions, unless a property or the column order says otherwise
  *   all other columns           measures of multi-measure records
  */
 import type { StoredType } from '../../base/types.ts';
