@@ -57,4 +57,4 @@ export {
 export { readNanos, readTime } from './time-text.ts';
 export { type TimeZone, timeZone, UTC } from './time-zone.ts';
 export { ExcelLimitError } from './workbook-writer/excel-limit-error.ts';
-export { zoneNamed } from './zone-name.ts';
+export { fixedZone, zoneNamed } from './zone-name.ts';

@@ -1,4 +1,4 @@
-/** Trino's own clients against the server, unmodified: for Python, Node, JDBC, and on the terminal. */
+/** Trino's own clients against the server, unmodified: for Python, Node, Go, JDBC and terminals. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -8,6 +8,7 @@ import { sharedTessera } from '../support/shared-tessera.ts';
 
 const PYTHON_PACKAGES = ['trino==0.340.0', 'sqlalchemy==2.1.10', 'pandas==3.1.2'];
 const NODE_PACKAGE = 'trino-client@0.2.9';
+const GO_MODULE = 'github.com/trinodb/trino-go-client@v1.1.0';
 const JARS = {
   'trino-jdbc-479.jar': 'io.trino:trino-jdbc:479',
   'trino-cli-476-executable.jar': 'io.trino:trino-cli:476:jar:executable',
@@ -19,6 +20,7 @@ const server = sharedTessera();
 /** How clients sign in by plain HTTP. */
 const user = `${server.accessKeyId}:${server.secretAccessKey}`;
 const runs = (command: string, ...args: readonly string[]) => spawnSync(command, args).status === 0;
+const hasGo = runs('go', 'version');
 const hasMaven = runs('java', '-version') && runs('mvn', '-version');
 
 function run(command: string, args: readonly string[], more: NodeJS.ProcessEnv = {}): string {
@@ -61,6 +63,17 @@ test('Node', () => {
   const { accessKeyId, secretAccessKey } = server;
   const script = join('test', 'support', 'trino-client.mjs');
   run(process.execPath, [script, resolve(directory), server.url, accessKeyId, secretAccessKey]);
+});
+
+// The first run downloads and compiles the client's dependencies.
+test.skipIf(!hasGo)('Go (needs go)', { timeout: 900_000 }, () => {
+  const directory = installed(GO_MODULE, (target) => {
+    run('go', ['-C', target, 'mod', 'init', 'client']);
+    run('go', ['-C', target, 'get', GO_MODULE.replace('@', '/trino@')]);
+  });
+  const { host } = new URL(server.url);
+  const address = `http://go@${host}?catalog=tessera&schema=plant&accessToken=${encodeURIComponent(user)}`;
+  run('go', ['-C', directory, 'run', resolve('test', 'support', 'trino-client.go'), address]);
 });
 
 describe.skipIf(!hasMaven)('Java clients (need java and mvn)', () => {

@@ -5,8 +5,11 @@ import {
   IAMClient,
   PutUserPolicyCommand,
 } from '@aws-sdk/client-iam';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { QUERIES_RUNNING_PER_WORKER } from '../../src/base/limits/query.ts';
+import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
+import { startTessera } from '../support/tessera.ts';
 import { trinoCall, trinoHeaders } from '../support/trino-call.ts';
 
 const server = sharedTessera();
@@ -169,17 +172,80 @@ test('a long result is returned in pages, which can be fetched again', async () 
   expect(pages).toBeGreaterThan(1);
 });
 
-test('a query is cancelled by its client', async () => {
+interface Page {
+  readonly id: string;
+  readonly nextUri: string;
+  readonly data?: unknown;
+}
+
+const pageOf = async (response: Promise<Response>) => (await (await response).json()) as Page;
+
+describe('a running query', () => {
   const headers = trinoHeaders(server, IN_PLANT);
-  const body = 'SELECT count(*) FROM long a, long b, long c WHERE a.v + b.v < c.v';
-  const begun = await fetch(`${server.url}/v1/statement`, { method: 'POST', headers, body });
-  const first = (await begun.json()) as { nextUri: string };
-  const running = (await (await fetch(first.nextUri, { headers })).json()) as typeof first;
-  expect(running).toMatchObject({ stats: { state: 'RUNNING' } });
-  const ended = await fetch(running.nextUri, { method: 'DELETE', headers });
-  expect(ended.status).toBe(204);
-  const last = await (await fetch(running.nextUri, { headers })).json();
-  expect(last).toMatchObject({ error: { errorName: 'USER_CANCELED' } });
+  const ENDLESS = 'SELECT count(*) FROM long a, long b, long c WHERE a.v + b.v < c.v';
+  const begin = (body: string) =>
+    pageOf(fetch(`${server.url}/v1/statement`, { method: 'POST', headers, body }));
+
+  test.each(['its next URL', 'its id'])('is cancelled by %s', async (way) => {
+    const running = await pageOf(fetch((await begin(ENDLESS)).nextUri, { headers }));
+    expect(running).toMatchObject({ stats: { state: 'RUNNING' } });
+    expect((await fetch(running.nextUri, { method: 'HEAD', headers })).status).toBe(200);
+    const url = way === 'its id' ? `${server.url}/v1/query/${running.id}` : running.nextUri;
+    expect((await fetch(url, { method: 'DELETE', headers })).status).toBe(204);
+    const last = await pageOf(fetch(running.nextUri, { headers }));
+    expect(last).toMatchObject({ id: running.id, error: { errorName: 'USER_CANCELED' } });
+  });
+});
+
+test('a query waits for a worker for longer than one of the Query API', async () => {
+  const own = await startTessera({ args: ['--query-workers', '1'] });
+  onTestFinished(() => own.dispose());
+  const headers = trinoHeaders(own);
+  const next = ({ nextUri }: Page) => pageOf(fetch(nextUri, { headers }));
+  const begin = async (body: string) =>
+    next(await pageOf(fetch(`${own.url}/v1/statement`, { method: 'POST', headers, body })));
+  const endless = `WITH n AS (SELECT * FROM UNNEST(sequence(1, 10000)) AS t(v))
+    SELECT count(*) FROM n a, n b, n c WHERE a.v + b.v < c.v`;
+  const running = await Promise.all(
+    Array.from({ length: QUERIES_RUNNING_PER_WORKER }, () => begin(endless)),
+  );
+  let waiting = await begin('SELECT sqrt(4)');
+  await expect(rowsOf(own.query, 'SELECT sqrt(9)')).rejects.toThrow(/can begin in time/);
+  waiting = await next(waiting);
+  expect(waiting).toMatchObject({ stats: { state: 'RUNNING' } });
+  for (const { nextUri } of running) await fetch(nextUri, { method: 'DELETE', headers });
+  while (waiting.nextUri !== undefined) waiting = await next(waiting);
+  expect(waiting.data).toEqual([[2]]);
+});
+
+describe('a transaction', () => {
+  const inside = async () => {
+    const { changes } = await call('START TRANSACTION');
+    return { ...IN_PLANT, 'x-trino-transaction-id': changes['x-trino-started-transaction-id']! };
+  };
+
+  test.each([
+    'UPDATE climate SET celsius = 0 WHERE true',
+    '/* first */ DELETE FROM climate WHERE true RETURNING mutation_id',
+    "EXECUTE IMMEDIATE 'DROP TABLE climate'",
+    'UNDELETE FROM climate WHERE true',
+    "INSERT INTO climate (time, line, celsius) VALUES (now(), 'b', 1)",
+  ])('refuses %s, which it could not roll back', async (sql) => {
+    const headers = await inside();
+    expect((await call(sql, headers)).error?.errorName).toBe('AUTOCOMMIT_WRITE_CONFLICT');
+    expect((await call('SELECT celsius FROM climate', headers)).rows).toEqual([[21.5]]);
+    expect((await call('ROLLBACK', headers)).changes).toEqual({
+      'x-trino-clear-transaction-id': 'true',
+    });
+  });
+
+  test('cannot be nested, or rolled back before it has started', async () => {
+    expect((await call('START TRANSACTION', await inside())).error?.errorName).toBe(
+      'NOT_SUPPORTED',
+    );
+    const outside = { 'x-trino-transaction-id': 'NONE' };
+    expect((await call('ROLLBACK', outside)).error?.errorName).toBe('NOT_IN_TRANSACTION');
+  });
 });
 
 describe('a session', () => {
@@ -200,6 +266,30 @@ describe('a session', () => {
       body: 'USE plant',
     });
     expect(presto.headers.get('x-presto-set-schema')).toBe('plant');
+  });
+
+  test.each([
+    'SET SESSION a = 1',
+    "SET TIME ZONE 'Asia/Tokyo'",
+    'SET ROLE admin',
+    'START TRANSACTION ISOLATION LEVEL SERIALIZABLE',
+  ])('warns that %s does not do what it says', async (sql) => {
+    expect((await call(sql)).warnings).toHaveLength(1);
+  });
+
+  test.each(['SET PATH a.b', 'SET SESSION AUTHORIZATION ann', 'RESET SESSION AUTHORIZATION'])(
+    'refuses %s by name',
+    async (sql) => {
+      expect((await call(sql)).error?.errorName).toBe('NOT_SUPPORTED');
+    },
+  );
+
+  test('has the access key as its user, which a view cannot depend on', async () => {
+    expect((await call('SELECT current_user, version()')).rows).toEqual([
+      [server.accessKeyId, '479'],
+    ]);
+    const view = await call('CREATE VIEW mine AS SELECT * FROM climate WHERE line = current_user');
+    expect(view.error?.errorName).toBe('FUNCTION_NOT_FOUND');
   });
 
   test('keeps prepared statements', async () => {

@@ -1,5 +1,6 @@
-/** Runs statements over the Trino client protocol, page by page. */
+/** Runs statements over the Trino client protocol, page by page, and validates each response. */
 import type { SharedTessera } from './shared-tessera.ts';
+import { expectQueryResults } from './trino-schema.ts';
 
 export interface TrinoAnswer {
   readonly names: readonly string[];
@@ -9,11 +10,12 @@ export interface TrinoAnswer {
   /** Headers by which the server changes the client's session. */
   readonly changes: Readonly<Record<string, string>>;
   readonly pages: number;
+  readonly warnings: readonly { readonly message: string }[];
   readonly updateType?: string;
   readonly updateCount?: number;
 }
 
-interface Page extends Pick<TrinoAnswer, 'updateType' | 'updateCount'> {
+interface Page extends Pick<TrinoAnswer, 'warnings' | 'updateType' | 'updateCount'> {
   readonly columns?: readonly { readonly name: string; readonly type: string }[];
   readonly data?: readonly (readonly unknown[])[];
   readonly nextUri?: string;
@@ -48,6 +50,7 @@ export async function trinoCall(
   for (let pages = 1; ; pages++) {
     if (response.status !== 200) throw new Error(`${response.status}: ${await response.text()}`);
     const page = (await response.json()) as Page;
+    expectQueryResults(page);
     const { columns = [], data = [], nextUri, error, updateType, updateCount } = page;
     rows.push(...data);
     if (nextUri === undefined) {
@@ -57,7 +60,8 @@ export async function trinoCall(
         ...(updateType && { updateType }),
         ...(updateCount !== undefined && { updateCount }),
       };
-      return { names, types, rows, error, changes: Object.fromEntries(changed), pages, ...update };
+      const changes = Object.fromEntries(changed);
+      return { names, types, rows, error, changes, pages, warnings: page.warnings, ...update };
     }
     response = await fetch(nextUri, { headers });
   }

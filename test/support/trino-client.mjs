@@ -20,3 +20,10 @@ async function run(sql) {
 assert.deepEqual((await run('SELECT line, celsius FROM climate')).rows, [['a', 21.5]]);
 assert.equal((await run('SELECT * FROM long')).rows.length, 30_000);
 assert.equal((await run('SELECT * FROM nothing')).errorName, 'TABLE_NOT_FOUND');
+
+await run("CREATE TABLE node AS SELECT TIMESTAMP '2025-07-01 12:00' AS time, 'a' AS k, 1 AS v");
+assert.deepEqual((await run("SELECT time AT TIME ZONE '+02:00' FROM node")).rows, [
+  ['2025-07-01 14:00:00.000 +02:00'],
+]);
+assert.deepEqual((await run('DELETE FROM node WHERE true')).rows, [[1]]);
+await run('DROP TABLE node');

@@ -3,12 +3,14 @@
 import sys
 from datetime import datetime, timedelta
 from urllib.parse import urlsplit
+from zoneinfo import ZoneInfo
 
 import pandas
 from sqlalchemy import MetaData, Table, create_engine, func, inspect, select
 from sqlalchemy.engine import URL
 from trino.dbapi import connect
 from trino.exceptions import TrinoUserError
+from trino.transaction import IsolationLevel
 
 address, user = urlsplit(sys.argv[1]), sys.argv[2]
 place = {"host": address.hostname, "port": address.port}
@@ -60,4 +62,18 @@ expected = pandas.concat([written, later], ignore_index=True)
 expected["time"] = expected["time"].dt.tz_convert(None)
 stored = pandas.read_sql("SELECT * FROM weather ORDER BY time", engine)[list(written.columns)]
 pandas.testing.assert_frame_equal(stored, expected, check_dtype=False, check_exact=True)
+
+tokyo = datetime(2024, 5, 1, 7, tzinfo=ZoneInfo("Asia/Tokyo"))
+cursor.execute("SELECT time AT TIME ZONE 'Asia/Tokyo' FROM weather WHERE time = ?", (tokyo,))
+[[found]] = cursor.fetchall()
+assert (found, found.tzinfo) == (tokyo, tokyo.tzinfo), found
+isolation = {"isolation_level": IsolationLevel.READ_COMMITTED}
+transaction = connect(**place, user=user, catalog="tessera", schema="plant", **isolation)
+try:
+    transaction.cursor().execute("DELETE FROM weather WHERE true").fetchall()
+    raise AssertionError("rows were deleted in a transaction")
+except TrinoUserError as error:
+    assert error.error_name == "AUTOCOMMIT_WRITE_CONFLICT", error
+transaction.rollback()
+assert cursor.execute("DELETE FROM weather WHERE station = 'north'").rowcount == 4
 cursor.execute("DROP TABLE weather").fetchall()

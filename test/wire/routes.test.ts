@@ -108,7 +108,7 @@ describe.each([
       { method: 'POST', path: '/v1/metrics', headers: form },
       { method: 'GET', path: '/api/v1/query?query=up' },
       { method: 'GET', path: '/api/v2/buckets?org=plant' },
-      { method: 'DELETE', path: '/v1/query/1' },
+      { method: 'DELETE', path: '/v1/stage/1' },
       { method: 'GET', path: '/favicon.ico' },
     ];
     expect(await found(requests)).toEqual([]);

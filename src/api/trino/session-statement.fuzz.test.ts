@@ -9,6 +9,8 @@ const SESSION = {
   prefix: 'X-Trino-',
   schema: undefined,
   prepared: new Map([['q', 'SELECT ? LIMIT ?']]),
+  isInTransaction: false,
+  user: 'a',
   hasPreciseTimes: true,
 };
 const SAMPLES = [

@@ -6,7 +6,8 @@
  *   EXECUTE q USING 2               ──► SELECT 2 + 1
  *   EXECUTE IMMEDIATE 'SELECT 1'    ──► SELECT 1
  *   USE tessera.plant               ──► headers Set-Catalog, Set-Schema
- *   SET SESSION x = 1, SET TIME ZONE, START TRANSACTION …   accepted; no effect on results
+ *   START TRANSACTION               ──► header Started-Transaction-Id; only queries may follow
+ *   SET SESSION, SET TIME ZONE …    ──► accepted, with a warning that they have no effect
  */
 import { CATALOG } from '../../query/analyse/api.ts';
 import { type Token, tokenize } from '../../query/parse/api.ts';
@@ -21,6 +22,7 @@ export type Order =
       readonly kind: 'changed';
       readonly updateType: string;
       readonly headers: Readonly<Record<string, string>>;
+      readonly warning: string | undefined;
     }
   | ({ readonly kind: 'describe' } & DescribedText);
 
@@ -37,17 +39,28 @@ interface Reading {
   readonly session: Session;
 }
 
+const PERMISSIONS = 'The policies of the access key decide what a statement may do.';
+/** A transaction has no state on the server, so all of them have the same id. */
+const TRANSACTION_ID = '00000000-0000-4000-8000-000000000000';
+
 /** Statements of the session by their first words, in upper case. */
 const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
   USE: use,
   'SET SESSION': setSession,
-  'RESET SESSION': ({ tokens }) =>
-    changed('RESET SESSION', { 'Clear-Session': propertyName(tokens.slice(2)) }),
+  'RESET SESSION': ({ tokens }) => {
+    rejectAuthorization(tokens);
+    return changed('RESET SESSION', { 'Clear-Session': propertyName(tokens.slice(2)) });
+  },
   'SET TIME': ({ tokens }) => {
     const zone = tokens[3]?.kind === 'string' ? tokens[3].text : '';
-    return changed('SET TIME ZONE', { 'Set-Session': `time_zone_id=${encoded(zone)}` });
+    const warning = 'The session time zone has no effect: timestamps are in UTC. Use AT TIME ZONE.';
+    const headers = { 'Set-Session': `time_zone_id=${encoded(zone)}` };
+    return changed('SET TIME ZONE', headers, zone === 'UTC' ? undefined : warning);
   },
-  'SET ROLE': () => changed('SET ROLE', {}),
+  'SET ROLE': () => changed('SET ROLE', {}, `Roles have no effect. ${PERMISSIONS}`),
+  'SET PATH': () => {
+    throw new TrinoError('NOT_SUPPORTED', 'SET PATH is not supported: all functions are built in.');
+  },
   PREPARE: ({ text, tokens }) => {
     if (tokens[2]?.word !== 'FROM') throw new TrinoError('SYNTAX_ERROR', 'PREPARE name FROM text');
     const added = `${encoded(nameAt(tokens, 1))}=${encoded(textFrom(text, tokens, 3))}`;
@@ -58,9 +71,13 @@ const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
   EXECUTE: execute,
   'DESCRIBE INPUT': (reading) => describe(reading, 'INPUT'),
   'DESCRIBE OUTPUT': (reading) => describe(reading, 'OUTPUT'),
-  'START TRANSACTION': () => changed('START TRANSACTION', { 'Started-Transaction-Id': 'none' }),
+  'START TRANSACTION': startTransaction,
   COMMIT: () => changed('COMMIT', { 'Clear-Transaction-Id': 'true' }),
-  ROLLBACK: () => changed('ROLLBACK', { 'Clear-Transaction-Id': 'true' }),
+  ROLLBACK: ({ session }) => {
+    if (session.isInTransaction) return changed('ROLLBACK', { 'Clear-Transaction-Id': 'true' });
+    const advice = 'Each statement has taken effect by itself, and UNDELETE restores deleted rows.';
+    throw new TrinoError('NOT_IN_TRANSACTION', `No transaction in progress. ${advice}`);
+  },
 };
 
 /** Throws TrinoError for an invalid session statement. */
@@ -75,8 +92,28 @@ export function orderOf(text: string, session: Session): Order {
   return read({ text, tokens: tokenize(text, first === 'PREPARE' ? 4 : undefined), session });
 }
 
-function changed(updateType: string, headers: Readonly<Record<string, string>>): Order {
-  return { kind: 'changed', updateType, headers };
+function changed(
+  updateType: string,
+  headers: Readonly<Record<string, string>>,
+  warning?: string,
+): Order {
+  return { kind: 'changed', updateType, headers, warning };
+}
+
+function startTransaction({ tokens, session }: Reading): Order {
+  if (session.isInTransaction) {
+    throw new TrinoError('NOT_SUPPORTED', 'Nested transactions are not supported');
+  }
+  const isStrict = tokens.some(({ word }) => word === 'SERIALIZABLE' || word === 'REPEATABLE');
+  const warning = 'The isolation level is READ COMMITTED: each statement reads its own snapshot.';
+  const headers = { 'Started-Transaction-Id': TRANSACTION_ID };
+  return changed('START TRANSACTION', headers, isStrict ? warning : undefined);
+}
+
+/** Rejects SET SESSION AUTHORIZATION and its RESET, which are not about a property. */
+function rejectAuthorization(tokens: readonly Token[]): void {
+  if (tokens[2]?.word !== 'AUTHORIZATION' || /^[=.]$/.test(tokens[3]?.text ?? '')) return;
+  throw new TrinoError('NOT_SUPPORTED', `SESSION AUTHORIZATION is not supported. ${PERMISSIONS}`);
 }
 
 /** USE schema, USE catalog.schema */
@@ -99,12 +136,14 @@ function schemaNamed(name: string): string {
 
 /** SET SESSION name = value, where the name may have dots. */
 function setSession({ text, tokens }: Reading): Order {
+  rejectAuthorization(tokens);
   const equals = tokens.findIndex((token) => token.text === '=');
   if (equals < 0) throw new TrinoError('SYNTAX_ERROR', 'SET SESSION name = value');
   const name = propertyName(tokens.slice(2, equals));
   const value = tokens[equals + 1];
   const written = value?.kind === 'string' ? value.text : textFrom(text, tokens, equals + 1);
-  return changed('SET SESSION', { 'Set-Session': `${name}=${encoded(written)}` });
+  const headers = { 'Set-Session': `${name}=${encoded(written)}` };
+  return changed('SET SESSION', headers, 'Session properties have no effect.');
 }
 
 /** Returns the name of a session property, encoded for a header. */

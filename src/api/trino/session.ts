@@ -3,6 +3,7 @@
  *
  *   X-Trino-User: NAME                       X-Trino-Schema: DATABASE
  *   X-Trino-Client-Capabilities: A,B         X-Trino-Prepared-Statement: NAME=TEXT, …
+ *   X-Trino-Transaction-Id: ID
  *
  * Presto clients use the prefix X-Presto- instead. A statement that changes the session returns the
  * change in response headers (session-statement.ts).
@@ -16,6 +17,10 @@ export interface Session {
   readonly schema: string | undefined;
   /** The SQL text of the client's prepared statements, by name. */
   readonly prepared: ReadonlyMap<string, string>;
+  /** Whether the client has started a transaction, and not ended it. */
+  readonly isInTransaction: boolean;
+  /** The name in the header, without a secret. */
+  readonly user: string;
   /** Whether the client supports timestamps with more than millisecond precision. */
   readonly hasPreciseTimes: boolean;
 }
@@ -34,6 +39,8 @@ export function sessionOf({ headers }: RequestHead): Session {
     prefix,
     schema: header('Schema') || undefined,
     prepared: new Map(prepared),
+    isInTransaction: !['', 'NONE'].includes(header('Transaction-Id')),
+    user: header('User').split(':')[0] ?? '',
     hasPreciseTimes: header('Client-Capabilities').includes('PARAMETRIC_DATETIME'),
   };
 }

@@ -31,6 +31,12 @@ export function trinoType(type: SqlType, isPrecise: boolean): TrinoType {
     case 'timestamp':
       if (!isPrecise) return typeOf(type.kind);
       return typeOf(type.kind, [long(NANOSECOND_DIGITS)], `${type.kind}(${NANOSECOND_DIGITS})`);
+    case 'timestamptz': {
+      const rawType = displayType(type);
+      if (!isPrecise) return typeOf(rawType);
+      const name = `timestamp(${NANOSECOND_DIGITS}) with time zone`;
+      return typeOf(rawType, [long(NANOSECOND_DIGITS)], name);
+    }
     default:
       return typeOf(displayType(type));
   }

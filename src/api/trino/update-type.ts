@@ -8,6 +8,9 @@ import { tokenize } from '../../query/parse/api.ts';
 /** Enough for ALTER MATERIALIZED VIEW catalog.database.view RENAME COLUMN. */
 const TOKENS_MAX = 10;
 
+/** Stands for the statements that change something, but that clients show like queries. */
+const RETURNS_ROWS = 'rows';
+
 /** The first words of a statement, with `?` for names and symbols, and Trino's name for it. */
 const TYPES: readonly (readonly [RegExp, string])[] = [
   [/^(INSERT|DELETE|UPDATE|COMMENT) .*/, '$1'],
@@ -17,9 +20,10 @@ const TYPES: readonly (readonly [RegExp, string])[] = [
   [/^ALTER .* (RENAME COLUMN|DROP COLUMN|SET PROPERTIES) .*/, '$1'],
   [/^ALTER TABLE .* ADD .*/, 'ADD COLUMN'],
   [/^ALTER (TABLE|VIEW|MATERIALIZED VIEW) .*/, 'ALTER $1'],
+  [/^(?:UNDELETE|UNDO|UNLOAD) .*/, RETURNS_ROWS],
 ];
 
-/** Returns undefined for a statement that returns a result set. */
+/** Returns undefined for a statement that changes nothing. */
 export function updateTypeOf(sql: string): string | undefined {
   const start = tokenize(sql, TOKENS_MAX)
     .map(({ word }) => `${word || '?'} `)
@@ -33,7 +37,7 @@ export function updateMembers(
   updateType: string | undefined,
   { columns, rows }: QueryResult,
 ): { readonly updateType?: string; readonly updateCount?: number } {
-  if (updateType === undefined || columns.length > 1) return {};
+  if (updateType === undefined || updateType === RETURNS_ROWS || columns.length > 1) return {};
   if (columns[0]?.name !== 'rows' || rows.length === 0) return { updateType };
   const [updateCount] = JSON.parse(Buffer.from(rows).toString()) as readonly [number];
   return { updateType, updateCount };

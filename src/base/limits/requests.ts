@@ -55,6 +55,13 @@ export const WRITES_BEGUN_MAX = 256;
  */
 export const TRINO_CALL_WAIT_MS_MAX = 1000;
 /**
+ * Time that a query of a Trino client may queue for a worker before it fails with QUERY_QUEUE_FULL.
+ * Unlike AWS SDKs, these clients do not send it again. @public
+ */
+export const TRINO_QUEUE_MS_MAX = 300_000;
+/** Time for which a Trino client may retry a page that is unavailable, before the query fails. @public */
+export const TRINO_PAGE_RETRY_MS_MAX = 5000;
+/**
  * Time for which a client may read nothing of an Arrow or Parquet result before it is disconnected
  * and its query is cancelled. @public
  */

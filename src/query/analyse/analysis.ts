@@ -23,6 +23,11 @@ export class Analysis {
     this.lookup = lookup;
   }
 
+  /** A plan that depends on this is not cached, so it is only asked where it matters. */
+  get hasTimeZones(): boolean {
+    return this.lookup.session?.() !== undefined;
+  }
+
   get lastColumn(): ColumnId {
     return this.#columns;
   }

@@ -17,16 +17,16 @@ import {
 } from './change.ts';
 import { createdView } from './create-view.ts';
 import { analyseTableDefinition, type Definition, databaseNameOf } from './definitions.ts';
-import { analysisError, notYet, syntaxError } from './errors.ts';
+import { notYet, syntaxError } from './errors.ts';
 import { lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
 import { analyseCreateTableAs, analyseInsert, type Insertion } from './insert.ts';
 import { analyseQuery } from './query.ts';
+import { type Destination, type OutputColumn, resultColumns } from './result-columns.ts';
 import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
-import type { ColumnOrigin } from './scope.ts';
 import { storedTypeOf } from './table-columns.ts';
 import { walk } from './tree.ts';
-import type { Column, ColumnId, Expression, Relation } from './typed.ts';
-import { displayType, hasTrait, type ResultColumn, type SqlType } from './types.ts';
+import type { ColumnId, Expression, Relation } from './typed.ts';
+import type { SqlType } from './types.ts';
 import { analyseUnload, type Unload } from './unload.ts';
 
 export type { AlteredTable } from './alter-table.ts';
@@ -39,7 +39,9 @@ export {
   type FunctionFamily,
 } from './functions/registry.ts';
 export type { Insertion } from './insert.ts';
+export type { OutputColumn } from './result-columns.ts';
 export type {
+  ClientSession,
   ColumnKind,
   ColumnRef,
   SchemaLookup,
@@ -60,14 +62,6 @@ export {
   VARCHAR,
 } from './types.ts';
 export type { Unload } from './unload.ts';
-
-/** A column of a result. The name is the alias, the column's own name, or `_colN`. */
-export interface OutputColumn extends ResultColumn {
-  readonly column: Column;
-  /** The table's column, if the result's column is just a column of a table. */
-  readonly origin?: ColumnOrigin;
-  readonly aliased: boolean;
-}
 
 export interface StatementParameter {
   readonly name: string;
@@ -133,11 +127,11 @@ export function analyse(
     case 'add-column':
       return { kind: 'definition', definition: analyseTableDefinition(statement, targets) };
     case 'create-table-as':
-      return analyseCreateTableAs(statement, targets, query(statement.query, lookup));
+      return analyseCreateTableAs(statement, targets, query(statement.query, lookup, 'table'));
     case 'insert':
-      return analyseInsert(statement, targets, (node) => query(node, lookup));
+      return analyseInsert(statement, targets, (node) => query(node, lookup, 'table'));
     case 'query-statement':
-      return query(statement.query, lookup);
+      return query(statement.query, lookup, 'client');
     case 'show-databases':
     case 'show-tables':
     case 'show-functions': {
@@ -165,7 +159,7 @@ export function analyse(
     case 'delete':
     case 'undelete':
     case 'update': {
-      const rows = query(rowsQuery(statement), lookup);
+      const rows = query(rowsQuery(statement), lookup, 'table');
       return { kind: 'change', change: analysedChange(statement, rows, lookup), query: rows };
     }
     case 'undelete-mutation':
@@ -206,7 +200,7 @@ function databaseStatement(
 }
 
 function unload(statement: ast.Unload, lookup: SchemaLookup): AnalysedStatement {
-  const unloaded = query(statement.query, lookup);
+  const unloaded = query(statement.query, lookup, 'file');
   return { kind: 'unload', query: unloaded, unload: analyseUnload(statement, unloaded.columns) };
 }
 
@@ -232,25 +226,13 @@ function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): Ana
   // No query can read deleted rows.
   if (kind === 'undelete') throw notYet('EXPLAIN of UNDELETE');
   // The number of affected rows is more useful than a plan.
-  return query(countingQuery(statement as ast.Change), lookup);
+  return query(countingQuery(statement as ast.Change), lookup, 'client');
 }
 
-function query(node: ast.Query, lookup: SchemaLookup): AnalysedQuery {
+function query(node: ast.Query, lookup: SchemaLookup, destination: Destination): AnalysedQuery {
   const analysis = new Analysis(lookup);
-  const { relation, fields } = analyseQuery(node, { analysis });
-  const columns = fields.map(({ name, column, origin, aliased }, at): OutputColumn => {
-    if (!hasTrait(column.type, 'returnable')) {
-      const text = `A column of type ${displayType(column.type)} cannot be returned by a query`;
-      throw analysisError(node.at, text);
-    }
-    return {
-      name: name ?? `_col${at}`,
-      type: column.type,
-      column,
-      aliased: aliased ?? false,
-      ...(origin && { origin }),
-    };
-  });
+  const analysed = analyseQuery(node, { analysis });
+  const { relation, columns } = resultColumns(analysed, destination, analysis, node.at);
   const parameters = inferParameters(relation, analysis.unbound);
   const { lastColumn } = analysis;
   return { kind: 'query', relation, columns, lastColumn, parameters };
@@ -297,7 +279,7 @@ function viewStatement(
     const { kind, isMaterialized, ifExists } = statement;
     return { kind: 'alter-table', table, change: { kind, isMaterialized, ifExists } };
   }
-  const change = createdView(statement, query(statement.query, lookup), lookup);
+  const change = createdView(statement, query(statement.query, lookup, 'view'), lookup);
   return { kind: 'alter-table', table, change };
 }
 

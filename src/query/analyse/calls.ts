@@ -8,18 +8,19 @@
 import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Position } from '../parse/ast.ts';
-import { coerce } from './build.ts';
+import { coerce, literal } from './build.ts';
 import { columnExpression, type Environment } from './environment.ts';
 import { analysisError, misplacedCall, notYet, syntaxError } from './errors.ts';
 import type { FunctionOverload } from './functions/overload.ts';
 import { mismatchText, overloadsOf, resolveFunction } from './functions/registry.ts';
 import type { ResolvedCall } from './functions/resolve.ts';
+import { instantOf } from './instants.ts';
 import { condition } from './operators.ts';
 import { sortKeys } from './ordering.ts';
 import { structuralKey } from './structural-key.ts';
 import { anyWithin, subqueryOf } from './tree.ts';
 import type { Expression, ExpressionOf, SortKey } from './typed.ts';
-import { displayType, type SqlType, UNKNOWN } from './types.ts';
+import { displayType, type SqlType, UNKNOWN, VARCHAR } from './types.ts';
 import { windowSpecification } from './windows.ts';
 
 type Analyse = (node: ast.Expression, env: Environment) => Expression;
@@ -36,7 +37,15 @@ export function callExpression(node: ast.Call, env: Environment, analyse: Analys
   }
   if (kind === 'aggregate') return aggregateCall(node, name, env, analyse);
   rejectAggregateClauses(node, name);
-  return functionCall({ name, args: callArguments(node, env, analyse), at: node.at });
+  const ofSession = node.arguments.length === 0 ? sessionValue(name, env) : undefined;
+  if (ofSession !== undefined) return literal(ofSession, VARCHAR);
+  const call = functionCall({ name, args: callArguments(node, env, analyse), at: node.at });
+  return name === 'with_timezone' && !env.analysis.hasTimeZones ? instantOf(call) : call;
+}
+
+function sessionValue(name: string, { analysis }: Environment): string | undefined {
+  if (name === 'current_user') return analysis.lookup.session?.()?.user;
+  return name === 'version' ? analysis.lookup.session?.()?.version : undefined;
 }
 
 function rejectAggregateClauses(node: ast.Call, name: string): void {

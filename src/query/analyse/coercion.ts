@@ -3,6 +3,10 @@
  *
  *   unknown → anything      integer → bigint → double      date → timestamp
  *   varchar → timestamp, varchar → date    (Timestream's own: text where a time is needed)
+ *   timestamp → timestamp with time zone   (in UTC)
+ *
+ * A function that has no overload for a time with a zone gets its local time, as from a cast. That
+ * is how `hour()` and `date_format()` use the zone. No common supertype drops a zone.
  *
  * Arrays, rows, maps and series are coerced element by element. Each coercion has a cost, by which
  * the resolver chooses the closest overload. String to time costs most, so `f(varchar)` is
@@ -17,6 +21,10 @@ const SCALAR_COSTS: Readonly<Record<string, number>> = {
   'date>timestamp': 2,
   'varchar>timestamp': 20,
   'varchar>date': 21,
+  'timestamp>timestamptz': 2,
+  'date>timestamptz': 4,
+  'varchar>timestamptz': 22,
+  'timestamptz>timestamp': 30,
 };
 
 const UNKNOWN_COST = 1;
@@ -59,6 +67,7 @@ export function commonSuperType(a: SqlType, b: SqlType): SqlType | undefined {
     if (common.length < inner.length) return undefined;
     return withInnerTypes(a.kind === 'row' && b.kind === 'row' ? withSharedNames(a, b) : a, common);
   }
+  if (a.kind === 'timestamptz' && canCoerce(b, a)) return withoutPrecision(a);
   if (canCoerce(a, b)) return withoutPrecision(b);
   if (canCoerce(b, a)) return withoutPrecision(a);
   return undefined;
@@ -98,6 +107,7 @@ export function commonSuperTypeOf(types: readonly SqlType[]): SqlType | undefine
 const NUMBERS = ['integer', 'bigint', 'double'];
 const PLAIN = ['boolean', ...NUMBERS, 'varchar', 'json'];
 const COLLECTIONS: readonly string[] = ['array', 'map', 'row'];
+const TIMESTAMPS = ['timestamp', 'timestamptz'];
 const INTERVALS = ['interval-day-second', 'interval-year-month'];
 
 /** For each type, the other types that can be cast to it. */
@@ -106,12 +116,13 @@ const CASTS: Readonly<Record<string, readonly string[]>> = {
   integer: PLAIN,
   bigint: PLAIN,
   double: PLAIN,
-  varchar: ['boolean', ...NUMBERS, 'date', 'time', 'timestamp', ...INTERVALS, 'json'],
-  date: ['varchar', 'timestamp'],
-  time: ['varchar', 'timestamp'],
-  timestamp: ['varchar', 'date', 'time'],
+  varchar: ['boolean', ...NUMBERS, 'date', 'time', ...TIMESTAMPS, ...INTERVALS, 'json'],
+  date: ['varchar', ...TIMESTAMPS],
+  time: ['varchar', ...TIMESTAMPS],
+  timestamp: ['varchar', 'date', 'time', 'timestamptz'],
+  timestamptz: ['varchar', 'date', 'time', 'timestamp'],
   varbinary: ['varchar'],
-  json: [...PLAIN, 'date', 'timestamp'],
+  json: [...PLAIN, 'date', ...TIMESTAMPS],
 };
 
 /** Whether `CAST(from AS to)` is allowed. functions/casts.ts says what it does. */

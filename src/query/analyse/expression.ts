@@ -12,6 +12,7 @@ import { literal } from './build.ts';
 import { callExpression, functionCall } from './calls.ts';
 import { canCast } from './coercion.ts';
 import { checkType } from './complexity.ts';
+import { isComparison } from './conditions.ts';
 import { columnExpression, type Environment } from './environment.ts';
 import { analysisError, misplacedCall, syntaxError } from './errors.ts';
 import {
@@ -23,6 +24,7 @@ import {
   typedLiteral,
 } from './literals.ts';
 import { asInList } from './long-conditions.ts';
+import { comparedOperands } from './open-bounds.ts';
 import {
   between,
   condition,
@@ -36,7 +38,17 @@ import {
 import { resolveField, resolveLambdaParameter, sameName } from './scope.ts';
 import { existsQuery, quantifiedQuery, scalarQuery } from './subqueries.ts';
 import type { CaseBranch, Expression } from './typed.ts';
-import { arrayOf, BOOLEAN, displayType, rowOf, type SqlType, typeNamed, UNKNOWN } from './types.ts';
+import {
+  arrayOf,
+  BOOLEAN,
+  containsZone,
+  displayType,
+  rowOf,
+  type SqlType,
+  typeNamed,
+  UNKNOWN,
+  withoutZones,
+} from './types.ts';
 
 export function analyseExpression(node: ast.Expression, env: Environment): Expression {
   const expression = typedExpression(node, env);
@@ -46,7 +58,7 @@ export function analyseExpression(node: ast.Expression, env: Environment): Expre
 
 function typedExpression(node: ast.Expression, env: Environment): Expression {
   const of = (operand: ast.Expression): Expression => analyseExpression(operand, env);
-  if (isLiteral(node)) return literalExpression(node);
+  if (isLiteral(node)) return literalExpression(node, env);
   switch (node.kind) {
     case 'parameter':
       return parameter(node, env);
@@ -59,7 +71,7 @@ function typedExpression(node: ast.Expression, env: Environment): Expression {
     case 'call':
       return callExpression(node, env, analyseExpression);
     case 'binary':
-      return operation(node.operator, [of(node.left), of(node.right)], node.at);
+      return binary(node, of);
     case 'unary':
       return unary(node, env);
     case 'logical':
@@ -78,7 +90,7 @@ function typedExpression(node: ast.Expression, env: Environment): Expression {
     case 'lazy':
       return lazyForm(node, of, env);
     case 'cast':
-      return cast(node, of(node.operand));
+      return cast(node, of(node.operand), env);
     case 'extract':
       return functionCall({ name: extractName(node), args: [of(node.source)], at: node.at });
     case 'row': {
@@ -123,7 +135,7 @@ function isLiteral(node: ast.Expression): node is ast.Literal {
   return node.kind.endsWith('-literal');
 }
 
-function literalExpression(node: ast.Literal): Expression {
+function literalExpression(node: ast.Literal, { analysis }: Environment): Expression {
   switch (node.kind) {
     case 'null-literal':
       return literal(null, UNKNOWN);
@@ -136,7 +148,7 @@ function literalExpression(node: ast.Literal): Expression {
     case 'string-literal':
       return literal(node.value, { kind: 'varchar', length: [...node.value].length }, node.at);
     case 'typed-literal':
-      return typedLiteral(node);
+      return typedLiteral(node, analysis);
     case 'interval-literal':
       return intervalLiteral(node);
     case 'short-interval-literal':
@@ -154,8 +166,10 @@ function predicate(node: Predicate, env: Environment): Expression {
   switch (node.kind) {
     case 'quantified':
       return quantifiedQuery(node, of(node.left), env);
-    case 'between':
-      return between(of(node.operand), of(node.low), of(node.high), at);
+    case 'between': {
+      const [value, low, high] = comparedOperands([node.operand, node.low, node.high], of);
+      return between(value!, low!, high!, at);
+    }
     case 'in-list': {
       const value = of(node.operand);
       const listed = inList(value, node.items.map(of), at);
@@ -290,6 +304,18 @@ function fieldOf(value: Expression, node: ast.Dereference): Expression {
 
 // --- operators ---
 
+function binary(
+  { operator, left, right, at }: ast.Binary,
+  of: (operand: ast.Expression) => Expression,
+): Expression {
+  const sides = [left, right];
+  return operation(
+    operator,
+    isComparison(operator) ? comparedOperands(sides, of) : sides.map(of),
+    at,
+  );
+}
+
 function unary(node: ast.Unary, env: Environment): Expression {
   if (node.operator === '-') {
     const { operand } = node;
@@ -340,7 +366,7 @@ function caseExpression(node: ast.Case, env: Environment): Expression {
   return { kind: 'case', type, branches, otherwise: values.at(-1) ?? otherwise };
 }
 
-function cast(node: ast.Cast, value: Expression): Expression {
+function cast(node: ast.Cast, value: Expression, env: Environment): Expression {
   const { type: written, at } = node;
   if (written.kind === 'named-type' && written.name === 'decimal') {
     // There is no decimal type, so a double with the same number of decimal places is used.
@@ -349,11 +375,13 @@ function cast(node: ast.Cast, value: Expression): Expression {
     const scale = typeof digits === 'number' ? digits : 0;
     return functionCall({
       name: 'round',
-      args: [cast({ ...node, type }, value), literal(scale, { kind: 'integer' })],
+      args: [cast({ ...node, type }, value, env), literal(scale, { kind: 'integer' })],
       at,
     });
   }
-  const type = typeNamed(written);
+  const named = typeNamed(written);
+  const addsZone = containsZone(named) && !containsZone(value.type);
+  const type = addsZone && !env.analysis.hasTimeZones ? withoutZones(named) : named;
   if (!canCast(value.type, type)) {
     throw analysisError(node.at, `Cannot cast ${displayType(value.type)} to ${displayType(type)}`);
   }
@@ -384,6 +412,8 @@ const EXTRACTED = new Set([
   'hour',
   'minute',
   'second',
+  'timezone_hour',
+  'timezone_minute',
 ]);
 
 /** The name of the function that does the same as EXTRACT of a field. */

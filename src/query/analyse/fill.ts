@@ -106,6 +106,10 @@ function binKey({ fill, sets }: FillOptions): ExpressionOf<'call'> {
     const text = 'FILL requires exactly one GROUP BY key that is a call of bin()';
     throw analysisError(fill.at, `${text}, such as bin(time, 1h)`);
   }
+  if (call.type.kind === 'timestamptz') {
+    const advice = "Pass the zone to bin() instead, as in bin(time, 1d, 'Europe/Berlin')";
+    throw analysisError(fill.at, `FILL requires a time without a time zone. ${advice}`);
+  }
   if (!call.arguments.slice(1).every(isConstant)) {
     throw analysisError(fill.at, 'FILL requires a constant width, time zone and origin in bin()');
   }

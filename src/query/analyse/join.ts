@@ -11,6 +11,7 @@ import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
 import { asofJoin, asofLeftSide } from './asof-join.ts';
 import { coerce, conjunction, literal } from './build.ts';
+import { commonSuperType } from './coercion.ts';
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { operation } from './operators.ts';
@@ -136,10 +137,9 @@ function using(options: JoinOptions, criteria: ast.JoinUsing): AnalysedRelation 
   const left = { relation, fields: fields.slice(0, count) };
   const right = { relation, fields: fields.slice(count) };
   const additions: ComputedColumn[] = [];
-  const merged = pairsOf(left, right).map(({ name, a, b, equal }): Field => {
+  const merged = pairsOf(left, right).map(({ name, a, b }): Field => {
     if (node.type !== 'full') return { ...(node.type === 'right' ? b : a), name, qualifier: [] };
-    const type =
-      equal.kind === 'operation' ? (equal.operands[0]?.type ?? a.column.type) : a.column.type;
+    const type = commonSuperType(a.column.type, b.column.type) ?? a.column.type;
     const values = [a, b].map((field) => coerce(columnExpression(field.column), type));
     const column = analysis.column(type);
     additions.push({ column, expression: { kind: 'coalesce', type, values } });

@@ -1,6 +1,7 @@
 /** Turns literals into typed literals. */
-import { parseDate, parseTime, parseTimestamp, UNIT_NANOS } from '../functions/api.ts';
+import { parseDate, parseTime, parseTimestamp, UNIT_NANOS, writtenZone } from '../functions/api.ts';
 import type * as ast from '../parse/ast.ts';
+import type { Analysis } from './analysis.ts';
 import { literal } from './build.ts';
 import { functionCall } from './calls.ts';
 import { analysisError } from './errors.ts';
@@ -48,19 +49,23 @@ export function doubleLiteral({ text }: ast.NumberLiteral): Expression {
 const READERS = { date: parseDate, time: parseTime, timestamp: parseTimestamp };
 
 /** A literal such as `DATE '2020-03-01'`. For most other types it is a cast of the text. */
-export function typedLiteral({ type: name, text, at }: ast.TypedLiteral): Expression {
+export function typedLiteral(
+  { type: name, text, at }: ast.TypedLiteral,
+  analysis: Analysis,
+): Expression {
   if (name.name === 'decimal') return numberLiteral(text, at);
   const type = typeNamed(name);
   switch (type.kind) {
     case 'date':
     case 'time':
+      return timeLiteral(text, type.kind, at);
     case 'timestamp':
-      try {
-        return literal(READERS[type.kind](text), { kind: type.kind });
-      } catch {
-        // The error is that of a cast.
-        throw notLiteral(text, { kind: type.kind }, at);
-      }
+    case 'timestamptz': {
+      const time = timeLiteral(text, 'timestamp', at);
+      const zone = writtenZone(text) ?? (type.kind === 'timestamptz' ? 'UTC' : undefined);
+      if (zone === undefined || !analysis.hasTimeZones) return time;
+      return functionCall({ name: 'at_timezone', args: [time, textLiteral(zone)], at });
+    }
     case 'integer':
     case 'bigint':
       return wholeLiteral(text, type, at);
@@ -77,6 +82,15 @@ export function typedLiteral({ type: name, text, at }: ast.TypedLiteral): Expres
       return functionCall({ name: 'json_parse', args: [textLiteral(text)], at });
     default:
       return { kind: 'cast', mode: 'cast', type, value: textLiteral(text) };
+  }
+}
+
+function timeLiteral(text: string, kind: keyof typeof READERS, at: ast.Position): Expression {
+  try {
+    return literal(READERS[kind](text), { kind });
+  } catch {
+    // The error is that of a cast.
+    throw notLiteral(text, { kind }, at);
   }
 }
 

@@ -5,8 +5,10 @@
 import type { Position } from '../parse/ast.ts';
 import { coerce } from './build.ts';
 import { commonSuperTypeOf } from './coercion.ts';
+import { isComparison } from './conditions.ts';
 import { analysisError } from './errors.ts';
 import { type Operator, operatorMismatchText, resolveOperator } from './functions/operators.ts';
+import { instantOf } from './instants.ts';
 import type { Expression } from './typed.ts';
 import { BOOLEAN, containsDouble, displayType, hasTrait, type SqlType, UNKNOWN } from './types.ts';
 
@@ -19,6 +21,10 @@ export function operation(
   const resolution = resolveOperator(operator, types);
   if (resolution.kind !== 'resolved')
     throw analysisError(at, operatorMismatchText(operator, types));
+  const compares = isComparison(operator) || operator === 'is distinct from';
+  if (compares && resolution.arguments[0]?.kind === 'timestamptz') {
+    return operation(operator, operands.map(instantOf), at);
+  }
   return {
     kind: 'operation',
     operator,
@@ -47,6 +53,9 @@ export function between(
   if (type === undefined || !hasTrait(type, 'orderable')) {
     const [of, from, to] = [value, low, high].map((each) => displayType(each.type));
     throw analysisError(at, `Cannot check if ${of} is BETWEEN ${from} and ${to}`);
+  }
+  if (type.kind === 'timestamptz') {
+    return between(instantOf(value), instantOf(low), instantOf(high), at);
   }
   if (needsCare(type)) {
     const operands = [operation('>=', [value, low], at), operation('<=', [value, high], at)];
@@ -80,6 +89,7 @@ export function inList(
     const text = `IN value and list items must be the same type: ${displayType(value.type)}`;
     throw analysisError(at, text);
   }
+  if (type.kind === 'timestamptz') return inList(instantOf(value), options.map(instantOf), at);
   const isNumber = type.kind === 'double' && options.every(isWrittenNumber);
   if (needsCare(type) && !isNumber) {
     const operands = options.map((option) => operation('=', [value, option], at));

@@ -37,6 +37,16 @@ export interface ExpandedView {
   readonly lookup?: SchemaLookup;
 }
 
+/**
+ * The session of a Trino client. Only such a client has the type `timestamp with time zone`; for
+ * others, a time that is written with a zone is converted to UTC, as in Timestream.
+ */
+export interface ClientSession {
+  /** The values of `current_user` and `version()`. */
+  readonly user: string;
+  readonly version: string;
+}
+
 export interface SchemaLookup {
   database(name: string): object | undefined;
   table(database: string, table: string): TableSchema | undefined;
@@ -47,6 +57,8 @@ export interface SchemaLookup {
   view?(database: string, table: string, where?: Expression): ExpandedView | undefined;
   /** The default database for unqualified table names, or undefined if the client has set none. */
   schema?(): string | undefined;
+  /** Undefined for clients of the Timestream API, and in the query of a view. */
+  session?(): ClientSession | undefined;
   /** Names of all databases, or of the tables of one, as far as they are known without waiting. */
   names?(database?: string): readonly string[];
 }

@@ -21,6 +21,7 @@ import { analyseCondition, analyseExpression } from './expression.ts';
 import { filled } from './fill.ts';
 import { analyseFrom, fromEnvironment } from './from.ts';
 import { type Grouped, group, groupingSets, type Written } from './grouping.ts';
+import { withoutRoundTrips } from './instants.ts';
 import { limited, ordinalOf, type Page, sortKey } from './ordering.ts';
 import { outerColumns, withOwnColumns } from './outer-columns.ts';
 import type { Field, Scope } from './scope.ts';
@@ -139,7 +140,8 @@ function groupStage({ options, calls, input, fields, sets, parts }: Grouping): G
 
 function where(select: ast.Select, input: Relation, env: Environment): Relation {
   if (select.where === undefined) return input;
-  return { kind: 'filter', input, condition: analyseCondition(select.where, env, 'WHERE clause') };
+  const condition = withoutRoundTrips(analyseCondition(select.where, env, 'WHERE clause'));
+  return { kind: 'filter', input, condition };
 }
 
 function havingPart(

@@ -11,8 +11,9 @@ import {
 } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { operatorMismatchText } from './functions/operators.ts';
+import { instantOf } from './instants.ts';
 import type { Column, Comparison, Expression, Subquery } from './typed.ts';
-import { BOOLEAN, hasTrait, rowOf, type SqlType } from './types.ts';
+import { BOOLEAN, hasTrait, rowOf, type SqlType, TIMESTAMP } from './types.ts';
 
 export function scalarQuery(node: ast.Subquery, env: Environment): Expression {
   rejectInLambda(node.at, env);
@@ -55,13 +56,14 @@ export function quantifiedQuery(node: Quantified, value: Expression, env: Enviro
   if (type === undefined || !hasTrait(type, trait)) {
     throw analysisError(at, operatorMismatchText(operator, [value.type, single.column.type]));
   }
+  const compared = type.kind === 'timestamptz' ? TIMESTAMP : type;
   return {
     kind: 'quantified',
     type: BOOLEAN,
     operator,
     quantifier,
-    value: coerce(value, type),
-    query: coercedQuery(single, type, env),
+    value: coerce(instantOf(value), compared),
+    query: coercedQuery(single, compared, env),
   };
 }
 
@@ -81,7 +83,7 @@ function singleColumn(
 }
 
 function coercedQuery(query: Subquery, type: SqlType, { analysis }: Environment): Subquery {
-  const expression = coerce(columnExpression(query.column), type);
+  const expression = coerce(instantOf(columnExpression(query.column)), type);
   if (expression.kind === 'column') return query;
   const column: Column = analysis.column(type);
   const additions = [{ column, expression }];

@@ -37,6 +37,7 @@ const STORED: Readonly<Partial<Record<SqlType['kind'], StoredType>>> = {
   varchar: 'varchar',
   date: 'timestamp',
   timestamp: 'timestamp',
+  timestamptz: 'timestamp',
 };
 
 /** Type names of other databases, which only column definitions accept. */

@@ -6,6 +6,7 @@
  *   boolean, integer, bigint,     the same
  *     double, varchar
  *   timestamp                     BIGINT   nanoseconds since the epoch
+ *   timestamp with time zone      STRUCT("instant" BIGINT, "zone" VARCHAR)
  *   date                          INTEGER  days since the epoch
  *   time                          BIGINT   nanoseconds of the day
  *   interval day to second        BIGINT   nanoseconds
@@ -32,6 +33,7 @@ export type ScalarKind =
   | 'date'
   | 'time'
   | 'timestamp'
+  | 'timestamptz'
   | 'interval-day-second'
   | 'interval-year-month'
   | 'unknown'
@@ -74,6 +76,7 @@ export const VARCHAR: SqlType = { kind: 'varchar' };
 export const DATE: SqlType = { kind: 'date' };
 export const TIME: SqlType = { kind: 'time' };
 export const TIMESTAMP: SqlType = { kind: 'timestamp' };
+export const TIMESTAMPTZ: SqlType = { kind: 'timestamptz' };
 export const INTERVAL_DAY_SECOND: SqlType = { kind: 'interval-day-second' };
 export const INTERVAL_YEAR_MONTH: SqlType = { kind: 'interval-year-month' };
 export const UNKNOWN: SqlType = { kind: 'unknown' };
@@ -144,6 +147,10 @@ const SCALARS: Readonly<
   date: { display: 'date', physical: 'INTEGER' },
   time: { display: 'time', physical: 'BIGINT' },
   timestamp: { display: 'timestamp', physical: 'BIGINT' },
+  timestamptz: {
+    display: 'timestamp with time zone',
+    physical: 'STRUCT("instant" BIGINT, "zone" VARCHAR)',
+  },
   'interval-day-second': { display: 'interval day to second', physical: 'BIGINT' },
   'interval-year-month': { display: 'interval year to month', physical: 'INTEGER' },
   unknown: { display: 'unknown', physical: 'INTEGER' },
@@ -261,6 +268,16 @@ export function containsDouble(type: SqlType): boolean {
   return type.kind === 'double' || innerTypes(type).some(containsDouble);
 }
 
+export function containsZone(type: SqlType): boolean {
+  return type.kind === 'timestamptz' || innerTypes(type).some(containsZone);
+}
+
+/** Replaces `timestamp with time zone` by `timestamp`, at any depth. */
+export function withoutZones(type: SqlType): SqlType {
+  if (type.kind === 'timestamptz') return { ...type, kind: 'timestamp' };
+  return withInnerTypes(type, innerTypes(type).map(withoutZones));
+}
+
 /** The scalar types, by their names in casts and signatures. */
 export const NAMED: Readonly<Record<string, SqlType>> = {
   boolean: BOOLEAN,
@@ -276,8 +293,7 @@ export const NAMED: Readonly<Record<string, SqlType>> = {
   date: DATE,
   time: TIME,
   timestamp: TIMESTAMP,
-  // All times are in UTC.
-  'timestamp with time zone': TIMESTAMP,
+  'timestamp with time zone': TIMESTAMPTZ,
   'interval day to second': INTERVAL_DAY_SECOND,
   'interval year to month': INTERVAL_YEAR_MONTH,
   varbinary: VARBINARY,
@@ -310,7 +326,7 @@ function namedType({ name, arguments: args, at }: NamedType): SqlType {
     return { kind: 'varchar', length: first };
   }
   const type = NAMED[name];
-  const isClock = type?.kind === 'timestamp' || type?.kind === 'time';
+  const isClock = type === TIMESTAMP || type === TIMESTAMPTZ || type === TIME;
   if (isClock && typeof first === 'number' && second === undefined) return precise(type, first, at);
   if (type === undefined || first !== undefined) throw analysisError(at, `Unknown type: ${name}`);
   return type;
@@ -321,7 +337,7 @@ function namedType({ name, arguments: args, at }: NamedType): SqlType {
  */
 function precise(type: SqlType, digits: number, at: Position): SqlType {
   if (digits > PRECISION_MAX) {
-    const name = type.kind.toUpperCase();
+    const name = displayType(type).toUpperCase();
     throw analysisError(at, `${name} precision must be in range [0, ${PRECISION_MAX}]: ${digits}`);
   }
   return digits < NANOSECOND_DIGITS ? ({ ...type, precision: digits } as SqlType) : type;

@@ -4,6 +4,7 @@
 import type * as ast from '../parse/ast.ts';
 import { coerce, literal } from './build.ts';
 import { analysisError } from './errors.ts';
+import { instantOf } from './instants.ts';
 import { operation } from './operators.ts';
 import { sortKeys } from './ordering.ts';
 import { frameOffsets } from './tree.ts';
@@ -106,7 +107,8 @@ function measuredAlike(
 ): { readonly orderBy: readonly SortKey[]; readonly frame: Frame | undefined } {
   const offsets = frameOffsets(frame);
   if (frame?.unit !== 'range' || offsets.length === 0) return { orderBy, frame };
-  if (orderBy[0]?.expression.type.kind === 'date') {
+  const sorted = orderBy[0]?.expression.type.kind;
+  if (sorted === 'date' || sorted === 'timestamptz') {
     return { orderBy: orderBy.map((key) => along(key, TIMESTAMP)), frame };
   }
   if (!offsets.some((offset) => offset.type.kind === 'double')) {
@@ -126,7 +128,7 @@ function wideType(type: SqlType): SqlType {
 }
 
 function along(key: SortKey, type: SqlType): SortKey {
-  return { ...key, expression: coerce(key.expression, type) };
+  return { ...key, expression: coerce(instantOf(key.expression), type) };
 }
 
 type MeasuredBound = Extract<ast.FrameBound, { readonly offset: ast.Expression }>;
@@ -164,7 +166,7 @@ function frameOffset(
     );
   }
   const sorted = key.expression.type;
-  if (['date', 'timestamp', 'interval-day-second'].includes(sorted.kind)) {
+  if (['date', 'timestamp', 'timestamptz', 'interval-day-second'].includes(sorted.kind)) {
     if (type === 'interval-day-second') return offset;
     if (type === 'interval-year-month' && sorted.kind !== 'interval-day-second') {
       return spanOfMonths(offset, key, direction, node.at);
@@ -186,7 +188,8 @@ function spanOfMonths(
   direction: MeasuredBound['kind'],
   at: ast.Position,
 ): Expression {
-  const time = coerce(key.expression, TIMESTAMP);
+  const { expression } = key;
+  const time = expression.type.kind === 'date' ? coerce(expression, TIMESTAMP) : expression;
   const isBack = (direction === 'preceding') !== key.descending;
   const edge = operation(isBack ? '-' : '+', [time, months], at);
   const span = operation('-', isBack ? [time, edge] : [edge, time], at);

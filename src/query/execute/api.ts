@@ -7,6 +7,7 @@ export {
   measureInUse,
   type Precondition,
 } from './prepare/plan-mutation.ts';
+export type { PrepareOptions } from './prepare/plan-statement.ts';
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
@@ -23,6 +24,7 @@ export type { ResultFraming } from './run/encoding/columnar-encoder.ts';
 export { type PageEncoding, transcode, WIRE_ENCODINGS } from './run/encoding/encodings.ts';
 export { parquetFraming } from './run/encoding/parquet-pages.ts';
 export { type ResultRow, scalarText, valuesOf } from './run/encoding/typed-values.ts';
+export { columnsOf, type FixedResult } from './run/fixed-pages.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export type {
   ChangeRows,

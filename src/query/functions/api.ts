@@ -3,6 +3,13 @@
  * the translation of regular expressions for DuckDB.
  */
 export { UNIT_NANOS } from './calendar.ts';
-export { PARSING, parseDate, parseTime, parseTimestamp } from './parse-time.ts';
+export {
+  PARSING,
+  parseDate,
+  parseTime,
+  parseTimestamp,
+  unboundedNanos,
+  writtenZone,
+} from './parse-time.ts';
 export { type Re2Pattern, translateToRe2 } from './re2-pattern.ts';
 export { readReplacement } from './regexp-replacement.ts';

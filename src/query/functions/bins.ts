@@ -96,7 +96,7 @@ function offsetAt(time: bigint, zone: TimeZone): bigint {
 }
 
 /** The instants at which the clocks show a time, in order: none, one or two. */
-function instantsOf(local: bigint, zone: TimeZone): readonly bigint[] {
+export function instantsOf(local: bigint, zone: TimeZone): readonly bigint[] {
   const before = offsetAt(local - NANOS_PER_DAY, zone);
   const after = offsetAt(local + NANOS_PER_DAY, zone);
   if (before === after) return [local - before];

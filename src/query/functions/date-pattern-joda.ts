@@ -19,7 +19,9 @@ import {
   literal,
   nameElement,
   numberElement,
+  type PrintedZone,
 } from './date-pattern.ts';
+import { formatOffset } from './format-time.ts';
 import { offsetSeconds } from './parse-time.ts';
 
 /** Abbreviations of time zones from RFC 822 and daily use, in seconds east of Greenwich. */
@@ -49,10 +51,10 @@ const ZONES: Readonly<Record<string, number>> = {
 /** The zones of the IANA database, such as `Europe/Berlin`. */
 const zoneNamed = withPatternCache(timeZone);
 
-function zoneElement(printed: string): DateElement {
+function zoneElement(printed: (zone: PrintedZone) => string): DateElement {
   return {
     form: /[+-]\d{2}(?::?\d{2})?|[A-Za-z]+(?:\/[A-Za-z0-9_+-]+)*/y,
-    print: () => printed,
+    print: (_, zone) => printed(zone),
     read(found, into) {
       const seconds = ZONES[found.toUpperCase()] ?? namedOffset(found);
       const zone = seconds === undefined ? zoneNamed(found) : undefined;
@@ -137,9 +139,18 @@ const LETTERS: Readonly<Record<string, ElementOf>> = {
   s: plain('second', 0, 59),
   S: fractionElement,
   n: plain('nanos', 0, 999_999_999),
-  z: (length) => zoneElement(length >= 4 ? 'Coordinated Universal Time' : 'UTC'),
-  Z: (length) => zoneElement(length === 1 ? '+0000' : length === 2 ? '+00:00' : 'UTC'),
-  X: () => zoneElement('Z'),
+  z: (length) =>
+    zoneElement(({ name }) =>
+      length >= 4 && name === 'UTC' ? 'Coordinated Universal Time' : name,
+    ),
+  Z: (length) =>
+    zoneElement(({ name, seconds }) =>
+      length > 2 ? name : formatOffset(seconds, length === 2 ? ':' : ''),
+    ),
+  X: (length) =>
+    zoneElement(({ seconds }) =>
+      seconds === 0 ? 'Z' : formatOffset(seconds, length > 2 ? ':' : ''),
+    ),
 };
 
 /**

@@ -43,8 +43,16 @@ export type DateField =
 export type ReadFields = Partial<Record<DateField, number>> & { zone?: TimeZone };
 export type PrintFields = Readonly<Record<Exclude<DateField, 'offsetSeconds'>, number>>;
 
+/** The zone of a local time, and how far it is ahead of UTC at that time. */
+export interface PrintedZone {
+  readonly name: string;
+  readonly seconds: number;
+}
+
+const IN_UTC: PrintedZone = { name: 'UTC', seconds: 0 };
+
 export interface DateElement {
-  print(fields: PrintFields): string;
+  print(fields: PrintFields, zone: PrintedZone): string;
   /** A sticky regular expression that matches the element. */
   readonly form: RegExp;
   /** Sets the fields from the matched string. Returns false if its value is out of range. */
@@ -78,9 +86,9 @@ function printFields(nanos: bigint): PrintFields {
   };
 }
 
-export function printDate(pattern: DatePattern, nanos: bigint): string {
+export function printDate(pattern: DatePattern, nanos: bigint, zone = IN_UTC): string {
   const fields = printFields(nanos);
-  return pattern.map((element) => element.print(fields)).join('');
+  return pattern.map((element) => element.print(fields, zone)).join('');
 }
 
 export function readDate(pattern: DatePattern, text: string): bigint {

@@ -46,6 +46,12 @@ export function formatTimestamp(time: bigint): string {
   return `${formatDate(days)} ${formatClock(seconds - days * SECONDS_PER_DAY, nanos)}`;
 }
 
+/** An offset from UTC in hours and minutes, such as `+05:30`. */
+export function formatOffset(seconds: number, separator: string): string {
+  const minutes = Math.floor(Math.abs(seconds) / 60);
+  return `${seconds < 0 ? '-' : '+'}${pair(Math.floor(minutes / 60))}${separator}${pair(minutes % 60)}`;
+}
+
 /** `HH:MM:SS.nnnnnnnnn` of nanoseconds of the day. */
 export function formatTime(nanosOfDay: bigint): string {
   const { seconds, nanos } = splitNanos(nanosOfDay);

@@ -9,6 +9,7 @@
  *   duration    number[ ]unit
  */
 import {
+  checkedNanos,
   daysFromCivil,
   daysFromIsoWeek,
   isCivilDate,
@@ -92,21 +93,29 @@ export function parseTime(text: string): bigint {
 }
 
 export function parseTimestamp(text: string): bigint {
-  const nanos = readTimestamp(text.trim());
+  const nanos = unboundedNanos(text);
   if (nanos === undefined) throw new Error(`Value cannot be cast to timestamp: ${text}`);
-  return nanos;
+  return checkedNanos(nanos);
 }
 
-function readTimestamp(text: string): bigint | undefined {
-  const parts = TIMESTAMP_FORM.exec(text);
+/** The instant that a text names, even if it does not fit a timestamp. */
+export function unboundedNanos(text: string): bigint | undefined {
+  const parts = TIMESTAMP_FORM.exec(text.trim());
   if (!parts) return undefined;
   const days = civilDays(parts[1] ?? '', parts[2] ?? '', parts[3] ?? '');
   const clock = clockNanos([parts[4], parts[5], parts[6], parts[7]]);
   if (days === undefined || clock === undefined) return undefined;
+  const local = BigInt(days) * NANOS_PER_DAY + clock;
   const [, , , , , , , , zone] = parts;
-  if (zone?.includes('/')) return utcTime(nanosOf(days, clock), zone);
+  // No offset makes a difference to a time that is out of range.
+  if (zone?.includes('/')) return BigInt.asIntN(64, local) === local ? utcTime(local, zone) : local;
   const offset = offsetSeconds(zone);
-  return offset === undefined ? undefined : nanosOf(days, clock - BigInt(offset) * SECOND);
+  return offset === undefined ? undefined : local - BigInt(offset) * SECOND;
+}
+
+/** The zone or the offset at the end of a timestamp's text, if there is one. */
+export function writtenZone(text: string): string | undefined {
+  return TIMESTAMP_FORM.exec(text.trim())?.[8];
 }
 
 const ISO_CLOCK =

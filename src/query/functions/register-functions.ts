@@ -17,10 +17,12 @@ import { statisticsFunctions } from './statistics-functions.ts';
 import { stringFunctions } from './string-functions.ts';
 import { timeFunctions } from './time-functions.ts';
 import { urlFunctions } from './url-functions.ts';
+import { zonedFunctions } from './zoned-functions.ts';
 
 const FUNCTIONS: readonly SqlFunction[] = [
   ...timeFunctions,
   ...binFunctions,
+  ...zonedFunctions,
   ...numberFunctions,
   ...stringFunctions,
   ...regexpFunctions,

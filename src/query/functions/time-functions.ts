@@ -35,10 +35,9 @@ import {
   parseTime,
   parseTimestamp,
 } from './parse-time.ts';
-import { localTime, utcTime } from './zones.ts';
 
 const mysql = withPatternCache(mysqlPattern);
-const joda = withPatternCache(jodaPattern);
+export const joda = withPatternCache(jodaPattern);
 
 interface DayAndClock {
   readonly days: number;
@@ -55,13 +54,13 @@ function addMonths(nanos: bigint, months: number): bigint {
   return nanosOf(addMonthsToDays(days, months), clock);
 }
 
-const MONTH_UNITS: Readonly<Record<string, number>> = { month: 1, quarter: 3, year: 12 };
+export const MONTH_UNITS: Readonly<Record<string, number>> = { month: 1, quarter: 3, year: 12 };
 
 function badUnit(unit: string, kind: string): Error {
   return new Error(`'${unit}' is not a valid ${kind} field`);
 }
 
-function truncateTo(unit: string, nanos: bigint, kind = 'Timestamp'): bigint {
+export function truncateTo(unit: string, nanos: bigint, kind = 'Timestamp'): bigint {
   const lower = unit.toLowerCase();
   const months = MONTH_UNITS[lower];
   const size = UNIT_NANOS.get(lower);
@@ -75,7 +74,7 @@ function truncateTo(unit: string, nanos: bigint, kind = 'Timestamp'): bigint {
   return checkedNanos(floorTo(nanos, size));
 }
 
-function addUnits(unit: string, count: bigint, nanos: bigint, kind = 'Timestamp'): bigint {
+export function addUnits(unit: string, count: bigint, nanos: bigint, kind = 'Timestamp'): bigint {
   const lower = unit.toLowerCase();
   const months = MONTH_UNITS[lower];
   if (months !== undefined) {
@@ -92,7 +91,7 @@ function addUnits(unit: string, count: bigint, nanos: bigint, kind = 'Timestamp'
  * The number of whole units from one time to the other, truncated toward zero. Months are those of
  * the calendar.
  */
-function differenceIn(unit: string, from: bigint, to: bigint, kind = 'Timestamp'): bigint {
+export function differenceIn(unit: string, from: bigint, to: bigint, kind = 'Timestamp'): bigint {
   const lower = unit.toLowerCase();
   const months = MONTH_UNITS[lower];
   if (months !== undefined) return BigInt(Math.trunc(monthsBetween(from, to) / months) + 0);
@@ -165,12 +164,6 @@ export const timeFunctions = defineFunctions({
   'fn_format_datetime(bigint, varchar) -> varchar': (nanos, format) =>
     printDate(joda(format), nanos),
   'fn_parse_datetime(varchar, varchar) -> bigint': (text, format) => readDate(joda(format), text),
-  'fn_time_in_zone(bigint, varchar) -> bigint': localTime,
-  'fn_time_from_zone(bigint, varchar) -> bigint': (local, zone) => {
-    const utc = utcTime(local, zone);
-    if (utc === undefined) throw new Error(`Clocks in ${zone} have left out this time`);
-    return utc;
-  },
   'fn_timestamp_add_months(bigint, integer) -> bigint': addMonths,
   'fn_date_add_months(integer, integer) -> integer': addMonthsToDays,
   'fn_timestamp_month_sequence(bigint, bigint, integer) -> bigint[]': (start, stop, months) =>

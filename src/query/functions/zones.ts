@@ -1,9 +1,10 @@
 /**
- * Time zone conversion. A timestamp has no zone: a converted one holds the zone's wall-clock time.
+ * Time zones in SQL: their names and offsets, and conversions between instants and local times.
  */
 import { floorDiv } from '../../base/arithmetic.ts';
 import { withPatternCache } from '../../base/text/pattern-cache.ts';
-import { zoneNamed } from '../../formats/api.ts';
+import { fixedZone, zoneNamed } from '../../formats/api.ts';
+import { checkedNanos } from './calendar.ts';
 
 const SECOND = 1_000_000_000n;
 
@@ -13,9 +14,32 @@ export const zoneOf = withPatternCache((name) => {
   return zone;
 });
 
+/** Capitalised like `Asia/Kolkata`, which the runtime would rename to `Asia/Calcutta`. */
+const REGION = /^[A-Z][a-z]+(\/[A-Z][a-z]+(_[A-Z][a-z]+)*)+$/;
+
+/** The name as clients look it up, who mind its case and know no abbreviations. */
+export const zoneName = withPatternCache((written) => {
+  const { name } = zoneOf(written);
+  if (/^(UTC$|[+-])/.test(name)) return name;
+  const { timeZone } = new Intl.DateTimeFormat('en-US', { timeZone: name }).resolvedOptions();
+  const isAlias = timeZone.toLowerCase() !== name.toLowerCase();
+  return isAlias && REGION.test(name) && timeZone !== 'UTC' ? name : timeZone;
+});
+
+export function offsetZoneName(ahead: bigint): string {
+  const minutes = Number(ahead / (60n * SECOND));
+  if (ahead % (60n * SECOND) === 0n && Math.abs(minutes) <= 15 * 60) return fixedZone(minutes).name;
+  throw new Error('A time zone offset must be whole minutes, and at most 15 hours');
+}
+
+/** The seconds by which the zone is ahead of UTC at an instant. */
+export function zoneOffset(nanos: bigint, zone: string): number {
+  const seconds = Number(floorDiv(nanos, SECOND));
+  return zoneOf(zone).toLocal(seconds) - seconds;
+}
+
 export function localTime(nanos: bigint, zone: string): bigint {
-  const seconds = floorDiv(nanos, SECOND);
-  return nanos + (BigInt(zoneOf(zone).toLocal(Number(seconds))) - seconds) * SECOND;
+  return checkedNanos(nanos + BigInt(zoneOffset(nanos, zone)) * SECOND);
 }
 
 /**

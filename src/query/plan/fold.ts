@@ -1,6 +1,6 @@
 /**
  * Constant folding for pruning: now() and ago(), literals, strings that are parsed as times, bin(),
- * and arithmetic on them that needs no calendar.
+ * and arithmetic on them, also in a time zone.
  *
  * A result of undefined means "not known at planning time", never NULL. The condition stays in the
  * SQL and is evaluated there, so rare expressions and expressions that could fail are not folded.
@@ -14,6 +14,8 @@ import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts
 import { type BinGrid, binStart } from '../functions/bins.ts';
 import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
+import { addInZone, truncateInZone } from '../functions/zoned-functions.ts';
+import { zoneName } from '../functions/zones.ts';
 
 export function foldToNanos(expression: Expression, constants: Constants): bigint | undefined {
   const value = fold(expression, constants);
@@ -51,7 +53,7 @@ function foldCast(cast: ExpressionOf<'cast'>, constants: Constants): Constant | 
   const value = fold(cast.value, constants);
   const from = cast.value.type.kind;
   const to = cast.type.kind;
-  if (value === undefined || 'precision' in cast.type) return undefined;
+  if (value === undefined || 'precision' in cast.type || to === 'timestamptz') return undefined;
   if (from === to && (to !== 'varchar' || !('length' in cast.type))) return value;
   if (to === 'timestamp' && typeof value === 'string') return attempt(() => parseTimestamp(value));
   if (to === 'timestamp' && from === 'date' && typeof value === 'number') {
@@ -155,6 +157,8 @@ function foldCall(
     }
     case 'from_nanoseconds':
       return foldScaled(args[0], 1n, constants);
+    case 'to_nanoseconds':
+      return args[0] && foldTime(args[0], constants)?.instant;
     case 'from_milliseconds':
       return foldScaled(args[0], 1_000_000n, constants);
     case 'from_iso8601_timestamp': {
@@ -162,7 +166,10 @@ function foldCall(
       return typeof text === 'string' ? attempt(() => parseIsoTimestamp(text)) : undefined;
     }
     case 'date_trunc':
-      return foldTruncation(args, constants);
+    case 'date_add':
+      return type.kind === 'timestamp'
+        ? foldInZone(overload.name, args, constants)?.instant
+        : undefined;
     default:
       return undefined;
   }
@@ -204,9 +211,58 @@ export function truncationNanos(unit: string | undefined): bigint | undefined {
   return /^(nano|micro|week)/.test(name) ? undefined : UNIT_NANOS.get(name);
 }
 
-function foldTruncation(args: readonly Expression[], constants: Constants): bigint | undefined {
-  const time = foldTyped(args[1], 'timestamp', constants);
-  const nanos = truncationNanos(args[0] && foldToText(args[0], constants));
-  if (time === undefined || nanos === undefined) return undefined;
-  return inRange(floorTo(time, nanos));
+interface ZonedTime {
+  readonly instant: bigint;
+  readonly zone: string;
+}
+
+/** Folds a timestamp with or without a zone. `fold` has no value for the former. */
+function foldTime(time: Expression, constants: Constants): ZonedTime | undefined {
+  if (time.type.kind === 'timestamp') return zoned(foldToNanos(time, constants), 'UTC');
+  if (time.type.kind !== 'timestamptz') return undefined;
+  if (time.kind === 'call') return foldInZone(time.overload.name, time.arguments, constants);
+  if (time.kind === 'cast' && !('precision' in time.type)) return foldTime(time.value, constants);
+  if (time.kind !== 'operation' || (time.operator !== '+' && time.operator !== '-'))
+    return undefined;
+  const [start, interval] = time.operands;
+  const from = start && foldTime(start, constants);
+  const length = interval && fold(interval, constants);
+  if (from === undefined || (typeof length !== 'bigint' && typeof length !== 'number'))
+    return undefined;
+  const unit = typeof length === 'bigint' ? 'nanosecond' : 'month';
+  const count = time.operator === '+' ? BigInt(length) : -BigInt(length);
+  return zoned(
+    attempt(() => addInZone(from.instant, from.zone, unit, count)),
+    from.zone,
+  );
+}
+
+function foldInZone(
+  name: string,
+  args: readonly Expression[],
+  constants: Constants,
+): ZonedTime | undefined {
+  const [first, second, third] = args;
+  if (first === undefined || second === undefined) return undefined;
+  if (name === 'at_timezone') {
+    const zone = foldToText(second, constants);
+    const isValid = zone !== undefined && attempt(() => zoneName(zone)) !== undefined;
+    return isValid ? zoned(foldTime(first, constants)?.instant, zone) : undefined;
+  }
+  if (name !== 'date_trunc' && name !== 'date_add') return undefined;
+  const unit = foldToText(first, constants);
+  const time = foldTime(third ?? second, constants);
+  const count = third === undefined ? 0n : foldInteger(second, constants);
+  if (unit === undefined || time === undefined || count === undefined) return undefined;
+  const { instant, zone } = time;
+  const moved = attempt(() =>
+    third === undefined
+      ? truncateInZone(instant, zone, unit)
+      : addInZone(instant, zone, unit, count),
+  );
+  return zoned(moved, zone);
+}
+
+function zoned(instant: bigint | undefined, zone: string): ZonedTime | undefined {
+  return instant === undefined ? undefined : { instant, zone };
 }

@@ -21,7 +21,13 @@ import { KERNEL_EXPRESSION_NODES_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
-import type { Column, ColumnId, ComputedColumn, Expression } from '../analyse/typed.ts';
+import type {
+  Column,
+  ColumnId,
+  ComputedColumn,
+  Expression,
+  ExpressionOf,
+} from '../analyse/typed.ts';
 import { BIGINT, BOOLEAN } from '../analyse/types.ts';
 import { ALIGNED_OFFSETS_FROM, binAlignments } from '../functions/bins.ts';
 import { NANOS_PER_DAY } from '../functions/calendar.ts';
@@ -208,10 +214,24 @@ export class GroupReader {
   #shiftOf(expression: Expression): bigint | undefined {
     if (this.#isTime(expression)) return 0n;
     const value = this.#input.resolve(expression);
+    const isLocalTime = value.kind === 'cast' && value.value.type.kind === 'timestamptz';
+    if (isLocalTime && value.type.kind === 'timestamp' && !('precision' in value.type)) {
+      return this.#shiftOf(value.value);
+    }
+    if (value.kind === 'call' && value.overload.name === 'at_timezone')
+      return this.#offsetsOf(value);
     if (value.kind !== 'operation' || value.type.kind !== 'timestamp') return undefined;
     const [left, right] = value.operands;
     if (left === undefined || right?.type.kind !== 'interval-day-second') return undefined;
     return this.#isTime(left) ? foldToNanos(right, this.#context) : undefined;
+  }
+
+  /** For `time AT TIME ZONE zone`, a duration that divides every offset of the zone. */
+  #offsetsOf({ arguments: [time, name] }: ExpressionOf<'call'>): bigint | undefined {
+    const zone = name && foldToText(name, this.#context);
+    if (zone === undefined || !this.#isTimeFrom(time, ALIGNED_OFFSETS_FROM)) return undefined;
+    const grid = { nanos: DAY, months: 0, zone, origin: 0n };
+    return attempt(() => binAlignments(grid))?.reduce(commonDivisor);
   }
 
   /** Whether the expression is the time, and the conditions exclude all times before `earliest`. */

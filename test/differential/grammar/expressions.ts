@@ -98,11 +98,17 @@ export class Expressions {
       choices.pick(['hour', 'day_of_week', 'minute', 'year', 'day', 'month', 'week']);
     const format = () => choices.pick(['%H', '%Y-%m-%d', '%H:%i', '%j %p']);
     const date = `CAST(date(${time}) AS ${isTrino ? 'timestamp(9)' : 'timestamp'})`;
+    const startInZone = () => {
+      const start = `date_trunc('${unit()}', ${this.#zoned(this.#mainTime())})`;
+      return `CAST(${start} AS ${isTrino ? 'timestamp(9)' : 'timestamp'})`;
+    };
     return choices.oneOf<Term>('calendar', [
       [3, () => ({ sql: `${field()}(${time})`, type: 'int' })],
       [2, () => ({ sql: `date_trunc('${unit()}', ${time})`, type: 'time' })],
       [1, () => ({ sql: `date_format(${time}, '${format()}')`, type: 'string' })],
       [1, () => ({ sql: date, type: 'time' })],
+      [1, () => ({ sql: `${field()}(${this.#zoned(this.#mainTime())})`, type: 'int' })],
+      [1, () => ({ sql: startInZone(), type: 'time' })],
     ]);
   }
 
@@ -137,11 +143,21 @@ export class Expressions {
     return this.#scope.uniqueTime ?? this.column('time');
   }
 
+  #zoned(time: string): string {
+    const zone = this.#context.varying(['Asia/Kathmandu', 'Europe/Berlin', '-00:07', 'UTC']);
+    return `at_timezone(${time}, '${zone}')`;
+  }
+
   #timeComparison(): string {
     const { choices } = this.#context;
     const time = this.#mainTime();
     const constant = () => this.#context.constant('time');
     const operator = () => choices.pick(OPERATORS);
+    const roundedInZone = () => {
+      const zoned = this.#zoned(`CAST(${constant()} AS timestamp)`);
+      const start = `date_trunc('${choices.pick(['hour', 'minute', 'day'])}', ${zoned})`;
+      return `date_add('${choices.pick(['minute', 'day'])}', ${choices.pick([0, 1, -1])}, ${start})`;
+    };
     return choices.oneOf('time comparison', [
       [8, () => `(${time} ${operator()} ${constant()})`],
       [2, () => `(${constant()} ${operator()} ${time})`],
@@ -151,6 +167,8 @@ export class Expressions {
       ],
       [1, () => `(${time} IN (${constant()}, ${constant()}))`],
       [1, () => `(${this.bin()} ${operator()} ${constant()})`],
+      [1, () => `(${this.#zoned(time)} ${operator()} ${constant()})`],
+      [1, () => `(${time} ${operator()} ${roundedInZone()})`],
     ]);
   }
 

@@ -31,6 +31,7 @@ import {
   raiseComputed,
   timeText,
 } from './sql-text.ts';
+import { calledWithParts, movedText, parsedZonedText, zonedText } from './zoned-text.ts';
 
 /** `text` has the type `from`, and the caller has checked that the cast is allowed. */
 export function castText(text: string, from: SqlType, to: SqlType): string {
@@ -129,8 +130,10 @@ function castToPrecision(
       ? `regexp_replace(${text}, '(\\.[0-9]{9})[0-9]{1,3}([^0-9]|$)', '\\1\\2')`
       : text;
   const unit = 10n ** BigInt(9 - precision);
-  const rounded = floorTo(`(${castText(source, from, { kind })} + ${unit / 2n})`, `${unit}`);
-  return kind === 'time' ? `(${rounded} % ${NANOS_PER_DAY})` : rounded;
+  const exact = castText(source, from, { kind });
+  const round = (nanos: string) => floorTo(`(${nanos} + ${unit / 2n})`, `${unit}`);
+  if (kind === 'timestamptz') return movedText([exact], round);
+  return kind === 'time' ? `(${round(exact)} % ${NANOS_PER_DAY})` : round(exact);
 }
 
 type CastOf = (text: string) => string;
@@ -149,6 +152,7 @@ const TEXTS: Readonly<Partial<Record<SqlType['kind'], CastOf>>> = {
   date: (text) => `fn_date_text(${text})`,
   time: (text) => `fn_time_text(${text})`,
   timestamp: (text) => timeText(text, '%Y-%m-%d %H:%M:%S.%n', (x) => `fn_timestamp_text(${x})`),
+  timestamptz: (text) => calledWithParts('fn_zoned_text', text),
   'interval-day-second': (text) => `fn_day_second_text(${text})`,
   'interval-year-month': (text) => `fn_year_month_text(${text})`,
 };
@@ -211,6 +215,10 @@ function parseBoolean(text: string): string {
 const parseDouble: CastOf = (text) =>
   parsed('DOUBLE', 'DOUBLE', `[+-]?(NaN|Infinity|${DECIMAL})`)(`trim(${text})`);
 
+const midnight: CastOf = (text) => `(CAST(${text} AS BIGINT) * ${NANOS_PER_DAY})`;
+const inUtc: CastOf = (text) => zonedText(text, "'UTC'");
+const local: CastOf = (text) => calledWithParts('fn_time_in_zone', text);
+
 const CASTS: Readonly<Record<string, CastOf>> = {
   'boolean>integer': as('INTEGER'),
   'boolean>bigint': as('BIGINT'),
@@ -240,10 +248,17 @@ const CASTS: Readonly<Record<string, CastOf>> = {
   'varchar>time': (text) => `fn_parse_time(${text})`,
   'varchar>timestamp': (text) => `fn_parse_timestamp(${text})`,
   'varchar>varbinary': (text) => `encode(${text})`,
-  'date>timestamp': (text) => `(CAST(${text} AS BIGINT) * ${NANOS_PER_DAY})`,
+  'date>timestamp': midnight,
   'time>timestamp': (text) => text,
   'timestamp>date': daysOfTimestamp,
   'timestamp>time': nanosOfDay,
+  'varchar>timestamptz': parsedZonedText,
+  'date>timestamptz': (text) => inUtc(midnight(text)),
+  'time>timestamptz': inUtc,
+  'timestamp>timestamptz': inUtc,
+  'timestamptz>timestamp': local,
+  'timestamptz>date': (text) => daysOfTimestamp(local(text)),
+  'timestamptz>time': (text) => nanosOfDay(local(text)),
 };
 
 /**

@@ -23,6 +23,7 @@ import {
   raise,
   writtenNumber,
 } from './sql-text.ts';
+import { instantText } from './zoned-text.ts';
 
 export type Ordering = '<' | '<=' | '>' | '>=';
 
@@ -85,6 +86,8 @@ export function equal(a: string, b: string, type: SqlType): string {
       });
     case 'map':
       return boundBoth(a, b, (x, y) => equalMaps(x, y, type.value));
+    case 'timestamptz':
+      return `(${instantText(a)} = ${instantText(b)})`;
     default:
       return `(${a} = ${b})`;
   }
@@ -182,6 +185,8 @@ function inOrder(a: string, b: string, sign: Ordering, type: SqlType): string {
         const pairs = fieldPairs(x, y, type.fields);
         return `(CASE WHEN ${x} IS NULL OR ${y} IS NULL THEN NULL ${decided(pairs, sign, failure)})`;
       });
+    case 'timestamptz':
+      return `(${instantText(a)} ${sign} ${instantText(b)})`;
     default:
       return `(${a} ${sign} ${b})`;
   }

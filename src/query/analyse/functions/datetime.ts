@@ -20,6 +20,7 @@ import {
   nanosOfDay,
   timeText,
 } from './sql-text.ts';
+import { zoneFunctions } from './time-zone.ts';
 
 const CALENDAR = ['month', 'quarter', 'year'];
 
@@ -176,13 +177,6 @@ const conversion = scalars({
     doc: 'The time that is a number of nanoseconds after the Unix epoch.',
     lower: sql(([value = '']) => value),
   },
-  'from_unixtime(double, varchar) -> timestamp': {
-    doc: 'What clocks in a time zone show a number of seconds after the Unix epoch.',
-    errors: ["'x' is not a valid time zone"],
-    lower: sql(
-      ([value, zone]) => `fn_time_in_zone(CAST(round(${value} * 1e9) AS BIGINT), ${zone})`,
-    ),
-  },
   'from_unixtime(double) -> timestamp': {
     doc: 'The time that is a number of seconds after the Unix epoch.',
     lower: sql(([value]) => `CAST(round(${value} * 1e9) AS BIGINT)`),
@@ -216,27 +210,6 @@ const conversion = scalars({
       const text = castText(value, type, VARCHAR);
       return type.kind === 'date' ? text : `(replace(${text}, ' ', 'T') || 'Z')`;
     }),
-  },
-});
-
-const zones = scalars({
-  'at_timezone(timestamp, varchar) -> timestamp': {
-    doc: 'What clocks in a time zone show at a time in UTC, like AT TIME ZONE.',
-    example:
-      "at_timezone(TIMESTAMP '2026-07-01 12:00:00', 'Europe/Berlin') → 2026-07-01 14:00:00.000000000",
-    errors: ["'x' is not a valid time zone"],
-    lower: sameAs('fn_time_in_zone'),
-  },
-  'at_timezone(timestamp, interval day to second) -> timestamp': {
-    doc: 'What clocks show that are ahead of UTC by an interval, like AT TIME ZONE.',
-    lower: sql(([time, ahead]) => `(${time} + ${ahead})`),
-  },
-  'with_timezone(timestamp, varchar) -> timestamp': {
-    doc: 'The time in UTC at which clocks in a time zone show the first argument.',
-    example:
-      "with_timezone(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin') → 2026-07-01 12:00:00.000000000",
-    errors: ["'x' is not a valid time zone"],
-    lower: sameAs('fn_time_from_zone'),
   },
 });
 
@@ -279,8 +252,8 @@ export const datetimeFunctions: readonly FunctionOverload[] = [
   ...truncation,
   ...arithmetic,
   ...conversion,
-  ...zones,
   ...texts,
+  ...zoneFunctions,
 ];
 
 export const intervalFunctions: readonly FunctionOverload[] = scalars({

@@ -23,6 +23,7 @@ import {
   raiseComputed,
   writtenNumber,
 } from './sql-text.ts';
+import { instantText, movedText } from './zoned-text.ts';
 
 export type Operator =
   | '+'
@@ -78,6 +79,19 @@ function dateDays(sign: '+' | '-'): SqlTextOf {
 
 function months(name: string, sign: '+' | '-'): SqlTextOf {
   return ([moved, interval]) => `${name}(${moved}, ${sign === '-' ? '-' : ''}(${interval}))`;
+}
+
+function zonedDuration(sign: '+' | '-'): SqlTextOf {
+  return (args) => movedText(args, (instant, _, nanos) => `(${instant} ${sign} ${nanos})`);
+}
+
+function zonedMonths(sign: '+' | '-'): SqlTextOf {
+  return (args) =>
+    movedText(
+      args,
+      (instant, zone, count) =>
+        `fn_zoned_add(${instant}, ${zone}, 'month', 0 ${sign} CAST(${count} AS BIGINT))`,
+    );
 }
 
 function timeOfDay(sign: '+' | '-'): SqlTextOf {
@@ -189,6 +203,7 @@ const COMPARABLE = ['<T comparable>(T, T) -> boolean'];
 const ORDERABLE = ['<T orderable>(T, T) -> boolean'];
 const DAYS = 'interval day to second';
 const MONTHS = 'interval year to month';
+const ZONED = 'timestamp with time zone';
 
 type Row = readonly [operator: Operator, signatures: readonly string[], text: SqlTextOf];
 
@@ -200,6 +215,8 @@ const moving = (['+', '-'] as const).flatMap((sign): readonly Row[] => [
   [sign, [`(time, ${DAYS}) -> time`], timeOfDay(sign)],
   [sign, [`(timestamp, ${MONTHS}) -> timestamp`], months('fn_timestamp_add_months', sign)],
   [sign, [`(date, ${MONTHS}) -> date`], months('fn_date_add_months', sign)],
+  [sign, [`(${ZONED}, ${DAYS}) -> ${ZONED}`], zonedDuration(sign)],
+  [sign, [`(${ZONED}, ${MONTHS}) -> ${ZONED}`], zonedMonths(sign)],
   [sign, [`(${DAYS}, ${DAYS}) -> ${DAYS}`, `(${MONTHS}, ${MONTHS}) -> ${MONTHS}`], infix(sign)],
 ]);
 
@@ -215,6 +232,13 @@ const ROWS: readonly Row[] = [
   ['+', [`(${DAYS}, time) -> time`], swapped(timeOfDay('+'))],
   ['+', [`(${MONTHS}, timestamp) -> timestamp`], swapped(months('fn_timestamp_add_months', '+'))],
   ['+', [`(${MONTHS}, date) -> date`], swapped(months('fn_date_add_months', '+'))],
+  ['+', [`(${DAYS}, ${ZONED}) -> ${ZONED}`], swapped(zonedDuration('+'))],
+  ['+', [`(${MONTHS}, ${ZONED}) -> ${ZONED}`], swapped(zonedMonths('+'))],
+  [
+    '-',
+    [`(${ZONED}, ${ZONED}) -> ${DAYS}`],
+    ([a = '', b = '']) => `(${instantText(a)} - ${instantText(b)})`,
+  ],
   // Timestream's documentation only has date_diff, but programs written for the service use these.
   ['-', [`(timestamp, timestamp) -> ${DAYS}`, `(time, time) -> ${DAYS}`], infix('-')],
   [

@@ -24,6 +24,7 @@ import { type Action, databaseResource, tableResource } from '../../../base/call
 import { validation } from '../../../base/errors.ts';
 import type { AccountState } from '../../../catalog/api.ts';
 import { type AlteredTable, type AnalysedStatement, analyse } from '../../analyse/api.ts';
+import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import type { AnyStatement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 import { targetLookup } from './target-lookup.ts';
@@ -35,19 +36,22 @@ interface AnalysisContext {
   readonly action?: Action | undefined;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  readonly session?: ClientSession | undefined;
   readonly refreshed?: TableId | undefined;
 }
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
   tree: AnyStatement,
-  { state, caller, action, schema, refreshed }: AnalysisContext,
+  { state, caller, action, schema, session, refreshed }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
   const lookup = new CatalogLookup(state, caller, {
     actions: [...more, ...actionsOf(inner)],
     schema,
+    // A view has the same meaning for all of its readers.
+    session: inner.kind === 'create-view' ? undefined : session,
     hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
     viewsAs: viewModeOf(inner),
     refreshed,

@@ -14,7 +14,12 @@ import {
   type SchemaColumn,
   type TableEntry,
 } from '../../../catalog/api.ts';
-import type { ExpandedView, SchemaLookup, TableRef } from '../../analyse/schema-lookup.ts';
+import type {
+  ClientSession,
+  ExpandedView,
+  SchemaLookup,
+  TableRef,
+} from '../../analyse/schema-lookup.ts';
 import type { Expression } from '../../parse/api.ts';
 import { catalogView } from './catalog-views.ts';
 import { columnRef, declaredColumns, ViewExpansions } from './view-expansions.ts';
@@ -36,6 +41,7 @@ export class CatalogLookup implements SchemaLookup {
   readonly #reader: Reader;
   readonly #actions: readonly Action[];
   readonly #schema: string | undefined;
+  readonly #session: ClientSession | undefined;
   readonly #hasLoads: boolean;
   readonly #viewsAs: ViewMode;
   readonly #uses: Use[] = [];
@@ -43,8 +49,8 @@ export class CatalogLookup implements SchemaLookup {
   /** Set if the statement is a step of this materialized view's refresh. */
   readonly refreshed: TableId | undefined;
 
-  /** Whether the statement has an unqualified table name, which depends on the default database. */
-  usesSchema = false;
+  /** Whether the analysis has depended on the client: on its default database, or on its types. */
+  usesSession = false;
 
   constructor(
     state: AccountState,
@@ -54,6 +60,7 @@ export class CatalogLookup implements SchemaLookup {
       readonly actions?: readonly Action[];
       /** Default database for unqualified table names. */
       readonly schema?: string | undefined;
+      readonly session?: ClientSession | undefined;
       /** Whether the statement may refer to the hidden batch load columns (base/load-column.ts). */
       readonly hasLoads?: boolean;
       readonly viewsAs?: ViewMode;
@@ -64,6 +71,7 @@ export class CatalogLookup implements SchemaLookup {
     this.#reader = reader;
     this.#actions = options.actions ?? ['timestream:Select'];
     this.#schema = options.schema;
+    this.#session = options.session;
     this.#hasLoads = options.hasLoads ?? false;
     this.#viewsAs = options.viewsAs ?? 'query';
     this.refreshed = options.refreshed;
@@ -86,8 +94,13 @@ export class CatalogLookup implements SchemaLookup {
   }
 
   schema(): string | undefined {
-    this.usesSchema = true;
+    this.usesSession = true;
     return this.#schema;
+  }
+
+  session(): ClientSession | undefined {
+    this.usesSession = true;
+    return this.#session;
   }
 
   view(database: string, table: string, where?: Expression, depth = 1): ExpandedView | undefined {

@@ -17,6 +17,7 @@ import { quotedText } from '../../../base/sql-quotes.ts';
 import { type AccountState, isMaterialized, kindOfTable } from '../../../catalog/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
+import { EMPTY_JDBC_VIEWS } from './empty-jdbc-views.ts';
 import { progressOf } from './view-progress.ts';
 
 type Reader = Pick<Caller, 'require'>;
@@ -58,7 +59,8 @@ const NUMBER = 'CAST(NULL AS bigint)';
 const POSITION = 'CAST("position" AS bigint)';
 /** JDBC type codes. */
 const JDBC_TYPE = `CASE "type" WHEN 'boolean' THEN 16 WHEN 'bigint' THEN -5 WHEN 'double' THEN 8
-  WHEN 'integer' THEN 4 WHEN 'date' THEN 91 WHEN 'timestamp(9)' THEN 93 ELSE 12 END`;
+  WHEN 'integer' THEN 4 WHEN 'date' THEN 91 WHEN 'timestamp(9)' THEN 93
+  WHEN 'timestamp(9) with time zone' THEN 2014 ELSE 12 END`;
 
 /** Types of columns as clients of Trino know them. */
 const TYPES = ['bigint', 'boolean', 'double', 'timestamp(9)', 'varchar'];
@@ -154,29 +156,12 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       NUM_PREC_RADIX: '10',
     },
   ],
-  'system.jdbc.procedures': [
-    'nothing',
-    {
-      PROCEDURE_CAT: NAME,
-      PROCEDURE_SCHEM: NAME,
-      PROCEDURE_NAME: NAME,
-      REMARKS: NAME,
-      PROCEDURE_TYPE: NUMBER,
-      SPECIFIC_NAME: NAME,
-    },
-  ],
-  'system.jdbc.udts': [
-    'nothing',
-    {
-      TYPE_CAT: NAME,
-      TYPE_SCHEM: NAME,
-      TYPE_NAME: NAME,
-      CLASS_NAME: NAME,
-      DATA_TYPE: NUMBER,
-      REMARKS: NAME,
-      BASE_TYPE: NUMBER,
-    },
-  ],
+  ...Object.fromEntries(
+    Object.entries(EMPTY_JDBC_VIEWS).map(([name, columns]) => [
+      name,
+      ['nothing', columns] as const,
+    ]),
+  ),
   'system.jdbc.tables': [
     'tables',
     {
@@ -347,7 +332,7 @@ function rowsOf(
   return tables.flatMap(({ database, name: table, schema, view }) =>
     (view ?? schema).columns.map(({ name, type }, at) => {
       const comment = schema.commentOn(name) ?? '';
-      const displayed = type === 'timestamp' ? 'timestamp(9)' : type;
+      const displayed = type.replace(/^timestamp/, '$&(9)');
       const row = [database, table, name, displayed, String(at + 1), comment];
       for (const text of row) chars += text.length + SEPARATOR.length;
       if (chars > SYSTEM_VIEW_CHARS_MAX) throw validation(TOO_MANY_COLUMNS);

@@ -22,6 +22,7 @@ import type {
   ResultColumn,
   Unload,
 } from '../../analyse/api.ts';
+import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
 import { type PlanContext, planQueryInSteps, type QueryPlan } from '../../plan/api.ts';
 import { type WireType, wireType } from '../run/encoding/column-info.ts';
@@ -47,6 +48,8 @@ export interface PlanningDeps {
   readonly caller: Reader;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  /** Present for Trino clients. */
+  readonly session?: ClientSession | undefined;
   readonly clock: Clock;
   /** Counts the plans that are made. */
   readonly plans?: { inc(): void };
@@ -129,14 +132,14 @@ export function planStatement(sql: string, deps: PlanningDeps, now: bigint): Pla
 /** The result is based on the state of the catalog at the first step. */
 export function* planInSteps(
   sql: string,
-  { catalog, caller, schema, clock, forms, memory, plans, refreshed }: PlanningDeps,
+  { catalog, caller, schema, session, clock, forms, memory, plans, refreshed }: PlanningDeps,
   now: bigint,
 ): Steps<PlannedStatement> {
   plans?.inc();
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
-  const deps = { state: catalog.state, caller, schema, refreshed };
+  const deps = { state: catalog.state, caller, schema, session, refreshed };
   const cacheLookup = new CatalogLookup(deps.state, caller);
   const cached =
     fastPaths.allows('plan_cache') && refreshed === undefined
@@ -172,7 +175,7 @@ export function* planInSteps(
   }
   const plan = yield* planQueryInSteps(query, context);
   const isCacheable = statement.kind === 'query' && cached?.form !== undefined;
-  const isReusable = !lookup.usesSchema && lookup.views.all.length === 0;
+  const isReusable = !lookup.usesSession && lookup.views.all.length === 0;
   if (isCacheable && isReusable) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {
     parse: parsedMs - startMs,
@@ -275,6 +278,8 @@ export interface PrepareOptions {
   readonly action?: Action;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  /** Present for Trino clients. */
+  readonly session?: ClientSession | undefined;
 }
 
 /** Returns the PrepareQuery result for a statement. */

@@ -13,7 +13,7 @@ export interface FixedResult {
 
 /** Returns columns of simple types, by their names. */
 export function columnsOf(
-  kinds: Readonly<Record<string, 'varchar' | 'bigint' | 'double' | 'timestamp'>>,
+  kinds: Readonly<Record<string, 'varchar' | 'boolean' | 'bigint' | 'double' | 'timestamp'>>,
 ): FixedResult['columns'] {
   return Object.entries(kinds).map(([name, kind]) => ({ name, type: { kind } }));
 }

@@ -31,6 +31,7 @@ import {
   withPresentRows,
 } from '../prepare/present-rows.ts';
 import { type PageEncoding, pageBytesMax } from '../run/encoding/encodings.ts';
+import type { FixedResult } from '../run/fixed-pages.ts';
 import { SnapshotLender } from '../threads/snapshot-lender.ts';
 import type { ChangeRows, ChangeTable } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
@@ -70,6 +71,8 @@ export interface QueryRequest extends StatementRequest {
   readonly waitMs?: number;
   /** The encoding of this call's rows. The default is Timestream JSON. */
   readonly encoding?: PageEncoding | undefined;
+  /** A result that the caller has computed itself, and that is only to be returned in pages. */
+  readonly result?: FixedResult;
 }
 
 export interface QueryService {
@@ -229,6 +232,8 @@ class Queries implements LocalQueryService {
 
   async #begin(request: QueryRequest): Promise<RunPage> {
     const { metrics, clock } = this.#options;
+    const { result } = request;
+    if (result !== undefined) return this.#join(request, { kind: 'fixed', result, uses: [] });
     const longStartMs = isLong(request.sql) ? clock.elapsedMs() : undefined;
     try {
       const preparing = this.#prepareAsync(request);

@@ -79,9 +79,14 @@ export interface StatementPagesOptions {
 /** Fragment results by scan id. */
 type ReadScans = ReadonlyMap<number, readonly FragmentResult[]>;
 
-/** State shared by all attempts to run a statement. */
-interface Attempts {
+/** Whose turn a statement takes in the queue for workers, and how long it waits. */
+interface Queueing {
   readonly accountId: string;
+  readonly queueMsMax: number;
+}
+
+/** State shared by all attempts to run a statement. */
+interface Attempts extends Queueing {
   /** Reopens the scans of a planned statement for single-threaded execution. */
   readonly openAlone: (
     planned: PreparedQuery['planned'],
@@ -129,7 +134,7 @@ export class StatementPages {
 
   of(prepared: PreparedStatement, context: QueryContext): PageSource {
     const { request } = context;
-    const { accountId } = request.caller;
+    const queueing = queueingOf(request);
     if (request.isReadOnly) requireReadOnly(prepared);
     if (prepared.kind === 'change') return this.#changing(prepared, context);
     if (prepared.kind === 'alter') return this.#altering(prepared, request);
@@ -137,12 +142,12 @@ export class StatementPages {
     const openAlone: Attempts['openAlone'] = (planned, signal) =>
       this.#options.preparer.openAlone(planned, request, signal);
     if (prepared.kind === 'fixed' || prepared.analyzed === undefined) {
-      return this.#resultOf(prepared, { accountId, openAlone, onRead: () => {} }, context);
+      return this.#resultOf(prepared, { ...queueing, openAlone, onRead: () => {} }, context);
     }
     let { analyzed } = prepared;
     let readers: readonly string[] = [];
     const attempts: Attempts = {
-      accountId,
+      ...queueing,
       openAlone: async (planned, signal) => {
         const next = await openAlone(planned, signal);
         if (next.kind === 'query' && next.analyzed !== undefined) analyzed = next.analyzed;
@@ -169,7 +174,7 @@ export class StatementPages {
         const types = kinds.map((kind) => ({ kind }));
         return this.#execute(
           { kind: 'sql', types, sql: text, scans: [] },
-          caller.accountId,
+          queueingOf(request),
           signal,
         );
       };
@@ -228,10 +233,10 @@ export class StatementPages {
   /** Runs SQL in a query worker, and resolves with all rows of its small result. */
   async #execute(
     statement: Statement,
-    accountId: string,
+    queueing: Queueing,
     signal: AbortSignal,
   ): ReturnType<RowsChange['execute']> {
-    const run = this.#inWorkerPool(statement, () => {}, accountId);
+    const run = this.#inWorkerPool(statement, () => {}, queueing);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
@@ -272,9 +277,9 @@ export class StatementPages {
   /** Runs a statement whose fragments have all been read. */
   #run(
     { statement, release }: Pick<PreparedQuery, 'statement' | 'release'>,
-    { accountId }: Attempts,
+    queueing: Queueing,
   ): PageSource {
-    const inWorker = () => this.#inWorkerPool(statement, release, accountId);
+    const inWorker = () => this.#inWorkerPool(statement, release, queueing);
     return fitsInPlace(statement)
       ? new InPlaceRun(this.#mainThread, statement, { release, inWorker })
       : inWorker();
@@ -335,14 +340,16 @@ export class StatementPages {
   }
 
   /** Each page is admitted separately. The queueing time of the first page is limited. */
-  #inWorkerPool(statement: Statement, release: () => void, accountId: string): PageSource {
+  #inWorkerPool(statement: Statement, release: () => void, queueing: Queueing): PageSource {
+    const { accountId, queueMsMax } = queueing;
     const { workerPool, metrics, timers } = this.#options;
     const run = workerPool.run(statement, release);
     let hasBegun = false;
     let leave: CancelWait = () => {};
+    let stopTimer = (): void => {};
     const onWait = (leaveLine: CancelWait): void => {
       leave = leaveLine;
-      if (!hasBegun) timers.after(QUERY_QUEUE_MS_MAX, () => leaveLine(overloadedError()));
+      if (!hasBegun) stopTimer = timers.after(queueMsMax, () => leaveLine(overloadedError()));
     };
     return {
       page: async (request) => {
@@ -358,6 +365,7 @@ export class StatementPages {
           if (!hasBegun) run.cancel();
           throw error;
         } finally {
+          stopTimer();
           metrics.waiting.set(this.#permits.waiting);
         }
       },
@@ -367,6 +375,10 @@ export class StatementPages {
       },
     };
   }
+}
+
+function queueingOf({ caller, queueMsMax = QUERY_QUEUE_MS_MAX }: StatementRequest): Queueing {
+  return { accountId: caller.accountId, queueMsMax };
 }
 
 /** Identifies a statement across its retries. It is undefined without a ClientToken. */

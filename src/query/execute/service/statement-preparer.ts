@@ -4,6 +4,7 @@
  *     single server     prepareStatement()                           fragments: query workers
  *     cluster           prepareShared(), which fetches hot rows      fragments: all processes
  */
+
 import { assertDefined } from '../../../base/assert.ts';
 import type { TableId } from '../../../base/brand.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -28,6 +29,7 @@ import {
   type SizeThresholds,
   sendFragments,
 } from '../../../scan/api.ts';
+import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { PlanCache } from '../prepare/plan-cache.ts';
 import {
   type PlannedQuery,
@@ -87,6 +89,10 @@ export interface StatementRequest {
   readonly caller: Caller;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
+  /** Present for Trino clients. */
+  readonly session?: ClientSession | undefined;
+  /** How long the statement may wait for a query worker. The default is QUERY_QUEUE_MS_MAX. */
+  readonly queueMsMax?: number;
   /** Rejects statements that change rows, tables or buckets. */
   readonly isReadOnly?: true;
   /**
@@ -120,6 +126,7 @@ export class StatementPreparer {
       ...options,
       caller: undefined,
       schema: undefined,
+      session: undefined,
       refreshed: undefined,
       forms: planCache,
       plans: options.metrics.plans,
@@ -197,13 +204,15 @@ export class StatementPreparer {
     return await this.#shared(request, signal, alone, planned);
   }
 
-  #depsFor({ caller, schema, refresh }: StatementRequest, isBusy: boolean): StatementDeps {
+  #depsFor(request: StatementRequest, isBusy: boolean): StatementDeps {
+    const { caller, schema, session, refresh } = request;
     const catalog = this.#options.catalog.forAccount(caller.accountId);
     return {
       ...this.#deps,
       catalog,
       caller,
       schema,
+      session,
       refreshed: refresh?.view,
       readers: isBusy ? undefined : this.#deps.readers,
     };

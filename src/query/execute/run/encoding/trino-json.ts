@@ -8,6 +8,7 @@
 import { assertDefined } from '../../../../base/assert.ts';
 import { type VectorView, viewOf } from '../../../../engine/api.ts';
 import type { SqlType } from '../../../analyse/types.ts';
+import { formatZoned } from '../../../functions/zoned-functions.ts';
 import { Piece, SCALAR_BYTES_MAX } from '../page-buffer.ts';
 import { type Encoder, itemType, type TextRow, type TextValue } from './encoder.ts';
 import { jsonEncoder, listWriter, tupleWriter } from './json-encoder.ts';
@@ -32,7 +33,7 @@ type DroppedDigits = (type: SqlType) => number;
 export function trinoJson({ hasPreciseTimes }: { readonly hasPreciseTimes: boolean }): Encoder {
   const dropped: DroppedDigits = ({ kind }) =>
     kind === 'interval-day-second' ||
-    (!hasPreciseTimes && (kind === 'time' || kind === 'timestamp'))
+    (!hasPreciseTimes && (kind === 'time' || kind === 'timestamp' || kind === 'timestamptz'))
       ? SUBMILLISECOND_DIGITS
       : 0;
   return jsonEncoder({
@@ -66,6 +67,7 @@ const putNull: DatumWriter = (out) => {
 };
 
 function valueWriter(view: VectorView, type: SqlType, dropped: DroppedDigits): DatumWriter {
+  if (type.kind === 'timestamptz') return zonedWriter(view, dropped(type));
   switch (view.kind) {
     case 'list':
       return listWriter(view, datumWriter(view.child, itemType(type, 0), dropped), BRACKETS);
@@ -84,6 +86,19 @@ function valueWriter(view: VectorView, type: SqlType, dropped: DroppedDigits): D
     default:
       return scalarJsonWriter(view, type, dropped(type));
   }
+}
+
+function zonedWriter(view: VectorView, digits: number): DatumWriter {
+  const [instants, names] = viewOf(view, 'struct').fields;
+  const { bigints } = viewOf(instants!, 'bigint');
+  const zones = viewOf(names!, 'varchar');
+  return (out, row) => {
+    const text = formatZoned(bigints[row]!, zones.text(row));
+    const timeEnd = text.lastIndexOf(' ');
+    out.putText(text.slice(0, timeEnd - digits) + text.slice(timeEnd));
+    out.reserve(COMMA.length);
+    out.put(COMMA);
+  };
 }
 
 function scalarJsonWriter(view: VectorView, type: SqlType, digits: number): DatumWriter {

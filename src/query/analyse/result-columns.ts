@@ -1,0 +1,75 @@
+/** The columns of a statement's result, in types that its destination has. */
+import type * as ast from '../parse/ast.ts';
+import type { Analysis } from './analysis.ts';
+import { coerce } from './build.ts';
+import { type AnalysedRelation, columnExpression } from './environment.ts';
+import { analysisError } from './errors.ts';
+import { instantOf } from './instants.ts';
+import type { ColumnOrigin } from './scope.ts';
+import type { Column, ComputedColumn, Relation } from './typed.ts';
+import { containsZone, displayType, hasTrait, type ResultColumn, withoutZones } from './types.ts';
+
+/** A column of a result. The name is the alias, the column's own name, or `_colN`. */
+export interface OutputColumn extends ResultColumn {
+  readonly column: Column;
+  /** The table's column, if the result's column is just a column of a table. */
+  readonly origin?: ColumnOrigin;
+  readonly aliased: boolean;
+}
+
+/**
+ * What becomes of a time with a zone: a table stores its instant, a view keeps it, and a file shows
+ * its local time. So does a client, unless it has the type.
+ */
+export type Destination = 'client' | 'file' | 'table' | 'view';
+
+export function resultColumns(
+  { relation, fields }: AnalysedRelation,
+  destination: Destination,
+  analysis: Analysis,
+  at: ast.Position,
+): { readonly relation: Relation; readonly columns: readonly OutputColumn[] } {
+  const additions: ComputedColumn[] = [];
+  const converted = (column: Column): Column => {
+    if (!containsZone(column.type) || destination === 'view') return column;
+    if (destination === 'client' && analysis.hasTimeZones) return column;
+    const zoned = columnExpression(column);
+    const type = withoutZones(column.type);
+    const expression = coerce(destination === 'table' ? instantOf(zoned) : zoned, type);
+    const plain = analysis.column(expression.type);
+    additions.push({ column: plain, expression });
+    return plain;
+  };
+  const columns = fields.map((field, position): OutputColumn => {
+    const { name = `_col${position}`, origin, aliased = false } = field;
+    if (!hasTrait(field.column.type, 'returnable')) {
+      const text = `A column of type ${displayType(field.column.type)} cannot be returned by a query`;
+      throw analysisError(at, text);
+    }
+    const column = converted(field.column);
+    return { name, type: column.type, column, aliased, ...(origin && { origin }) };
+  });
+  if (additions.length === 0) return { relation, columns };
+  const outputs = columns.map(({ column }) => column);
+  return { relation: extended(relation, additions, outputs), columns };
+}
+
+/** The conversions go into the select list, so that ORDER BY remains the last step. */
+function extended(
+  relation: Relation,
+  additions: readonly ComputedColumn[],
+  columns: readonly Column[],
+): Relation {
+  switch (relation.kind) {
+    case 'with':
+      return { ...relation, input: extended(relation.input, additions, columns) };
+    case 'project':
+      return extended(relation.input, additions, columns);
+    case 'sort': {
+      const input: Relation = { kind: 'extend', input: relation.input, additions };
+      return { kind: 'project', input: { ...relation, input }, columns };
+    }
+    default:
+      return { kind: 'project', input: { kind: 'extend', input: relation, additions }, columns };
+  }
+}
