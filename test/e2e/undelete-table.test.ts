@@ -22,6 +22,8 @@ const names = async () => {
   return Tables.map(({ TableName }) => TableName);
 };
 const count = () => life.rows('SELECT count(*) FROM life.loads');
+const deleted = () =>
+  life.rows('SELECT schema_name, table_name, kind FROM system.metadata.deleted_tables');
 const undelete = () => life.rows('UNDELETE TABLE life.loads');
 
 test('a deleted table is restored with its rows, from memory and from objects', async () => {
@@ -43,7 +45,9 @@ test('a deleted table is restored with its rows, from memory and from objects', 
   await life.server.stop();
   life = await startLife({ dataDir: life.server.dataDir });
   expect(await names()).toEqual([]);
+  expect(await deleted()).toEqual([['life', 'loads', 'table']]);
   expect(await undelete()).toEqual([['true']]);
+  expect(await deleted()).toEqual([]);
   expect(await count()).toEqual([['300']]);
   await expect(undelete()).rejects.toThrow(/already exists/);
   await life.write('loads', [point('h0', await life.now(), 1)]);
@@ -57,7 +61,9 @@ test('its name becomes available, and its files are deleted after a day', async 
   await expect(undelete()).rejects.toThrow(/already exists/);
   await drop();
   expect((await life.objects('tiles/')).length).toBeGreaterThan(0);
+  expect(await deleted()).toHaveLength(2);
   await life.advance('25h');
+  expect(await deleted()).toEqual([]);
   expect(await life.objects('tiles/')).toEqual([]);
   expect(await life.metric('tessera_memory_rows')).toBe(0);
   await expect(undelete()).rejects.toThrow('There is no deleted table life.loads to bring back.');

@@ -147,6 +147,17 @@ describe('policies', () => {
     await life.rows('DROP MATERIALIZED VIEW life.large');
   });
 
+  test('deleted tables and views are listed only for those who may see them', async () => {
+    await life.rows(`CREATE MATERIALIZED VIEW life.gone AS ${HOURLY}`);
+    await life.rows('DROP MATERIALIZED VIEW life.gone');
+    const sql = 'SELECT table_name, kind FROM system.metadata.deleted_tables';
+    expect(await life.rows(sql)).toContainEqual(['gone', 'materialized view']);
+    await allow('SelectValues', 'Select raw');
+    expect(await asUser(sql)).toEqual([]);
+    await allow('SelectValues', 'DescribeTable gone');
+    expect(await asUser(sql)).toEqual([['gone', 'materialized view']]);
+  });
+
   test('creating a view needs Select on its source, and dropping it DeleteTable', async () => {
     for (const kind of ['VIEW', 'MATERIALIZED VIEW']) {
       const create = `CREATE ${kind} life.mine AS ${HOURLY}`;

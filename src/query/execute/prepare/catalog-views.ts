@@ -28,6 +28,7 @@ type ViewSource =
   | 'tables'
   | 'views'
   | 'materialized'
+  | 'deleted'
   | 'columns'
   | 'types'
   | 'table types'
@@ -40,6 +41,7 @@ const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
   tables: ['schema', 'table', 'comment', 'kind'],
   views: ['schema', 'table', 'sql'],
   materialized: ['schema', 'table', 'sql', 'comment', 'stale_bins', 'progress', 'final_before'],
+  deleted: ['schema', 'table', 'kind', 'deleted_at'],
   columns: ['schema', 'table', 'column', 'type', 'position', 'comment'],
   types: ['type'],
   'table types': ['type'],
@@ -128,6 +130,16 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       stale_bins: 'CAST("stale_bins" AS bigint)',
       progress: 'CAST("progress" AS double)',
       final_before: 'from_milliseconds(CAST("final_before" AS bigint))',
+    },
+  ],
+  'system.metadata.deleted_tables': [
+    'deleted',
+    {
+      catalog_name: `'${CATALOG}'`,
+      schema_name: '"schema"',
+      table_name: '"table"',
+      kind: '"kind"',
+      deleted_at: 'from_milliseconds(CAST("deleted_at" AS bigint))',
     },
   ],
   'system.jdbc.catalogs': ['catalog', { TABLE_CAT: '"catalog"' }],
@@ -288,6 +300,7 @@ function rowsOf(
   if (source === 'catalog') return [[CATALOG]];
   if (source === 'types') return TYPES.map((type) => [type]);
   if (source === 'table types') return [['TABLE'], ['VIEW']];
+  if (source === 'deleted') return deletedTables(deps);
   const { state, reader } = deps;
   const databases = state.databases.sortedKeys.filter((name) => mayMatch('schema', name));
   const seen = databases.map((database) => ({
@@ -344,13 +357,24 @@ function rowsOf(
 /** Names of the tables in a database that the caller may read or describe. */
 function tablesOf(database: string, { state, reader }: ViewContext): readonly string[] {
   const names = state.databases.get(database)?.tables.sortedKeys ?? [];
-  return names.filter((table) => {
-    const resource = tableResource({ database, table });
-    return (
-      may(reader, 'timestream:Select', resource) ||
-      may(reader, 'timestream:DescribeTable', resource)
-    );
+  return names.filter((table) => maySee(reader, database, table));
+}
+
+/** The account's soft-deleted tables that the caller may read or describe under their names. */
+function deletedTables({ state, reader }: ViewContext): readonly (readonly string[])[] {
+  return [...state.tables.values()].flatMap((table) => {
+    const { account, database, name, droppedMs, isRestoring } = table;
+    const isDeleted = droppedMs !== undefined && !isRestoring && account === state.account;
+    if (!isDeleted || !maySee(reader, database, name)) return [];
+    return [[database, name, kindOfTable(table), String(Math.floor(droppedMs))]];
   });
+}
+
+function maySee(reader: Reader, database: string, table: string): boolean {
+  const resource = tableResource({ database, table });
+  return (
+    may(reader, 'timestream:Select', resource) || may(reader, 'timestream:DescribeTable', resource)
+  );
 }
 
 function may(reader: Reader, action: Action, resource: string): boolean {
