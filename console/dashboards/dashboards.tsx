@@ -121,7 +121,7 @@ function Board({ name, attempt }: BoardProps) {
           title="Link to this dashboard"
           text={() => location.origin + location.pathname + addressOf(name)}
         />
-        <button type="button" class="quiet" onClick={remove}>
+        <button type="button" class="quiet stop" onClick={remove}>
           Delete
         </button>
       </div>

@@ -103,7 +103,7 @@ function Form({ action, close, choose }: ActionFormProps & { choose: (next: Acti
           <button type="button" onClick={() => dialog.current?.close()}>
             Cancel
           </button>
-          <button type="submit" class={isDangerous ? 'stop' : 'primary'} disabled={isBusy.value}>
+          <button type="submit" class={isDangerous ? 'danger' : 'primary'} disabled={isBusy.value}>
             {verb}
           </button>
         </div>

@@ -5,6 +5,7 @@ import { detailsAddress } from '../details/address.ts';
 import { type FactColumn, FactTable } from '../fact-table.tsx';
 import { droppedFiles } from '../import/dropped-file.ts';
 import { FileButton } from '../import/file-button.tsx';
+import { queryTexts } from '../server/query.ts';
 import { call } from '../server/request.ts';
 import { databases, reloadSchema, viewKindOf } from '../server/schema.ts';
 import { countText } from '../texts.ts';
@@ -20,13 +21,16 @@ import {
 import {
   createDatabase,
   createTable,
+  type DeletedTable,
   deleteDatabase,
   deleteTable,
+  restoreTable,
   type TableFacts,
   updateTable,
 } from './table-actions.tsx';
 
 const tables = signal<readonly TableFacts[] | undefined>(undefined);
+const deleted = signal<readonly DeletedTable[]>([]);
 const schedules = signal<readonly ScheduleFacts[]>([]);
 const action = signal<Action | undefined>(undefined);
 
@@ -56,7 +60,25 @@ async function list<T>(
 async function reload(): Promise<void> {
   await reloadSchema();
   tables.value = await list('ListTables', 'Tables', 20);
+  await Promise.all([reloadDeleted(), reloadSchedules()]);
+}
+
+async function reloadSchedules(): Promise<void> {
   schedules.value = await list('ListScheduledQueries', 'ScheduledQueries', 20);
+}
+
+/** Of several deleted tables with the same name, only the most recent can be restored. */
+async function reloadDeleted(): Promise<void> {
+  const rows = await queryTexts(
+    `SELECT schema_name, table_name, max_by(kind, deleted_at), to_milliseconds(max(deleted_at))
+FROM system.metadata.deleted_tables GROUP BY 1, 2 ORDER BY 4 DESC`,
+  );
+  deleted.value = rows.map(([database, table, kind, ms]) => ({
+    database: database ?? '',
+    table: table ?? '',
+    kind: kind ?? '',
+    deletedMs: Number(ms),
+  }));
 }
 
 export function Manage() {
@@ -86,6 +108,7 @@ export function Manage() {
             </p>
           ))}
       {all && all.length > 0 && <Tables all={all} />}
+      {deleted.value.length > 0 && <DeletedTables all={deleted.value} />}
       <header class="heading">
         <h2>Scheduled queries</h2>
         <Do action={createSchedule()}>New scheduled query</Do>
@@ -112,6 +135,7 @@ function Do({ action: next, children }: { action: Action; children: string }) {
   return (
     <button
       type="button"
+      class={next.isDangerous ? 'stop' : undefined}
       onClick={() => {
         action.value = next;
       }}
@@ -211,6 +235,45 @@ const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
           <Do action={deleteTable(table, kind)}>Delete</Do>
         </>
       );
+    },
+  },
+];
+
+function DeletedTables({ all }: { all: readonly DeletedTable[] }) {
+  return (
+    <>
+      <header class="heading">
+        <h2>Deleted tables</h2>
+      </header>
+      <FactTable
+        rows={all.slice(0, LISTED_MAX)}
+        keyOf={({ database, table }) => `${database}/${table}`}
+        columns={DELETED_COLUMNS}
+      />
+      {all.length > LISTED_MAX && (
+        <p class="hint">
+          and {countText(all.length - LISTED_MAX)} older ones in system.metadata.deleted_tables
+        </p>
+      )}
+    </>
+  );
+}
+
+const DELETED_COLUMNS: readonly FactColumn<DeletedTable>[] = [
+  { head: 'Database', cell: ({ database }) => database },
+  { head: 'Table', kind: 'name', cell: ({ table }) => table },
+  { head: 'Kind', cell: ({ kind }) => kind },
+  { head: 'Deleted', cell: ({ deletedMs }) => minuteText(deletedMs) },
+  {
+    head: '',
+    kind: 'actions',
+    cell: (one) => {
+      const isTaken = tables.value?.some(
+        ({ DatabaseName, TableName }) => DatabaseName === one.database && TableName === one.table,
+      );
+      if (isTaken) return <span class="hint">To restore it, rename the table with its name.</span>;
+      const hasDatabase = databases.value?.includes(one.database) ?? true;
+      return <Do action={restoreTable(one, hasDatabase)}>Restore</Do>;
     },
   },
 ];

@@ -1,4 +1,5 @@
 /** Form actions for databases and tables. */
+import { quotedName } from '../../src/base/sql-quotes.ts';
 import type { ViewKind } from '../server/schema.ts';
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
@@ -107,11 +108,40 @@ export function updateTable(table: TableFacts, kind: 'table' | 'materialized vie
   };
 }
 
+const RESTORABLE =
+  'You can restore it under “Deleted tables” for as long as the server keeps deleted data: one ' +
+  'day by default, and not at all with --in-memory or --keep-deleted 0.';
+
 const DELETED = {
-  table: 'All its rows are deleted. This cannot be undone.',
-  view: 'The tables that it reads are not changed.',
-  'materialized view': 'All its bins are deleted, including those whose source rows have expired.',
+  table: `All its rows are deleted with it. ${RESTORABLE}`,
+  view: 'The tables that it reads are not changed. A plain view cannot be restored.',
+  'materialized view': `All its bins are deleted, including those whose source rows have expired. ${RESTORABLE}`,
 } as const;
+
+export interface DeletedTable {
+  readonly database: string;
+  readonly table: string;
+  readonly kind: string;
+  readonly deletedMs: number;
+}
+
+/** `hasDatabase` is false if the table's database was deleted after it. */
+export function restoreTable(
+  { database, table, kind }: DeletedTable,
+  hasDatabase: boolean,
+): Action {
+  return {
+    service: 'query',
+    operation: 'Query',
+    title: `Restore the ${kind} ${table}?`,
+    verb: 'Restore',
+    fields: <p>It is restored in {database} with its rows, tags and settings.</p>,
+    ...(!hasDatabase && {
+      before: { operation: 'CreateDatabase', input: () => ({ DatabaseName: database }) },
+    }),
+    input: () => ({ QueryString: `UNDELETE TABLE ${quotedName(database)}.${quotedName(table)}` }),
+  };
+}
 
 export function deleteTable(
   { DatabaseName, TableName }: TableFacts,

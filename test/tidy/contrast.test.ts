@@ -27,6 +27,8 @@ const PAIRS: readonly (readonly [string, string])[] = [
   ['accent', 'panel'],
   ['on-accent', 'accent'],
   ['bad', 'page'],
+  ['bad', 'hover'],
+  ['page', 'bad'],
   ['bad', 'bad-page'],
   ['warm', 'warm-page'],
   ...Array.from({ length: 10 }, (_, at) => [`colour-${at}`, 'page'] as const),
