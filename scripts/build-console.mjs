@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 
-const STYLES = ['base', 'query', 'result', 'pages'];
+const STYLES = ['base', 'query', 'result', 'chart', 'pages'];
 const HASH_LENGTH = 8;
 
 export async function buildConsole(root, folder) {

@@ -4,7 +4,7 @@
  *
  *     { "panels": [{ "title": "CPU", "text": "SELECT …", "look": {} }] }
  */
-import type { ChartOptions } from '../results/chart.tsx';
+import type { ChartOptions } from '../results/chart-panels.ts';
 import { contentOf, readSavedViews, saveView } from '../saved/saved-views.ts';
 
 export interface Panel {

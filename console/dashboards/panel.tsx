@@ -7,13 +7,14 @@ import { expandMacros } from '../query/macros.ts';
 import { Run } from '../query/run.ts';
 import { onlyReads, openTab, runAll, tab, timeRange } from '../query/tabs.ts';
 import { boundsOf, intervalMsOf } from '../query/time-range.ts';
-import { type Unit, unitOf, valueText } from '../results/axes.ts';
 import { barsOf } from '../results/bar-data.ts';
 import { Bars } from '../results/bars.tsx';
-import { Chart, type ChartOptions, type ChartProps } from '../results/chart.tsx';
+import { Chart, type ChartProps } from '../results/chart.tsx';
 import { linesOf } from '../results/chart-data.ts';
+import type { ChartOptions } from '../results/chart-panels.ts';
 import { Grid } from '../results/grid.tsx';
 import type { ResultRows } from '../results/rows.ts';
+import { type Unit, unitOf, valueText } from '../results/units.ts';
 import { NoResponse } from '../server/request.ts';
 import { moved, type Panel } from './board.ts';
 
@@ -78,7 +79,7 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
       )}
       {run && !run.error && (
         <PanelResult
-          rows={run.rows}
+          run={run}
           options={look}
           onOptionsChange={onOptionsChange}
           onZoom={onZoom}
@@ -119,11 +120,8 @@ function useLatestRun({ text, table }: Panel, version: number | undefined): Run 
   return latest.value;
 }
 
-interface PanelResultProps extends Omit<ChartProps, 'lines'> {
-  readonly rows: ResultRows;
-}
-
-function PanelResult({ rows, ...chart }: PanelResultProps) {
+function PanelResult(chart: Omit<ChartProps, 'lines'>) {
+  const { rows } = chart.run;
   const lines = useMemo(() => linesOf(rows), [rows]);
   const bars = useMemo(() => (lines ? undefined : barsOf(rows)), [rows]);
   if (lines) return <Chart lines={lines} {...chart} />;

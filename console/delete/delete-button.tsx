@@ -1,27 +1,34 @@
-/** The button that deletes the selected rows of a result, or all rows that its query matches. */
+/** The button that deletes the selected rows of a result, or else the visible ones. */
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { later, loadPart } from '../later.tsx';
 import type { Run } from '../query/run.ts';
 import { runTexts } from '../query/tabs.ts';
+import type { Stretch } from '../results/chart.tsx';
+import type { Line } from '../results/chart-data.ts';
 import { rowsText } from '../texts.ts';
 import type { Proposal } from './propose.ts';
 
 const DeleteRows = later(async () => (await import('./delete-rows.tsx')).DeleteRows);
 
-export interface DeleteButtonProps {
-  readonly run: Run;
-  /** Indexes of the selected rows. */
-  readonly marked: ReadonlySet<number>;
-  /** The time range selected in the chart. */
-  readonly stretch: Signal<readonly [fromMs: number, toMs: number] | undefined>;
+/** The user's selection in a result. */
+export interface Marks {
+  /** Indexes of the rows that are selected in the grid. */
+  readonly marked: Signal<ReadonlySet<number>>;
+  /** What is selected in the chart. */
+  readonly stretch: Signal<Stretch | undefined>;
+  /** The lines that the chart shows, unless it shows all. */
+  readonly narrowed: Signal<readonly Line[] | undefined>;
 }
 
-export function DeleteButton({ run, marked, stretch }: DeleteButtonProps) {
+export function DeleteButton({ run, marks }: { run: Run; marks: Marks }) {
+  const { stretch, narrowed } = marks;
+  const marked = marks.marked.value;
   const proposal = useSignal<Proposal | undefined>(undefined);
-  const propose = async (range?: readonly [number, number]) => {
+  const propose = async (range?: Stretch) => {
     const part = await loadPart(() => import('./propose.ts'));
-    proposal.value = await part?.proposalFor(run, marked, range);
+    const whole = marked.size > 0 ? { marked: [...marked] } : { lines: narrowed.value };
+    proposal.value = await part?.proposalFor(run, range ? { range, lines: range.lines } : whole);
   };
   useEffect(() => {
     if (stretch.value !== undefined) void propose(stretch.value);
@@ -30,15 +37,15 @@ export function DeleteButton({ run, marked, stretch }: DeleteButtonProps) {
     <>
       <button
         type="button"
-        class="quiet"
-        title="Preview the matching rows and delete them"
+        class="quiet stop"
+        title="Preview the deletion of these rows"
         onClick={() => void propose()}
       >
         Delete {marked.size > 0 && rowsText(marked.size)}
       </button>
       {proposal.value && (
         <DeleteRows
-          {...proposal.value}
+          proposal={proposal.value}
           close={(isChanged) => {
             proposal.value = undefined;
             stretch.value = undefined;

@@ -1,57 +1,25 @@
 /** Suggests a DELETE statement for the user's selection in a result. */
 import type { Run } from '../query/run.ts';
-import { withTimeBetween } from '../query/zoom.ts';
 import { columnsOf, whenKnown } from '../server/schema.ts';
-import { countText, rowsText } from '../texts.ts';
-import { deletionOfAll, deletionOfMarked, MARKED_MAX, readTable } from './deletion.ts';
+import { type Deletion, deletionOf, type Refusal, type Selection } from './deletion.ts';
+import { tableQuery } from './row-source.ts';
 
-export interface Proposal {
-  readonly statement: string;
-  /** A description of the rows that the statement matches. */
-  readonly hint: string;
-}
-
-const HOW_TO_MARK =
-  'To delete fewer rows, select them in the table with Space or Ctrl+click, or Shift+drag over ' +
-  'the chart.';
+export type Proposal = Deletion | Refusal;
 
 export async function proposalFor(
-  { expanded: { sql }, rows }: Run,
-  marked: ReadonlySet<number>,
-  stretch: readonly [fromMs: number, toMs: number] | undefined,
+  { expanded, rows, state }: Run,
+  selected: Pick<Selection, 'marked' | 'lines' | 'range'>,
 ): Promise<Proposal> {
-  const table = readTable(stretch === undefined ? sql : (withTimeBetween(sql, ...stretch) ?? sql));
-  if (table === undefined) {
-    const hint = 'The query does not read a single table. Specify the rows to delete.';
-    return { statement: 'DELETE FROM database.table\nWHERE ', hint };
-  }
-  const statement = deletionOfAll(table);
-  if (stretch !== undefined) {
+  const query = tableQuery(expanded.sql);
+  if (query === undefined) {
     return {
-      statement,
-      hint: 'This deletes the rows that the query matches in the selected time range.',
+      reason:
+        'The query does not read one table directly. With a join, a union, a subquery or a ' +
+        'sample, the result does not show which stored rows are meant.',
     };
   }
-  if (marked.size === 0) {
-    return { statement, hint: `This deletes all rows that the query matches. ${HOW_TO_MARK}` };
-  }
-  if (marked.size > MARKED_MAX) {
-    const most = countText(MARKED_MAX);
-    return {
-      statement,
-      hint: `At most ${most} rows can be selected. This deletes all rows that the query matches.`,
-    };
-  }
-  const [name = '', database = ''] = table.parts.toReversed();
-  const columns = (await whenKnown(() => columnsOf(database, name))) ?? [];
-  const keys = columns
-    .filter(({ kind }) => kind === 'dimension' || kind === 'measure_name')
-    .map((column) => column.name);
-  const ofMarked = deletionOfMarked(table, rows, { marked, keys });
-  return ofMarked === undefined
-    ? {
-        statement,
-        hint: 'The result has no time column to identify rows by. This deletes all rows that the query matches.',
-      }
-    : { statement: ofMarked, hint: `This deletes the ${rowsText(marked.size)} that you selected.` };
+  const [table = '', database = ''] = query.parts.toReversed();
+  const stored = await whenKnown(() => columnsOf(database, table));
+  if (stored === undefined) return { reason: `The columns of ${table} could not be read.` };
+  return deletionOf(query, stored, { rows, isTruncated: state.value !== 'done', ...selected });
 }

@@ -5,7 +5,7 @@
 import { useSignal } from '@preact/signals';
 import { drawTable } from '../query/table-chart.ts';
 import { openTab, runAll } from '../query/tabs.ts';
-import { unitOf, valueText } from '../results/axes.ts';
+import { unitOf, valueText } from '../results/units.ts';
 import { useRows } from '../server/use-rows.ts';
 import { countText, rowsText } from '../texts.ts';
 import {
@@ -54,7 +54,7 @@ function Values({ column, rows }: ColumnProps) {
   const isNumber = ['double', 'bigint', 'integer'].includes(column.type);
   const bounds = [Number(min), Number(max)] as const;
   const textOf = (text: string) =>
-    isNumber ? valueText(Number(text), unitOf(column.name)) : text.slice(0, 80);
+    isNumber ? valueText(Number(text), unitOf(column.name, column.comment)) : text.slice(0, 80);
   return (
     <div class="values">
       <dl>
@@ -92,7 +92,7 @@ function Histogram({ column, rows, bounds }: HistogramProps) {
   const counts = new Map(found.map(([bin, count]) => [Number(bin), Number(count)]));
   const most = Math.max(...counts.values());
   const width = (max - min) / BINS;
-  const unit = unitOf(column.name);
+  const unit = unitOf(column.name, column.comment);
   return (
     <div class="histogram">
       {Array.from({ length: BINS }, (_, at) => {
@@ -129,7 +129,7 @@ function Frequent({ column, rows }: ColumnProps) {
   const most = Number(found[0]?.[1]);
   const draw = (value: string) => {
     location.hash = 'query';
-    void drawTable(rows, [{ column: column.name, value }]);
+    void drawTable(rows, { filters: [{ column: column.name, value }] });
   };
   return (
     <ul class="frequent">

@@ -37,6 +37,7 @@ import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
 import { Ignored } from './ignored.tsx';
+import { ImportedSpan } from './imported-span.ts';
 import { Preview, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { NO_HINTS, Questions } from './questions.tsx';
@@ -95,6 +96,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
   const questions = guess && 'questions' in guess ? guess.questions : [];
   const mapping = guess && 'mapping' in guess ? guess.mapping : undefined;
   const load = useMemo(newLoadId, [survey]);
+  const imported = useMemo(() => new ImportedSpan(), [survey]);
   const target = { database: database.value, table: table.value, load };
   const { kind, encoding } = survey.files[0] ?? {};
   const apart = useApart(survey, mapping);
@@ -128,12 +130,13 @@ function Import({ survey }: { survey: DroppedFiles }) {
       {questions.length === 0 && apart.value.isSettled && (
         <Sending
           start={(controls) => {
-            return importRows(target, controls, rowsOf(survey, mapping, apart.value.dimension));
+            const batches = rowsOf(survey, mapping, apart.value.dimension);
+            return importRows(target, controls, imported.track(batches));
           }}
           show={() => {
             showNextFiles();
             location.hash = 'query';
-            void drawTable(target);
+            void drawTable(target, { within: imported.span });
           }}
           rows={survey.rows}
           positionUnit={kind === 'parquet' ? 'Row' : 'Line'}

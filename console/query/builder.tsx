@@ -7,7 +7,14 @@ import { useMemo } from 'preact/hooks';
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import { databases, tablesOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
-import { type Built, type Filter, type How, type TableShape, timeFilterOf } from './built.ts';
+import {
+  type Built,
+  type Filter,
+  type How,
+  MEASURES_MAX,
+  type TableShape,
+  timeFilterOf,
+} from './built.ts';
 import { drawTable, showBuilt } from './table-chart.ts';
 import { builtOf, expand, tab } from './tabs.ts';
 
@@ -40,13 +47,14 @@ export function Builder() {
   const { built, shape } = found;
   const change = (next: Partial<Built>) => showBuilt({ ...built, ...next }, shape);
   const { measure, by, ...rest } = built;
+  const isCut = shape.valueColumns.length === 0 && shape.measures.length > MEASURES_MAX;
   return (
     <form class="builder" aria-label="Query builder" onSubmit={(event) => event.preventDefault()}>
       <Table built={built} />
       <Choice
         label="Measure"
         value={measure ?? ''}
-        options={{ '': 'all', ...labelsOf(shape.measures) }}
+        options={{ '': isCut ? `first ${MEASURES_MAX}` : 'all', ...labelsOf(shape.measures) }}
         choose={(next) => {
           const others = by === undefined ? rest : { ...rest, by };
           showBuilt(next === '' ? others : { ...others, measure: next }, shape);

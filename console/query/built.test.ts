@@ -23,12 +23,14 @@ const MULTI = shapeOf(
   ],
   ['metrics'],
 );
+const bandOf = (name: string) =>
+  `min(measure_value::double) AS ${name}__min, max(measure_value::double) AS ${name}__max`;
 const ALL: Built = { database: 'plant', table: 'pumps', how: 'avg', every: 'auto', filters: [] };
 
 test('single-measure records are grouped by measure name', () => {
   expect(statementOf(ALL, SINGLE)).toBe(`SELECT bin(time, $__interval_ms) AS time,
   measure_name,
-  avg(measure_value::double) AS value
+  avg(measure_value::double) AS value, ${bandOf('value')}
 FROM plant.pumps
 WHERE $__timeFilter
 GROUP BY 1, 2
@@ -40,7 +42,7 @@ test('one measure is selected by name, and filter values are string literals', (
   const built = { ...ALL, measure: 'flow', how: 'last', by: 'pump', every: '5m', filters } as const;
   expect(statementOf(built, SINGLE)).toBe(`SELECT bin(time, 5m) AS time,
   pump,
-  max_by(measure_value::double, time) AS flow
+  max_by(measure_value::double, time) AS flow, ${bandOf('flow')}
 FROM plant.pumps
 WHERE $__timeFilter
   AND measure_name = 'flow'
@@ -54,4 +56,17 @@ test('each numeric measure gets a column, and totals have no time column', () =>
   max("odd name") AS "odd name"
 FROM plant.pumps
 WHERE $__timeFilter`);
+});
+
+test('a band that a view has stored is read instead of being charted as two more measures', () => {
+  const names = ['flow', 'flow__min', 'flow__max'];
+  const shape = shapeOf(
+    names.map((name) => column(name, 'multi', 'double')),
+    [],
+  );
+  expect(shape.measures).toEqual(['flow']);
+  expect(statementOf(ALL, shape)).toContain(
+    'avg(flow) AS flow, min(flow__min) AS flow__min, max(flow__max) AS flow__max\nFROM',
+  );
+  expect(statementOf({ ...ALL, how: 'max' }, shape)).toContain('max(flow__max) AS flow\nFROM');
 });

@@ -4,8 +4,12 @@
  *
  *   multi-measure records     avg(cpu) AS cpu, avg(load) AS load
  *   single-measure records    measure_name, avg(measure_value::double) AS value
+ *
+ * The average or last value of a bin would hide a spike, so they come with the bin's minimum and
+ * maximum, which the chart draws as a band.
  */
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
+import { BAND } from '../results/chart-data.ts';
 import type { TableColumn } from '../server/schema.ts';
 
 export type How = 'avg' | 'min' | 'max' | 'sum' | 'last' | 'count';
@@ -34,12 +38,14 @@ export interface TableShape {
   readonly measures: readonly string[];
   /** In a single-measure table, the columns that hold the values of all measures. */
   readonly valueColumns: readonly string[];
+  /** The measures whose band is stored, as in a view that was created from a chart. */
+  readonly banded?: readonly string[];
   /** The bin of a materialized view, which need not be named `time`. */
   readonly time?: string | undefined;
 }
 
 /** A chart with more measures would be slow and unreadable. */
-const MEASURES_MAX = 20;
+export const MEASURES_MAX = 20;
 const NUMBERS = new Set(['double', 'bigint', 'integer']);
 
 /** `measureNames` lists the values of measure_name that belong to numeric measures. */
@@ -51,10 +57,14 @@ export function shapeOf(
     columns.filter((column) => column.kind === kind && NUMBERS.has(column.type.kind));
   const multi = namesOfKind('multi').map(({ name }) => name);
   const valueColumns = multi.length > 0 ? [] : namesOfKind('measure_value').map(({ name }) => name);
+  const bandOf = (name: string) => Object.values(BAND).map((suffix) => name + suffix);
+  const banded = multi.filter((name) => bandOf(name).every((bound) => multi.includes(bound)));
+  const bounds = new Set(banded.flatMap(bandOf));
   return {
     dimensions: columns.filter(({ kind }) => kind === 'dimension').map(({ name }) => name),
-    measures: valueColumns.length > 0 ? measureNames : multi,
+    measures: valueColumns.length > 0 ? measureNames : multi.filter((name) => !bounds.has(name)),
     valueColumns,
+    banded,
     time: columns.find(({ kind }) => kind === 'time')?.name,
   };
 }
@@ -90,18 +100,30 @@ export function statementOf(built: Built, shape: TableShape): string {
   ].join('\n');
 }
 
-function valuesOf({ how, measure }: Built, shape: TableShape): readonly string[] {
-  const { measures, valueColumns, time = 'time' } = shape;
-  const aggregate = (value: string) =>
-    how === 'last' ? `max_by(${value}, ${columnText(time)})` : `${how}(${value})`;
+function valuesOf({ how, measure, every }: Built, shape: TableShape): readonly string[] {
+  const { measures, valueColumns, banded = [], time = 'time' } = shape;
+  const hasBand = every !== 'all' && (how === 'avg' || how === 'last');
+  const aggregates = (value: string, name: string) => {
+    const main = how === 'last' ? `max_by(${value}, ${columnText(time)})` : `${how}(${value})`;
+    const bound = (aggregate: string, suffix: string) => {
+      const alias = quotedName(name + suffix);
+      return `${aggregate}(${banded.includes(name) ? alias : value}) AS ${alias}`;
+    };
+    if (how === 'min' || how === 'max') {
+      const stored = quotedName(name + (how === 'min' ? BAND.low : BAND.high));
+      return `${how}(${banded.includes(name) ? stored : value}) AS ${quotedName(name)}`;
+    }
+    const band = hasBand ? [bound('min', BAND.low), bound('max', BAND.high)] : [];
+    return [`${main} AS ${quotedName(name)}`, ...band].join(', ');
+  };
   if (valueColumns.length > 0) {
     const values = valueColumns.map((name) => `CAST(${name} AS double)`);
     const [only = ''] = valueColumns;
     const value = values.length > 1 ? `coalesce(${values.join(', ')})` : only;
-    return [`${aggregate(value)} AS ${quotedName(measure ?? 'value')}`];
+    return [aggregates(value, measure ?? 'value')];
   }
   const chosen = measure === undefined ? measures.slice(0, MEASURES_MAX) : [measure];
-  return chosen.map((name) => `${aggregate(quotedName(name))} AS ${quotedName(name)}`);
+  return chosen.map((name) => aggregates(quotedName(name), name));
 }
 
 function textOf(value: string): string {

@@ -9,7 +9,7 @@
  */
 import { effect } from '@preact/signals';
 import { statementsIn } from '../../src/query/edit/api.ts';
-import type { ChartOptions } from '../results/chart.tsx';
+import type { ChartOptions } from '../results/chart-panels.ts';
 import { contentOf, readSavedViews } from '../saved/saved-views.ts';
 import { session } from '../session.ts';
 import {

@@ -14,23 +14,34 @@ const ROWS_MIN = 60;
 const ROWS_MAX = 1_000_000;
 const MINUTE_MS = 60_000;
 
+/** A time span that includes both of its ends. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
 /**
- * Charts the average of each measure over the last hour, or up to the newest row if that is older.
- * For a plain view, or a table without numeric measures, shows the newest rows instead.
+ * Charts each measure over the last hour, or up to the newest row if that is older. With `within`,
+ * the chart covers the rows in that span instead. For a plain view, or a table without numeric
+ * measures, shows the newest rows.
  */
-export async function drawTable(name: TableName, filters: readonly Filter[] = []): Promise<void> {
+export async function drawTable(
+  name: TableName,
+  { filters = [], within }: { filters?: readonly Filter[]; within?: Span | undefined } = {},
+): Promise<void> {
   chosenTable.value = name;
   const [shape, kind] = await Promise.all([
     shapeOfTable(name),
     whenKnown(() => viewKindOf(name.database, name.table)),
   ]);
   const isCharted = shape.measures.length > 0 && shape.time !== undefined;
-  const extentOf = kind === undefined ? growthOf : binsOf;
-  const growth = isCharted ? await extentOf(name, shape).catch(() => undefined) : undefined;
+  const chosen = () =>
+    within ? rangeWithin(name, shape, within) : usualRange(name, shape, kind === undefined);
+  const range = isCharted ? await chosen().catch(() => LAST_HOUR) : LAST_HOUR;
   // The user may have clicked another table in the meantime.
   if (chosenTable.value !== name) return;
   if (!isCharted) return await showNewest(name);
-  timeRange.value = growth ? rangeWithRows(growth) : LAST_HOUR;
+  timeRange.value = range;
   if (view.value !== 'chart') view.value = 'both';
   const [only, ...others] = shape.measures;
   const measure = others.length === 0 && only !== undefined ? { measure: only } : {};
@@ -69,14 +80,34 @@ export async function growthOf({ database, table }: TableName): Promise<TableGro
   return grown(tiles, Date.now(), undefined);
 }
 
-/** Counts each bin of a materialized view as one row. Its tiles have only the stored bins. */
-async function binsOf(
+/**
+ * Rows of different series at the same time become one point, so a small table is measured in
+ * minutes that have rows. So is a materialized view, whose tiles have only the stored bins.
+ */
+async function usualRange(name: TableName, shape: TableShape, isTable: boolean) {
+  const growth = isTable ? await growthOf(name) : undefined;
+  return rangeWithRows(growth && growth.rows > ROWS_MAX ? growth : await minutesOf(name, shape));
+}
+
+/** Narrows the span to the rows that are stored in it: an import may have had rejected rows. */
+async function rangeWithin(name: TableName, shape: TableShape, span: Span): Promise<TimeRange> {
+  const { oldestMs = span.fromMs, newestMs = span.toMs } = await minutesOf(name, shape, span);
+  return { kind: 'between', fromMs: oldestMs, toMs: newestMs + 1 };
+}
+
+/** Counts each minute that has rows as one row. */
+async function minutesOf(
   { database, table }: TableName,
   { time = 'time' }: TableShape,
+  span?: Span,
 ): Promise<TableGrowth> {
-  const ms = `to_milliseconds(${columnText(time)})`;
+  const column = columnText(time);
+  const where =
+    span &&
+    `WHERE ${column} BETWEEN from_milliseconds(${span.fromMs}) AND from_milliseconds(${span.toMs})`;
   const [row = []] = await queryTexts(
-    `SELECT count(DISTINCT ${ms}), min(${ms}), max(${ms}) FROM ${quotedName(database)}.${quotedName(table)}`,
+    `SELECT count(DISTINCT bin(${column}, 1m)), to_milliseconds(min(${column})),
+    to_milliseconds(max(${column})) FROM ${quotedName(database)}.${quotedName(table)} ${where ?? ''}`,
   );
   const [rows = 0, oldestMs, newestMs] = row.map((text) =>
     text === null ? undefined : Number(text),

@@ -5,7 +5,7 @@
 import { batch, computed, effect, type Signal, signal } from '@preact/signals';
 import { columnText, quotedName, statementAt, statementsIn } from '../../src/query/edit/api.ts';
 import type { TableName } from '../details/address.ts';
-import type { ChartOptions } from '../results/chart.tsx';
+import type { ChartOptions } from '../results/chart-panels.ts';
 import { NoResponse } from '../server/request.ts';
 import { timeColumnOf } from '../server/schema.ts';
 import { keep, kept } from '../storage.ts';

@@ -26,6 +26,7 @@ export const PRESETS: readonly { readonly ms: number; readonly label: string }[]
 
 /** Round bin widths that are easy to read. */
 const STEPS = [
+  ...[1, 2, 5, 10, 20, 50, 100, 200, 500],
   ...[1, 2, 5, 10, 15, 30].map((n) => n * SECOND),
   ...[1, 2, 5, 10, 15, 30].map((n) => n * MINUTE),
   ...[1, 2, 3, 6, 12].map((n) => n * HOUR),

@@ -1,7 +1,7 @@
 /** A bar chart with one row per group and one bar per numeric column. */
 import { countText } from '../texts.ts';
-import { unitOf, valueText } from './axes.ts';
 import type { BarData } from './bar-data.ts';
+import { unitOf, valueText } from './units.ts';
 
 export function Bars({ data: { names, bars, more } }: { data: BarData }) {
   const sizes = names.map((_, at) =>

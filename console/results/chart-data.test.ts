@@ -1,120 +1,148 @@
-import { expect, test } from 'vitest';
-import type { ColumnType } from '../server/query.ts';
-import { type Line, largestLines, linesOf, plotOf, stacked } from './chart-data.ts';
+import { describe, expect, test } from 'vitest';
+import { linesOf } from './chart-data.ts';
+import { type ChartOptions, panelsOf, shownLines } from './chart-panels.ts';
 import { ResultRows } from './rows.ts';
 
-function result(
-  columns: Readonly<Record<string, string>>,
-  rows: readonly (readonly (string | null)[])[],
-): ResultRows {
+type Row = readonly (string | number | null)[];
+
+function result(columns: Readonly<Record<string, string>>, rows: readonly Row[]): ResultRows {
   const result = new ResultRows();
   result.append({
     QueryId: 'Q',
     ColumnInfo: Object.entries(columns).map(([Name, ScalarType]) => ({
       Name,
-      Type: { ScalarType } satisfies ColumnType,
+      Type: { ScalarType },
     })),
     Rows: rows.map((row) => ({
-      Data: row.map((text) => (text === null ? { NullValue: true } : { ScalarValue: text })),
+      Data: row.map((cell) => (cell === null ? { NullValue: true } : { ScalarValue: `${cell}` })),
     })),
   });
   return result;
 }
 
-const labels = (rows: ResultRows) => linesOf(rows)?.map(({ label }) => label);
-
-const [T0, T1, T2] = [
-  '2026-01-31 09:30:00.000000000',
-  '2026-01-31 09:31:00.500000000',
-  '2026-01-31 09:32:00.000000000',
-];
-const S0 = Date.parse('2026-01-31T09:30:00Z') / 1000;
-
-test('each host gets a line, with gaps where it has no value', () => {
-  const rows = result({ t: 'TIMESTAMP', host: 'VARCHAR', cpu: 'DOUBLE' }, [
-    [T0, 'a', '1.5'],
-    [T1, 'a', null],
-    [T1, 'b', '3.0'],
-    [T2, 'a', '2.5'],
-  ]);
-  expect(plotOf(linesOf(rows) ?? [])).toMatchObject({
-    times: [S0, S0 + 60.5, S0 + 120],
-    lines: [
-      { label: 'a', measure: 'cpu', size: 2, values: [1.5, null, 2.5] },
-      { label: 'b', measure: 'cpu', size: 3, values: [null, 3, null] },
-    ],
-  });
-});
-
-test('lines are labelled with both host and measure if there are several of each', () => {
-  const rows = result({ t: 'TIMESTAMP', host: 'VARCHAR', cpu: 'DOUBLE', load: 'BIGINT' }, [
-    [T0, 'a', '1.0', '2'],
-    [T1, 'b', '1.0', null],
-    [T1, 'a', '1.0', '2'],
-  ]);
-  expect(labels(rows)).toEqual(['a · cpu', 'a · load', 'b · cpu']);
-});
-
-test('labels contain only what distinguishes the lines, and a line without values is omitted', () => {
-  const types = { region: 'VARCHAR', host: 'VARCHAR', t: 'TIMESTAMP', cpu: 'DOUBLE' };
-  const hosts = result(types, [
-    ['east', 'a', T0, '1.0'],
-    ['east', 'b', T1, '1.0'],
-    ['west', 'c', T1, '1.0'],
-    ['west', 'c', T0, '1.0'],
-  ]);
-  expect(labels(hosts)).toEqual(['a', 'b', 'c']);
-  const one = result({ ...types, count: 'BIGINT' }, [
-    ['east', 'a', T0, '1.0', null],
-    ['east', 'a', T1, '1.0', null],
-  ]);
-  expect(labels(one)).toEqual(['cpu']);
-});
-
-test('a result without times, or with a single timestamp, has no chart', () => {
-  expect(linesOf(result({ n: 'BIGINT' }, [['1'], ['2']]))).toBeUndefined();
-  expect(linesOf(result({ t: 'TIMESTAMP', n: 'BIGINT' }, [[T0, '2']]))).toBeUndefined();
-});
-
-test('the number of lines with disjoint timestamps is limited to bound memory', () => {
-  const rows = Array.from({ length: 120_000 }, (_, at) => {
-    const time = new Date(at * 1000).toISOString().slice(0, 19).replace('T', ' ');
-    return [time, `host ${at % 60}`, '1.5'];
-  });
-  const lines = linesOf(result({ t: 'TIMESTAMP', host: 'VARCHAR', cpu: 'DOUBLE' }, rows)) ?? [];
-  expect(lines.length).toBe(60);
-  const plot = plotOf(lines);
-  expect(plot.lines.length * plot.times.length).toBeLessThan(5_000_000);
-});
-
-function line(label: string, values: readonly (number | null)[]): Line {
-  const points = values.flatMap((value, at) => (value === null ? [] : [[at, value] as const]));
-  const sum = points.reduce((all, [, value]) => all + Math.abs(value), 0);
-  return { label, measure: 'm', size: sum / points.length, points: new Map(points) };
+/** The labels of the lines in each panel. */
+function labels(rows: ResultRows, options: ChartOptions = {}, comments = {}) {
+  const panels = panelsOf(linesOf(rows) ?? [], options, new Map(Object.entries(comments)));
+  return panels.map(({ lines }) => lines.map(({ label }) => label));
 }
 
-test('only the largest lines are drawn, or those that match the search', () => {
-  const all = Array.from({ length: 500 }, (_, at) => line(`host ${at}`, [at, -at]));
-  const { visible, more } = largestLines(all, '', 10);
-  expect(more).toBe(490);
-  expect(visible.map(({ label }) => label)).toEqual(
-    Array.from({ length: 10 }, (_, at) => `host ${490 + at}`),
-  );
-  expect(largestLines(all, 'HOST 12', 20)).toMatchObject({ visible: { length: 11 }, more: 0 });
+const timeAt = (seconds: number) =>
+  new Date(seconds * 1000).toISOString().slice(0, 23).replace('T', ' ');
+const [T0, T1, T2] = [timeAt(0), timeAt(60.5), timeAt(120)];
+const HOSTS = { t: 'TIMESTAMP', host: 'VARCHAR', cpu: 'DOUBLE' };
+
+describe('lines', () => {
+  test('each host gets a line with its own times, in ascending order', () => {
+    const rows = result(HOSTS, [
+      [T2, 'a', 2.5],
+      [T1, 'a', null],
+      [T1, 'b', 3],
+      [T0, 'a', 1.5],
+    ]);
+    expect(linesOf(rows)).toMatchObject([
+      { texts: ['a'], measure: 'cpu', times: [0, 120], values: [1.5, 2.5], segments: [[0, 2]] },
+      { texts: ['b'], measure: 'cpu', times: [60.5], values: [3] },
+    ]);
+  });
+
+  test('values at the same time become a band instead of replacing each other', () => {
+    const rows = result({ t: 'TIMESTAMP', v: 'DOUBLE' }, [
+      [T0, 85],
+      [T0, 15],
+      [T0, 20],
+      [T1, 20],
+    ]);
+    expect(linesOf(rows)).toMatchObject([{ values: [40, 20], lows: [15, 20], highs: [85, 20] }]);
+  });
+
+  test('the minimum and maximum of a bin are the band of its line', () => {
+    const rows = result({ t: 'TIMESTAMP', v: 'DOUBLE', v__min: 'DOUBLE', v__max: 'DOUBLE' }, [
+      [T1, 21, 19, 85],
+      [T0, 20, null, 22],
+    ]);
+    expect(linesOf(rows)).toMatchObject([{ values: [20, 21], lows: [20, 19], highs: [22, 85] }]);
+  });
+
+  test('a result without times, or with a single timestamp, has no chart', () => {
+    expect(linesOf(result({ n: 'BIGINT' }, [[1], [2]]))).toBeUndefined();
+    expect(linesOf(result({ t: 'TIMESTAMP', n: 'BIGINT' }, [[T0, 2]]))).toBeUndefined();
+  });
+
+  test('lines with disjoint timestamps keep all their points, and store no others', () => {
+    const rows = Array.from({ length: 12_000 }, (_, at) => [timeAt(at), `host ${at % 60}`, 1.5]);
+    const lines = linesOf(result(HOSTS, rows)) ?? [];
+    expect(lines.map(({ times }) => times.length)).toEqual(Array(60).fill(200));
+  });
 });
 
-test('only the first measures are drawn, regardless of their magnitude', () => {
-  const all = Array.from({ length: 20 }, (_, at) => ({
-    ...line(`m${at}`, [at]),
-    measure: `m${at}`,
-  }));
-  expect(largestLines(all, '', 2).visible.map(({ label }) => label)).toEqual(['m0', 'm1']);
+describe('panels', () => {
+  const measured = (...names: string[]) =>
+    result(
+      {
+        t: 'TIMESTAMP',
+        measure_name: 'VARCHAR',
+        ...Object.fromEntries(names.map((name) => [name, 'DOUBLE'])),
+      },
+      [T0, T1].map((time) => [time, 'humidity_log', ...names.map(() => 1)]),
+    );
+
+  test('measures share a panel only if they are known to have the same unit', () => {
+    const rows = measured('in_celsius', 'co2_ppm', 'out_celsius', 'flow', 'level');
+    expect(labels(rows)).toEqual([['in_celsius', 'out_celsius'], ['co2_ppm'], ['flow'], ['level']]);
+    expect(labels(rows, {}, { flow: 'in ppm' })[1]).toEqual(['co2_ppm', 'flow']);
+    expect(labels(rows, { isStacked: true })[2]).toEqual(['flow', 'level']);
+    expect(labels(rows, { isCombined: true })).toHaveLength(1);
+  });
+
+  test('single-measure records get a panel for each measure name', () => {
+    const rows = result(
+      { t: 'TIMESTAMP', measure_name: 'VARCHAR', 'measure_value::double': 'DOUBLE' },
+      [T0, T1].flatMap((time) => ['flow', 'a_pct', 'b_pct'].map((name) => [time, name, 1])),
+    );
+    expect(labels(rows)).toEqual([['flow'], ['a_pct', 'b_pct']]);
+  });
+
+  test('labels contain only what distinguishes the lines, and a line without values is omitted', () => {
+    const types = { region: 'VARCHAR', ...HOSTS, load: 'BIGINT' };
+    const rows = result(types, [
+      ['east', T0, 'a', 1, 2],
+      ['east', T1, 'b', 1, null],
+      ['east', T1, 'a', 1, 2],
+    ]);
+    expect(labels(rows)).toEqual([['a', 'b'], ['load']]);
+    expect(labels(rows, { isCombined: true })).toEqual([['a · cpu', 'a · load', 'b · cpu']]);
+  });
 });
 
-test('stacked lines add to the preceding lines, even across gaps', () => {
-  const plot = plotOf([line('a', [1, null, 3, null]), line('b', [null, 10, 10, 10])]);
-  expect(stacked(plot)).toEqual([
-    [1, 1, 3, null],
-    [1, 11, 13, 10],
-  ]);
+describe('of 40 sensors with different baselines', () => {
+  /** Returns the lines, with the values of s15 at minutes 40 to 59 replaced. */
+  function sensors(replaced: (minute: number) => number | null) {
+    const rows = Array.from({ length: 4000 }, (_, at) => {
+      const [minute, sensor] = [Math.floor(at / 40), at % 40];
+      const isOdd = sensor === 15 && minute >= 40 && minute < 60;
+      return [timeAt(minute * 60), `s${sensor}`, isOdd ? replaced(minute) : 10 + sensor];
+    });
+    return panelsOf(linesOf(result(HOSTS, rows)) ?? [], {})[0]?.lines ?? [];
+  }
+  const names = (lines: readonly { label: string }[]) => lines.map(({ label }) => label);
+
+  test.each([
+    ['spikes above all others', (minute: number) => (minute === 50 ? 85 : 25)],
+    ['drops below all others', (minute: number) => (minute === 50 ? 0 : 25)],
+    ['jumps within the range of the others', (minute: number) => (minute === 50 ? 35 : 25)],
+    ['has an outage', () => null],
+  ])('the one that %s is highlighted, and none is left out', (_, replaced) => {
+    const { highlighted, faint } = shownLines(sensors(replaced), '', new Set());
+    expect(names(highlighted)).toContain('s15');
+    expect([highlighted.length, faint.length]).toEqual([10, 30]);
+  });
+
+  test('a search or a pick hides the others', () => {
+    const lines = sensors(() => 25);
+    const found = shownLines(lines, 'S22', new Set());
+    expect([names(found.highlighted), found.faint]).toEqual([['s22'], []]);
+    const picked = shownLines(lines, '', new Set(['s22']));
+    expect([names(picked.highlighted), picked.faint]).toEqual([['s22'], []]);
+    expect(names(picked.listed)).toContain('s22');
+  });
 });

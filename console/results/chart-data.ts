@@ -3,121 +3,93 @@
  *
  *   a time column and numeric columns   one line per numeric column and combination of
  *                                       string values
+ *   columns x, x__min and x__max        one line for x, with a band between the other two
  *   columns of type timeseries          one line per row
  *
- * A line's label contains only the values that distinguish it from the other lines.
+ * Several values of a line at the same time become their mean, with a band around it.
  */
 import { distinctNames } from '../../src/formats/api.ts';
 import type { ResultRows } from './rows.ts';
+import { segmentsOf, type Trace } from './trace.ts';
 
-export interface Line {
-  readonly label: string;
-  /** The value of `measure_name`, or else the name of the value column. */
+/** The suffixes of the columns that hold the bounds of a band. */
+export const BAND = { low: '__min', high: '__max' } as const;
+
+export interface Line extends Trace {
+  /** The values of the result's string columns. */
+  readonly texts: readonly (string | null)[];
+  /** The index and the name of the value column. */
+  readonly column: number;
+  readonly columnName: string;
+  /** What is measured: the name of the value column, the value of `measure_name`, or both. */
   readonly measure: string;
-  /** The mean absolute value. */
-  readonly size: number;
-  /** Values keyed by Unix time in seconds. */
-  readonly points: ReadonlyMap<number, number>;
-}
-
-/** Lines aligned for plotting: each has a value or null for every timestamp. */
-export interface Plot {
-  /** Unix times in seconds, in ascending order. */
-  readonly times: readonly number[];
-  readonly lines: readonly (Line & { readonly values: readonly (number | null)[] })[];
-}
-
-/** Limit on lines × timestamps. Lines with disjoint timestamps would otherwise use much memory. */
-const POINTS_MAX = 4_000_000;
-
-interface Found {
-  /** The values of the string columns, followed by the name of the value column. */
+  /** The values of the string columns other than `measure_name`, followed by `measure`. */
   readonly names: readonly (string | null)[];
-  readonly measure: string;
-  readonly points: Map<number, number>;
 }
+
+interface Points {
+  readonly times: number[];
+  readonly values: number[];
+  readonly lows: number[];
+  readonly highs: number[];
+}
+
+interface Found extends Points, Pick<Line, 'texts' | 'column'> {}
+
+/** Names of value columns that do not say what is measured. */
+const GENERIC = /^(measure_value::|value$|_col\d+$)/;
 
 /** Returns undefined if there is nothing to plot. */
 export function linesOf(rows: ResultRows): readonly Line[] | undefined {
   const series = columnsWhere(rows, ({ type }) => type.startsWith('timeseries'));
-  const all = series.length > 0 ? linesOfSeries(rows, series) : linesOfRows(rows);
-  const found = all.filter(({ points }) => points.size > 0);
-  if (!found.some(({ points }) => points.size > 1)) return undefined;
-  const labels = labelsOf(found);
-  return found.map(({ measure, points }, at) => ({
-    label: labels[at] ?? '',
-    measure,
-    size: meanSize(points),
-    points,
-  }));
-}
-
-function meanSize(points: Found['points']): number {
-  let sum = 0;
-  for (const value of points.values()) sum += Math.abs(value);
-  return sum / points.size;
-}
-
-/**
- * Returns the `max` largest lines whose labels contain `text`, in their original order. If every
- * line is a different measure, magnitudes are not comparable, so the first lines are returned.
- */
-export function largestLines(
-  lines: readonly Line[],
-  text: string,
-  max: number,
-): { readonly visible: readonly Line[]; readonly more: number } {
-  const search = text.trim().toLowerCase();
-  const found = lines.filter(({ label }) => label.toLowerCase().includes(search));
-  if (found.length <= max) return { visible: found, more: 0 };
-  const areMeasures = new Set(found.map(({ measure }) => measure)).size === found.length;
-  const ranked = areMeasures ? found : found.toSorted((a, b) => b.size - a.size);
-  const largest = new Set(ranked.slice(0, max));
-  return { visible: found.filter((line) => largest.has(line)), more: found.length - max };
-}
-
-/** Aligns the lines on common timestamps. Drops trailing lines that would exceed PLACES_MAX. */
-export function plotOf(lines: readonly Line[]): Plot {
-  const all = new Set<number>();
-  const visible: Line[] = [];
-  for (const line of lines) {
-    for (const time of line.points.keys()) all.add(time);
-    if (visible.length > 0 && all.size * (visible.length + 1) > POINTS_MAX) break;
-    visible.push(line);
-  }
-  const times = [...all].sort((a, b) => a - b);
-  const valuesOf = ({ points }: Line) => times.map((time) => points.get(time) ?? null);
-  return { times, lines: visible.map((line) => ({ ...line, values: valuesOf(line) })) };
-}
-
-/**
- * Stacks the lines: each value is added to those of the preceding lines. A gap within a line is
- * filled with its previous value.
- */
-export function stacked({ lines }: Plot): readonly (readonly (number | null)[])[] {
-  let below: readonly (number | null)[] = [];
-  return lines.map(({ values }) => {
-    const last = values.findLastIndex((value) => value !== null);
-    let latest: number | null = null;
-    below = values.map((value, at) => {
-      latest = at > last ? null : (value ?? latest);
-      const under = below[at] ?? null;
-      return latest === null ? under : latest + (under ?? 0);
-    });
-    return below;
+  const found = series.length > 0 ? linesOfSeries(rows, series) : linesOfRows(rows);
+  const columns = distinctNames(rows.columns.map(({ name }) => name));
+  const named = textColumnsOf(rows).findIndex((at) => columns[at] === 'measure_name');
+  const hasSeveral = new Set(found.map(({ texts }) => texts[named])).size > 1;
+  const lines = found.map(({ texts, column, ...points }) => {
+    const columnName = columns[column] ?? '';
+    const isGeneric = GENERIC.test(columnName);
+    const measureName = isGeneric || hasSeveral ? texts[named] : undefined;
+    const measure = [measureName, !(isGeneric && measureName) && columnName]
+      .filter(Boolean)
+      .join(' · ');
+    const names = [...texts.filter((_, at) => at !== named), measure];
+    return { texts, column, columnName, measure, names, ...traceOf(points) };
   });
+  return lines.some(({ times }) => times.length > 1) ? lines : undefined;
 }
 
-/** Builds the labels, omitting every name that is not needed to distinguish the lines. */
-function labelsOf(lines: readonly Found[]): readonly string[] {
-  const labelled = (positions: readonly number[]) =>
-    lines.map(({ names }) => positions.flatMap((position) => names[position] ?? []).join(' · '));
-  let positions = (lines[0]?.names ?? []).map((_, position) => position);
-  for (const position of positions) {
-    const rest = positions.filter((each) => each !== position);
-    if (rest.length > 0 && new Set(labelled(rest)).size === lines.length) positions = rest;
+/** Sorts the points by time, and merges those that have the same time. */
+function traceOf(points: Points): Trace {
+  const order = points.times.map((_, at) => at);
+  order.sort((a, b) => points.times[a]! - points.times[b]!);
+  const { times, values, lows, highs }: Points = { times: [], values: [], lows: [], highs: [] };
+  let merged = 0;
+  for (const at of order) {
+    const [time, value] = [points.times[at]!, points.values[at]!];
+    if (time !== times.at(-1)) {
+      merged = 0;
+      times.push(time);
+      for (const each of [values, lows, highs]) each.push(value);
+    }
+    const last = times.length - 1;
+    values[last]! += (value - values[last]!) / ++merged;
+    lows[last] = Math.min(lows[last]!, value, points.lows[at] ?? value);
+    highs[last] = Math.max(highs[last]!, value, points.highs[at] ?? value);
   }
-  return labelled(positions);
+  const hasBand = lows.some((low, at) => low !== highs[at]);
+  const band = hasBand ? { lows, highs } : { lows: values, highs: values };
+  return { times, values, ...band, segments: segmentsOf(times) };
+}
+
+/** The columns whose values tell lines apart. */
+export function textColumnsOf(rows: ResultRows): readonly number[] {
+  return columnsWhere(rows, ({ type }) => type === 'varchar');
+}
+
+/** The column on the horizontal axis. */
+export function timeAxisOf(rows: ResultRows): number | undefined {
+  return columnsWhere(rows, ({ type }) => type === 'timestamp' || type === 'date')[0];
 }
 
 function columnsWhere(
@@ -127,10 +99,23 @@ function columnsWhere(
   return columns.flatMap((column, at) => (is(column) ? [at] : []));
 }
 
-function linesOfRows(rows: ResultRows): readonly Found[] {
-  const [time] = columnsWhere(rows, ({ type }) => type === 'timestamp' || type === 'date');
+/** Returns the numeric columns that get a line, each with the columns of its band, if any. */
+function valueColumnsOf(rows: ResultRows) {
   const numbers = columnsWhere(rows, ({ isNumber }) => isNumber);
+  const byName = new Map(numbers.map((at) => [rows.columns[at]?.name, at]));
+  const all = numbers.map((column) => {
+    const name = rows.columns[column]?.name;
+    const band = Object.values(BAND).flatMap((suffix) => byName.get(name + suffix) ?? []);
+    return { column, band: band.length === 2 ? band : [] };
+  });
+  const bounds = new Set(all.flatMap(({ band }) => band));
+  return all.filter(({ column }) => !bounds.has(column));
+}
+
+function linesOfRows(rows: ResultRows): readonly Found[] {
+  const time = timeAxisOf(rows);
   if (time === undefined) return [];
+  const numbers = valueColumnsOf(rows);
   const lines = new Lines(rows);
   // Cache parsed timestamps: parsing is slow, and the lines share them.
   const known = new Map<string | null, number | undefined>();
@@ -139,9 +124,13 @@ function linesOfRows(rows: ResultRows): readonly Found[] {
     if (!known.has(text)) known.set(text, secondsOf(text));
     const at = known.get(text);
     if (at === undefined) continue;
-    for (const column of numbers) {
+    for (const { column, band } of numbers) {
       const value = rows.number(row, column);
-      if (Number.isFinite(value)) lines.points(row, column).set(at, value);
+      const points = lines.add(row, column, at, value);
+      if (points === undefined || band.length === 0) continue;
+      const [low, high] = band.map((bound) => rows.number(row, bound));
+      points.lows.push(Number.isFinite(low) ? low! : value);
+      points.highs.push(Number.isFinite(high) ? high! : value);
     }
   }
   return lines.found;
@@ -151,10 +140,9 @@ function linesOfSeries(rows: ResultRows, series: readonly number[]): readonly Fo
   const lines = new Lines(rows);
   for (let row = 0; row < rows.length; row++) {
     for (const column of series) {
-      const points = lines.points(row, column);
       for (const { Time, Value } of rows.series(row, column) ?? []) {
-        const [at, value] = [secondsOf(Time), Number(Value.ScalarValue ?? Number.NaN)];
-        if (at !== undefined && Number.isFinite(value)) points.set(at, value);
+        const at = secondsOf(Time);
+        if (at !== undefined) lines.add(row, column, at, Number(Value.ScalarValue ?? Number.NaN));
       }
     }
   }
@@ -163,43 +151,39 @@ function linesOfSeries(rows: ResultRows, series: readonly number[]): readonly Fo
 
 class Lines {
   readonly #rows: ResultRows;
-  readonly #columns: readonly string[];
-  readonly #texts: readonly number[];
-  /** The index of `measure_name` among the string columns, or -1. */
-  readonly #measure: number;
+  readonly #textColumns: readonly number[];
   readonly #found = new Map<string, Found>();
   /** The row whose string columns were read last. */
   #row = -1;
-  #names: readonly (string | null)[] = [];
+  #texts: Line['texts'] = [];
   #key = '';
 
   constructor(rows: ResultRows) {
     this.#rows = rows;
-    this.#columns = distinctNames(rows.columns.map(({ name }) => name));
-    this.#texts = columnsWhere(rows, ({ type }) => type === 'varchar');
-    this.#measure = this.#texts.findIndex((at) => rows.columns[at]?.name === 'measure_name');
+    this.#textColumns = textColumnsOf(rows);
   }
 
   get found(): readonly Found[] {
     return [...this.#found.values()];
   }
 
-  /** The points of the line that a value belongs to. */
-  points(row: number, column: number): Found['points'] {
+  /** Adds a value to its line and returns the line's points. Skips a value that is not finite. */
+  add(row: number, column: number, time: number, value: number): Points | undefined {
+    if (!Number.isFinite(value)) return undefined;
     if (row !== this.#row) {
       this.#row = row;
-      this.#names = this.#texts.map((text) => this.#rows.text(row, text));
-      this.#key = this.#names.join('\n');
+      this.#texts = this.#textColumns.map((text) => this.#rows.text(row, text));
+      this.#key = JSON.stringify(this.#texts);
     }
-    const key = `${column}\n${this.#key}`;
+    const key = column + this.#key;
     let line = this.#found.get(key);
     if (line === undefined) {
-      const name = this.#columns[column] ?? '';
-      const measure = this.#names[this.#measure] ?? name;
-      line = { names: [...this.#names, name], measure, points: new Map() };
+      line = { texts: this.#texts, column, times: [], values: [], lows: [], highs: [] };
       this.#found.set(key, line);
     }
-    return line.points;
+    line.times.push(time);
+    line.values.push(value);
+    return line;
   }
 }
 

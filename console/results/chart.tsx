@@ -1,221 +1,250 @@
 /**
- * A time-series line chart. Dragging zooms into a time range, or selects it if Shift is held.
- * Hovering shows the values of all lines at that time and highlights the nearest line. Legend
- * entries are toggle buttons: if any are pressed, only those lines are drawn.
- *
- * Hundreds of lines are unreadable, so only the largest are drawn, optionally filtered by name.
+ * A time-series line chart, with one panel per unit (chart-panels.ts). Dragging zooms into a time
+ * range, or selects it if Shift is held. Hovering shows the values at that time and highlights the
+ * nearest line. Legend entries are toggle buttons: if any are pressed, only those lines are drawn.
  */
-import { useSignal } from '@preact/signals';
-import type { RefObject } from 'preact';
+import { type Signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import type uPlot from 'uplot';
+import { tablesIn } from '../../src/query/edit/api.ts';
+import { ROWS_MAX, type Run } from '../query/run.ts';
+import { columnsOf } from '../server/schema.ts';
 import { countText } from '../texts.ts';
 import { isDark } from '../theme.ts';
 import { zone } from '../times.ts';
-import { type Measure, rightMeasures } from './axes.ts';
-import { type Line, largestLines, plotOf } from './chart-data.ts';
-import { COLOURS, draw, sizeOf } from './draw.ts';
+import type { Line } from './chart-data.ts';
+import {
+  type ChartOptions,
+  type ChartPanel,
+  HIGHLIGHTED_MAX,
+  panelsOf,
+  type ShownLines,
+  shownLines,
+} from './chart-panels.ts';
+import { colourClassOf, type Drawing, draw, sizeOf } from './draw.ts';
 
-/** The chart options that the user has set. */
-export interface ChartOptions {
-  readonly isStacked?: boolean;
-  /** The measures on the right axis. If absent, they are chosen by unit and magnitude. */
-  readonly right?: readonly string[];
+/** The number of panels that are drawn at first, and that each request for more adds. */
+const PANELS_STEP = 24;
+
+/** Up to this many panels are above each other and share a time axis. More form a grid. */
+const COLUMN_PANELS_MAX = 3;
+
+/** A time range in one panel, and the lines that the panel draws. */
+export interface Stretch {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly lines: readonly Line[];
 }
 
 export interface ChartProps {
+  readonly run: Run;
   readonly lines: readonly Line[];
   readonly options: ChartOptions;
   readonly onOptionsChange: (options: ChartOptions) => void;
   readonly onZoom: (fromMs: number, toMs: number) => void;
-  /** Called with a time range that the user selects. Absent if selection is not supported. */
-  readonly onMark?: (fromMs: number, toMs: number) => void;
+  /** Called with what the user selects. Absent if selection is not supported. */
+  readonly onMark?: (stretch: Stretch) => void;
+  /** Receives the lines to which the search or the legend narrows the chart, if they do. */
+  readonly narrowed?: Signal<readonly Line[] | undefined>;
   /** Undoes the last zoom. Absent if there is none. */
   readonly onBack?: (() => void) | undefined;
 }
 
-export function Chart({ lines, options, onOptionsChange, onZoom, onMark, onBack }: ChartProps) {
-  const container = useRef<HTMLDivElement>(null);
-  const tip = useRef<HTMLDivElement>(null);
+export function Chart(props: ChartProps) {
+  const { run, lines, options, narrowed, onBack } = props;
   const search = useSignal('');
   const picked = useSignal<ReadonlySet<string>>(new Set());
-  const { visible, more } = useMemo(
-    () => largestLines(lines, search.value, COLOURS),
-    [lines, search.value],
+  const panelsMax = useSignal(PANELS_STEP);
+  const comments = commentsOf(run);
+  const panels = useMemo(
+    () => panelsOf(lines, options, new Map(comments)),
+    [lines, options.isStacked, options.isCombined, JSON.stringify(comments)],
   );
-  const measures = useMemo(() => measuresOf(visible), [visible]);
-  const right = useMemo(() => rightOf(measures, options), [measures, options]);
-  useDrawing(
-    { container, tip, visible, right, isStacked: options.isStacked ?? false, onZoom, onMark },
-    picked.value,
+  const found = useMemo(
+    () =>
+      panels
+        .map((panel) => ({ panel, shown: shownLines(panel.lines, search.value, picked.value) }))
+        .filter(({ shown }) => shown.listed.length > 0),
+    [panels, search.value, picked.value],
   );
+  const span = useMemo(() => spanOf(lines, run), [lines]);
   useEffect(() => {
-    if (onBack === undefined) return;
-    const parent = container.current as HTMLDivElement;
-    parent.addEventListener('dblclick', onBack);
-    return () => parent.removeEventListener('dblclick', onBack);
-  }, [onBack]);
+    if (narrowed === undefined) return;
+    const drawn = found.map(({ shown }) => drawnLines(shown));
+    const fewer = drawn.filter((some, at) => some.length < (found[at]?.panel.lines.length ?? 0));
+    if (fewer.length > 0) narrowed.value = fewer.flat();
+    else if (found.length < panels.length) narrowed.value = drawn.flat();
+    return () => {
+      narrowed.value = undefined;
+    };
+  }, [found]);
+  const morePanels = found.length - panelsMax.value;
+  const isGrid = found.length > COLUMN_PANELS_MAX;
   return (
-    <figure class="chart">
-      <div ref={container} class="chart-canvas">
-        <div ref={tip} class="tooltip" hidden />
-      </div>
-      <figcaption>
-        <Names visible={visible} right={right} picked={picked} more={more} />
-        <div class="chart-options">
-          {lines.length > COLOURS && (
-            <input
-              type="search"
-              placeholder={`Find one of ${countText(lines.length)} lines`}
-              aria-label="Find a line"
-              onInput={({ currentTarget }) => {
-                search.value = currentTarget.value;
-              }}
-            />
-          )}
-          <OptionControls
-            measures={measures}
-            options={options}
-            onOptionsChange={onOptionsChange}
-            isAlone={lines.length < 2}
+    <div class="chart">
+      <div
+        class={isGrid ? 'plots tiled' : 'plots'}
+        onDblClickCapture={(event) => isOnPlot(event) && onBack?.()}
+      >
+        {found.slice(0, panelsMax.value).map(({ panel, shown }, at) => (
+          <Plot
+            key={panel.title}
+            {...{ panel, shown, span, picked }}
+            hasTimeLabels={isGrid || at === found.length - 1}
+            chart={props}
           />
-          {onBack && (
-            <button type="button" title="Or double-click the chart" onClick={onBack}>
-              Zoom out
-            </button>
-          )}
-        </div>
-      </figcaption>
-    </figure>
+        ))}
+      </div>
+      <div class="chart-footer">
+        <p class="hint">{found.length === 0 ? 'No matching lines.' : noteOf(props)}</p>
+        {morePanels > 0 && (
+          <button
+            type="button"
+            onClick={() => {
+              panelsMax.value += PANELS_STEP;
+            }}
+          >
+            Show more panels ({countText(morePanels)} not shown)
+          </button>
+        )}
+        <Controls chart={props} panels={panels.length} search={search} />
+      </div>
+    </div>
   );
 }
 
-interface Drawn extends Pick<ChartProps, 'onZoom'> {
-  readonly onMark: ChartProps['onMark'];
-  readonly container: RefObject<HTMLDivElement | null>;
-  readonly tip: RefObject<HTMLDivElement | null>;
-  readonly visible: readonly Line[];
-  readonly right: ReadonlySet<string>;
-  readonly isStacked: boolean;
+function isOnPlot({ target }: MouseEvent): boolean {
+  return (target as Element).closest('.chart-canvas') !== null;
 }
 
-/** Draws the lines. If any are selected in the legend, hides the others. */
-function useDrawing(
-  { container, tip, visible, right, isStacked, onZoom, onMark }: Drawn,
-  picked: ReadonlySet<string>,
-): void {
-  const drawn = useRef<uPlot>(null);
-  const redrawn = [visible, right, isStacked, onZoom, onMark, zone.value, isDark.value];
+function drawnLines({ highlighted, faint }: ShownLines): readonly Line[] {
+  return [...highlighted, ...faint];
+}
+
+function noteOf({ run, lines, options }: ChartProps): string {
+  if (run.state.value === 'full') return `Only the first ${countText(ROWS_MAX)} rows are drawn.`;
+  const hasBands = !options.isStacked && lines.some(({ lows, highs }) => lows !== highs);
+  return hasBands ? 'Bands reach from the minimum to the maximum.' : '';
+}
+
+/** Returns the names and comments of the columns in the tables that the statement reads. */
+function commentsOf({ expanded }: Run): readonly (readonly [string, string])[] {
+  return tablesIn(expanded.sql)
+    .flatMap(({ database, table }) => columnsOf(database, table) ?? [])
+    .flatMap(({ name, comment }) => (comment ? [[name, comment] as const] : []));
+}
+
+/** The time axis includes the page's range, so that an outage at either end of it is visible. */
+function spanOf(lines: readonly Line[], { text, expanded: { values } }: Run): Drawing['span'] {
+  let [from, to] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  if (text.includes('$__time')) [from, to] = [values.fromMs / 1000, values.toMs / 1000];
+  for (const { times } of lines) {
+    from = Math.min(from, times[0] ?? from);
+    to = Math.max(to, times.at(-1) ?? to);
+  }
+  return [from, to];
+}
+
+interface PlotProps {
+  readonly chart: ChartProps;
+  readonly panel: ChartPanel;
+  readonly shown: ShownLines;
+  readonly span: Drawing['span'];
+  readonly hasTimeLabels: boolean;
+  readonly picked: Signal<ReadonlySet<string>>;
+}
+
+function Plot({ chart, panel, shown, span, hasTimeLabels, picked }: PlotProps) {
+  const { title, unit, lines } = panel;
+  const container = useRef<HTMLDivElement>(null);
+  const tip = useRef<HTMLDivElement>(null);
+  const { onZoom, onMark, options } = chart;
+  const isStacked = options.isStacked ?? false;
   useEffect(() => {
     const parent = container.current as HTMLDivElement;
-    const shared = { parent, tip: tip.current as HTMLDivElement };
-    const chart = draw({ ...shared, plot: plotOf(visible), isStacked, right, onZoom, onMark });
-    drawn.current = chart;
-    const resizing = new ResizeObserver(() => chart.setSize(sizeOf(parent)));
+    const onDrag: Drawing['onDrag'] = (fromMs, toMs, isShifted) => {
+      if (isShifted && onMark) onMark({ fromMs, toMs, lines: drawnLines(shown) });
+      else onZoom(fromMs, toMs);
+    };
+    const elements = { parent, tip: tip.current as HTMLDivElement };
+    const drawn = draw({ ...elements, shown, unit, span, isStacked, hasTimeLabels, onDrag });
+    const resizing = new ResizeObserver(() => drawn.setSize(sizeOf(parent)));
     resizing.observe(parent);
     return () => {
       resizing.disconnect();
-      chart.destroy();
+      drawn.destroy();
     };
-  }, redrawn);
-  useEffect(() => {
-    const isAny = visible.some(({ label }) => picked.has(label));
-    const chart = drawn.current;
-    chart?.batch(() => {
-      for (const [at, { label }] of visible.entries()) {
-        chart.setSeries(at + 1, { show: !isAny || picked.has(label) });
-      }
-    });
-  }, [...redrawn, picked]);
-}
-
-interface NamesProps {
-  readonly visible: readonly Line[];
-  readonly right: ReadonlySet<string>;
-  readonly picked: { value: ReadonlySet<string> };
-  readonly more: number;
-}
-
-function Names({ visible, right, picked, more }: NamesProps) {
+  }, [shown, span, isStacked, hasTimeLabels, onZoom, onMark, zone.value, isDark.value]);
   const pick = (label: string) => {
     const next = new Set(picked.value);
     if (!next.delete(label)) next.add(label);
     picked.value = next;
   };
+  const isTitleInLabels = lines.every(({ label, measure }) => label.endsWith(measure));
   return (
-    <div class="legend-names">
-      {visible.map(({ label, measure }, at) => (
-        <button
-          key={label}
-          type="button"
-          class={`line-name colour-${at % COLOURS}`}
-          aria-pressed={picked.value.has(label)}
-          title="Show only the selected lines"
-          onClick={() => pick(label)}
-        >
-          {label}
-          {right.has(measure) && <span title="This line uses the right axis"> →</span>}
+    <figure class="plot" aria-label={title}>
+      <figcaption class="legend-names">
+        {!isTitleInLabels && <strong>{title}</strong>}
+        {shown.listed.map((line) => (
+          <button
+            key={line.label}
+            type="button"
+            class={`line-name ${colourClassOf(shown, line)}`}
+            aria-pressed={picked.value.has(line.label)}
+            title="Show only the selected lines"
+            onClick={() => pick(line.label)}
+          >
+            {line.label}
+          </button>
+        ))}
+        {shown.faint.length > 0 && (
+          <span class="hint">and {countText(shown.faint.length)} more in grey</span>
+        )}
+      </figcaption>
+      <div ref={container} class="chart-canvas">
+        <div ref={tip} class="tooltip" hidden />
+      </div>
+    </figure>
+  );
+}
+
+interface ControlsProps {
+  readonly chart: ChartProps;
+  readonly panels: number;
+  readonly search: Signal<string>;
+}
+
+function Controls({ chart, panels, search }: ControlsProps) {
+  const { lines, options, onOptionsChange, onBack } = chart;
+  const toggle = (name: keyof ChartOptions, label: string, title: string) => (
+    <button
+      type="button"
+      aria-pressed={options[name] ?? false}
+      title={title}
+      onClick={() => onOptionsChange({ ...options, [name]: !options[name] })}
+    >
+      {label}
+    </button>
+  );
+  return (
+    <div class="chart-options">
+      {(lines.length > HIGHLIGHTED_MAX || search.value !== '') && (
+        <input
+          type="search"
+          placeholder={`Find one of ${countText(lines.length)} lines`}
+          aria-label="Find a line"
+          onInput={({ currentTarget }) => {
+            search.value = currentTarget.value;
+          }}
+        />
+      )}
+      {(panels > 1 || options.isCombined) &&
+        toggle('isCombined', 'One axis', 'Draw all measures in one panel')}
+      {lines.length > 1 && toggle('isStacked', 'Stacked', 'Show as a stacked area chart')}
+      {onBack && (
+        <button type="button" title="Or double-click the chart" onClick={onBack}>
+          Zoom out
         </button>
-      ))}
-      {more > 0 && <span class="hint">and {countText(more)} more</span>}
-      {visible.length === 0 && <span class="hint">No matching lines.</span>}
+      )}
     </div>
   );
-}
-
-interface OptionControlsProps extends Pick<ChartProps, 'options' | 'onOptionsChange'> {
-  readonly measures: readonly Measure[];
-  readonly isAlone: boolean;
-}
-
-function OptionControls({ measures, options, onOptionsChange, isAlone }: OptionControlsProps) {
-  if (isAlone) return null;
-  const { right, ...rest } = options;
-  const choices = [
-    { label: 'Right axis: automatic', right: undefined },
-    { label: 'Right axis: none', right: [] },
-    ...measures.map(({ name }) => ({ label: `Right axis: ${name}`, right: [name] })),
-  ];
-  return (
-    <>
-      {measures.length > 1 && !options.isStacked && (
-        <select
-          aria-label="Right axis"
-          onChange={({ currentTarget }) => {
-            const chosen = choices[currentTarget.selectedIndex]?.right;
-            onOptionsChange(chosen ? { ...rest, right: chosen } : rest);
-          }}
-        >
-          {choices.map((each) => (
-            <option key={each.label} selected={String(each.right) === String(right)}>
-              {each.label}
-            </option>
-          ))}
-        </select>
-      )}
-      <button
-        type="button"
-        aria-pressed={options.isStacked ?? false}
-        title="Show as a stacked area chart"
-        onClick={() => onOptionsChange({ ...options, isStacked: !options.isStacked })}
-      >
-        Stacked
-      </button>
-    </>
-  );
-}
-
-/** Returns the measures on the right axis. A setting made for a different result is ignored. */
-function rightOf(measures: readonly Measure[], options: ChartOptions): ReadonlySet<string> {
-  if (options.isStacked) return new Set();
-  const isKnown = options.right?.every((each) => measures.some(({ name }) => name === each));
-  return isKnown ? new Set(options.right) : rightMeasures(measures);
-}
-
-function measuresOf(lines: readonly Line[]): readonly Measure[] {
-  const sizes = new Map<string, number>();
-  for (const { measure, size } of lines) {
-    sizes.set(measure, Math.max(size, sizes.get(measure) ?? 0));
-  }
-  return [...sizes].map(([name, size]) => ({ name, size }));
 }

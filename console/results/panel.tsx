@@ -1,8 +1,8 @@
 /** The result of a statement: state, chart, rows, plan and downloads. */
-import { type Signal, useSignal } from '@preact/signals';
+import { useSignal } from '@preact/signals';
 import { useCallback, useEffect, useMemo } from 'preact/hooks';
 import { tablesIn } from '../../src/query/edit/api.ts';
-import { DeleteButton, type DeleteButtonProps } from '../delete/delete-button.tsx';
+import { DeleteButton, type Marks } from '../delete/delete-button.tsx';
 import { later, loadPart } from '../later.tsx';
 import type { Action } from '../manage/action-form.tsx';
 import { popup, togglePopup } from '../popup.ts';
@@ -16,6 +16,7 @@ import { isQuery } from '../server/query.ts';
 import { timeColumnOf, viewKindOf } from '../server/schema.ts';
 import { countText, msText, rowsText } from '../texts.ts';
 import { barsOf } from './bar-data.ts';
+import type { Stretch } from './chart.tsx';
 import { linesOf } from './chart-data.ts';
 import { Downloads } from './downloads.tsx';
 import { Failure } from './failure.tsx';
@@ -105,7 +106,9 @@ function Result({ run }: { run: Run }) {
       {now === 'plan' && !isRunning && <Plan run={run} />}
       {lines !== undefined && (now === 'both' || now === 'chart') && (
         <Chart
+          run={run}
           lines={lines}
+          narrowed={marks.narrowed}
           options={chartOptions.value}
           onOptionsChange={(next) => {
             chartOptions.value = next;
@@ -203,25 +206,18 @@ function Status({ run }: { run: Run }) {
   );
 }
 
-/** The user's selection in a result. */
-interface Marks {
-  /** Row indexes. */
-  readonly marked: Signal<ReadonlySet<number>>;
-  readonly stretch: DeleteButtonProps['stretch'];
-  readonly markStretch: (fromMs: number, toMs: number) => void;
-}
-
-function useMarks(run: Run): Marks {
+function useMarks(run: Run): Marks & { readonly markStretch: (stretch: Stretch) => void } {
   const marked = useSignal<ReadonlySet<number>>(new Set());
   const stretch: Marks['stretch'] = useSignal(undefined);
+  const narrowed: Marks['narrowed'] = useSignal(undefined);
   // Clear the selection, because a rerun may return different rows at the same indexes.
   useEffect(() => {
     marked.value = new Set();
   }, [run]);
-  const markStretch = useCallback((fromMs: number, toMs: number) => {
-    stretch.value = [fromMs, toMs];
+  const markStretch = useCallback((selected: Stretch) => {
+    stretch.value = selected;
   }, []);
-  return { marked, stretch, markStretch };
+  return { marked, stretch, narrowed, markStretch };
 }
 
 /** The rows of a view follow its source, so they are deleted there. */
@@ -262,9 +258,7 @@ function Uses({ run, marks }: UsesProps) {
       >
         Schedule
       </button>
-      {!readsView(run) && (
-        <DeleteButton run={run} marked={marks.marked.value} stretch={marks.stretch} />
-      )}
+      {!readsView(run) && <DeleteButton run={run} marks={marks} />}
       {isOpen && <Pin run={run} />}
       {form.value && (
         <ActionForm

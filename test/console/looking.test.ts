@@ -30,10 +30,12 @@ test('clicking a table charts its measures for the last hour, grouped by unit', 
   const page = await open();
   await openTable(page);
   await linesOf(page).first().waitFor();
-  expect(await linesOf(page).allTextContents()).toEqual(['load_percent', 'sent_bytes →']);
+  expect(await linesOf(page).allTextContents()).toEqual(['load_percent', 'sent_bytes']);
+  expect(await page.getByRole('figure').count()).toBe(2);
   await page.getByRole('button', { name: /^last hour/ }).waitFor();
-  await page.getByLabel('Right axis').selectOption('Right axis: none');
-  await expect.poll(() => linesOf(page).allTextContents()).toEqual(['load_percent', 'sent_bytes']);
+  await page.getByRole('button', { name: 'One axis' }).click();
+  await expect.poll(() => page.getByRole('figure').count()).toBe(1);
+  expect(await linesOf(page).allTextContents()).toEqual(['load_percent', 'sent_bytes']);
 });
 
 test('the query builder generates SQL for lines per dimension, a filter, and totals as bars', async () => {
@@ -54,7 +56,7 @@ test('the query builder generates SQL for lines per dimension, a filter, and tot
   await page.getByRole('form', { name: 'Query builder' }).waitFor({ state: 'hidden' });
 });
 
-test('of 500 lines the largest are drawn, and a search finds others', async () => {
+test('of 500 lines ten are highlighted, and a search finds others', async () => {
   const page = await open();
   await writeSql(
     page,

@@ -44,7 +44,7 @@ test('a file from last year is charted over its full time range', async () => {
   await page.getByRole('button', { name: 'Show the data' }).click();
   await page.getByRole('status').getByText('200 rows in').waitFor();
   const names = page.locator('.legend-names .line-name');
-  await expect.poll(() => names.allTextContents()).toEqual(['celsius', 'humidity →']);
+  await expect.poll(() => names.allTextContents()).toEqual(['celsius', 'humidity']);
   await page.context().close();
 });
 
