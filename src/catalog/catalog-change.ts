@@ -89,10 +89,15 @@ function tileChangeOf(
 ): CatalogChange {
   const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
   if (record.kind !== 'rows-changed') return change;
-  const { droppedMeasure, typeChange, refreshCommitted } = record;
-  if (refreshCommitted) return { ...change, refreshed: refreshCommitted.view };
+  const { droppedMeasure, typeChange, refreshCommitted, purged, tiles } = record;
   const retyped = (droppedMeasure ?? typeChange)?.table;
-  return retyped === undefined ? change : { ...change, retyped };
+  const mutated = purged ?? (tiles[0] && before.tiles.tile(tiles[0].tile)?.table);
+  return {
+    ...change,
+    ...(mutated !== undefined && { mutated }),
+    ...(retyped !== undefined && { retyped }),
+    ...(refreshCommitted && { refreshed: refreshCommitted.view }),
+  };
 }
 
 const NO_CHANGES: TileChanges = { touched: [], opened: [], frozen: [], dropped: [], retired: [] };

@@ -167,6 +167,8 @@ export type CatalogChange =
   | {
       readonly kind: 'tiles-changed';
       readonly tiles: TileChanges;
+      /** The table whose stored rows a mutation or the refresh of a view has changed. */
+      readonly mutated?: TableId;
       /** The table in which a measure has been dropped, or has got another type. */
       readonly retyped?: TableId;
       /** The materialized view whose refresh has been committed. */

@@ -36,6 +36,7 @@ export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './met
 export {
   type ColumnFacts,
   type JoinedFile,
+  omittedRowsFacts,
   omittedRowsStatement,
   restOfTime,
   writeMicroTimes,

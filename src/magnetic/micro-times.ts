@@ -87,6 +87,15 @@ export function omittedRowsStatement(
   );
 }
 
+/**
+ * The statistics of such a delete file. Equal bounds of its paths tell engines that it concerns only
+ * that data file; without them, engines would read it for every data file.
+ */
+export function omittedRowsFacts(location: string, rows: number): JoinedFile['columns'] {
+  const path = Buffer.from(location);
+  return new Map([[DELETED_IN, { values: rows, nulls: 0, bounds: [path, path] }]]);
+}
+
 /** Column statistics that let readers skip files. */
 export interface ColumnFacts {
   readonly values: number;

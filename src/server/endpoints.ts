@@ -68,14 +68,16 @@ export function newGuard(
   callers: Callers,
 ): KeyGuard {
   const auditLog = new AuditLog({ clock: systemClock, logger });
-  const accountOf = (id: string): string | undefined =>
-    callers.secretOf?.(id) === undefined ? undefined : callers.accountOf(id);
   return new KeyGuard({
-    accountOf,
+    accountOf: (id) => accountOfActiveKey(callers, id),
     auditLog,
     clock: systemClock,
     refusals: refusalCounter(registry),
   });
+}
+
+function accountOfActiveKey(callers: Callers, id: string): string | undefined {
+  return callers.secretOf?.(id) === undefined ? undefined : callers.accountOf(id);
 }
 
 export function newTimestreamEndpoint(
@@ -156,10 +158,13 @@ export interface IcebergEndpoints {
 
 export function newIcebergEndpoints(
   { config: { region, publicUrl } }: ServerDeps,
-  { secretOf, callerOf }: Callers,
+  callers: Callers,
   serves: (accessKeyId?: string) => boolean,
   guard: KeyGuard,
 ): IcebergEndpoints {
+  const { secretOf, callerOf } = callers;
+  const { auditLog } = guard;
+  const accountOf = (id: string) => accountOfActiveKey(callers, id);
   const keys = new TableKeys(systemClock);
   const verifier = secretOf && new SignatureVerifier(secretOf);
   const access = new Access({
@@ -168,6 +173,7 @@ export function newIcebergEndpoints(
     guard,
     serves,
     region,
+    operation: 'iceberg',
     signatures: {
       keyOf: (authorization) => authorizationInHeader(authorization).accessKeyId,
       verify: ({ method = 'GET', url = '/', headers }) =>
@@ -175,8 +181,8 @@ export function newIcebergEndpoints(
     },
   });
   return {
-    catalog: new IcebergCatalog({ access, keys, region, publicUrl }),
-    files: new GivenFiles(keys, nodeDisk),
+    catalog: new IcebergCatalog({ access, auditLog, keys, region, publicUrl }),
+    files: new GivenFiles({ keys, disk: nodeDisk, callerOf, accountOf, auditLog }),
   };
 }
 

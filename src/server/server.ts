@@ -149,8 +149,10 @@ async function listenOnHttp(
       resettable = resettableBy(services);
       timestream.open(operations);
       aws.s3.open(stores.ownBuckets);
-      tables.files.open(snapshots);
-      tables.catalog.open({ catalog, snapshots, memberUrl: cluster && memberOf(cluster, url).url });
+      const untilCurrent = () => stores.rows.catalogBarrier?.untilCurrent();
+      const member = cluster && { url: memberOf(cluster, url).url, untilCurrent };
+      tables.files.open({ catalog, snapshots, member });
+      tables.catalog.open({ catalog, snapshots, member });
       protocols.open({ catalog, ingest: writing.ingest, queries, clock, region, auditLog });
       const [{ dispatcher }, { turns }] = [api, timestream];
       threads.open({ dispatcher, turns, callers, guard, cells, operations, lender, logger });

@@ -50,14 +50,14 @@ describe.skipIf(!hasPip)(python, () => {
       const sql = `SELECT ${column}, to_nanoseconds(time), measure_value::bigint FROM life.rows`;
       return (await life.rows(sql)).map((row) => row.join(' ')).sort();
     };
-    const seen = ({ rows }: Read) =>
+    const seen = ({ rows }: Read, name = column) =>
       rows
         .map((row) => {
           const nanos = BigInt(row['time'] ?? 0) * 1000n + BigInt(row['ts_nanoseconds_time'] ?? 0);
-          return `${row[column]} ${nanos} ${row['measure_value::bigint']}`;
+          return `${row[name]} ${nanos} ${row['measure_value::bigint']}`;
         })
         .sort();
-    const moments: { readonly snapshot: number; readonly rows: readonly string[] }[] = [];
+    const moments: { snapshot: number; column: string; rows: readonly string[] }[] = [];
     let version = 1;
     for (let step = 0; step < STEPS; step++) {
       const now = await life.now();
@@ -93,9 +93,11 @@ describe.skipIf(!hasPip)(python, () => {
       const rows = await answered();
       expect(seen(moment), `step ${step}`).toEqual(rows);
       if (step === STEPS - 1) expect(moment.deleted).toBeGreaterThan(0);
-      moments.push({ snapshot: moment.snapshot, rows });
+      moments.push({ snapshot: moment.snapshot, column, rows });
     }
-    for (const { snapshot, rows } of moments) expect(seen(await read(snapshot))).toEqual(rows);
+    for (const { snapshot, column: name, rows } of moments) {
+      expect(seen(await read(snapshot), name)).toEqual(rows);
+    }
   }, 300_000);
 
   test('sees exactly the rows of a period, wherever they are', async () => {

@@ -1,16 +1,13 @@
 /** Tests the wire protocol of the Iceberg catalog. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import {
   CreateAccessKeyCommand,
   CreateUserCommand,
   IAMClient,
   PutUserPolicyCommand,
 } from '@aws-sdk/client-iam';
-import {
-  GetObjectCommand,
-  ListObjectsV2Command,
-  PutObjectCommand,
-  S3Client,
-} from '@aws-sdk/client-s3';
+import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
@@ -18,7 +15,15 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, expect, test } from 'vitest';
 import { awsSigner } from '../support/aws-signer.ts';
+import {
+  callCatalog,
+  filesClient,
+  type LoadedTable,
+  objectAt,
+  readFile,
+} from '../support/iceberg-client.ts';
 import { point } from '../support/life.ts';
+import { hasPip, pythonPackages } from '../support/python-packages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
 
@@ -26,19 +31,7 @@ const server = sharedTessera();
 const { accessKeyId, secretAccessKey } = server;
 const TOKEN = `Bearer ${accessKeyId}:${secretAccessKey}`;
 
-interface Loaded {
-  readonly metadata: {
-    readonly schemas: readonly { readonly fields: readonly { readonly name: string }[] }[];
-    readonly snapshots: readonly { readonly 'manifest-list': string; readonly summary: object }[];
-  };
-  readonly config: Readonly<Record<string, string>>;
-}
-
-async function ask(path: string, init: RequestInit = {}) {
-  const headers = { authorization: TOKEN, ...init.headers };
-  const response = await fetch(`${server.url}/v1/${path}`, { ...init, headers });
-  return { status: response.status, body: JSON.parse((await response.text()) || 'null') };
-}
+const ask = (path: string, init?: RequestInit) => callCatalog(server, path, init);
 
 const refused = (code: number, type: string) => ({
   status: code,
@@ -74,6 +67,12 @@ test('missing, forbidden and unsupported requests get the errors of the specific
   expect(await ask('namespaces/none')).toEqual(refused(404, 'NoSuchNamespaceException'));
   expect(await ask('namespaces/none/tables')).toEqual(refused(404, 'NoSuchNamespaceException'));
   expect(await ask('namespaces/plant/tables/none')).toEqual(refused(404, 'NoSuchTableException'));
+  expect(await ask('namespaces?parent=none')).toEqual(refused(404, 'NoSuchNamespaceException'));
+  for (const path of ['one?snapshots=some', 'one/credentials?planId=1']) {
+    expect(await ask(`namespaces/plant/tables/${path}`)).toEqual(
+      refused(400, 'BadRequestException'),
+    );
+  }
   expect(await ask('namespaces/%zz')).toEqual(refused(400, 'BadRequestException'));
   expect(await ask('namespaces?pageSize=-1')).toEqual(refused(400, 'BadRequestException'));
   expect(await ask('namespaces', { method: 'POST', body: '{}' })).toEqual(
@@ -138,9 +137,76 @@ test('an id and a secret are exchanged for a token, and signed requests need non
   expect(await ask('config', { headers })).toMatchObject({ status: 401 });
 });
 
+test('the token endpoint takes Basic authorization and tokens, and has the errors of OAuth', async () => {
+  const post = (form: Record<string, string>, basic?: string) => {
+    const headers = { authorization: basic === undefined ? '' : `Basic ${btoa(basic)}` };
+    return ask('oauth/tokens', { method: 'POST', headers, body: new URLSearchParams(form) });
+  };
+  const token = `${accessKeyId}:${secretAccessKey}`;
+  const issued = { status: 200, body: { access_token: token } };
+  const error = (status: number, name: string) => ({ status, body: { error: name } });
+  const client = { grant_type: 'client_credentials' };
+  expect(await post(client, token)).toMatchObject(issued);
+  expect(await post(client, token.replaceAll('.', '%2E'))).toMatchObject(issued);
+  expect(await post(client, `${token}%`)).toMatchObject(error(401, 'invalid_client'));
+  expect(await post(client)).toMatchObject(error(401, 'invalid_client'));
+  const password = { grant_type: 'password' };
+  expect(await post(password, token)).toMatchObject(error(400, 'unsupported_grant_type'));
+  const exchange = {
+    grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
+    subject_token: token,
+    subject_token_type: 'urn:ietf:params:oauth:token-type:access_token',
+  };
+  expect(await post(exchange)).toMatchObject(issued);
+  const fields = ['subject_token', 'subject_token_type', 'actor_token', 'requested_token_type'];
+  for (const field of fields) {
+    expect(await post({ ...exchange, [field]: 'other' }, token)).toMatchObject({
+      status: 400,
+      body: { error: 'invalid_request', error_description: expect.stringContaining(field) },
+    });
+  }
+});
+
+test('credentials can be requested without the metadata', async () => {
+  const table = (await ask('namespaces/plant/tables/one')).body as LoadedTable;
+  const { body } = await ask('namespaces/plant/tables/one/credentials');
+  const [{ prefix, config }] = body['storage-credentials'];
+  expect(table['metadata-location'].startsWith(`${prefix}/`)).toBe(true);
+  const file = await readFile({ config }, table['metadata-location']);
+  expect(JSON.parse(file)).toEqual(table.metadata);
+});
+
+test.skipIf(!hasPip)(
+  'every operation of the OpenAPI document matches its schema (needs python3 and pip)',
+  { timeout: 300_000 },
+  () => {
+    const env = { ...process.env, ...pythonPackages('iceberg-openapi', ['apache-polaris==1.9.1']) };
+    const script = join('test', 'support', 'iceberg-openapi.py');
+    const args = [script, server.url, `${accessKeyId}:${secretAccessKey}`, 'plant', 'one'];
+    const { status, stdout, stderr } = spawnSync('python3', args, { encoding: 'utf8', env });
+    expect(status, stderr).toBe(0);
+    // The statuses are for existing names, for missing names, and for an unknown key.
+    const all = Object.entries<number[]>(JSON.parse(stdout));
+    const supported = all.filter(([, statuses]) => statuses.some((each) => each !== 406));
+    expect(Object.fromEntries(supported)).toEqual({
+      getConfig: [200, 200, 401],
+      getToken: [200, 200, 401],
+      listNamespaces: [200, 200, 401],
+      loadNamespaceMetadata: [200, 404, 401],
+      namespaceExists: [204, 404, 401],
+      listTables: [200, 404, 401],
+      loadTable: [200, 404, 401],
+      tableExists: [204, 404, 401],
+      loadCredentials: [200, 404, 401],
+      reportMetrics: [204, 404, 401],
+    });
+    expect(all).toHaveLength(35);
+  },
+);
+
 test('a table comes with credentials for its files, and for nothing else', async () => {
   const load = async (name: string) =>
-    (await ask(`namespaces/plant/tables/${name}`)).body as Loaded;
+    (await ask(`namespaces/plant/tables/${name}`)).body as LoadedTable;
   const [one, two] = [await load('one'), await load('two')];
   const names = one.metadata.schemas[0]?.fields.map(({ name }) => name);
   expect(names).toEqual(['host', 'measure_name', 'time', 'measure_value::bigint']);
@@ -148,20 +214,8 @@ test('a table comes with credentials for its files, and for nothing else', async
 
   const { config } = one;
   expect(config).toMatchObject({ 's3.session-token': expect.stringMatching(/./) });
-  const client = new S3Client({
-    endpoint: config['s3.endpoint'] ?? '',
-    region: config['s3.region'] ?? '',
-    forcePathStyle: true,
-    credentials: {
-      accessKeyId: config['s3.access-key-id'] ?? '',
-      secretAccessKey: config['s3.secret-access-key'] ?? '',
-      sessionToken: config['s3.session-token'] ?? '',
-    },
-  });
-  const placeOf = ({ metadata }: Loaded) => {
-    const [, Bucket, Key] = /^s3:\/\/([^/]+)\/(.*)$/.exec(metadata.snapshots[0]!['manifest-list'])!;
-    return { Bucket, Key };
-  };
+  const client = filesClient(one);
+  const placeOf = ({ metadata }: LoadedTable) => objectAt(metadata.snapshots[0]!['manifest-list']);
   // Trino infers the format of a file from its name.
   expect(placeOf(one).Key).toMatch(/\.avro$/);
   const list = await client.send(new GetObjectCommand(placeOf(one)));
@@ -185,10 +239,12 @@ test.each([
   ['two', ' PERMANENTLY'],
 ])('a row deleted from plant.%s%s is absent from later snapshots', async (name, how) => {
   const rows = async () => {
-    const { metadata } = (await ask(`namespaces/plant/tables/${name}`)).body as Loaded;
+    const { metadata } = (await ask(`namespaces/plant/tables/${name}`)).body as LoadedTable;
     return metadata.snapshots.map(({ summary }) => summary);
   };
   expect(await rows()).toMatchObject([{ 'total-records': '1' }]);
   await rowsOf(server.query, `DELETE FROM plant.${name} WHERE host = 'a'${how}`);
   expect(await rows()).toMatchObject([{ 'total-records': '1' }, { 'total-records': '0' }]);
+  const { body } = await ask(`namespaces/plant/tables/${name}?snapshots=refs`);
+  expect(body.metadata.snapshots).toMatchObject([{ summary: { 'total-records': '0' } }]);
 });

@@ -11,11 +11,42 @@ const TYPES: Readonly<Record<string, string>> = {
   VARCHAR: 'string',
 };
 
+interface IcebergField {
+  readonly id: number;
+  readonly name: string;
+  readonly required: false;
+  readonly type: string;
+  readonly doc?: string | undefined;
+}
+
+export interface IcebergSchema {
+  readonly type: 'struct';
+  readonly 'schema-id': number;
+  readonly fields: readonly IcebergField[];
+}
+
+/** Returns `previous` if the columns are unchanged, because an id stands for one set of columns. */
+export function nextSchema(
+  table: TableEntry,
+  fieldIds: readonly number[],
+  previous: IcebergSchema | undefined,
+): IcebergSchema {
+  // A column of nanoseconds stays, even if the rows that needed it are gone.
+  const earlier = previous?.fields.map(({ id }) => id) ?? [];
+  const fields = fieldsOf(table, new Set([...fieldIds, ...earlier]));
+  if (previous === undefined) return { type: 'struct', 'schema-id': 0, fields };
+  if (JSON.stringify(fields) === JSON.stringify(previous.fields)) return previous;
+  return { type: 'struct', 'schema-id': previous['schema-id'] + 1, fields };
+}
+
 /**
  * The columns of `SELECT *`, with their names and field ids in the files. `fieldIds` are the ids
  * present in files: the sub-microsecond part of times is a column only if it exists.
  */
-export function icebergSchema(table: TableEntry, fieldIds: ReadonlySet<number>) {
+export function fieldsOf(
+  table: TableEntry,
+  fieldIds: ReadonlySet<number>,
+): readonly IcebergField[] {
   const { schema } = table;
   const columns = schema.columns.flatMap((column) =>
     'columnId' in column ? [column.columnId] : [],
@@ -27,19 +58,19 @@ export function icebergSchema(table: TableEntry, fieldIds: ReadonlySet<number>) 
   const fieldOf = (
     { fieldId, nameInFile }: Pick<NamedColumn, 'fieldId' | 'nameInFile'>,
     type = '',
-  ) => ({
+  ): IcebergField => ({
     id: fieldId,
     name: nameInFile,
     required: false,
     type,
+    doc: schema.commentOn(nameInFile),
   });
-  const fields = [
+  return [
     ...layout
       .filter(({ holds }) => holds.kind !== 'version')
       .map((column) => fieldOf(column, TYPES[column.type])),
     ...rests.map((column) => fieldOf(column, 'int')),
   ];
-  return { type: 'struct', 'schema-id': 0, fields };
 }
 
 /** All timestamp columns of the table. */

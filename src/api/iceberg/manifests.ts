@@ -9,6 +9,7 @@
 import { buffer } from 'node:stream/consumers';
 import avro from 'avsc';
 import type { ColumnFacts, JoinedFile } from '../../magnetic/api.ts';
+import type { IcebergSchema } from './iceberg-schema.ts';
 
 export interface ListedFile extends JoinedFile {
   readonly location: string;
@@ -93,11 +94,11 @@ const MANIFEST = {
 /** `schema` is that of the table, as its metadata has it. */
 export function manifestFile(
   { content, files }: Manifest,
-  { snapshot, schema }: { readonly snapshot: number; readonly schema: object },
+  { snapshot, schema }: { readonly snapshot: number; readonly schema: IcebergSchema },
 ): Promise<Uint8Array> {
   const metadata = {
     schema: JSON.stringify(schema),
-    'schema-id': '0',
+    'schema-id': `${schema['schema-id']}`,
     'partition-spec': '[]',
     'partition-spec-id': '0',
     'format-version': '2',
@@ -164,7 +165,8 @@ async function encoded(
   metadata: Readonly<Record<string, string>>,
 ): Promise<Uint8Array> {
   const texts = Object.entries(metadata).map(([name, text]) => [name, Buffer.from(text)]);
-  const options = { codec: 'deflate', metadata: Object.fromEntries(texts) };
+  // By default the header is written with the first record, but an empty table's list has none.
+  const options = { codec: 'deflate', metadata: Object.fromEntries(texts), writeHeader: true };
   const encoder = new avro.streams.BlockEncoder(schema as avro.Schema, options);
   for (const record of records) encoder.write(record);
   encoder.end();

@@ -1,38 +1,93 @@
-/** Serves a table's files, as an S3 bucket, to engines that have credentials for that table. */
+/**
+ * Serves a table's files, as an S3 bucket, to engines that have credentials for that table.
+ *
+ * Each request is authorized as the access key that loaded the table, under the table's current
+ * name. Whatever would deny a new load of the table therefore denies the next read of a file.
+ */
+import type { AuditLog, CallerOf } from '../../access/api.ts';
+import type { TableId } from '../../base/brand.ts';
+import { tableResource } from '../../base/caller.ts';
+import { ServiceError } from '../../base/errors.ts';
 import type { Disk } from '../../host/disk.ts';
 import { type ByteRange, bytesOf, type OpenFile } from '../../substrate/buckets/api.ts';
+import type { GivenBucket, GivenRequest } from '../s3/s3-endpoint.ts';
+import { type IcebergDeps, whenCurrent } from './deps.ts';
 import { TABLES_BUCKET, type TableFile } from './table-files.ts';
 import type { TableKeys } from './table-keys.ts';
-import type { TableSnapshots } from './table-snapshots.ts';
+import { tableMetadata } from './table-metadata.ts';
 
-export class GivenFiles {
+export interface GivenFilesOptions {
+  readonly keys: TableKeys;
+  readonly disk: Disk;
+  readonly callerOf: CallerOf;
+  /** The account of an access key; undefined if the key is not active. */
+  readonly accountOf: (accessKeyId: string) => string | undefined;
+  readonly auditLog: AuditLog;
+}
+
+const READS: Readonly<Record<string, string>> = { GET: 's3:GetObject', HEAD: 's3:HeadObject' };
+
+export class GivenFiles implements GivenBucket {
   readonly bucket = TABLES_BUCKET;
-  readonly #keys: TableKeys;
-  readonly #disk: Disk;
-  #snapshots: TableSnapshots | undefined;
+  readonly #options: GivenFilesOptions;
+  #deps: IcebergDeps | undefined;
 
-  constructor(keys: TableKeys, disk: Disk) {
-    this.#keys = keys;
-    this.#disk = disk;
+  constructor(options: GivenFilesOptions) {
+    this.#options = options;
   }
 
-  open(snapshots: TableSnapshots): void {
-    this.#snapshots = snapshots;
+  open(deps: IcebergDeps): void {
+    this.#deps = deps;
   }
 
   secretOf(accessKeyId: string): string | undefined {
-    return this.#keys.secretOf(accessKeyId);
+    return this.#options.keys.secretOf(accessKeyId);
   }
 
-  /** Whether the key grants access to this file. Without authentication, all files are readable. */
-  allows(accessKeyId: string | undefined, key: string): boolean {
-    return accessKeyId === undefined || this.#keys.tableOf(accessKeyId) === key.split('/', 1)[0];
+  /** Throws ServiceError, and logs the denial, unless the request may read a file. */
+  async authorize({ method, key, accessKeyId, origin, claim }: GivenRequest): Promise<void> {
+    const { keys, callerOf, accountOf, auditLog } = this.#options;
+    const { catalog } = await whenCurrent(this.#deps);
+    const grant = keys.grantOf(accessKeyId ?? '');
+    const table = catalog.tableById(Number(key.split('/', 1)[0]) as TableId);
+    const name = table && { database: table.database, table: table.name };
+    try {
+      if (!(method in READS) || table === undefined || name === undefined) throw denied();
+      if (accessKeyId !== undefined && grant?.table !== table.id) throw denied();
+      const caller = await callerOf(grant?.issuedTo, origin);
+      // The table may have been dropped, or given to another account.
+      if (catalog.forAccount(caller.accountId).findTable(name)?.id !== table.id) throw denied();
+      caller.require('timestream:Select', tableResource(name));
+    } catch (error) {
+      if (!(error instanceof ServiceError)) throw error;
+      const id = grant?.issuedTo ?? claim.accessKeyId;
+      const event = { ...claim, operation: READS[method] ?? claim.operation, accessKeyId: id };
+      const resource = name && tableResource(name);
+      auditLog.refused({ ...event, accountId: accountOf(id), resource }, error.name);
+      // The message of a policy's denial would reveal the new name of a renamed table.
+      throw error.name === 'AccessDeniedException' ? denied() : error;
+    }
   }
 
   async openFile(key: string): Promise<OpenFile | undefined> {
-    const file = this.#snapshots?.file(`s3://${TABLES_BUCKET}/${key}`);
-    return file && (await opened(this.#disk, file));
+    const location = `s3://${TABLES_BUCKET}/${key}`;
+    const file = this.#deps?.snapshots.file(location);
+    if (file !== undefined) return await opened(this.#options.disk, file);
+    const listed = this.#deps?.snapshots.listedAt(location);
+    return listed && inMemory(location, Buffer.from(JSON.stringify(tableMetadata(listed))));
   }
+}
+
+function denied(): ServiceError {
+  return new ServiceError('AccessDeniedException', 'Access Denied');
+}
+
+function inMemory(location: string, content: Uint8Array): OpenFile {
+  async function* read(range?: ByteRange) {
+    yield content.subarray(range?.from, range?.until);
+  }
+  const close = () => Promise.resolve();
+  return { etag: location, bytes: content.length, modifiedMs: 0, headers: {}, read, close };
 }
 
 /** Open files stay readable even if the snapshot is released. */

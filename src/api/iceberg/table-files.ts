@@ -23,6 +23,7 @@ import {
   type JoinedFile,
   type MagneticStore,
   type ObjectPin,
+  omittedRowsFacts,
   omittedRowsStatement,
   type ReadableObject,
   writeMicroTimes,
@@ -371,7 +372,7 @@ export class TableFiles {
     const rows = await sealer.run(omittedRowsStatement(written, { before, from, location, path }));
     const file = await disk.open(path, 'read');
     const bytes = await file.size().finally(() => file.close());
-    return this.#new({ bytes, rows, columns: new Map(), paths: [path] });
+    return this.#new({ bytes, rows, columns: omittedRowsFacts(location, rows), paths: [path] });
   }
 }
 

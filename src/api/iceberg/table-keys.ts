@@ -2,8 +2,10 @@
  * Temporary credentials with which engines read one table's files. They are issued when a table is
  * loaded, and are stateless:
  *
- *     access key id   TABLE-<table>-<expiry time>
+ *     access key id   TABLE-<table>-<expiry time>-<the access key that loaded the table, in hex>
  *     secret          a hash of the id and a secret private to this process
+ *
+ * They grant nothing by themselves: each request is authorized as that access key (served-files.ts).
  */
 import { createHmac } from 'node:crypto';
 import type { TableId } from '../../base/brand.ts';
@@ -16,7 +18,14 @@ export interface TableKey {
   readonly secretAccessKey: string;
 }
 
-const ID = /^TABLE-(\d+)-(\d+)$/;
+/** What a table key was issued for. */
+export interface TableGrant {
+  readonly table: TableId;
+  /** The id of the access key that loaded the table. */
+  readonly issuedTo: string;
+}
+
+const ID = /^TABLE-(\d+)-(\d+)-([\da-f]*)$/;
 const SECRET_LENGTH = 52;
 
 export class TableKeys {
@@ -27,8 +36,9 @@ export class TableKeys {
     this.#clock = clock;
   }
 
-  issue(table: TableId): TableKey {
-    const accessKeyId = `TABLE-${table}-${Math.floor(this.#clock.nowMs()) + SNAPSHOT_TTL_MS}`;
+  issue({ table, issuedTo }: TableGrant): TableKey {
+    const untilMs = Math.floor(this.#clock.nowMs()) + SNAPSHOT_TTL_MS;
+    const accessKeyId = `TABLE-${table}-${untilMs}-${Buffer.from(issuedTo).toString('hex')}`;
     return { accessKeyId, secretAccessKey: this.#hashOf(accessKeyId) };
   }
 
@@ -39,9 +49,11 @@ export class TableKeys {
     return this.#hashOf(accessKeyId);
   }
 
-  /** The table for which a key is. */
-  tableOf(accessKeyId: string): string | undefined {
-    return ID.exec(accessKeyId)?.[1];
+  /** Undefined for other keys. The key's signature must have been verified. */
+  grantOf(accessKeyId: string): TableGrant | undefined {
+    const [, table, , issuedTo] = ID.exec(accessKeyId) ?? [];
+    if (issuedTo === undefined) return undefined;
+    return { table: Number(table) as TableId, issuedTo: Buffer.from(issuedTo, 'hex').toString() };
   }
 
   #hashOf(accessKeyId: string): string {

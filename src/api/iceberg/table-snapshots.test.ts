@@ -94,23 +94,30 @@ const rowsOf = async () =>
   (await snapshots.of(world.table())).map(({ summary }) => Number(summary['total-records']));
 
 test('a snapshot is given to all for a while, and leaves nothing when its time is over', async () => {
-  expect(await rowsOf()).toEqual([0]);
+  await write(0);
+  expect(await rowsOf()).toEqual([1]);
   await write(1);
-  expect(await rowsOf()).toEqual([0]);
+  expect(await rowsOf()).toEqual([1]);
   nowMs += AGE_MS;
-  expect(await rowsOf()).toEqual([0, 1]);
+  expect(await rowsOf()).toEqual([1, 2]);
   await write(2);
   nowMs += SNAPSHOT_TTL_MS - AGE_MS;
   check();
-  expect(await rowsOf()).toEqual([1, 2]);
+  expect(await rowsOf()).toEqual([2, 3]);
   const files = await filesLeft();
   // Hot rows that have not changed are not written again.
   nowMs += AGE_MS;
-  expect(await rowsOf()).toEqual([1, 2, 2]);
+  expect(await rowsOf()).toEqual([3, 3]);
   expect(await filesLeft()).toBe(files + 2);
   nowMs += SNAPSHOT_TTL_MS;
   check();
   await expect.poll(filesLeft).toBe(0);
+});
+
+test('a write that adds a column is not left to a later snapshot', async () => {
+  expect(await rowsOf()).toEqual([0]);
+  await write(1);
+  expect(await rowsOf()).toEqual([0, 1]);
 });
 
 test('a request that would wait too long gets a retryable error', async () => {
@@ -127,6 +134,35 @@ test('a snapshot that fails is not one without rows', async () => {
   await expect(rowsOf()).rejects.toThrow('broken');
   isBroken = false;
   expect(await rowsOf()).toEqual([1]);
+});
+
+test('a request does not share a build that began before a change of the table', async () => {
+  await write(1);
+  let resolve = () => {};
+  const isRenamed = new Promise<void>((done) => {
+    resolve = done;
+  });
+  const seal: typeof options.sealer.seal = (job) => isRenamed.then(() => options.sealer.seal(job));
+  const sealer = { ...options.sealer, seal: vi.fn(seal) };
+  snapshots = new TableSnapshots({ ...options, sealer });
+  const first = snapshots.of(world.table());
+  await expect.poll(() => sealer.seal.mock.calls.length).toBe(1);
+  const change = { kind: 'rename-column', column: 'host', to: 'machine' } as const;
+  await world.catalog.own.alterTable({ database: 'iot', table: 'sensors', change });
+  const second = snapshots.of(world.table());
+  resolve();
+  const results = await Promise.all([first, second]);
+  expect(results.map((each) => each.at(-1)?.schema.fields[0]?.name)).toEqual(['host', 'machine']);
+});
+
+test('metadata keeps its snapshots when the earlier ones expire, until its own does', async () => {
+  await rowsOf();
+  nowMs += AGE_MS;
+  const listed = await snapshots.of(world.table());
+  const [first = '', second = ''] = listed.map(({ metadataLocation }) => metadataLocation);
+  nowMs += SNAPSHOT_TTL_MS - AGE_MS;
+  check();
+  expect([snapshots.listedAt(first), snapshots.listedAt(second)]).toEqual([undefined, listed]);
 });
 
 describe('with hot rows on another member', () => {
@@ -152,7 +188,8 @@ describe('with hot rows on another member', () => {
     joinCluster(() => world.write([{ ...record, Dimensions, Time: `${world.clock.nowMs()}` }]));
     const [snapshot] = await snapshots.of(requested);
     expect(snapshot?.summary['total-records']).toBe('2');
-    expect(snapshot?.fieldIds.size).toBe(world.table().schema.columns.length);
+    const names = world.table().schema.columns.map(({ name }) => name);
+    expect(snapshot?.schema.fields.map(({ name }) => name)).toEqual(names);
   });
 
   test('a table that is deleted meanwhile has no snapshot, not an empty one', async () => {

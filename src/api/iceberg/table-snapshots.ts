@@ -1,12 +1,13 @@
 /**
  * Caches the snapshots, and their files, of the tables that engines have requested:
  *
- *     request ─► is the latest fresh enough, and no row deleted since? ─► reuse it
+ *     request ─► is the latest fresh enough, with no mutation or new definition since? ─► reuse it
  *                                   └ no ───► build one; concurrent requests share it
  *     after SNAPSHOT_TTL_MS ─► released, with the files that no other snapshot uses
  *
  * Snapshots are built only on demand, and do not survive a restart.
  */
+import { assertDefined } from '../../base/assert.ts';
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
@@ -19,7 +20,7 @@ import {
 import type { TableEntry } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Timers, within } from '../../host/timers.ts';
-import { icebergSchema } from './iceberg-schema.ts';
+import { fieldsOf, type IcebergSchema, nextSchema } from './iceberg-schema.ts';
 import { type Manifest, manifestFile, manifestList, type StoredManifest } from './manifests.ts';
 import { type Period, WHOLE_TABLE } from './period.ts';
 import {
@@ -29,30 +30,23 @@ import {
   type TableFilesDeps,
   type TakenFiles,
 } from './table-files.ts';
-
-export interface IcebergSnapshot {
-  /** The creation time, or slightly later, so that ids increase even across restarts. */
-  readonly id: number;
-  /** The time reported to engines. Some only see snapshots older than their transaction. */
-  readonly datedMs: number;
-  /** The snapshot's time by the data clock. */
-  readonly atMs: number;
-  readonly manifestList: string;
-  /** Sizes, by Iceberg's names for them. */
-  readonly summary: Readonly<Record<string, string>>;
-  /** Ids of the columns that files of the snapshot have. */
-  readonly fieldIds: ReadonlySet<number>;
-}
+import type { IcebergSnapshot } from './table-metadata.ts';
 
 interface Kept {
   readonly table: TableId;
+  readonly period: Period;
   readonly files: TableFiles;
+  /** The snapshots that can be read, the newest last. */
   readonly snapshots: Map<IcebergSnapshot, readonly TableFile[]>;
+  /** The same, preceded by the released snapshots that their metadata still lists. */
+  history: readonly IcebergSnapshot[];
   /** Ends each snapshot's lease. Erasures on the table wait for these leases. */
   readonly leases: Map<IcebergSnapshot, () => void>;
   making: Promise<void> | undefined;
-  /** Until this time, all requests get the latest snapshot. */
-  isNewUntilMs: number;
+  /** Counts the mutations of the table. */
+  mutations: number;
+  /** The latest snapshot is reused until this time, while the table has this version. */
+  reuse: { readonly untilMs: number; readonly version: string } | undefined;
 }
 
 export interface TableSnapshotsOptions extends Omit<TableFilesDeps, 'keptObjects'> {
@@ -67,51 +61,80 @@ export class TableSnapshots {
   readonly #options: TableSnapshotsOptions;
   /** By the location of a table, or of one of its periods. */
   readonly #tables = new Map<string, Kept>();
+  readonly #unsubscribe: () => void;
   #endChecks: (() => void) | undefined;
 
   constructor(options: TableSnapshotsOptions) {
     this.#options = options;
+    this.#unsubscribe = options.catalog.onChange((change) => {
+      if (change.kind !== 'tiles-changed' || change.mutated === undefined) return;
+      for (const kept of this.#tables.values()) if (kept.table === change.mutated) kept.mutations++;
+    });
   }
 
-  /** Returns the snapshots that can be used, the newest last. */
+  /** Returns the snapshots of the table's current metadata, the newest last. */
   async of(table: TableEntry, period = WHOLE_TABLE): Promise<readonly IcebergSnapshot[]> {
     const kept = this.#tables.get(locationOf(table.id, period)) ?? this.#begin(table.id, period);
     const { machineClock, timers } = this.#options;
-    const isOld = machineClock.nowMs() >= kept.isNewUntilMs || this.#hasDeletedRows(table.id, kept);
-    if (kept.making !== undefined || isOld) {
-      kept.making ??= this.#makeLeased(table, kept).finally(() => {
-        kept.making = undefined;
-      });
+    const isFresh = machineClock.nowMs() < (kept.reuse?.untilMs ?? 0);
+    if (kept.making !== undefined || !isFresh || !this.#isCurrent(kept)) {
       const late = () => {
         const text = 'The files of this table are being made, which takes a while. Ask again.';
         throw new ServiceError('ServiceUnavailableException', text);
       };
-      await within(timers, { limitMs: SNAPSHOT_WAIT_MS_MAX, late }, kept.making);
+      await within(timers, { limitMs: SNAPSHOT_WAIT_MS_MAX, late }, this.#refresh(table, kept));
     }
-    return [...kept.snapshots.keys()];
+    return this.#listedWith(kept, assertDefined(kept.history.at(-1), 'a snapshot'));
   }
 
   /** Returns the file at this location; undefined if it does not exist or has been released. */
   file(location: string): TableFile | undefined {
-    return this.#tables.get(location.slice(0, location.lastIndexOf('/')))?.files.find(location);
+    return this.#keptAt(location)?.files.find(location);
+  }
+
+  /** Returns the snapshots of the metadata at this location, like `file`. */
+  listedAt(location: string): readonly IcebergSnapshot[] | undefined {
+    const kept = this.#keptAt(location);
+    const current = kept?.history.findLast((each) => each.metadataLocation === location);
+    return current && kept?.snapshots.has(current) ? this.#listedWith(kept, current) : undefined;
   }
 
   close(): void {
+    this.#unsubscribe();
     this.#endChecks?.();
     for (const kept of this.#tables.values()) {
       kept.snapshots.clear();
+      kept.reuse = undefined;
       dropUnused(kept);
     }
   }
 
-  /** Whether a statement has deleted rows that the newest snapshot may have. */
-  #hasDeletedRows(table: TableId, { snapshots }: Kept): boolean {
-    const takenMs = [...snapshots.keys()].at(-1)?.atMs ?? Infinity;
-    const { tiles, changes } = this.#options.catalog.state;
-    // Of rows that were deleted permanently, only the statement is known.
-    const isPurged = changes.some(({ purged, atMs }) => purged === table && atMs >= takenMs);
-    const isLate = ({ atMs }: { readonly atMs: number }) => atMs >= takenMs;
-    return isPurged || tiles.resident(table).some(({ deleted = [] }) => deleted.some(isLate));
+  #keptAt(location: string): Kept | undefined {
+    return this.#tables.get(location.slice(0, location.lastIndexOf('/')));
+  }
+
+  /** Metadata never changes, so it omits the snapshots that would expire while it is reused. */
+  #listedWith({ history }: Kept, current: IcebergSnapshot): readonly IcebergSnapshot[] {
+    const oldest = current.id + this.#options.ageMsMax - SNAPSHOT_TTL_MS;
+    return history.filter(({ id }) => oldest <= id && id <= current.id);
+  }
+
+  /** Whether the table has had only writes since the latest snapshot. */
+  #isCurrent(kept: Kept): boolean {
+    const table = this.#options.catalog.tableById(kept.table);
+    return table !== undefined && kept.reuse?.version === versionOf(table, kept.mutations);
+  }
+
+  async #refresh(table: TableEntry, kept: Kept): Promise<void> {
+    if (kept.making !== undefined) {
+      // This build began before the request, so it may have missed a change that the client made.
+      await kept.making;
+      if (this.#isCurrent(kept)) return;
+    }
+    kept.making ??= this.#makeLeased(table, kept).finally(() => {
+      kept.making = undefined;
+    });
+    await kept.making;
   }
 
   #begin(table: TableId, period: Period): Kept {
@@ -120,9 +143,17 @@ export class TableSnapshots {
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
     const keptObjects = () => [...this.#tables.values()].flatMap((kept) => kept.files.objects);
-    const files = new TableFiles({ ...this.#options, keptObjects }, table, period);
-    const snapshots: Kept['snapshots'] = new Map();
-    const kept = { table, files, snapshots, leases: new Map(), making: undefined, isNewUntilMs: 0 };
+    const kept: Kept = {
+      table,
+      period,
+      files: new TableFiles({ ...this.#options, keptObjects }, table, period),
+      snapshots: new Map(),
+      history: [],
+      leases: new Map(),
+      making: undefined,
+      mutations: 0,
+      reuse: undefined,
+    };
     this.#tables.set(locationOf(table, period), kept);
     this.#endChecks ??= this.#options.timers.every(SNAPSHOT_CHECK_MS, () => this.#check());
     return kept;
@@ -141,44 +172,49 @@ export class TableSnapshots {
 
   async #make(table: TableEntry, kept: Kept): Promise<IcebergSnapshot> {
     const { machineClock, ageMsMax } = this.#options;
-    const last = [...kept.snapshots.keys()].at(-1)?.id ?? 0;
-    const id = Math.max(Math.floor(machineClock.nowMs()), last + 1);
+    const { period, mutations } = kept;
+    const previous = kept.history.at(-1);
+    const id = Math.max(Math.floor(machineClock.nowMs()), (previous?.id ?? 0) + 1);
     const taken = await kept.files.take(table);
-    const own: TableFile[] = [];
-    const put = async (bytes: Uint8Array) => {
-      const file = await kept.files.write(bytes);
-      own.push(file);
-      return file;
+    const fieldIds = taken.data.flatMap(({ columns }) => [...columns.keys()]);
+    const schema = nextSchema(taken.table, fieldIds, previous?.schema);
+    const { list, manifests } = await writeManifests(kept.files, taken, { snapshot: id, schema });
+    const { account, createdMs, comment } = taken.table;
+    const snapshot: IcebergSnapshot = {
+      id,
+      datedMs: id - SNAPSHOT_DATED_BACK_MS,
+      atMs: taken.atMs,
+      table: { id: table.id, account, createdMs, comment },
+      period,
+      schema,
+      // The name of the list is random, so other members and later processes never use it.
+      metadataLocation: list.location.replace(/avro$/, 'metadata.json'),
+      manifestList: list.location,
+      summary: summaryOf(taken),
     };
-    const manifests: readonly Manifest[] = [
-      { content: 'data', files: taken.data },
-      { content: 'deletes', files: taken.deleted },
-    ];
-    const sizes = sizesOf(taken);
-    const about = { snapshot: id, schema: icebergSchema(taken.table, sizes.fieldIds) };
-    const listed: StoredManifest[] = [];
-    for (const manifest of manifests.filter(({ files }) => files.length > 0)) {
-      const { location, bytes } = await put(await manifestFile(manifest, about));
-      listed.push({ ...manifest, location, bytes });
-    }
-    const { location } = await put(await manifestList(listed, id));
-    const datedMs = id - SNAPSHOT_DATED_BACK_MS;
-    const snapshot = { id, datedMs, atMs: taken.atMs, manifestList: location, ...sizes };
     // Exclude the build time, or a large table's snapshot would be stale on completion.
-    kept.isNewUntilMs = machineClock.nowMs() + ageMsMax;
-    kept.snapshots.set(snapshot, [...taken.data, ...taken.deleted, ...own]);
+    const untilMs = machineClock.nowMs() + ageMsMax;
+    kept.reuse = { untilMs, version: versionOf(taken.table, mutations) };
+    kept.snapshots.set(snapshot, [...taken.data, ...taken.deleted, ...manifests, list]);
+    kept.history = [...kept.history, snapshot];
     return snapshot;
   }
 
   /** Releases expired snapshots, and those of deleted tables. */
   #check(): void {
     const { catalog, machineClock } = this.#options;
+    const nowMs = machineClock.nowMs();
     for (const [location, kept] of this.#tables) {
-      const isGone = catalog.tableById(kept.table) === undefined;
+      const table = catalog.tableById(kept.table);
+      const isGone = table === undefined || table.droppedMs !== undefined;
       for (const snapshot of kept.snapshots.keys()) {
-        if (!isGone && machineClock.nowMs() < snapshot.id + SNAPSHOT_TTL_MS) continue;
-        kept.snapshots.delete(snapshot);
+        if (isGone || nowMs >= snapshot.id + SNAPSHOT_TTL_MS) kept.snapshots.delete(snapshot);
       }
+      // A live snapshot is at most one lifetime old, and lists none that is older by another.
+      kept.history = isGone
+        ? []
+        : kept.history.filter(({ id }) => nowMs < id + 2 * SNAPSHOT_TTL_MS);
+      if (kept.snapshots.size === 0) kept.reuse = undefined;
       if (kept.making === undefined) dropUnused(kept);
       if (kept.making === undefined && kept.snapshots.size === 0) this.#tables.delete(location);
     }
@@ -186,6 +222,32 @@ export class TableSnapshots {
     this.#endChecks?.();
     this.#endChecks = undefined;
   }
+}
+
+/** Changes with everything that engines must see at once. New rows and measure names can wait. */
+function versionOf(table: TableEntry, mutations: number): string {
+  const { database, name, comment, retention } = table;
+  const fields = fieldsOf(table, new Set());
+  return JSON.stringify([mutations, database, name, comment, retention, fields]);
+}
+
+async function writeManifests(
+  files: TableFiles,
+  taken: TakenFiles,
+  about: { readonly snapshot: number; readonly schema: IcebergSchema },
+): Promise<{ readonly list: TableFile; readonly manifests: readonly TableFile[] }> {
+  const contents: readonly Manifest[] = [
+    { content: 'data', files: taken.data },
+    { content: 'deletes', files: taken.deleted },
+  ];
+  const manifests: TableFile[] = [];
+  const listed: StoredManifest[] = [];
+  for (const manifest of contents.filter((each) => each.files.length > 0)) {
+    const file = await files.write(await manifestFile(manifest, about));
+    manifests.push(file);
+    listed.push({ ...manifest, location: file.location, bytes: file.bytes });
+  }
+  return { list: await files.write(await manifestList(listed, about.snapshot)), manifests };
 }
 
 function dropUnused({ snapshots, files, leases }: Kept): void {
@@ -197,10 +259,10 @@ function dropUnused({ snapshots, files, leases }: Kept): void {
   }
 }
 
-function sizesOf({ data, deleted }: TakenFiles): Pick<IcebergSnapshot, 'summary' | 'fieldIds'> {
+function summaryOf({ data, deleted }: TakenFiles): IcebergSnapshot['summary'] {
   const sum = (files: readonly TableFile[], key: 'rows' | 'bytes') =>
     `${files.reduce((total, file) => total + file[key], 0)}`;
-  const summary = {
+  return {
     'total-records': sum(data, 'rows'),
     'total-position-deletes': sum(deleted, 'rows'),
     'total-equality-deletes': '0',
@@ -208,5 +270,4 @@ function sizesOf({ data, deleted }: TakenFiles): Pick<IcebergSnapshot, 'summary'
     'total-delete-files': `${deleted.length}`,
     'total-files-size': sum(data, 'bytes'),
   };
-  return { summary, fieldIds: new Set(data.flatMap(({ columns }) => [...columns.keys()])) };
 }

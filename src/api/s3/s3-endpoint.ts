@@ -13,7 +13,7 @@
 
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
+import type { CallerOf, Claim, KeyGuard, Origin } from '../../access/api.ts';
 import { BUCKET_SILENCE_MS_MAX } from '../../base/limits/buckets.ts';
 import { BUCKET_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
@@ -66,9 +66,19 @@ export interface S3EndpointOptions {
 export interface GivenBucket {
   readonly bucket: string;
   secretOf(accessKeyId: string): string | undefined;
-  /** The access key is undefined if no signatures are verified. */
-  allows(accessKeyId: string | undefined, key: string): boolean;
+  /** Throws ServiceError unless the request is a permitted GET or HEAD of a file. */
+  authorize(request: GivenRequest): Promise<void>;
   openFile(key: string): Promise<OpenFile | undefined>;
+}
+
+export interface GivenRequest {
+  readonly method: string;
+  /** The key of the file in the bucket. */
+  readonly key: string;
+  /** The key with which the request is signed; undefined if no signatures are verified. */
+  readonly accessKeyId: string | undefined;
+  readonly origin: Origin;
+  readonly claim: Claim;
 }
 
 /** The store of a development cluster provides this too, without an ApiServer. */
@@ -149,8 +159,8 @@ export class S3Endpoint implements RouteHandler {
     const head = { method, url, headers: signed };
     const verify = () => this.#verify(head);
     const { accessKeyId, signing } = guard ? guard.watch(claim, verify) : verify();
-    const given = this.#fromGiven(head, accessKeyId);
-    if (given !== undefined) return await given;
+    const given = await this.#fromGiven(request, head, { accessKeyId, claim });
+    if (given !== undefined) return given;
     await this.#requireBucketIfUnsigned(request);
     const bucketsOf = this.#openBuckets();
     const { region, hosts, callerOf, serves } = this.#options;
@@ -186,22 +196,22 @@ export class S3Endpoint implements RouteHandler {
   }
 
   /** Undefined for requests about other buckets. */
-  #fromGiven(
+  async #fromGiven(
+    request: HttpRequest,
     { method, url, headers }: SignedHead,
-    accessKeyId: string | undefined,
-  ): Promise<S3Response> | undefined {
-    const { given, hosts } = this.#options;
+    sender: Pick<GivenRequest, 'accessKeyId' | 'claim'>,
+  ): Promise<S3Response | undefined> {
+    const { given, hosts, region } = this.#options;
     const target = targetOf(url, headers['host'], hosts);
     if (given === undefined || target.bucket !== given.bucket) return undefined;
-    const read = { GET: getObject, HEAD: headObject }[method];
-    if (read === undefined || target.key === '' || !given.allows(accessKeyId, target.key)) {
-      throw new S3Error('AccessDenied', 'Access Denied');
-    }
+    const origin = originOf(request, region);
+    await given.authorize({ ...sender, method, key: target.key, origin });
+    const read = method === 'HEAD' ? headObject : getObject;
     const buckets = {
       openFile: (_: string, key: string) => given.openFile(key),
       has: async () => true,
     };
-    return read({ ...target, headers, buckets });
+    return await read({ ...target, headers, buckets });
   }
 
   #openBuckets(): DirectoryBucketsOf {

@@ -97,6 +97,8 @@ export function s3ErrorOf(thrown: unknown): S3Error | undefined {
         : new S3Error('SignatureDoesNotMatch', message);
     case 'ThrottlingException':
       return new S3Error('SlowDown', message, { 'retry-after': `${RETRY_AFTER_SECONDS}` });
+    case 'ServiceUnavailableException':
+      return new S3Error('ServiceUnavailable', message);
     case 'RequestEntityTooLargeException':
       return new S3Error('EntityTooLarge', message);
     case 'InternalServerException':

@@ -1,0 +1,179 @@
+/**
+ * What engines see of changes to a table, and to their permissions, with the next request. The
+ * server keeps no deleted rows, and would reuse a snapshot for longer than the tests take.
+ */
+import { DeleteTableCommand } from '@aws-sdk/client-timestream-write';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import {
+  callCatalog,
+  fileAccess,
+  type LoadedTable,
+  loadTable,
+  readFile,
+  rowCount,
+} from '../support/iceberg-client.ts';
+import { hasMaven, startJavaClient, startPyIceberg } from '../support/iceberg-refresh.ts';
+import { createTableUser, type TableUser } from '../support/iceberg-user.ts';
+import { type Life, point, retention, startLife } from '../support/life.ts';
+import { hasPip } from '../support/python-packages.ts';
+
+const HOUR_MS = 3_600_000;
+const PROPERTIES = {
+  ...retention(1, 30),
+  MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+};
+
+let life: Life;
+
+beforeAll(async () => {
+  life = await startLife({ args: ['--keep-deleted', '0', '--iceberg-snapshot-ttl', '3600'] });
+});
+afterAll(() => life.server.dispose());
+
+const load = (table: string) => loadTable(life.server, `life.${table}`);
+
+async function createTable(table: string): Promise<void> {
+  await life.createTable(table, PROPERTIES);
+  await writeDays(table);
+}
+
+/** The rows of hosts `a`, `b` and `c` are 1, 2 and 3 days old. */
+async function writeDays(table: string): Promise<void> {
+  const now = await life.now();
+  const records = ['a', 'b', 'c'].map((host, at) => point(host, now - (at + 1) * 24 * HOUR_MS, at));
+  await life.write(table, records);
+}
+
+function columnsOf({ metadata }: LoadedTable, id = metadata['current-schema-id']): string {
+  const schema = metadata.schemas.find((each) => each['schema-id'] === id);
+  return schema?.fields.map(({ name }) => name).join() ?? '';
+}
+
+describe('the metadata location', () => {
+  test.each([
+    ['deleted', "DELETE FROM $ WHERE host = 'a'", 2],
+    ['purged', "DELETE FROM $ WHERE host = 'a' PERMANENTLY", 2],
+    ['updated', "UPDATE $ SET measure_value::bigint = 9 WHERE host = 'a'", 3],
+    ['converted', 'ALTER TABLE $ ALTER COLUMN load SET DATA TYPE double', 3],
+    ['renamed', 'ALTER TABLE $ RENAME COLUMN host TO machine', 3],
+    ['extended', 'ALTER TABLE $ ADD COLUMN celsius double', 3],
+    ['commented', "COMMENT ON COLUMN $.host IS 'The machine.'", 3],
+  ])('changes, with the snapshot, when rows or columns are %s', async (table, sql, rows) => {
+    await createTable(table);
+    const before = await load(table);
+    expect((await load(table))['metadata-location']).toBe(before['metadata-location']);
+    await life.rows(sql.replace('$', `life.${table}`));
+    const after = await load(table);
+    expect(after['metadata-location']).not.toBe(before['metadata-location']);
+    expect([after.metadata.snapshots.length, rowCount(after)]).toEqual([2, rows]);
+    // The earlier snapshot keeps its columns, and each location keeps its contents.
+    expect(columnsOf(after, after.metadata.snapshots[0]?.['schema-id'])).toBe(columnsOf(before));
+    for (const each of [before, after]) {
+      expect(JSON.parse(await readFile(each, each['metadata-location']))).toEqual(each.metadata);
+    }
+  });
+
+  test('changes when a shorter retention period expires rows', async () => {
+    await createTable('expired');
+    expect(rowCount(await load('expired'))).toBe(3);
+    await life.updateTable('expired', retention(1, 1));
+    expect(rowCount(await load('expired'))).toBe(1);
+  });
+
+  test('changes for a period of the table as well', async () => {
+    await createTable('periods');
+    const day = new Date((await life.now()) - 24 * HOUR_MS).toISOString().slice(0, 10);
+    expect(rowCount(await load(`periods~${day}`))).toBe(1);
+    await life.rows("DELETE FROM life.periods WHERE host = 'a'");
+    expect(rowCount(await load(`periods~${day}`))).toBe(0);
+  });
+
+  test('changes when the table is renamed, and comments are part of the metadata', async () => {
+    await createTable('before');
+    const before = await load('before');
+    await life.rows('ALTER TABLE life.before RENAME TO later');
+    expect((await load('later'))['metadata-location']).not.toBe(before['metadata-location']);
+    await life.rows("COMMENT ON TABLE life.later IS 'Hall 3.'");
+    await life.rows("COMMENT ON COLUMN life.later.host IS 'The machine.'");
+    const { metadata } = await load('later');
+    expect(metadata.properties['comment']).toBe('Hall 3.');
+    expect(metadata.schemas.at(-1)?.fields[0]).toMatchObject({ name: 'host', doc: 'The machine.' });
+  });
+
+  test('changes when a materialized view is refreshed', async () => {
+    await createTable('source');
+    await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
+      SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM life.source GROUP BY 1, 2`);
+    await life.advance('11m');
+    expect(rowCount(await load('hourly'))).toBe(3);
+    await life.rows("DELETE FROM life.source WHERE host = 'a'");
+    await life.advance('11m');
+    expect(rowCount(await load('hourly'))).toBe(2);
+  });
+});
+
+describe.each([
+  { client: 'PyIceberg', needs: 'python3 and pip', isThere: hasPip, start: startPyIceberg },
+  { client: 'Java', needs: 'java and mvn', isThere: hasMaven, start: startJavaClient },
+])('the unmodified client $client (needs $needs)', ({ client, isThere, start }) => {
+  test.skipIf(!isThere)('sees each change when it refreshes', { timeout: 300_000 }, async () => {
+    await life.createTable(client, PROPERTIES);
+    const { refresh, stop } = start(life.server, `life.${client}`);
+    onTestFinished(stop);
+    expect(await refresh()).toMatchObject({ rows: 0 });
+    await writeDays(client);
+    await life.advance('11m');
+    await life.write(client, [point('recent', await life.now(), 1)]);
+    // Of the two data files, only the sealed one has expired rows, and so a delete file.
+    await life.updateTable(client, retention(1, 1));
+    expect(await refresh()).toMatchObject({ rows: 2, deleteFiles: 1 });
+    await life.rows(`DELETE FROM life.${client} WHERE host = 'recent'`);
+    expect(await refresh()).toMatchObject({ rows: 1 });
+    await life.rows(`ALTER TABLE life.${client} RENAME COLUMN host TO machine`);
+    const columns = 'machine,measure_name,time,measure_value::bigint';
+    expect(await refresh()).toMatchObject({ rows: 1, columns });
+  });
+});
+
+describe('the credentials for the files of a table', () => {
+  const refusalsOf = ({ accessKeyId }: TableUser) =>
+    life.server
+      .log()
+      .split('\n')
+      .filter((line) => line.includes('"trail":"refusal"') && line.includes(`"${accessKeyId}"`))
+      .map((line) => JSON.parse(line));
+  const rename = () => life.rows('ALTER TABLE life.moved RENAME TO elsewhere');
+  const drop = () =>
+    life.server.write.send(new DeleteTableCommand({ DatabaseName: 'life', TableName: 'dropped' }));
+
+  test.each<[string, (user: TableUser) => Promise<unknown>, string]>([
+    ['key_disabled', (user) => user.disableKey(), 'InvalidAccessKeyId'],
+    ['key_deleted', (user) => user.deleteKey(), 'InvalidAccessKeyId'],
+    ['policy_deleted', (user) => user.deletePolicy(), 'AccessDenied'],
+    ['moved', rename, 'AccessDenied'],
+    ['dropped', drop, 'AccessDenied'],
+  ])('are denied and logged at once: %s', async (table, revoke, error) => {
+    await createTable(table);
+    const user = await createTableUser(life.server, `life.${table}`);
+    const loaded = await loadTable({ ...user, url: life.server.url }, `life.${table}`);
+    expect(await fileAccess(loaded)).toBe('allowed');
+    await revoke(user);
+    expect(await fileAccess(loaded)).toBe(error);
+    await expect.poll(() => refusalsOf(user)).toMatchObject([{ operation: 's3:GetObject' }]);
+  });
+
+  test('are not issued without permission, which is logged', async () => {
+    const user = await createTableUser(life.server, 'life.own');
+    const engine = { ...user, url: life.server.url };
+    for (const path of ['other', 'other/credentials']) {
+      expect((await callCatalog(engine, `namespaces/life/tables/${path}`)).status).toBe(403);
+    }
+    const denial = { resource: 'database/life/table/other', outcome: 'AccessDeniedException' };
+    await expect
+      .poll(() => refusalsOf(user))
+      .toMatchObject([
+        { ...denial, operation: 'iceberg:loadTable' },
+        { ...denial, operation: 'iceberg:loadCredentials' },
+      ]);
+  });
+});
