@@ -12,6 +12,7 @@
  * heartbeats stop are aborted immediately. If all heartbeats stop, however, the gateway has lost
  * its own NATS server, and keeps using the last known members until it reconnects.
  */
+import { createHash } from 'node:crypto';
 import type { ShardId } from '../base/brand.ts';
 import { GATEWAY_AVOIDS_MS, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
@@ -35,6 +36,8 @@ export interface MemberChoiceOptions {
 export interface RequestRoute {
   readonly workload?: Workload | undefined;
   readonly table?: NamedTable | undefined;
+  /** Requests with the same value go to the same member while it is available, whatever its load. */
+  readonly affinity?: string | undefined;
 }
 
 /** A query costs about this many times as much on a member that has to fetch its rows. */
@@ -74,16 +77,18 @@ export class MemberChoice {
   }
 
   /** Returns undefined if there are no other members than those in `except`. */
-  choose(except: ReadonlySet<string>, { workload, table }: RequestRoute = {}): Member | undefined {
+  choose(except: ReadonlySet<string>, route: RequestRoute = {}): Member | undefined {
+    const { workload, table, affinity } = route;
     const shard = table && this.#tableShards.of(table);
     const others = this.#membersFor(workload).filter(({ url }) => !except.has(url));
     // Round-robin among members of equal rank and load.
     const turn = this.#turns.get(workload) ?? 0;
     this.#turns.set(workload, turn + 1);
     const first = turn % Math.max(1, others.length);
+    const cost = (member: Member) =>
+      affinity === undefined ? this.#cost(member, shard) : rendezvousHash(affinity, member);
     return [...others.slice(first), ...others.slice(0, first)].sort(
-      (a, b) =>
-        this.#rank(a, shard) - this.#rank(b, shard) || this.#cost(a, shard) - this.#cost(b, shard),
+      (a, b) => this.#rank(a, shard) - this.#rank(b, shard) || cost(a) - cost(b),
     )[0];
   }
 
@@ -146,4 +151,9 @@ export class MemberChoice {
       if (!urls.has(url)) for (const { onSilence } of [...waiting]) onSilence();
     }
   }
+}
+
+/** Orders the members for a key, so that a member that joins or leaves moves only its own keys. */
+function rendezvousHash(key: string, { name }: Member): number {
+  return createHash('sha256').update(`${key} ${name}`).digest().readUInt32BE();
 }

@@ -58,6 +58,11 @@ interface Call {
 
 /** The path prefix of member-to-member routes. */
 const MEMBER_PATHS = '/member/';
+/**
+ * Only the member that has built an Iceberg snapshot has its files. A client that refreshes a table
+ * keeps reading files at the member that it first loaded the table from.
+ */
+const ICEBERG_TABLE = /^\/v1\/namespaces\/[^/]+\/tables\/[^/]+/;
 const OK = 200;
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
@@ -103,7 +108,8 @@ export class Gateway implements RouteHandler {
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
     const table = members.hasRoles ? namedTableOf(call.request, call.body) : undefined;
-    const route = { workload: workloadOf(call.request), table };
+    const affinity = ICEBERG_TABLE.exec(pathOf(call.request))?.[0];
+    const route = { workload: workloadOf(call.request), table, affinity };
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
