@@ -88,8 +88,8 @@ export function omittedRowsStatement(
 }
 
 /**
- * The statistics of such a delete file. Equal bounds of its paths tell engines that it concerns only
- * that data file; without them, engines would read it for every data file.
+ * The statistics of such a delete file. Equal bounds of its paths tell engines that it concerns
+ * only that data file; without them, engines would read it for every data file.
  */
 export function omittedRowsFacts(location: string, rows: number): JoinedFile['columns'] {
   const path = Buffer.from(location);

@@ -5,7 +5,7 @@
  *     access key id   TABLE-<table>-<expiry time>-<the access key that loaded the table, in hex>
  *     secret          a hash of the id and a secret private to this process
  *
- * They grant nothing by themselves: each request is authorized as that access key (served-files.ts).
+ * They grant nothing by themselves: served-files.ts authorizes each request as that access key.
  */
 import { createHmac } from 'node:crypto';
 import type { TableId } from '../../base/brand.ts';
