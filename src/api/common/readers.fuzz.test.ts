@@ -12,10 +12,10 @@ import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { chargeSeries } from '../../ingest/api.ts';
 import { LineMemory, LineReader } from '../influx/line-reader.ts';
 import { precisionOf } from '../influx/precision.ts';
-import type { MetricSeries } from '../prometheus/metric-series.ts';
 import { asVersion1 } from '../prometheus/remote-write-2.ts';
 import { RemoteWriteReader } from '../prometheus/remote-write-reader.ts';
 import { BatchPool, BatchSet } from './batch.ts';
+import type { MetricSeries } from './metric-series.ts';
 import type { BatchReader } from './write-batches.ts';
 import { WriteReport } from './write-report.ts';
 

@@ -13,8 +13,8 @@ import { REMOTE_READ_BODY_BYTES_MAX, REMOTE_READ_SAMPLES_MAX } from '../../base/
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { valuesOf } from '../../query/execute/api.ts';
 import { destinationOf } from '../common/destination.ts';
+import { NAME_LABEL, OTHER_LABELS } from '../common/metric-series.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
-import { NAME_LABEL, OTHER_LABELS } from './metric-series.ts';
 import { type ReadSeries, readQueries, readResponse } from './read-messages.ts';
 import { type ReadQuery, readStatement } from './read-statement.ts';
 import { decompressSnappy } from './snappy.ts';

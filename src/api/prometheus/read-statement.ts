@@ -6,7 +6,7 @@
  */
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import type { TableSchema } from '../../catalog/api.ts';
-import { measureNameOf, NAME_LABEL, OTHER_LABELS } from './metric-series.ts';
+import { measureNameOf, NAME_LABEL, OTHER_LABELS } from '../common/metric-series.ts';
 
 /** The matcher types, in the order of their protocol numbers. */
 export const MATCHES = ['=', '!=', '=~', '!~'] as const;

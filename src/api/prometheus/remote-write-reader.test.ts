@@ -6,8 +6,8 @@ import { ServiceError } from '../../base/errors.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { chargeSeries } from '../../ingest/api.ts';
 import { type Batch, BatchPool, BatchSet } from '../common/batch.ts';
+import type { MetricSeries } from '../common/metric-series.ts';
 import { WriteReport } from '../common/write-report.ts';
-import type { MetricSeries } from './metric-series.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';
 
 const known = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);

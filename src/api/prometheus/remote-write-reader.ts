@@ -13,12 +13,12 @@
 import type { BytesCache } from '../../base/bytes-cache.ts';
 import { multiplyInt64 } from '../../base/int64.ts';
 import { ENCODED_SERIES_BYTES_MAX } from '../../base/limits/requests.ts';
-import { LABELS_PER_TABLE_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
-import { DOUBLE, NANOSECONDS, SCALAR_IN_CELL, TIME_READ } from '../../ingest/api.ts';
-import type { Batch, BatchSet } from '../common/batch.ts';
+import type { Batch } from '../common/batch.ts';
+import type { MetricSeries } from '../common/metric-series.ts';
+import { BYTES, FIXED64, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
+import { addSample, type SampleTarget } from '../common/sample-rows.ts';
 import type { WriteReport } from '../common/write-report.ts';
-import { decodeMetricSeries, type MetricSeries } from './metric-series.ts';
-import { BYTES, FIXED64, ProtobufCursor, VARINT } from './protobuf-cursor.ts';
+import { decodeMetricSeries } from './series-labels.ts';
 
 const TIME_SERIES = 1 * 8 + BYTES;
 const LABEL = 1 * 8 + BYTES;
@@ -30,11 +30,9 @@ const TIMESTAMP = 2 * 8 + VARINT;
 const NANOS_PER_MS = 1e6;
 const LABELS_TOO_LONG = `the labels take more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
 
-export interface RemoteWriteRequest {
+export interface RemoteWriteRequest extends SampleTarget {
   /** The decompressed body of the request. */
   readonly body: Buffer;
-  readonly table: string;
-  readonly batches: BatchSet;
   readonly report: WriteReport;
 }
 
@@ -47,6 +45,8 @@ export class RemoteWriteReader {
   /** Undefined if the labels are too long to be decoded. */
   #series: MetricSeries | undefined;
   #sample = 0;
+  /** The two halves of the current sample's timestamp. */
+  readonly #time = new Int32Array(2);
 
   constructor(request: RemoteWriteRequest, known: BytesCache<MetricSeries>) {
     this.#request = request;
@@ -116,52 +116,28 @@ export class RemoteWriteReader {
   }
 
   #readSample(end: number): Batch | undefined {
-    const { report, batches, table } = this.#request;
+    const { report } = this.#request;
     const cursor = this.#cursor;
     const series = this.#series;
-    const batch = batches.of(table);
-    const { decoded } = batch;
-    const row = decoded.records;
-    decoded.dimensionsMax = LABELS_PER_TABLE_MAX;
-    decoded.isReported = true;
-    const { i32 } = decoded.time;
+    const time = this.#time;
     this.#sample++;
     let value = 0;
     // Protobuf does not send a field whose value is 0.
-    i32[row * 2] = 0;
-    i32[row * 2 + 1] = 0;
+    time[0] = 0;
+    time[1] = 0;
     while (cursor.at < end) {
       const tag = cursor.tag(end);
       if (tag === VALUE) value = cursor.double(end);
-      else if (tag === TIMESTAMP) cursor.int64(end, i32, row);
+      else if (tag === TIMESTAMP) cursor.int64(end, time, 0);
       else cursor.skip(tag, end);
     }
     if (series === undefined) report.reject(this.#sample, LABELS_TOO_LONG);
     else if (series.error !== undefined) report.reject(this.#sample, this.#message(series.error));
     else if (!Number.isFinite(value)) report.skipped++;
-    else if (!multiplyInt64(i32, row, NANOS_PER_MS)) {
+    else if (!multiplyInt64(time, 0, NANOS_PER_MS)) {
       report.reject(this.#sample, this.#message('the timestamp is outside the range'));
-    } else return this.#addRow(batch, row, value);
+    } else return addSample(this.#request, series, value, time, this.#sample);
     return undefined;
-  }
-
-  #addRow(batch: Batch, row: number, value: number): Batch | undefined {
-    const { decoded, position } = batch;
-    const series = this.#series!;
-    decoded.beginRow(row);
-    decoded.dimensions[row] = series.dimensions;
-    decoded.measureName[row] = series.measureName;
-    decoded.measureType[row] = DOUBLE;
-    decoded.scalarStart[row] = SCALAR_IN_CELL;
-    const cell = decoded.addCell();
-    decoded.cells.f64[cell] = value;
-    decoded.timeState[row] = TIME_READ;
-    decoded.timeUnit[row] = NANOSECONDS;
-    position[row] = this.#sample;
-    decoded.records = row + 1;
-    if (row + 1 < RECORDS_PER_WRITE_MAX) return undefined;
-    this.#request.batches.close(batch);
-    return batch;
   }
 
   #message(reason: string): string {

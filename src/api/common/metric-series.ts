@@ -1,10 +1,8 @@
-/** The decoded labels of a Prometheus series, which all its samples share. */
+/** Maps the name and the labels of a Prometheus or OTLP series to a measure name and dimensions. */
 
-import { isUtf8 } from 'node:buffer';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
 import { DimensionSet } from '../../ingest/api.ts';
-import { BYTES, ProtobufCursor } from './protobuf-cursor.ts';
 
 export interface MetricSeries {
   readonly measureName: string;
@@ -25,22 +23,13 @@ export const NAME_LABEL = '__name__';
  */
 export const OTHER_LABELS = '__labels__';
 
-const LABELS_TAG = 1 * 8 + BYTES;
-const NAME_TAG = 1 * 8 + BYTES;
-const VALUE_TAG = 2 * 8 + BYTES;
-
-/** Decodes the bytes of all `labels` fields of a TimeSeries. */
-export function decodeMetricSeries(bytes: Buffer): MetricSeries {
-  if (!isUtf8(bytes) && !hasTextLabels(bytes)) return unusable('', 'a label is not valid UTF-8');
-  // In Prometheus an empty label is the same as none.
-  const labels = labelsOf(bytes).filter(({ value }) => value !== '');
-  const metric = labels.find(({ name }) => name === NAME_LABEL)?.value;
-  if (metric === undefined) return unusable('', 'the series has no metric name');
+/** The labels must have no empty values. They may include NAME_LABEL, which is then `metric`. */
+export function metricSeries(metric: string, labels: readonly Label[]): MetricSeries {
   const measureName = measureNameOf(metric);
   const error = measureNameError(measureName);
-  if (error !== undefined) return unusable(measureName, error);
+  if (error !== undefined) return unusableSeries(measureName, error);
   if (new Set(labels.map(({ name }) => name)).size < labels.length) {
-    return unusable(measureName, 'duplicate labels');
+    return unusableSeries(measureName, 'duplicate labels');
   }
   const others = labels.filter(({ name }) => name !== NAME_LABEL);
   if (others.length === 0 || measureName !== metric) {
@@ -54,7 +43,7 @@ export function measureNameOf(metric: string): string {
   return metric.replaceAll(':', '.');
 }
 
-function unusable(measureName: string, error: string): MetricSeries {
+export function unusableSeries(measureName: string, error: string): MetricSeries {
   return { measureName, dimensions: new DimensionSet([], []), error };
 }
 
@@ -78,43 +67,7 @@ function dimensionSet(labels: readonly Label[]): DimensionSet {
   );
 }
 
-interface Label {
+export interface Label {
   readonly name: string;
   readonly value: string;
-}
-
-/** Whether all labels are valid UTF-8, which the protobuf bytes between them need not be. */
-function hasTextLabels(bytes: Buffer): boolean {
-  return labelsOf(bytes).every(
-    ({ name, value }) => !name.includes('\ufffd') && !value.includes('\ufffd'),
-  );
-}
-
-function labelsOf(bytes: Buffer): readonly Label[] {
-  const cursor = new ProtobufCursor(bytes);
-  const labels: Label[] = [];
-  while (cursor.at < bytes.length) {
-    const tag = cursor.tag(bytes.length);
-    if (tag === LABELS_TAG) labels.push(readLabel(cursor, cursor.valueEnd(bytes.length)));
-    else cursor.skip(tag, bytes.length);
-  }
-  return labels;
-}
-
-function readLabel(cursor: ProtobufCursor, end: number): Label {
-  let name = '';
-  let value = '';
-  while (cursor.at < end) {
-    const tag = cursor.tag(end);
-    if (tag !== NAME_TAG && tag !== VALUE_TAG) {
-      cursor.skip(tag, end);
-      continue;
-    }
-    const textEnd = cursor.valueEnd(end);
-    const text = cursor.bytes.toString('utf8', cursor.at, textEnd);
-    if (tag === NAME_TAG) name = text;
-    else value = text;
-    cursor.at = textEnd;
-  }
-  return { name, value };
 }
