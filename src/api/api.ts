@@ -1,4 +1,4 @@
-/** The APIs that clients speak: Timestream, S3, IAM, InfluxDB, Prometheus, Trino and Iceberg. */
+/** The APIs that clients speak: Timestream, S3, IAM, InfluxDB, Prometheus, OTLP, Trino and Iceberg. */
 
 export { Access } from './common/access.ts';
 export { endpointMetrics } from './common/metrics.ts';
@@ -10,6 +10,7 @@ export { IcebergCatalog } from './iceberg/iceberg-catalog.ts';
 export { GivenFiles } from './iceberg/served-files.ts';
 export { TableKeys } from './iceberg/table-keys.ts';
 export { TableSnapshots } from './iceberg/table-snapshots.ts';
+export { otlpGatewayRoute } from './otlp/endpoints.ts';
 export { isS3Request, mayBeUnsignedS3Request } from './s3/request-match.ts';
 export { S3Endpoint } from './s3/s3-endpoint.ts';
 export { forwardingQueryService } from './timestream/forwarding-query-service.ts';

@@ -38,7 +38,11 @@ export function readJsonAs<Value>(text: string, builder: JsonBuilder<Value>): Va
   return new JsonReader(text, builder).read();
 }
 
-class JsonReader<Value> {
+/**
+ * A caller that must not hold a whole document in memory steps through its arrays and objects with
+ * `items` and `members`. The `depth` of the outermost value is 1.
+ */
+export class JsonReader<Value> {
   readonly #text: string;
   readonly #builder: JsonBuilder<Value>;
   #at = 0;
@@ -48,16 +52,43 @@ class JsonReader<Value> {
     this.#builder = builder;
   }
 
+  get position(): number {
+    return this.#at;
+  }
+
   read(): Value {
-    const value = this.#value(1);
-    this.#skip();
-    if (this.#at < this.#text.length) throw this.#invalid();
+    const value = this.value(1);
+    this.end();
     return value;
   }
 
-  #value(depth: number): Value {
+  /** Checks that only white space is left. */
+  end(): void {
+    if (this.peek() !== undefined) throw this.#invalid();
+  }
+
+  /** The first character of the next token. */
+  peek(): string | undefined {
     this.#skip();
-    switch (this.#text[this.#at]) {
+    return this.#text[this.#at];
+  }
+
+  /** Yields the name of each member of an object. The caller then reads its value. */
+  *members(depth: number): Generator<string> {
+    if (!this.#opens('{', '}', depth)) return;
+    do yield this.#name();
+    while (this.#continues('}'));
+  }
+
+  /** Yields before each item of an array, which the caller then reads. */
+  *items(depth: number): Generator<void> {
+    if (!this.#opens('[', ']', depth)) return;
+    do yield;
+    while (this.#continues(']'));
+  }
+
+  value(depth: number): Value {
+    switch (this.peek()) {
       case '{':
         return this.#object(depth);
       case '[':
@@ -76,29 +107,42 @@ class JsonReader<Value> {
   }
 
   #object(depth: number): Value {
-    if (depth > this.#builder.depthMax) throw this.#builder.tooDeep(this.#text);
     const members = new Map<string, Value>();
-    this.#at++;
-    if (this.#take('}')) return this.#builder.object(members);
-    do {
-      this.#skip();
-      const name = this.#string();
-      if (!this.#take(':')) throw this.#invalid();
-      members.set(name, this.#value(depth + 1));
-    } while (this.#take(','));
-    if (!this.#take('}')) throw this.#invalid();
+    if (this.#opens('{', '}', depth)) {
+      do members.set(this.#name(), this.value(depth + 1));
+      while (this.#continues('}'));
+    }
     return this.#builder.object(members);
   }
 
   #array(depth: number): Value {
-    if (depth > this.#builder.depthMax) throw this.#builder.tooDeep(this.#text);
     const items: Value[] = [];
-    this.#at++;
-    if (this.#take(']')) return this.#builder.array(items);
-    do items.push(this.#value(depth + 1));
-    while (this.#take(','));
-    if (!this.#take(']')) throw this.#invalid();
+    if (this.#opens('[', ']', depth)) {
+      do items.push(this.value(depth + 1));
+      while (this.#continues(']'));
+    }
     return this.#builder.array(items);
+  }
+
+  /** Enters an array or an object, and returns whether it has any content. */
+  #opens(opening: string, closing: string, depth: number): boolean {
+    if (depth > this.#builder.depthMax) throw this.#builder.tooDeep(this.#text);
+    if (!this.#take(opening)) throw this.#invalid();
+    return !this.#take(closing);
+  }
+
+  /** Consumes a comma or the closing bracket, and returns whether it was a comma. */
+  #continues(closing: string): boolean {
+    if (this.#take(',')) return true;
+    if (!this.#take(closing)) throw this.#invalid();
+    return false;
+  }
+
+  #name(): string {
+    this.#skip();
+    const name = this.#string();
+    if (!this.#take(':')) throw this.#invalid();
+    return name;
   }
 
   #string(): string {

@@ -7,7 +7,7 @@ import { UNAUTHENTICATED_BODY_BYTES_MAX } from '../base/limits/requests.ts';
 import type { Exchange } from './exchange.ts';
 import { discardBody, readBody } from './read-body.ts';
 import { originOf } from './request-info.ts';
-import type { Method, Route } from './route.ts';
+import type { Method, RequestHeaders, Route } from './route.ts';
 import type { Reply } from './send-reply.ts';
 
 export interface HttpPage extends Reply {
@@ -15,10 +15,8 @@ export interface HttpPage extends Reply {
 }
 
 /** A request without its body. */
-export interface RequestHead {
+export interface RequestHead extends RequestHeaders {
   readonly query: URLSearchParams;
-  /** Names are in lower case. The values of a repeated header are joined. */
-  readonly headers: Readonly<Record<string, string | undefined>>;
   /** The IP address that the request comes from. */
   readonly address?: string;
   readonly scheme?: 'http' | 'https';
@@ -59,7 +57,7 @@ export interface BufferedRoute {
    * Converts an error from `handle`, or from reading the body, into a response. Defaults to an AWS
    * error.
    */
-  readonly formatError?: (thrown: unknown) => HttpPage;
+  readonly formatError?: (thrown: unknown, request: RequestHeaders) => HttpPage;
 }
 
 export function buffered(routes: readonly BufferedRoute[]): readonly Route[] {

@@ -22,7 +22,7 @@ import type { HttpRequest, HttpResponse } from './messages.ts';
 import { discardBody } from './read-body.ts';
 import { pathOf } from './request-info.ts';
 import { CONTENT_TYPE, errorResponse, unknownOperation } from './respond.ts';
-import type { Route, RouteHandler } from './route.ts';
+import type { RequestHeaders, Route, RouteHandler } from './route.ts';
 import { Router } from './router.ts';
 import { type Reply, sendReply } from './send-reply.ts';
 
@@ -94,7 +94,8 @@ export class Dispatcher {
       this.#logFailure(thrown, exchange);
       // If the response has begun, only a broken connection can tell the client of the failure.
       if (exchange.response.headersSent) exchange.response.destroy();
-      status = send(exchange, handler.formatError?.(thrown) ?? awsError(thrown));
+      const request = exchange.request as RequestHeaders;
+      status = send(exchange, handler.formatError?.(thrown, request) ?? awsError(thrown));
     }
     if (handler.operation === undefined) return;
     const { operation = handler.operation } = exchange;

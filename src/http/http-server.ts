@@ -24,6 +24,7 @@ import type { RenewedKeyPair } from '../host/tls/certificate.ts';
 import { Connections } from './connections.ts';
 import type { ClientSocket, HttpRequest } from './messages.ts';
 import type { WireMetrics } from './metrics.ts';
+import { beginsHttp2, rejectHttp2 } from './reject-http2.ts';
 import { CONTENT_TYPE, errorResponse, REQUEST_ID_LENGTH } from './respond.ts';
 
 export interface HttpServerOptions {
@@ -145,7 +146,11 @@ export class HttpServer {
       socket.destroy();
       return;
     }
-    const { rawPacket } = error as { readonly rawPacket?: Uint8Array };
+    const { rawPacket } = error as { readonly rawPacket?: Buffer };
+    if (rawPacket !== undefined && beginsHttp2(rawPacket)) {
+      rejectHttp2(socket, rawPacket);
+      return;
+    }
     if (rawPacket?.[0] === HANDSHAKE) this.#logHint(HINTS.secure, socket.remoteAddress);
     socket.end(errorResponseFor(code));
   }
@@ -154,7 +159,10 @@ export class HttpServer {
 function secureServer(certificate: RenewedKeyPair, serve: RequestListener): Server {
   const { cert, key } = certificate.current();
   const handshakeTimeout = REQUEST_HEADERS_MS_MAX;
-  const server = createSecureServer({ ...LIMITS, handshakeTimeout, cert, key }, serve);
+  // HTTP/2 is chosen only for clients that offer nothing else, to tell them why they are rejected.
+  const ALPNProtocols = ['http/1.1', 'h2'];
+  const options = { ...LIMITS, handshakeTimeout, ALPNProtocols, cert, key };
+  const server = createSecureServer(options, serve);
   // Open connections keep their original certificate.
   certificate.onRenewal((next) => server.setSecureContext({ cert: next.cert, key: next.key }));
   return server;

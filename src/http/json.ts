@@ -65,7 +65,7 @@ export function parseJson(source: Uint8Array | string): JsonValue {
 }
 
 /** Parses a number literal as an integer, if it is one and has a reasonable length. */
-function exactInteger(text: string): bigint | undefined {
+export function exactInteger(text: string): bigint | undefined {
   const [, whole = '', fraction = '', exponent = '0'] = PARTS.exec(text) ?? [];
   const scale = Number(exponent) - fraction.length;
   const digits = whole + fraction;
@@ -88,7 +88,7 @@ export function isJsonObject(value: JsonValue | undefined): value is JsonObject 
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function decodeUtf8(bytes: Uint8Array): string {
+export function decodeUtf8(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes);
   } catch (error) {

@@ -9,6 +9,11 @@ import type { Reply } from './send-reply.ts';
 
 export type Method = 'GET' | 'POST' | 'DELETE';
 
+export interface RequestHeaders {
+  /** Names are in lower case. The values of a repeated header are joined. */
+  readonly headers: Readonly<Record<string, string | undefined>>;
+}
+
 /** A request must meet every condition that is present. A route without any matches all requests. */
 export interface Route {
   /** GET also matches HEAD. */
@@ -33,5 +38,5 @@ export interface RouteHandler {
   /** Returns the response to send, or undefined if the handler has written the response itself. */
   serve(exchange: Exchange): Promise<Reply | undefined>;
   /** Converts an error from `serve` into a response. The default is an AWS JSON error. */
-  readonly formatError?: ((thrown: unknown) => Reply) | undefined;
+  readonly formatError?: ((thrown: unknown, request: RequestHeaders) => Reply) | undefined;
 }

@@ -75,6 +75,7 @@ test.each<[keyof typeof TABLES, string, object, string]>([
   ['gateway', 'GET /health', signed('s3'), 'path'],
   ['gateway', 'POST /health', {}, 'proxy'],
   ['gateway', 'POST /', SDK, 'proxy'],
+  ['gateway', 'POST /v1/metrics', {}, 'proxy'],
   ['gateway', 'GET /', {}, 'proxy'],
   ['worker', 'POST /member/fragments', {}, 'path'],
   ['worker', 'POST /', SDK, 'timestream'],

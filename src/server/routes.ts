@@ -10,6 +10,7 @@ import {
   isSignedForTimestream,
   isTimestreamCall,
   mayBeUnsignedS3Request,
+  otlpGatewayRoute,
 } from '../api/api.ts';
 import { type BufferedRoute, buffered } from '../http/buffered-route.ts';
 import type { Route, RouteHandler } from '../http/route.ts';
@@ -25,7 +26,10 @@ export interface Endpoints {
   readonly monitoring: readonly BufferedRoute[];
   /** / and /console. */
   readonly console: readonly BufferedRoute[];
-  /** InfluxDB (/write, /query, /ping…), Prometheus (/api/v1/…) and Trino (/v1/statement…). */
+  /**
+   * InfluxDB (/write, /query, /ping…), Prometheus (/api/v1/…), OTLP (/v1/metrics…) and Trino
+   * (/v1/statement…).
+   */
   readonly protocols: readonly BufferedRoute[];
   /** /v1/query, which streams results as Arrow or Parquet. */
   readonly results: readonly Route[];
@@ -72,7 +76,8 @@ export function memberRouteTable(
 export function gatewayRouteTable(
   endpoints: Pick<Endpoints, 'monitoring' | 'proxy'>,
 ): readonly Route[] {
-  return [...buffered(endpoints.monitoring), { handler: endpoints.proxy }];
+  const { monitoring, proxy } = endpoints;
+  return [...buffered(monitoring), otlpGatewayRoute(proxy), { handler: proxy }];
 }
 
 /** A worker reads fragments for members. It has no Timestream operations, so calls get 503. */

@@ -35,6 +35,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'AWS_PROFILE=work': 'needs an account; test/e2e/timestream.test.ts has a second server for it',
   'npx tessera backup restore s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'npx tessera backup create s3': 'needs a cluster; test/cluster/backup.test.ts has one',
+  'export OTEL_': 'configures an exporter; test/e2e/otlp-exporters.test.ts runs two with it',
   'spark-sql ': 'needs Spark; test/e2e/iceberg.test.ts has another client of the catalog',
   'docker ': 'needs Docker; test/e2e/containers.test.ts runs what the image has',
   'kubectl ': 'needs Kubernetes',

@@ -28,6 +28,7 @@ const ROUTES: Readonly<Record<string, readonly string[]>> = {
   '/api/v1/read': ['POST'],
   '/api/v1/prom/write': ['POST'],
   '/api/v1/prom/read': ['POST'],
+  '/v1/metrics': ['POST'],
   '/v1/info': ['GET'],
   '/v1/statement': ['GET', 'POST', 'DELETE'],
   '/v1/config': ['GET'],
@@ -102,10 +103,12 @@ describe.each([
     const body = JSON.stringify({ resourceMetrics: [], padding: ' '.repeat(1_000_000) });
     const form = { 'content-type': 'multipart/form-data; boundary=x' };
     const requests = [
-      ...['/v1/metrics', '/v1/logs', '/v1/traces', '/api/v1/otlp/v1/metrics', '/api/v2/query'].map(
-        (path) => ({ method: 'POST', path, body }),
-      ),
-      { method: 'POST', path: '/v1/metrics', headers: form },
+      ...['/v1/logs', '/v1/traces', '/api/v1/otlp/v1/metrics', '/api/v2/query'].map((path) => ({
+        method: 'POST',
+        path,
+        body,
+      })),
+      { method: 'POST', path: '/v1/traces', headers: form },
       { method: 'GET', path: '/api/v1/query?query=up' },
       { method: 'GET', path: '/api/v2/buckets?org=plant' },
       { method: 'DELETE', path: '/v1/stage/1' },
@@ -128,7 +131,7 @@ describe.each([
     for (const call of calls) {
       expect(await statusOf({ ...call, method: 'POST', path: '/' })).not.toBe(404);
       const misses = [
-        ...['/x', '//', '/v1/metrics', '/health'].map((path) => ({ method: 'POST', path })),
+        ...['/x', '//', '/v1/traces', '/health'].map((path) => ({ method: 'POST', path })),
         ...['PUT', 'DELETE', 'PATCH'].map((method) => ({ method, path: '/' })),
       ];
       expect(await found(misses.map((miss) => ({ ...call, ...miss })))).toEqual([]);

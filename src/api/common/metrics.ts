@@ -4,7 +4,7 @@ import type { Registry } from '../../host/metrics.ts';
 
 export interface EndpointMetrics {
   readonly requests: Counter<'protocol' | 'status'>;
-  /** Lines and samples, by outcome: stored, malformed, rejected or skipped. */
+  /** Lines, samples and data points, by outcome: stored, malformed, rejected or skipped. */
   readonly records: Counter<'protocol' | 'outcome'>;
 }
 
@@ -19,7 +19,7 @@ export function endpointMetrics(registry: Registry): EndpointMetrics {
     }),
     records: new Counter({
       name: 'tessera_protocol_records_total',
-      help: 'Lines and samples of other protocols, by what became of them.',
+      help: 'Lines, samples and data points of other protocols, by what became of them.',
       labelNames: ['protocol', 'outcome'],
       registers,
     }),

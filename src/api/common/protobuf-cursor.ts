@@ -12,7 +12,7 @@ export const FIXED64 = 1;
 export const BYTES = 2;
 const FIXED32 = 5;
 
-const VARINT_BYTES_MAX = 10;
+export const VARINT_BYTES_MAX = 10;
 const BITS_LOW = 28;
 
 export class ProtobufCursor {
@@ -102,7 +102,7 @@ export class ProtobufCursor {
   }
 }
 
-function malformed(): ServiceError {
+export function malformed(): ServiceError {
   return new ServiceError(
     'MalformedHttpRequestException',
     'The request body is not the protobuf message that belongs to this address.',

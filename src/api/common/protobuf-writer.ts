@@ -46,6 +46,13 @@ export class ProtobufWriter {
     this.#length = this.#bytes.writeDoubleLE(value, this.#length);
   }
 
+  /** Adds a fixed64 or an sfixed64. */
+  fixed64(field: number, value: bigint): void {
+    this.#varint(field * 8 + FIXED64);
+    this.#reserve(8);
+    this.#length = this.#bytes.writeBigUInt64LE(BigInt.asUintN(64, value), this.#length);
+  }
+
   int64(field: number, value: bigint): void {
     this.#varint(field * 8 + VARINT);
     let rest = BigInt.asUintN(64, value);

@@ -11,12 +11,13 @@ import type { AccountCatalog } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { isSentAgain } from '../../host/sent-again.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import type { RequestHeaders } from '../../http/route.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
 import type { BatchTarget } from './write-batches.ts';
 import type { WriteQueue, WriteQueues } from './write-queues.ts';
-import { WriteReport } from './write-report.ts';
+import { type Noun, WriteReport } from './write-report.ts';
 
 /** The dependencies of a write, for the request's account. Available once the server is ready. */
 export interface EndpointDeps
@@ -49,19 +50,19 @@ export interface Refusal {
 }
 
 export interface ProtocolEndpoint {
-  readonly protocol: 'line_protocol' | 'remote_write' | 'remote_read';
+  readonly protocol: 'line_protocol' | 'remote_write' | 'remote_read' | 'otlp';
   readonly path: string;
   readonly bodyBytesMax: number;
   readonly ownEncoding?: string;
-  /** The unit that the report counts. */
-  readonly noun: 'line' | 'sample';
+  readonly noun: Noun;
   /** Rejects a request whose headers show that its body cannot be read. */
   refusesHead?(head: RequestHead): Refusal | undefined;
   /** Performs the write, or returns a page for a read request. Failures throw ServiceError. */
   write(body: Uint8Array, head: RequestHead, deps: RequestDeps): Promise<WriteReport | HttpPage>;
   /** The response when everything is stored; by default a status without a body. */
-  success?(report: WriteReport): HttpPage;
-  failure(rejection: Refusal, report?: WriteReport): HttpPage;
+  success?(report: WriteReport, request: RequestHeaders): HttpPage;
+  /** `report` is present if the request was read, but some of its records were not stored. */
+  failure(rejection: Refusal, report: WriteReport | undefined, request: RequestHeaders): HttpPage;
 }
 
 const STATUS: Partial<Record<ServiceErrorName, number>> = {
@@ -103,8 +104,8 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
     metrics.requests.inc({ protocol, status: page.status });
     return page;
   };
-  const refused = (rejection: Refusal, report?: WriteReport): HttpPage =>
-    counted(withRetryAfter(endpoint.failure(rejection, report)));
+  const refused = (rejection: Refusal, request: RequestHeaders, report?: WriteReport): HttpPage =>
+    counted(withRetryAfter(endpoint.failure(rejection, report, request)));
   return {
     method: 'POST',
     path: endpoint.path,
@@ -112,14 +113,14 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
     ...(endpoint.ownEncoding !== undefined && { ownEncoding: endpoint.ownEncoding }),
     async admit(head, isGone) {
       const rejection = (await admissionError(head, deps)) ?? endpoint.refusesHead?.(head);
-      if (rejection !== undefined) return refused(rejection);
+      if (rejection !== undefined) return refused(rejection, head);
       if (protocol === 'remote_read') return undefined;
       const { accountId } = await deps.access.callerOf(head);
       try {
         await deps.forAccount(accountId)?.queues.forRequest(head).admit(accountId, { isGone });
         return undefined;
       } catch (error) {
-        return refused(refusalOf(error));
+        return refused(refusalOf(error), head);
       }
     },
     async handle(body, head, signal) {
@@ -137,10 +138,10 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       count(metrics, protocol, report);
       const delay = account.ingest.delayResponse(body.length);
       if (delay !== undefined) await delay;
-      if (report.failed === 0) return counted(endpoint.success?.(report) ?? NO_CONTENT);
-      return refused({ status: 400, message: report.text(endpoint.noun) }, report);
+      if (report.failed === 0) return counted(endpoint.success?.(report, head) ?? NO_CONTENT);
+      return refused({ status: 400, message: report.text(endpoint.noun) }, head, report);
     },
-    formatError: (thrown) => refused(refusalOf(thrown)),
+    formatError: (thrown, request) => refused(refusalOf(thrown), request),
   };
 }
 

@@ -1,10 +1,12 @@
 import { gzipSync } from 'node:zlib';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { accessOf } from '../../../test/support/access-of.ts';
 import { compressed, request2Of, requestOf } from '../../../test/support/messages.ts';
 import { newIngest } from '../../../test/support/new-ingest.ts';
 import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
 import { NO_QUERIES } from '../../../test/support/no-queries.ts';
+import { exportOf, gauge } from '../../../test/support/otlp.ts';
+import { ServiceError } from '../../base/errors.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { endpointMetrics } from './metrics.ts';
 import { ProtocolEndpoints } from './protocol-endpoints.ts';
@@ -39,7 +41,7 @@ async function newDoors() {
       try {
         return await route.handle(Buffer.from(body), head, () => new AbortController().signal);
       } catch (error) {
-        return route.formatError!(error);
+        return route.formatError!(error, head);
       }
     }
   };
@@ -258,5 +260,36 @@ describe('Prometheus remote write', () => {
     const sent = [samples(world, 1), { 'content-type': type }] as const;
     const answer = await world.post('/api/v1/write?db=iot', ...sent);
     expect(answer).toMatchObject({ status: 415, body: expect.stringContaining('v3.Request') });
+  });
+});
+
+describe('OTLP', () => {
+  const headers = { 'content-type': 'application/json', 'x-tessera-db': 'iot/sensors' };
+  const send = (world: Awaited<ReturnType<typeof newDoors>>) => {
+    const point = { timeUnixNano: `${nowS(world)}000000000`, asDouble: 1 };
+    return world.post('/v1/metrics', JSON.stringify(exportOf(gauge('up', point))), headers);
+  };
+  const RETRYABLE = { status: 503, headers: { 'Retry-After': '1' } };
+
+  test('is retryable while the server starts', async () => {
+    expect(await send(await newDoors())).toEqual({
+      ...RETRYABLE,
+      body: '{"code":14,"message":"the server is starting"}',
+    });
+  });
+
+  test.each([
+    new ServiceError('ThrottlingException', 'full'),
+    new ServiceError('ServiceUnavailableException', 'no owner'),
+    new ServiceError('InternalServerException', 'no disk'),
+    new Error('unexpected'),
+  ])('is retryable after %s', async (error) => {
+    const world = await opened();
+    vi.spyOn(world.ingest, 'write').mockRejectedValueOnce(error);
+    expect(await send(world)).toMatchObject(RETRYABLE);
+    expect(await send(world)).toMatchObject({ status: 200, body: '{}' });
+    expect(await world.registry.metrics()).toContain(
+      'tessera_protocol_records_total{protocol="otlp",outcome="stored"} 1',
+    );
   });
 });

@@ -9,6 +9,7 @@ import type { Ingest } from '../../ingest/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import { influxEndpoints } from '../influx/endpoints.ts';
 import { pingAndQueryRoutes } from '../influx/ping-and-query.ts';
+import { otherSignalRoutes, otlpEndpoint } from '../otlp/endpoints.ts';
 import { prometheusEndpoints } from '../prometheus/endpoints.ts';
 import { resultRoutes } from '../results/endpoint.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
@@ -37,9 +38,10 @@ export class ProtocolEndpoints {
   constructor(options: { readonly access: Access; readonly metrics: EndpointMetrics }) {
     const deps = { ...options, forAccount: (id: string) => this.#forAccount?.(id) };
     this.#deps = deps;
-    const endpoints = [...influxEndpoints(), ...prometheusEndpoints()];
+    const endpoints = [...influxEndpoints(), ...prometheusEndpoints(), otlpEndpoint()];
     this.routes = [
       ...endpoints.map((endpoint) => endpointRoute(endpoint, deps)),
+      ...otherSignalRoutes(),
       ...pingAndQueryRoutes(deps),
       ...trinoRoutes(deps),
     ];

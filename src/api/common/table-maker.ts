@@ -1,6 +1,6 @@
 /**
  * Creates databases and tables automatically on first write. Such tables have magnetic store writes
- * enabled, because InfluxDB and Prometheus clients may send points of any age. All other settings
+ * enabled, because the clients of these protocols may send points of any age. All other settings
  * are CreateTable's defaults.
  */
 import type { AuditLog } from '../../access/api.ts';

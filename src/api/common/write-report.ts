@@ -10,6 +10,9 @@ export interface WriteError {
   readonly reason: string;
 }
 
+/** The unit that a report counts. */
+export type Noun = 'line' | 'sample' | 'data point';
+
 /** A message, or a function that builds it only if the error is listed. */
 type Reason = string | (() => string);
 
@@ -43,7 +46,7 @@ export class WriteReport {
   }
 
   /** The errors as a single line, for the response. */
-  text(noun: 'line' | 'sample'): string {
+  text(noun: Noun): string {
     const { errors, failed, stored } = this;
     const listed = errors.map(({ position, reason }) => `${noun} ${position}: ${reason}`);
     const more = failed - listed.length;

@@ -23,7 +23,7 @@ async function newQuestions(keys?: readonly AccessKey[]) {
       try {
         return await route.handle(Buffer.from(form), head, signal);
       } catch (error) {
-        return route.formatError!(error);
+        return route.formatError!(error, head);
       }
     };
     const { status, body, headers } = (await route.admit?.(head)) ?? (await answer());

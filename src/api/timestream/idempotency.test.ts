@@ -40,6 +40,7 @@ it('other protocols may write and read again, and do nothing else twice', () => 
   for (const path of ['/write', '/query', '/api/v2/write?bucket=a', '/v1/statement']) {
     expect(may('POST', path)).toBe(true);
   }
+  expect(may('POST', '/v1/metrics')).toBe(true);
   expect(may('POST', '/api/v1/read?db=a')).toBe(true);
   expect(may('POST', '/clock/advance')).toBe(false);
   expect(may('POST', '/clock/advance?then=/write')).toBe(false);

@@ -17,6 +17,8 @@ test.each([
   ['POST', '/api/v3/write_lp?db=iot', {}, 'ingest'],
   ['POST', '/api/v1/write', {}, 'ingest'],
   ['POST', '/api/v1/prom/write?db=iot', {}, 'ingest'],
+  ['POST', '/v1/metrics', {}, 'ingest'],
+  ['POST', '/v1/namespaces/iot/tables/heat/metrics', {}, 'query'],
   ['POST', '/api/v1/read', {}, 'query'],
   ['POST', '/api/v1/prom/read?db=iot', {}, 'query'],
   ['POST', '/v1/statement', {}, 'query'],

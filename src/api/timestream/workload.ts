@@ -4,9 +4,10 @@ import type { HttpRequest } from '../../http/messages.ts';
 import { isS3Request } from '../s3/request-match.ts';
 import { operationOf } from './operations/table.ts';
 
-/** InfluxDB line protocol and Prometheus remote write. */
-const WRITE_PATHS = /^\/(write|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/write)(\?|$)/;
-/** Prometheus remote read. Below /v1 are Trino, streamed results and the Iceberg catalog. */
+/** InfluxDB line protocol, Prometheus remote write and OTLP. */
+const WRITE_PATHS =
+  /^\/(write|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/write|v1\/metrics)(\?|$)/;
+/** Prometheus remote read. The rest of /v1 is Trino, streamed results and the Iceberg catalog. */
 const QUERY_PATHS = /^\/(api\/v1(\/prom)?\/read(\?|$)|v1\/)/;
 
 /**

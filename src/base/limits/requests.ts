@@ -201,8 +201,8 @@ export const REMOTE_READ_SAMPLES_MAX = 5_000_000;
  */
 export const BATCHES_IN_FLIGHT_MAX = 16;
 /**
- * Concurrent line protocol and remote write requests in each of the two queues, for small and for
- * bulk writes. The batches of one queue take at most half of WRITES_IN_FLIGHT_MAX.
+ * Concurrent line protocol, remote write and OTLP requests in each of the two queues, for small and
+ * for bulk writes. The batches of one queue take at most half of WRITES_IN_FLIGHT_MAX.
  */
 export const LINE_REQUESTS_BEGUN_MAX = 32;
 /** Batches that are parsed before yielding to the event loop: a millisecond. */
@@ -210,8 +210,8 @@ export const BATCHES_PER_TURN = 3;
 /** Bytes of a body that are parsed before yielding to the event loop: a few milliseconds at most. */
 export const BODY_BYTES_PER_TURN = 64 * 1024;
 /**
- * Uncompressed body up to which a line protocol or remote write request does not queue behind
- * larger ones. @public
+ * Uncompressed body up to which a line protocol, remote write or OTLP request does not queue
+ * behind larger ones. @public
  */
 export const SMALL_WRITE_BYTES_MAX = 32 * 1024;
 /**
@@ -226,9 +226,26 @@ export const LINE_FIELDS_BYTES_MAX = 256 * 1024;
 export const ENCODED_SERIES_BYTES_MAX = 64 * 1024;
 /** Decompressed body of a Prometheus remote read request. @public */
 export const REMOTE_READ_BODY_BYTES_MAX = 1024 * 1024;
+/**
+ * Body of an OTLP request, both compressed and decompressed. It is the largest body that a gateway
+ * forwards. @public
+ */
+export const OTLP_BODY_BYTES_MAX = REMOTE_WRITE_BODY_BYTES_MAX;
+/**
+ * One data point, resource or scope of an OTLP request, as protobuf. That is enough for a histogram
+ * with more than 3,000 buckets. @public
+ */
+export const OTLP_MESSAGE_BYTES_MAX = 64 * 1024;
+/** Levels of arrays and maps in the value of an OTLP attribute. @public */
+export const OTLP_ATTRIBUTE_DEPTH_MAX = 8;
+/**
+ * Levels of arrays and objects in the JSON of an OTLP request. An attribute's value begins at level
+ * 13, and each map within it takes four more. @public
+ */
+export const OTLP_JSON_DEPTH_MAX = 64;
 /** Tables for which one request fills batches at the same time, at about 60 KB each. */
 export const BATCHES_OPEN_MAX = 64;
-/** Rejected lines or samples that a response lists. The others are only counted. @public */
+/** Rejected lines, samples or data points that a response lists. The others are only counted. @public */
 export const WRITE_ERRORS_LISTED_MAX = 20;
 /** Bytes of an invalid line that the error message repeats. */
 export const LINE_QUOTED_BYTES_MAX = 100;

@@ -9,8 +9,8 @@ export const DIMENSIONS_PER_RECORD_MAX = 128;
 /** Distinct dimension names of one table. @public */
 export const DIMENSIONS_PER_TABLE_MAX = 128;
 /**
- * Distinct dimension names of a table that Prometheus writes to. A Kubernetes cluster has several
- * hundred label names, of which each metric uses a few dozen. @public
+ * Distinct dimension names of a table that Prometheus or OTLP writes to. A Kubernetes cluster has
+ * several hundred label names, of which each metric uses a few dozen. @public
  */
 export const LABELS_PER_TABLE_MAX = 2048;
 /** Name of a dimension, in UTF-8. @public */

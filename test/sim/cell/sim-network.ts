@@ -200,7 +200,7 @@ export class SimNetwork {
           return await route.handle(body, { query, headers }, () => signal);
         } catch (error) {
           if (route.formatError === undefined) throw error;
-          return route.formatError(error);
+          return route.formatError(error, { headers });
         }
       });
       const page = await Promise.race([answer, broken]).finally(forget);

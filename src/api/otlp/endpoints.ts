@@ -1,0 +1,130 @@
+/**
+ * The OpenTelemetry protocol over HTTP (OTLP/HTTP):
+ *
+ *   POST /v1/metrics                                        protobuf or JSON, plain or gzip
+ *   POST /v1/traces, /v1/logs, /v1development/profiles      unsupported
+ *
+ * Exporters append these paths to a base URL, which therefore cannot have a query string. The
+ * parameters `db` and `create` can be sent as the headers X-Tessera-Db and X-Tessera-Create instead.
+ */
+import { BytesCache } from '../../base/bytes-cache.ts';
+import { OTLP_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import type { RequestHeaders, Route, RouteHandler } from '../../http/route.ts';
+import { chargeSeries } from '../../ingest/api.ts';
+import { BatchSet } from '../common/batch.ts';
+import { type Destination, destinationOf } from '../common/destination.ts';
+import type { MetricSeries } from '../common/metric-series.ts';
+import {
+  type ProtocolEndpoint,
+  type Refusal,
+  type RequestDeps,
+  refusalOf,
+  withRetryAfter,
+} from '../common/protocol-endpoint.ts';
+import { requireTable, writeBatches } from '../common/write-batches.ts';
+import type { WriteReport } from '../common/write-report.ts';
+import { protobufFromJson } from './json-request.ts';
+import { MetricsReader } from './metrics-reader.ts';
+import { PointReport } from './point-report.ts';
+import {
+  JSON_TYPE,
+  mediaTypeOf,
+  PROTOBUF,
+  partialSuccessPage,
+  statusPage,
+  successPage,
+  UNIMPLEMENTED,
+} from './responses.ts';
+
+const METRICS_PATH = '/v1/metrics';
+const OTHER_SIGNALS = {
+  traces: '/v1/traces',
+  logs: '/v1/logs',
+  profiles: '/v1development/profiles',
+};
+const DATABASE_DEFAULT = 'otel';
+const TABLE_DEFAULT = 'metrics';
+
+export function otlpEndpoint(): ProtocolEndpoint {
+  const cache = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
+  return {
+    protocol: 'otlp',
+    noun: 'data point',
+    path: METRICS_PATH,
+    bodyBytesMax: OTLP_BODY_BYTES_MAX,
+    refusesHead,
+    write: (body, head, deps) => write(body, head, deps, cache),
+    success: (_, head) => successPage(head),
+    failure,
+  };
+}
+
+/** These return 404 instead of 501, because some exporters retry after every status from 500 on. */
+export function otherSignalRoutes(): readonly BufferedRoute[] {
+  return Object.entries(OTHER_SIGNALS).map(([signal, path]) => {
+    const message = `OTLP ${signal} are not supported. Tessera stores only metrics (${METRICS_PATH}).`;
+    const reject = (head: RequestHead): HttpPage =>
+      statusPage({ status: 404, code: UNIMPLEMENTED, message }, head);
+    return { method: 'POST', path, admit: reject, handle: (_, head) => reject(head) };
+  });
+}
+
+/** Makes a gateway report its own failures as OTLP clients expect them. */
+export function otlpGatewayRoute(proxy: RouteHandler): Route {
+  const handler: RouteHandler = {
+    ...(proxy.operation !== undefined && { operation: proxy.operation }),
+    serve: (exchange) => proxy.serve(exchange),
+    formatError: (thrown, request) => withRetryAfter(statusPage(refusalOf(thrown), request)),
+  };
+  return { method: 'POST', path: METRICS_PATH, handler };
+}
+
+async function write(
+  body: Uint8Array,
+  head: RequestHead,
+  deps: RequestDeps,
+  cache: BytesCache<MetricSeries>,
+): Promise<WriteReport> {
+  const destination = destinationIn(head);
+  const { database, table = TABLE_DEFAULT, creates } = destination;
+  requireTable(deps.caller, { database, table });
+  const content =
+    mediaTypeOf(head) === JSON_TYPE
+      ? await protobufFromJson(body)
+      : Buffer.from(body.buffer, body.byteOffset, body.length);
+  await deps.tables.needDatabase(destination, deps.caller);
+  const report = new PointReport();
+  const batches = new BatchSet(deps.pool, database);
+  const reader = new MetricsReader({ body: content, table, batches, report }, cache);
+  await writeBatches(reader, { bytes: content.length, creates, report }, deps);
+  report.finish();
+  return report;
+}
+
+/** The URL takes precedence, because an exporter's headers are often shared by all its signals. */
+function destinationIn({ query, headers }: RequestHead): Destination {
+  const location = query.get('db') ?? headers['x-tessera-db'];
+  const create = query.get('create') ?? headers['x-tessera-create'];
+  const parameters = new URLSearchParams(create === undefined ? {} : { create });
+  if (location === undefined) return destinationOf(DATABASE_DEFAULT, parameters, 'all');
+  return destinationOf(location, parameters);
+}
+
+function refusesHead(head: RequestHead): Refusal | undefined {
+  const type = mediaTypeOf(head);
+  if (type === PROTOBUF || type === JSON_TYPE) return undefined;
+  return {
+    status: 415,
+    message: `Content-Type must be ${PROTOBUF} or ${JSON_TYPE}, not '${type}'`,
+  };
+}
+
+/** A request of which every point is rejected fails, because some exporters ignore the body of a 200. */
+function failure(refusal: Refusal, report: WriteReport | undefined, head: RequestHeaders) {
+  if (report === undefined || report.stored + report.skipped === 0) {
+    return statusPage(refusal, head);
+  }
+  return partialSuccessPage(report.failed, refusal.message, head);
+}

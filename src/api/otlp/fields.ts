@@ -1,0 +1,47 @@
+/**
+ * Reads the fields of OTLP's protobuf messages. Unlike those of remote write, they are deeply nested
+ * and may come in any order, so each is returned as a view of the body.
+ */
+import { isUtf8 } from 'node:buffer';
+import { BYTES, malformed, ProtobufCursor, VARINT_BYTES_MAX } from '../common/protobuf-cursor.ts';
+
+export interface Field {
+  /** The field number × 8 + the wire type. */
+  readonly tag: number;
+  /** The encoded value, without a length prefix. */
+  readonly value: Buffer;
+}
+
+/** Makes a data point unusable, but not the rest of its request. */
+export class PointError extends Error {}
+
+export const EMPTY: Buffer = Buffer.alloc(0);
+
+/** Throws MalformedHttpRequestException. */
+export function* fieldsOf(message: Buffer): Generator<Field> {
+  const cursor = new ProtobufCursor(message);
+  const { length } = message;
+  while (cursor.at < length) {
+    const tag = cursor.tag(length);
+    // No field has the number 0. Without this check, a body of zeros would be an empty request.
+    if (tag < 8) throw malformed();
+    const end = (tag & 7) === BYTES ? cursor.valueEnd(length) : undefined;
+    const from = cursor.at;
+    if (end === undefined) cursor.skip(tag, length);
+    else cursor.at = end;
+    yield { tag, value: message.subarray(from, cursor.at) };
+  }
+}
+
+/** Decodes a varint as a signed 64-bit integer. */
+export function integerOf(varint: Buffer): bigint {
+  if (varint.length > VARINT_BYTES_MAX) throw malformed();
+  const integer = varint.reduceRight((high, byte) => (high << 7n) | BigInt(byte & 0x7f), 0n);
+  return BigInt.asIntN(64, integer);
+}
+
+/** Throws PointError. `what` names the string in the message. */
+export function stringOf(bytes: Buffer, what: string): string {
+  if (!isUtf8(bytes)) throw new PointError(`${what} is not valid UTF-8`);
+  return bytes.toString('utf8');
+}

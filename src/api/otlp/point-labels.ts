@@ -1,0 +1,103 @@
+/**
+ * Combines the attributes of a data point, its scope and its resource into the labels of a series.
+ *
+ * If a name occurs with different values, the first of these keeps it: Tessera's own labels, the
+ * point, the scope, the resource. The others get their level as a prefix, as in `resource.host`. No
+ * value is discarded, because distinct series would then be merged.
+ */
+import { OTLP_MESSAGE_BYTES_MAX } from '../../base/limits/requests.ts';
+import { SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { utf8Length } from '../../catalog/api.ts';
+import { type Label, NAME_LABEL } from '../common/metric-series.ts';
+import { BYTES } from '../common/protobuf-cursor.ts';
+import { byName, labelOf, repeatedField } from './attributes.ts';
+import type { Metric, MetricType } from './export-request.ts';
+import { PointError, stringOf } from './fields.ts';
+
+/** Prometheus uses the same names when it receives OTLP. */
+const UNIT_LABEL = '__unit__';
+const TEMPORALITY_LABEL = '__temporality__';
+/** The label for the bound of a sample. */
+export const BOUND_LABELS: Partial<Record<MetricType, string>> = {
+  histogram: 'le',
+  summary: 'quantile',
+};
+
+const RESOURCE_ATTRIBUTE = 1 * 8 + BYTES;
+const SCOPE_NAME = 1 * 8 + BYTES;
+const SCOPE_VERSION = 2 * 8 + BYTES;
+const SCOPE_ATTRIBUTE = 3 * 8 + BYTES;
+const NAME_QUOTED_CHARS_MAX = 100;
+
+/** The labels of each level, without empty values. */
+export type Levels = Readonly<Record<'point' | 'scope' | 'resource', readonly Label[]>>;
+
+/** This function and all others here throw PointError. */
+export function resourceLabels(resource: Buffer): readonly Label[] {
+  return attributeLabels(repeatedField(limited(resource, 'resource'), RESOURCE_ATTRIBUTE));
+}
+
+export function scopeLabels(scope: Buffer): readonly Label[] {
+  limited(scope, 'scope');
+  const own = (name: string, tag: number): readonly Label[] =>
+    repeatedField(scope, tag)
+      .slice(-1)
+      .map((value) => ({ name, value: stringOf(value, name) }));
+  return checked([
+    ...own('otel.scope.name', SCOPE_NAME),
+    ...own('otel.scope.version', SCOPE_VERSION),
+    ...repeatedField(scope, SCOPE_ATTRIBUTE).map(labelOf),
+  ]);
+}
+
+export function attributeLabels(attributes: readonly Buffer[]): readonly Label[] {
+  return checked(attributes.map(labelOf));
+}
+
+/** The labels that all samples of a point share. Their order does not depend on the sender's. */
+export function pointLabels(metric: Metric, levels: Levels): readonly Label[] {
+  const own = [
+    { name: TEMPORALITY_LABEL, value: metric.temporality },
+    { name: UNIT_LABEL, value: stringOf(limited(metric.unit, 'unit'), 'the unit') },
+  ];
+  const reserved = [NAME_LABEL, TEMPORALITY_LABEL, UNIT_LABEL, BOUND_LABELS[metric.type]];
+  const values = new Map<string, string>();
+  let prefixBytes = 0;
+  for (const level of ['point', 'scope', 'resource'] as const) {
+    for (let { name, value } of levels[level]) {
+      while (reserved.includes(name) || (values.get(name) ?? value) !== value) {
+        name = `${level}.${name}`;
+        // This bounds the work for a list that repeats one name many times.
+        prefixBytes += level.length;
+        if (prefixBytes > SERIES_BYTES_MAX) throw tooLarge(levels[level]);
+      }
+      values.set(name, value);
+    }
+  }
+  const attributes = Array.from(values, ([name, value]) => ({ name, value }));
+  return checked([...own, ...attributes.sort(byName)]);
+}
+
+function limited(message: Buffer, what: string): Buffer {
+  if (message.length <= OTLP_MESSAGE_BYTES_MAX) return message;
+  throw new PointError(`the ${what} takes more than ${OTLP_MESSAGE_BYTES_MAX} bytes`);
+}
+
+/** Omits empty values, which a dimension cannot have, and checks that the rest fits a series. */
+function checked(labels: readonly Label[]): readonly Label[] {
+  const kept = labels.filter(({ value }) => value !== '');
+  if (kept.reduce((sum, label) => sum + bytesOf(label), 0) > SERIES_BYTES_MAX) throw tooLarge(kept);
+  return kept;
+}
+
+function tooLarge(labels: readonly Label[]): PointError {
+  const { name } = labels.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a));
+  return new PointError(
+    `the attributes take more than ${SERIES_BYTES_MAX} bytes; ` +
+      `the largest is '${name.slice(0, NAME_QUOTED_CHARS_MAX)}'`,
+  );
+}
+
+function bytesOf({ name, value }: Label): number {
+  return utf8Length(name) + utf8Length(value);
+}
