@@ -17,6 +17,7 @@ import * as s3 from '@aws-sdk/client-s3';
 import * as query from '@aws-sdk/client-timestream-query';
 import * as write from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { postOtlp } from '../support/otlp.ts';
 import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
 
 const ACCOUNT = '000000000000';
@@ -558,6 +559,9 @@ test('other protocols enforce the same policies', async () => {
   const refusal = /"trail":"refusal","operation":"WriteRecords".*database\/plant\/table\/motors"/;
   await expect.poll(() => server.log()).toMatch(refusal);
   expect(await post('plant', 'lines,host=a load=1\nmotors,host=a load=1')).toBe(400);
+  const sender = { url: server.url, accessKeyId, secretAccessKey };
+  expect((await postOtlp(sender, {}, { 'x-tessera-db': 'plant/lines' })).status).toBe(200);
+  expect((await postOtlp(sender, {}, { 'x-tessera-db': 'plant/motors' })).status).toBe(403);
 });
 
 test('a managed policy works as a permissions boundary or attached, as Terraform uses it', async () => {

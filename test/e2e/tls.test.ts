@@ -132,6 +132,18 @@ test('a plain HTTP client is told to use https, and this is logged once', async 
   expect(server.log().match(/a client speaks plain HTTP/g)).toHaveLength(1);
 });
 
+test('a gRPC client is told that only HTTP/1.1 is served', async () => {
+  const found = await run(`
+    import { connect } from 'node:http2';
+    connect(process.env.AWS_ENDPOINT_URL_TIMESTREAM_WRITE)
+      .request({ ':method': 'POST', 'content-type': 'application/grpc' })
+      .on('response', (headers) => console.log(headers['grpc-status']))
+      .end()
+      .resume();
+  `);
+  expect(found).toEqual({ stdout: '12\n', stderr: '' });
+});
+
 test('a renewed certificate is loaded, and a broken one is not', async () => {
   const open = await handshake();
   const first = await served();

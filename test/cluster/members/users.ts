@@ -17,6 +17,8 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
+import { attributesOf, exportOf, gauge, postOtlp } from '../../support/otlp.ts';
+import { rowsOf } from '../../support/rows.ts';
 import { signedHeaders } from '../../support/sign.ts';
 import { runCommand, type Tessera } from '../../support/tessera.ts';
 import { cluster, network } from '../shared-cluster.ts';
@@ -200,6 +202,21 @@ describe('users', () => {
     await userCommand(a, 'delete', 'ann');
     await cluster.start('c');
     expect(await everywhere(ann)).toEqual(thrice(UNKNOWN, UNKNOWN));
+  });
+
+  test('a gateway forwards OTLP requests and their responses', async () => {
+    const gateway = await cluster.startGateway();
+    const points = Array.from({ length: 30 }, (_, at) => ({
+      timeUnixNano: `${Date.now()}000000`,
+      asInt: '9007199254740993',
+      attributes: attributesOf({ host: `h${at}` }),
+    }));
+    expect((await postOtlp(gateway, exportOf(gauge('bytes', ...points)))).body).toEqual({});
+    const sql = 'SELECT count(*), min(measure_value::bigint) FROM otel.metrics';
+    expect(await rowsOf(gateway.query, sql)).toEqual([['60', '9007199254740993']]);
+    const unknown = await postOtlp(gateway, {}, { authorization: '' });
+    expect(unknown).toMatchObject({ status: 401, body: { code: 16 } });
+    await gateway.stop();
   });
 
   test('a member behind a gateway knows which client sent an invalid signature', async () => {
