@@ -2,10 +2,11 @@
  * Decodes OTLP attributes into labels, whose values are strings:
  *
  *   KeyValue  { 1: key; 2: AnyValue }
- *   AnyValue  { one of 1: string; 2: bool; 3: int; 4: double; 5: ArrayValue; 6: KeyValueList; 7: bytes }
+ *   AnyValue  { one of 1: string; 2: bool; 3: int; 4: double; 5: ArrayValue;
+ *               6: KeyValueList; 7: bytes }
  *
- * Bytes become base64, and arrays and maps become JSON. Maps are sorted by key, so that the order in
- * which a sender lists them does not change the series.
+ * Bytes become base64, and arrays and maps become JSON. Maps are sorted by key, so that the order
+ * in which a sender lists them does not change the series.
  */
 import { OTLP_ATTRIBUTE_DEPTH_MAX } from '../../base/limits/requests.ts';
 import { type JsonValue, stringifyExact } from '../../http/json.ts';

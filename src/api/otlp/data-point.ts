@@ -2,7 +2,7 @@
  * Decodes an OTLP data point into samples, which are named as in Prometheus:
  *
  *   gauge, sum   name
- *   histogram    name_count, name_sum, name_min, name_max, and name_bucket{le} with cumulative counts
+ *   histogram    name_count, name_sum, name_min, name_max, and a cumulative name_bucket{le}
  *   summary      name_count, name_sum, and name{quantile}
  *
  * All values are doubles, because a measure name has one type, whereas senders switch between

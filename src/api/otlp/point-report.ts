@@ -1,6 +1,6 @@
 /**
- * The outcome of an OTLP request. Ingest reports on records, but the response counts data points, and
- * a histogram's point has many records. A point counts as rejected if any of them is.
+ * The outcome of an OTLP request. Ingest reports on records, but the response counts data points,
+ * and a histogram's point has many records. A point counts as rejected if any of them is.
  */
 import { WriteReport } from '../common/write-report.ts';
 

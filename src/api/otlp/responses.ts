@@ -1,7 +1,7 @@
 /**
  * The responses of OTLP/HTTP, in the encoding of the request:
  *
- *   200        ExportMetricsServiceResponse  { 1: partial_success { 1: rejected points; 2: message } }
+ *   200        ExportMetricsServiceResponse  { 1: partial_success { 1: rejected; 2: message } }
  *   4xx, 5xx   google.rpc.Status             { 1: code; 2: message }
  *
  * Clients retry after 429, 502, 503 and 504, and drop the request after any other failure.

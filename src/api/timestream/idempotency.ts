@@ -12,8 +12,8 @@ import { OPERATIONS, operationOf } from './operations/table.ts';
 
 const NO_BODY = new Uint8Array();
 /**
- * The InfluxDB, Prometheus and OTLP paths are idempotent: duplicate rows are harmless, and a database
- * is created only once. The Trino path only plans a statement, and /v1/query is read-only.
+ * The InfluxDB, Prometheus and OTLP paths are idempotent: duplicate rows are harmless, and a
+ * database is created only once. The Trino path only plans a statement, and /v1/query is read-only.
  */
 const OTHER_PATHS =
   /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/(metrics|statement|query))(\?|$)/;
