@@ -230,7 +230,7 @@ export const REMOTE_READ_BODY_BYTES_MAX = 1024 * 1024;
  * Body of an OTLP request, both compressed and decompressed. It is the largest body that a gateway
  * forwards. @public
  */
-export const OTLP_BODY_BYTES_MAX = REMOTE_WRITE_BODY_BYTES_MAX;
+export const OTLP_BODY_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * One data point, resource or scope of an OTLP request, as protobuf. That is enough for a histogram
  * with more than 3,000 buckets. @public
