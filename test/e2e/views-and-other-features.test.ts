@@ -396,6 +396,6 @@ test('a database is given away with its views, unless one connects it with anoth
   await give('life');
   await expect(life.rows('UNDELETE TABLE other.hourly')).rejects.toThrow('another account');
   await expect(all('life.hourly')).rejects.toThrow("database 'life' not found");
-  await life.advance('1s');
-  expect(await life.metric('tessera_views_stale')).toBe(0);
+  // A refresh that was running when the owner changed fails, and is retried a second later.
+  await expect.poll(() => life.metric('tessera_views_stale')).toBe(0);
 });
