@@ -101,6 +101,60 @@ test.each([
   expect(short((await timestream(`SELECT ${expression}`))[0]?.[0])).toBe(expected);
 });
 
+describe('as keys', () => {
+  const TOKYO = "AT TIME ZONE 'Asia/Tokyo'";
+  /** The first two have the same instant, and the last two the same local time. */
+  const [A, B, C] = [
+    `${NOON} ${TOKYO}`,
+    `${NOON} ${BERLIN}`,
+    `TIMESTAMP '2026-07-01 05:00:00' ${TOKYO}`,
+  ];
+  const ROWS = `(VALUES (${A}, 1), (${B}, 2), (${C}, 4), (NULL, 8)) AS r(t, n)`;
+  const hours = (query: string) => `SELECT hour(t) FROM (${query}) AS q(t) ORDER BY 1`;
+  const of = (...times: string[]) => `(VALUES ${times.join()})`;
+
+  test.each([
+    [
+      `SELECT hour(t), sum(n) FROM ${ROWS} GROUP BY t ORDER BY 2`,
+      '21,3 14,4 null,8',
+      '21,1 14,6 null,8',
+    ],
+    [
+      `SELECT hour(t), sum(n), grouping(t) FROM ${ROWS} WHERE n < 8 GROUP BY ROLLUP (t) ORDER BY 2`,
+      '21,3,0 14,4,0 null,7,1',
+      '21,1,0 14,6,0 null,7,1',
+    ],
+    [`SELECT hour(t) FROM ${ROWS} WHERE n < 8 GROUP BY t, n ORDER BY n`, '21 14 14', '21 14 14'],
+    [`SELECT (SELECT hour(t)) FROM ${ROWS} WHERE n < 4 GROUP BY t ORDER BY 1`, '21', '14 21'],
+    [`SELECT count(DISTINCT t), approx_distinct(t) FROM ${ROWS} WHERE n < 4`, '1,1', '2,2'],
+    [`SELECT sum(n) OVER (PARTITION BY t) FROM ${ROWS} ORDER BY n`, '3 3 4 8', '1 6 6 8'],
+    [`SELECT rank() OVER (ORDER BY t) FROM ${ROWS} ORDER BY n`, '2 2 1 4', '2 2 1 4'],
+    [`SELECT n FROM ${ROWS} ORDER BY t, n DESC`, '4 2 1 8', '4 2 1 8'],
+    [hours(`SELECT DISTINCT t FROM ${ROWS} WHERE n <> 4`), '21 null', '14 21 null'],
+    [hours(`${of(A)} UNION ${of(B, B)}`), '21', '14 21'],
+    [hours(`${of(A, A, 'NULL')} INTERSECT ${of(B, 'NULL')}`), '21 null', 'null'],
+    [hours(`${of(B, B, B)} INTERSECT ALL ${of(A, A, C)}`), '14 14', '14'],
+    [hours(`${of(A, A, C, C)} EXCEPT ${of(B)}`), '14', '21'],
+    [hours(`${of(B, B, B)} EXCEPT ALL ${of(A, A, C)}`), '14', '14 14'],
+  ])('%s compares instants, but local times in the Timestream API', async (sql, ...expected) => {
+    const results = [await trino(sql), await timestream(sql)];
+    expect(results.map((rows) => rows.map((row) => row.map(String)).join(' '))).toEqual(expected);
+  });
+
+  test('a sub-query cannot use a time that is not a key', async () => {
+    const sql = `SELECT (SELECT hour(t)) FROM ${ROWS} GROUP BY n`;
+    await expect(trino(sql)).rejects.toThrow('must be an aggregate expression');
+  });
+
+  test('FILL keeps a series apart by its time with a zone', async () => {
+    const sql = `SELECT hour(start), hour(bin(time, 1h)), count(*) FROM (
+        SELECT time, date_trunc('day', time ${BERLIN}) AS start FROM zones.hours)
+      WHERE time IN (TIMESTAMP '2025-10-25 01:00', TIMESTAMP '2025-10-25 03:00')
+      GROUP BY start, bin(time, 1h) FILL (0) ORDER BY 2`;
+    expect((await trino(sql)).join(' ')).toBe('0,1,1 0,2,0 0,3,1');
+  });
+});
+
 describe('in a table', () => {
   const FROM = "FROM zones.hours WHERE time > TIMESTAMP '2025-01-01 00:00:00'";
 

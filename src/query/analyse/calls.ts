@@ -22,6 +22,7 @@ import { anyWithin, subqueryOf } from './tree.ts';
 import type { Expression, ExpressionOf, SortKey } from './typed.ts';
 import { displayType, type SqlType, UNKNOWN, VARCHAR } from './types.ts';
 import { windowSpecification } from './windows.ts';
+import { keyOf } from './zoned-keys.ts';
 
 type Analyse = (node: ast.Expression, env: Environment) => Expression;
 
@@ -150,11 +151,11 @@ function aggregateCall(
  * Analyses the clauses that aggregate and window calls share, in the environment of the arguments.
  */
 function sharedParts(node: ast.Call, name: string, inner: Environment, analyse: Analyse) {
-  const { resolved, args } = resolveCall({
-    name,
-    args: callArguments(node, inner, analyse),
-    at: node.at,
-  });
+  const countsKeys = name === 'approx_distinct' || (name === 'count' && node.distinct);
+  const given = callArguments(node, inner, analyse).map((each) =>
+    countsKeys && each.kind !== 'untyped-lambda' ? keyOf(each, inner.analysis) : each,
+  );
+  const { resolved, args } = resolveCall({ name, args: given, at: node.at });
   rejectVariableParameters(node, name, args);
   const filter = node.filter && filterOf(node.filter, inner, analyse);
   const { overload, result } = resolved;
@@ -260,7 +261,8 @@ function windowCall(
   };
   const { shared, result } = sharedParts(node, name, inner, analyse);
   const specification = windowSpecification(node.over, env.windows, (each) => analyse(each, inner));
-  const call = { ...shared, ignoreNulls: node.nulls === 'ignore', ...specification };
+  const partitionBy = specification.partitionBy.map((key) => keyOf(key, analysis));
+  const call = { ...shared, ignoreNulls: node.nulls === 'ignore', ...specification, partitionBy };
   return columnExpression(callContext.calls.window(call, () => analysis.column(result)));
 }
 

@@ -24,7 +24,7 @@ import { columnExpression, type Environment, type QueryScope } from './environme
 import { analysisError } from './errors.ts';
 import { isConstant, withFilledValues } from './fill-values.ts';
 import { FILL_BINS } from './functions/bin.ts';
-import type { Grouped, Written } from './grouping.ts';
+import type { Grouped, GroupedRows, Written } from './grouping.ts';
 import { operation } from './operators.ts';
 import { isCorrelated, outerColumns } from './outer-columns.ts';
 import { structuralKey } from './structural-key.ts';
@@ -39,10 +39,11 @@ import type {
   Relation,
 } from './typed.ts';
 import { arrayOf, INTERVAL_DAY_SECOND, TIMESTAMP } from './types.ts';
+import { representativeOver } from './zoned-keys.ts';
 
 export interface FillOptions {
   readonly fill: ast.Fill;
-  readonly grouped: Grouped;
+  readonly grouped: GroupedRows;
   /** The key expressions of each grouping set. */
   readonly sets: readonly (readonly Expression[])[];
   readonly where: Expression | undefined;
@@ -82,13 +83,24 @@ export function filled(options: FillOptions): Grouped {
 
   const builder = new GridBuilder(groups, analysis, fill.at);
   const rows = builder.withMissingRows(series, bin, timeRange(call, options), call);
+  const keys = rows.columns.slice(0, series.length);
+  const aggregates = rows.columns.slice(series.length + 1);
+  const input: Relation = { kind: 'with', ctes: [groups], input: rows.relation };
+  // A key with a time zone is an aggregate, which the added rows take from their series.
+  const calls = aggregates
+    .slice(grouped.calls)
+    .map((zoned) => representativeOver(zoned, keys, analysis));
   const result = withFilledValues(fill, env, {
-    input: { kind: 'with', ctes: [groups], input: rows.relation },
-    series: rows.columns.slice(0, series.length),
+    input: calls.length === 0 ? input : { kind: 'window', input, calls },
+    series: keys,
     bin: assertDefined(rows.columns[series.length], 'the bin'),
-    values: rows.columns.slice(series.length + 1),
+    values: aggregates.slice(0, grouped.calls),
   });
-  const outputs = [...rows.columns.slice(0, series.length + 1), ...result.values];
+  const outputs = [
+    ...rows.columns.slice(0, series.length + 1),
+    ...result.values,
+    ...calls.map(({ column }) => column),
+  ];
   const replacements = new Map(columns.map(({ id }, at) => [id, outputs[at] as Column]));
   return {
     relation: result.relation,

@@ -17,15 +17,16 @@ import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Grouping } from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
+import { literal } from './build.ts';
 import type { CallCollector, PendingGrouping } from './call-collector.ts';
-import type { Environment } from './environment.ts';
+import { columnExpression, type Environment } from './environment.ts';
 import { analysisError, type Location, misplacedCall } from './errors.ts';
 import { analyseExpression } from './expression.ts';
 import { ordinalOf } from './ordering.ts';
 import { resolveField, sameName } from './scope.ts';
 import type { SelectItem } from './select-items.ts';
 import { structuralKey } from './structural-key.ts';
-import { anyWithin, mapOperands, refersTo, subqueryOf } from './tree.ts';
+import { anyWithin, mapInputs, mapOperands, refersTo, subqueryOf, withSubquery } from './tree.ts';
 import type {
   AggregateCall,
   Column,
@@ -34,7 +35,8 @@ import type {
   Expression,
   Relation,
 } from './typed.ts';
-import { displayType, hasTrait } from './types.ts';
+import { BOOLEAN, displayType, hasTrait } from './types.ts';
+import { isZoned, keyOf, representative } from './zoned-keys.ts';
 
 /** An expression's position and source text, for error messages. */
 export interface Written {
@@ -48,6 +50,11 @@ export interface Grouped {
   readonly regroup: (expression: Expression, written: Written) => Expression;
 }
 
+export interface GroupedRows extends Grouped {
+  /** The number of aggregates that the query calls. Any further ones are times with a zone. */
+  readonly calls: number;
+}
+
 export interface GroupingOptions {
   readonly analysis: Analysis;
   readonly input: Relation;
@@ -59,26 +66,35 @@ export interface GroupingOptions {
   readonly groupings: readonly PendingGrouping[];
 }
 
-export function group(options: GroupingOptions): Grouped {
+export function group(options: GroupingOptions): GroupedRows {
   const { analysis } = options;
   const keys = new Map<string, Column>();
   const additions: ComputedColumn[] = [];
+  const computed = (expression: Expression): Column => {
+    const column = analysis.column(expression.type);
+    additions.push({ column, expression });
+    return column;
+  };
+  const aggregates = [...options.aggregates];
+  const values = new Map<string, Expression>();
   const keyColumn = (expression: Expression): Column => {
     const key = structuralKey(expression);
-    let column = keys.get(key);
-    if (column === undefined) {
-      if (expression.kind === 'column') {
-        column = { id: expression.column, type: expression.type };
-      } else {
-        column = analysis.column(expression.type);
-        additions.push({ column, expression });
-      }
-      keys.set(key, column);
+    const known = keys.get(key);
+    if (known) return known;
+    const plain = keyOf(expression, analysis);
+    const column =
+      plain.kind === 'column' ? { id: plain.column, type: plain.type } : computed(plain);
+    keys.set(key, column);
+    values.set(key, columnExpression(column));
+    if (isZoned(expression)) {
+      const call = representative(columnExpression(computed(expression)), analysis);
+      aggregates.push(call);
+      values.set(key, nullWith(column, call.column));
     }
     return column;
   };
   const sets = options.sets.map((set) => [...new Set(set.map((each) => keyColumn(each).id))]);
-  const regrouper = new Regrouper(keys, options);
+  const regrouper = new Regrouper(values, [...keys.values()], options);
   const groupings = options.groupings.map(({ column, operands, node }) => ({
     column,
     operands: operands.map((operand, at) => {
@@ -93,35 +109,65 @@ export function group(options: GroupingOptions): Grouped {
     input: additions.length === 0 ? input : { kind: 'extend', input, additions },
     keys: [...keys.values()],
     sets,
-    aggregates: options.aggregates,
+    aggregates,
     groupings,
   };
-  return { relation, regroup: (expression, written) => regrouper.rewrite(expression, written) };
+  return {
+    relation,
+    calls: options.aggregates.length,
+    regroup: (expression, written) => regrouper.rewrite(expression, written),
+  };
+}
+
+/** The value, or NULL in the rows of grouping sets that lack its key. */
+function nullWith(key: Column, value: Column): Expression {
+  const when: Expression = { kind: 'is-null', type: BOOLEAN, value: columnExpression(key) };
+  const branches = [{ when, result: literal(null, value.type) }];
+  return { kind: 'case', type: value.type, branches, otherwise: columnExpression(value) };
 }
 
 class Regrouper {
-  readonly #keys: ReadonlyMap<string, Column>;
+  /** What each grouping expression is after grouping. */
+  readonly #values: ReadonlyMap<string, Expression>;
   /** The columns of the input that do not exist after grouping. */
   readonly #gone: ReadonlySet<ColumnId>;
 
-  constructor(keys: ReadonlyMap<string, Column>, { sources }: GroupingOptions) {
-    this.#keys = keys;
-    const kept = new Set([...keys.values()].map((column) => column.id));
+  constructor(
+    values: ReadonlyMap<string, Expression>,
+    keys: readonly Column[],
+    { sources }: GroupingOptions,
+  ) {
+    this.#values = values;
+    const kept = new Set(keys.map((column) => column.id));
     this.#gone = new Set(sources.map((column) => column.id).filter((id) => !kept.has(id)));
   }
 
   rewrite(expression: Expression, written: Written): Expression {
     if (expression.kind !== 'literal') {
-      const key = this.#keys.get(structuralKey(expression));
-      if (key) return { kind: 'column', type: expression.type, column: key.id };
+      const value = this.#values.get(structuralKey(expression));
+      if (value) return { ...value, type: expression.type };
     }
     if (expression.kind === 'column' && this.#gone.has(expression.column))
       throw notGrouped(written);
+    const rewritten = mapOperands(expression, (operand) => this.rewrite(operand, written));
     const query = subqueryOf(expression);
-    // A sub-query may use only the outer columns that exist after grouping.
+    if (!query || !refersTo(query.relation, (each) => this.#gone.has(each))) return rewritten;
+    return this.#inSubqueries(rewritten, written);
+  }
+
+  /** A sub-query may use only the outer columns that are grouped by, such as a time with a zone. */
+  #inSubqueries(expression: Expression, written: Written): Expression {
+    const inExpression = (each: Expression): Expression =>
+      each.kind === 'column' && this.#gone.has(each.column)
+        ? this.rewrite(each, written)
+        : withSubquery(mapOperands(each, inExpression), inRelation);
+    const inRelation = (relation: Relation): Relation =>
+      mapInputs(relation, inRelation, inExpression);
+    const rewritten = withSubquery(expression, inRelation);
+    const query = subqueryOf(rewritten);
     if (query && refersTo(query.relation, (each) => this.#gone.has(each)))
       throw notGrouped(written);
-    return mapOperands(expression, (operand) => this.rewrite(operand, written));
+    return rewritten;
   }
 }
 
@@ -256,7 +302,7 @@ function subsets(keys: readonly Expression[]): Sets {
  * any number of times.
  */
 function withoutRepeats(sets: Sets): Sets {
-  const keyOf = (set: readonly Expression[]) =>
+  const identity = (set: readonly Expression[]) =>
     [...new Set(set.map(structuralKey))].toSorted().join(';');
-  return [...new Map(sets.map((set) => [keyOf(set), set])).values()];
+  return [...new Map(sets.map((set) => [identity(set), set])).values()];
 }

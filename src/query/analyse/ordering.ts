@@ -6,6 +6,7 @@ import { literal } from './build.ts';
 import { columnExpression } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { overloadsOf } from './functions/registry.ts';
+import { instantOf } from './instants.ts';
 import { operation } from './operators.ts';
 import type { Field } from './scope.ts';
 import type { Expression, Relation, SortKey } from './typed.ts';
@@ -62,10 +63,11 @@ export interface Page {
 /** Applies ORDER BY, LIMIT and OFFSET. */
 export function limited(
   input: Relation,
-  keys: readonly SortKey[],
+  written: readonly SortKey[],
   { limit, offset }: Page,
   analysis: Analysis,
 ): Relation {
+  const keys = written.map((key) => ({ ...key, expression: instantOf(key.expression) }));
   const isTied = limit?.withTies === true;
   const tied = isTied ? firstWithTies(input, keys, { limit, offset }, analysis) : input;
   const rows = isTied ? undefined : limit?.rows;

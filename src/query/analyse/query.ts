@@ -24,6 +24,7 @@ import { type Field, sameName } from './scope.ts';
 import { analyseSelect } from './select.ts';
 import type { Column, Cte, Expression, Relation } from './typed.ts';
 import { displayType } from './types.ts';
+import { withZonedKeys } from './zoned-keys.ts';
 
 export function analyseQuery(node: ast.Query, scope: QueryScope): AnalysedRelation {
   const { ctes, queries } = namedQueries(node.with, scope);
@@ -173,17 +174,18 @@ function setOperation(node: ast.SetOperation, scope: QueryScope): AnalysedRelati
   };
   const [a, b] = [branch(left), branch(right)];
   const columns = types.map((type) => scope.analysis.column(type));
+  const set: Relation = {
+    kind: 'set',
+    operator: node.operator,
+    all: !node.distinct,
+    columns,
+    left: a.relation,
+    leftColumns: a.columns,
+    right: b.relation,
+    rightColumns: b.columns,
+  };
   return {
-    relation: {
-      kind: 'set',
-      operator: node.operator,
-      all: !node.distinct,
-      columns,
-      left: a.relation,
-      leftColumns: a.columns,
-      right: b.relation,
-      rightColumns: b.columns,
-    },
+    relation: withZonedKeys(set, { analysis: scope.analysis, at: node.at }),
     fields: columns.map((column, at): Field => {
       const named = left.fields[at];
       return {

@@ -20,7 +20,7 @@ import { analysisError } from './errors.ts';
 import { analyseCondition, analyseExpression } from './expression.ts';
 import { filled } from './fill.ts';
 import { analyseFrom, fromEnvironment } from './from.ts';
-import { type Grouped, group, groupingSets, type Written } from './grouping.ts';
+import { type Grouped, type GroupedRows, group, groupingSets, type Written } from './grouping.ts';
 import { withoutRoundTrips } from './instants.ts';
 import { limited, ordinalOf, type Page, sortKey } from './ordering.ts';
 import { outerColumns, withOwnColumns } from './outer-columns.ts';
@@ -30,6 +30,7 @@ import { structuralKey } from './structural-key.ts';
 import { mapAggregate, mapWindow } from './tree.ts';
 import type { Column, ComputedColumn, Expression, Relation, SortKey } from './typed.ts';
 import { displayType, hasTrait } from './types.ts';
+import { withDistinctKeys } from './zoned-keys.ts';
 
 export interface SelectOptions {
   readonly select: ast.Select;
@@ -74,12 +75,13 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
     order: orderParts(ordering.orderBy, items, env),
   };
 
-  let grouped = groupStage({ options, calls, input: filtered, fields: from.fields, sets, parts });
+  const groups = groupStage({ options, calls, input: filtered, fields: from.fields, sets, parts });
   const fill = select.groupBy?.fill;
-  if (fill && grouped && sets) {
+  let grouped: Grouped | undefined = groups;
+  if (fill && groups && sets) {
     const condition = select.where && filtered.kind === 'filter' ? filtered.condition : undefined;
     const constants = fromEnvironment(context, source, 'FILL clause');
-    grouped = filled({ fill, grouped, sets, where: condition, scope, env: constants });
+    grouped = filled({ fill, grouped: groups, sets, where: condition, scope, env: constants });
   }
   const rewrite = (part: SelectExpression): Expression =>
     grouped ? grouped.regroup(part.expression, part) : part.expression;
@@ -119,7 +121,14 @@ interface Grouping {
 }
 
 /** The aggregate stage, or undefined for a SELECT that does not group. */
-function groupStage({ options, calls, input, fields, sets, parts }: Grouping): Grouped | undefined {
+function groupStage({
+  options,
+  calls,
+  input,
+  fields,
+  sets,
+  parts,
+}: Grouping): GroupedRows | undefined {
   const { select, scope } = options;
   if (sets === undefined && calls.groupings.length > 0) {
     const clause = 'GROUPING SET/CUBE/ROLLUP/GROUP BY clause';
@@ -236,7 +245,8 @@ function project({ options, relation, parts, rewrite, sources }: Projection): An
     additions.length === 0 ? relation : { kind: 'extend', input: relation, additions };
   if (select.distinct) {
     checkDistinct(select, columns);
-    result = { kind: 'distinct', input: result, columns };
+    const context = { analysis: scope.analysis, at: select.at };
+    result = withDistinctKeys({ kind: 'distinct', input: result, columns }, columns, context);
   }
   result = limited(result, keys, ordering, scope.analysis);
   return { relation: { kind: 'project', input: result, columns }, fields };

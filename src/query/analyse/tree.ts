@@ -194,9 +194,14 @@ function mapExpressionIn<T extends { readonly expression: Expression }>(
 /** Returns the expression with other relations in its sub-queries. */
 function mapSubqueries(expression: Expression, map: RelationMap): Expression {
   const mapped = mapOperands(expression, (operand) => mapSubqueries(operand, map));
-  const query = subqueryOf(mapped);
-  if (query === undefined) return mapped;
-  return { ...mapped, query: { ...query, relation: map(query.relation) } } as Expression;
+  return withSubquery(mapped, map);
+}
+
+/** Maps the expression's own sub-query, if it has one, but not those of its operands. */
+export function withSubquery(expression: Expression, map: RelationMap): Expression {
+  const query = subqueryOf(expression);
+  if (query === undefined) return expression;
+  return { ...expression, query: { ...query, relation: map(query.relation) } } as Expression;
 }
 
 export function mapAggregate(call: AggregateCall, map: ExpressionMap): AggregateCall {

@@ -36,7 +36,7 @@ export function windowSpecification(
   if (written.kind === 'window-reference') return baseWindow(written.name, named, analyse);
   const base = written.base && baseWindow(written.base, named, analyse);
   const partitionBy = written.partitionBy.map((node) => partitionKey(node, analyse));
-  const sorted = sortKeys(written.orderBy, analyse);
+  const sorted = sortKeys(written.orderBy, (key) => instantOf(analyse(key)));
   const measured = written.frame && frameOf(written.frame, sorted, written.at, analyse);
   const { orderBy, frame } = measuredAlike(sorted, measured);
   return {
@@ -108,7 +108,7 @@ function measuredAlike(
   const offsets = frameOffsets(frame);
   if (frame?.unit !== 'range' || offsets.length === 0) return { orderBy, frame };
   const sorted = orderBy[0]?.expression.type.kind;
-  if (sorted === 'date' || sorted === 'timestamptz') {
+  if (sorted === 'date') {
     return { orderBy: orderBy.map((key) => along(key, TIMESTAMP)), frame };
   }
   if (!offsets.some((offset) => offset.type.kind === 'double')) {
@@ -128,7 +128,7 @@ function wideType(type: SqlType): SqlType {
 }
 
 function along(key: SortKey, type: SqlType): SortKey {
-  return { ...key, expression: coerce(instantOf(key.expression), type) };
+  return { ...key, expression: coerce(key.expression, type) };
 }
 
 type MeasuredBound = Extract<ast.FrameBound, { readonly offset: ast.Expression }>;

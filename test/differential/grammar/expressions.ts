@@ -143,6 +143,12 @@ export class Expressions {
     return this.#scope.uniqueTime ?? this.column('time');
   }
 
+  /** The start of an hour or a day, as a time with a zone. */
+  zonedStart(): Term {
+    const unit = this.#context.choices.pick(['day', 'hour']);
+    return { sql: `date_trunc('${unit}', ${this.#zoned(this.#mainTime())})`, type: 'time' };
+  }
+
   #zoned(time: string): string {
     const zone = this.#context.varying(['Asia/Kathmandu', 'Europe/Berlin', '-00:07', 'UTC']);
     return `at_timezone(${time}, '${zone}')`;

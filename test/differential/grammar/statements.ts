@@ -290,6 +290,7 @@ class Statements {
       [scope.series.length > 0 ? 8 : 0, ofSeries],
       [5, () => ({ sql: values.bin(), type: 'time' })],
       [3, () => values.calendar()],
+      [this.#context.options.isPortable ? 0 : 1, () => values.zonedStart()],
       [4, () => values.any()],
     ]);
   }
