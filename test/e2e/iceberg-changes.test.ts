@@ -100,6 +100,25 @@ describe('the metadata location', () => {
     expect(metadata.schemas.at(-1)?.fields[0]).toMatchObject({ name: 'host', doc: 'The machine.' });
   });
 
+  test('changes when a mutation is undone, on a server that keeps deleted rows', async () => {
+    const own = await startLife({ args: ['--iceberg-snapshot-ttl', '3600'] });
+    onTestFinished(() => own.server.dispose());
+    const rowsAfter = async (sql: string) => {
+      await own.rows(sql);
+      return rowCount(await loadTable(own.server, 'life.undone'));
+    };
+    await own.createTable('undone', PROPERTIES);
+    await own.write('undone', [point('a', await own.now(), 1)]);
+    const [[, id] = []] =
+      await own.rows(`INSERT INTO life.undone (time, host, measure_name, measure_value::bigint)
+      VALUES (ago(1d), 'b', 'load', 1), (ago(1m), 'c', 'load', 2) RETURNING mutation_id`);
+    expect(await rowsAfter("DELETE FROM life.undone WHERE host = 'a'")).toBe(2);
+    expect(await rowsAfter("UNDELETE FROM life.undone WHERE host = 'a'")).toBe(3);
+    expect(await rowsAfter(`UNDO IMPORT '${id}' FROM life.undone`)).toBe(1);
+    await own.rows('DROP TABLE life.undone');
+    expect(await rowsAfter('UNDELETE TABLE life.undone')).toBe(1);
+  });
+
   test('changes when a materialized view is refreshed', async () => {
     await createTable('source');
     await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
