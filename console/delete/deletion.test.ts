@@ -98,6 +98,12 @@ describe('selected rows', () => {
       `(round(flow)) = CAST('2' AS double) AND bin(time, 1m) = ${T1}`,
     );
   });
+
+  test('are identified by the local time that a key with a time zone shows', () => {
+    const local = "date_trunc('hour', time AT TIME ZONE '+01:00')";
+    const sql = `SELECT bin(time, 1d), ${local} FROM a.b GROUP BY 1, 2`;
+    expect(condition(sql, 'time time', { marked: [0] })).toContain(`CAST(${local} AS timestamp) =`);
+  });
 });
 
 describe('a range of a chart', () => {

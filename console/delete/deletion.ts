@@ -180,7 +180,9 @@ function keyCondition(
 ): string {
   const conditions = columns.map((at) => {
     const [key = '', value, type] = [keys[at], rows.text(row, at), rows.columns[at]?.type];
-    const operand = /^([\w:]+|"[^"]*")$/.test(key) ? key : `(${key})`;
+    // A time with a zone is shown as its local time, but would be compared by its instant.
+    const computed = type === 'timestamp' ? `CAST(${key} AS timestamp)` : `(${key})`;
+    const operand = /^([\w:]+|"[^"]*")$/.test(key) ? key : computed;
     if (value === null) return `${operand} IS NULL`;
     const literal = quotedText(value);
     return `${operand} = ${type === 'varchar' ? literal : `CAST(${literal} AS ${type})`}`;
