@@ -17,7 +17,7 @@ export interface TableQuery {
   readonly parts: readonly string[];
   readonly alias: string | undefined;
   readonly select: Select;
-  /** The queries around `select`, which may limit its rows. */
+  /** The queries that enclose `select`, which may limit its rows. */
   readonly queries: readonly Query[];
 }
 
