@@ -10,7 +10,9 @@ export function npmPackages(name: string, packages: readonly string[]): string {
   if (!existsSync(list) || readFileSync(list, 'utf8') !== packages.join(' ')) {
     rmSync(directory, { recursive: true, force: true });
     const staged = `${directory}.${process.pid}`;
-    execFileSync('npm', ['install', '--silent', '--no-save', '--prefix', staged, ...packages]);
+    // npm may run on an older Node than the tests, which load the packages.
+    const flags = ['--silent', '--no-save', '--engine-strict=false', '--prefix', staged];
+    execFileSync('npm', ['install', ...flags, ...packages]);
     writeFileSync(join(staged, 'packages.txt'), packages.join(' '));
     renameSync(staged, directory);
   }
