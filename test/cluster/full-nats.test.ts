@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NATS_USED_SHARE_MAX } from '../../src/base/limits/substrate.ts';
 import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
 import { metric } from '../support/metric.ts';
+import { updateStream } from '../support/nats-servers.ts';
 import { rowsOf } from '../support/rows.ts';
 
 const DatabaseName = 'brim';
@@ -111,12 +112,13 @@ it('writes are rejected before the servers are full, and resume once space is fr
 });
 
 it('a stream with its own size limit is monitored too', async () => {
-  const manager = await jetstreamManager(await cluster.nats.connect());
+  const connection = await cluster.nats.connect();
+  const manager = await jetstreamManager(connection);
   const streams = await manager.streams.list().next();
   const [largest] = streams.toSorted((a, b) => b.state.bytes - a.state.bytes);
   const { name } = largest!.config;
   const max_bytes = Math.round(largest!.state.bytes / 0.97);
-  await manager.streams.update(name, { max_bytes, discard: DiscardPolicy.New });
+  await updateStream(connection, name, { max_bytes, discard: DiscardPolicy.New });
   const ratio = `tessera_cluster_nats_stream_used_ratio{stream="${name}"}`;
   const fillLevel = () => metric(cluster.member('a').url, ratio);
   await expect.poll(fillLevel, UNTIL_SETTLED).toBeGreaterThan(NATS_USED_SHARE_MAX);
@@ -125,7 +127,7 @@ it('a stream with its own size limit is monitored too', async () => {
   await cluster.member('c').stop();
   await cluster.start('c');
 
-  await manager.streams.update(name, { max_bytes: -1 });
+  await updateStream(connection, name, { max_bytes: -1 });
   await writeEventually();
   await expectAllRows();
 });

@@ -13,7 +13,13 @@ import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
 import { describeBus } from '../support/bus-contract.ts';
 import { describeLog } from '../support/log-contract.ts';
 import { describeFollower } from '../support/log-follower-contract.ts';
-import { type NatsServers, startNatsServers, ZONES, type Zone } from '../support/nats-servers.ts';
+import {
+  type NatsServers,
+  startNatsServers,
+  updateStream,
+  ZONES,
+  type Zone,
+} from '../support/nats-servers.ts';
 
 const text = (value: string) => new TextEncoder().encode(value);
 
@@ -66,8 +72,10 @@ describe('bus on NATS', () => {
 
 it('a log whose first stream was lost gets a new owner, and resumes far past its old end', async () => {
   const connection = await servers.connect();
-  const told: string[] = [];
-  const observer = { failed: (log: string, { message }: Error) => told.push(`${log}: ${message}`) };
+  const reported: string[] = [];
+  const observer = {
+    failed: (log: string, { message }: Error) => reported.push(`${log}: ${message}`),
+  };
   const logs = new JetStreamLogs({ connection, space: 'lost', observer });
   const open = () => logs.open('shard-0', { writer: 'a' });
   const log = await open();
@@ -90,29 +98,36 @@ it('a log whose first stream was lost gets a new owner, and resumes far past its
     found.push(Buffer.from(payload).toString());
   }
   expect(found).toEqual(['after']);
-  expect(told).toHaveLength(1);
-  expect(told[0]).toContain('shard-0: the NATS stream tessera-lost-shard-0-0 was gone');
+  expect(reported).toHaveLength(1);
+  expect(reported[0]).toContain('shard-0: the NATS stream tessera-lost-shard-0-0 was gone');
   await third.close();
 });
 
 it('a log that lost all its streams reports it, and starts over only if the loss is accepted', async () => {
   const connection = await servers.connect();
-  const told: string[] = [];
-  const observer = { failed: (log: string, { message }: Error) => told.push(`${log}: ${message}`) };
-  const around = { connection, space: 'gone', observer };
-  const logs = new JetStreamLogs(around);
+  const reported: string[] = [];
+  const observer = {
+    failed: (log: string, { message }: Error) => reported.push(`${log}: ${message}`),
+  };
+  const options = { connection, space: 'gone', observer };
+  const logs = new JetStreamLogs(options);
   const log = await logs.open('shard-0', { writer: 'a' });
   await log.append(Buffer.from('before'));
   const manager = await jetstreamManager(connection);
   for (const lane of [0, 1]) await manager.streams.delete(`tessera-gone-shard-0-${lane}`);
-  await expect.poll(() => told, { timeout: 60_000 }).toHaveLength(1);
-  expect(told[0]).toContain('shard-0: the log shard-0 is not complete: its NATS streams are gone');
+  await expect.poll(() => reported, { timeout: 60_000 }).toHaveLength(1);
+  expect(reported[0]).toContain(
+    'shard-0: the log shard-0 is not complete: its NATS streams are gone',
+  );
   await expect(log.append(Buffer.from('after'))).rejects.toThrow('its NATS streams are gone');
   const known = { writer: 'a', isKnown: true };
   await expect(logs.open('shard-0', known)).rejects.toThrow('its NATS streams are gone');
-  const anew = await new JetStreamLogs({ ...around, acceptLoss: true }).open('shard-0', known);
-  expect(await anew.append(Buffer.from('anew'))).toBe(0);
-  await anew.close();
+  const restarted = await new JetStreamLogs({ ...options, acceptLoss: true }).open(
+    'shard-0',
+    known,
+  );
+  expect(await restarted.append(Buffer.from('restarted'))).toBe(0);
+  await restarted.close();
 });
 
 describe('a stream that an operator has changed', () => {
@@ -127,8 +142,8 @@ describe('a stream that an operator has changed', () => {
     const logs = new JetStreamLogs({ connection, space: 'edited' });
     await (await logs.open('shard-0', { writer: 'a' })).close();
     await (await openGuardedStream(connection, { name: 'edited-metadata' })).close();
-    await edit(connection, 'tessera-edited-shard-0-0', harmless);
-    await edit(connection, 'tessera-edited-metadata', harmless);
+    await updateStream(connection, 'tessera-edited-shard-0-0', harmless);
+    await updateStream(connection, 'tessera-edited-metadata', harmless);
     expect(await logs.list()).toEqual(['shard-0']);
     await (await logs.open('shard-0', { writer: 'a' })).close();
     await (await openGuardedStream(connection, { name: 'edited-metadata' })).close();
@@ -146,13 +161,13 @@ describe('a stream that an operator has changed', () => {
     const space = `harmed${what.length}`;
     const logs = new JetStreamLogs({ connection, space });
     await (await logs.open('shard-0', { writer: 'a' })).close();
-    await edit(connection, `tessera-${space}-shard-0-1`, change);
+    await updateStream(connection, `tessera-${space}-shard-0-1`, change);
     await expect(logs.list()).rejects.toMatchObject({
       name: 'UnusableDependency',
       message: `the NATS stream tessera-${space}-shard-0-1 was changed: ${sentence}`,
     });
     await (await openGuardedStream(connection, { name: `${space}-metadata` })).close();
-    await edit(connection, `tessera-${space}-metadata`, change);
+    await updateStream(connection, `tessera-${space}-metadata`, change);
     await expect(openGuardedStream(connection, { name: `${space}-metadata` })).rejects.toThrow(
       `the NATS stream tessera-${space}-metadata was changed: ${sentence}`,
     );
@@ -162,11 +177,11 @@ describe('a stream that an operator has changed', () => {
 it('servers that may lose acknowledged rows, or do not respond, are reported', async () => {
   const { info } = await servers.connect();
   const silent = 'http://127.0.0.1:1';
-  const doubts = await durabilityWarnings([...servers.monitors, silent], info!);
+  const warnings = await durabilityWarnings([...servers.monitors, silent], info!);
   const what = info?.version.startsWith('2.9.')
     ? /^the NATS server [abc] has version 2\.9\.\d+, which can lose .* to 2\.12\.15 or newer$/
     : /^the NATS server [abc] acknowledges writes before syncing them to disk.*sync_interval: always/;
-  expect(doubts).toEqual([
+  expect(warnings).toEqual([
     ...ZONES.map(() => expect.stringMatching(what)),
     expect.stringContaining(`no response from ${silent}; make sure`),
   ]);
@@ -177,12 +192,15 @@ it('servers report their storage usage, and which streams have their own limit',
   const log = await openGuardedStream(connection, { name: 'room' });
   expect(await log.appendAt(log.first, new Uint8Array(1_000_000))).toBe('appended');
   await log.close();
-  await edit(connection, 'tessera-room', { max_bytes: 2_000_000, discard: DiscardPolicy.New });
+  await updateStream(connection, 'tessera-room', {
+    max_bytes: 2_000_000,
+    discard: DiscardPolicy.New,
+  });
   await servers.healthy();
   const isOld = /^2\.9\./.test(connection.info?.version ?? '');
-  const { servers: told, streams } = await firstState(connection);
-  expect([...told.keys()].sort()).toEqual([...ZONES]);
-  for (const { used, ...server } of told.values()) {
+  const { servers: reported, streams } = await firstState(connection);
+  expect([...reported.keys()].sort()).toEqual([...ZONES]);
+  for (const { used, ...server } of reported.values()) {
     expect(used).toBeGreaterThan(0);
     expect(server).toEqual({ problem: undefined, isOld });
   }
@@ -192,10 +210,10 @@ it('servers report their storage usage, and which streams have their own limit',
 it('a hung server whose name was never seen is reported by its address', async () => {
   const connection = await servers.connect('a', 'c');
   servers.pause('b');
-  const { servers: told } = await firstState(connection).finally(() => servers.resume('b'));
+  const { servers: reported } = await firstState(connection).finally(() => servers.resume('b'));
   const hanging = new URL(servers.monitors[1]!).host;
-  expect([...told.keys()].sort()).toEqual([hanging, 'a', 'c'].sort());
-  expect(told.get(hanging)).toMatchObject({ problem: 'is not responding' });
+  expect([...reported.keys()].sort()).toEqual([hanging, 'a', 'c'].sort());
+  expect(reported.get(hanging)).toMatchObject({ problem: 'is not responding' });
 });
 
 /** The state that a member sees on its first poll, which is also the last one here. */
@@ -210,13 +228,4 @@ async function firstState(connection: NatsConnection): Promise<ServersState> {
 
 async function busAt(zone: 'a' | 'b' | 'c'): Promise<NatsBus> {
   return new NatsBus(await servers.connect(zone), 'test');
-}
-
-async function edit(
-  connection: NatsConnection,
-  stream: string,
-  change: Partial<StreamConfig>,
-): Promise<void> {
-  const manager = await jetstreamManager(connection);
-  await manager.streams.update(stream, change);
 }

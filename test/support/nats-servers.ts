@@ -9,6 +9,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
 import {
   findNatsServer,
   type NatsPorts,
@@ -17,7 +18,7 @@ import {
   waitForNats,
 } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
-import { connectNats, type NatsConnection } from '../../src/substrate/nats/api.ts';
+import { connectNats, type NatsConnection, retryJetStream } from '../../src/substrate/nats/api.ts';
 import type { Network } from './network.ts';
 
 const run = promisify(execFile);
@@ -74,7 +75,7 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
   await run(process.execPath, [PACKAGES, 'nats-server', 'nats-server']);
   const directory = await mkdtemp(join(tmpdir(), 'tessera-nats-'));
   const ports = await choosePorts();
-  const doors = network === undefined ? ports : await openDoors(network, ports);
+  const proxies = network === undefined ? ports : await openProxies(network, ports);
   const servers = new Map<Zone, Server>();
   for (const zone of ZONES) {
     const home = homes?.get(zone) ?? join(directory, zone);
@@ -82,8 +83,8 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
     if (homes !== undefined) await run('chattr', ['+S', home]);
     const file = join(directory, `${zone}.conf`);
     const own = ports.get(zone)!;
-    const usual = natsConfiguration(zone, home, new Map([...doors, [zone, own]]));
-    const configuration = advertise(usual, doors.get(zone)!) + settings;
+    const usual = natsConfiguration(zone, home, new Map([...proxies, [zone, own]]));
+    const configuration = advertise(usual, proxies.get(zone)!) + settings;
     const configure = async () => {
       const size = maxFile?.();
       const sized = size
@@ -119,7 +120,7 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
     throw error;
   }
   return {
-    addresses: ZONES.map((zone) => `127.0.0.1:${doors.get(zone)!.client}`),
+    addresses: ZONES.map((zone) => `127.0.0.1:${proxies.get(zone)!.client}`),
     monitors: ZONES.map((zone) => `http://127.0.0.1:${ports.get(zone)!.monitor}`),
     connect,
     start: (zone) => server(zone).start(),
@@ -206,18 +207,33 @@ export function natsName(zone: Zone): string {
   return `nats-${zone}`;
 }
 
-async function openDoors(
+/**
+ * Changes a stream's settings, as an operator would. NATS can leave the request unanswered, so it
+ * is retried like the product's own requests.
+ */
+export async function updateStream(
+  connection: NatsConnection,
+  stream: string,
+  change: Partial<StreamConfig>,
+): Promise<void> {
+  await retryJetStream(`update the stream ${stream}`, async () => {
+    const manager = await jetstreamManager(connection);
+    return await manager.streams.update(stream, change);
+  });
+}
+
+async function openProxies(
   network: Network,
   servers: ReadonlyMap<Zone, NatsPorts>,
 ): Promise<ReadonlyMap<Zone, NatsPorts>> {
-  const doors = new Map<Zone, NatsPorts>();
+  const proxies = new Map<Zone, NatsPorts>();
   for (const [zone, ports] of servers) {
     const [client, cluster] = [ports.client, ports.cluster].map((port) =>
       network.open(natsName(zone), port),
     );
-    doors.set(zone, { ...ports, client: await client!, cluster: await cluster! });
+    proxies.set(zone, { ...ports, client: await client!, cluster: await cluster! });
   }
-  return doors;
+  return proxies;
 }
 
 /** Servers gossip each other's addresses, so each must advertise its proxy. */
