@@ -2,6 +2,7 @@
 import './sealed-rows/workers.ts';
 import './sealed-rows/space.ts';
 import './sealed-rows/deleting.ts';
+import './sealed-rows/views.ts';
 import { ARGS, argsOf } from './sealed-rows/settings.ts';
 import { shareCluster } from './shared-cluster.ts';
 
