@@ -17,7 +17,7 @@ import type {
   WindowCall,
 } from '../analyse/typed.ts';
 import { physicalType } from '../analyse/types.ts';
-import { type ExpressionContext, expressionText } from './expression.ts';
+import { type ExpressionContext, expressionText, isWrittenNull } from './expression.ts';
 import { isConstant } from './select.ts';
 
 function sortKeyText(key: SortKey, context: ExpressionContext): string {
@@ -46,7 +46,10 @@ function assembled(call: Call, context: ExpressionContext, over: string): string
   assert(lower.kind === 'aggregate-sql', `${call.overload.name} is an aggregate`);
   const { parts, finish } = lower.call(...argumentsOf(call, context));
   const texts = parts.map((part) => `${partText(part, call, context)}${over}`);
-  return finish ? finish(texts) : (texts[0] ?? '');
+  const text = finish ? finish(texts) : (texts[0] ?? '');
+  // DuckDB forgets the result type of a finishing function that is passed a NULL literal.
+  const isUntyped = finish !== undefined && call.arguments.some(isWrittenNull);
+  return isUntyped ? `CAST(${text} AS ${physicalType(call.column.type)})` : text;
 }
 
 /** The arguments that are passed to a function's lowering. */

@@ -130,9 +130,14 @@ function argumentName(argument: number): string {
 }
 
 /**
- * Whether the expression is NULL for every row: a literal, or a cast from a value without a type.
+ * Whether the expression is NULL for every row: a literal, a cast from a value without a type, or a
+ * call that propagates such a NULL.
  */
-function isWrittenNull(expression: Expression): boolean {
+export function isWrittenNull(expression: Expression): boolean {
+  if (expression.kind === 'call' || expression.kind === 'operation') {
+    const operands = expression.kind === 'call' ? expression.arguments : expression.operands;
+    return expression.overload.nulls === 'propagate' && operands.some(isWrittenNull);
+  }
   if (expression.kind === 'cast') return expression.value.type.kind === 'unknown';
   return expression.kind === 'literal' && expression.value === null;
 }
