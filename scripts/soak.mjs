@@ -22,6 +22,7 @@ const CAMPAIGNS = [
 /** Each campaign is longer than in `npm test`, unless the environment says how long. */
 const LENGTHS = {
   TESSERA_SIM_STEPS: '1000',
+  TESSERA_CELL_STEPS: '100',
   TESSERA_DIFFERENTIAL_QUERIES: '1000',
   TESSERA_FUZZ_SECONDS: '60',
   TESSERA_CRASH_ROUNDS: '20',

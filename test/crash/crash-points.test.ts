@@ -87,6 +87,8 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
     const end = await live().catch((error: Error) => error);
     if (!/ended with null while starting/.test(String(end))) {
       const signal = await life?.server.ended().catch((error: Error) => error.message);
+      // A server that has not crashed would keep the data directory from all later ones.
+      if (signal !== 'SIGKILL') await life?.server.kill();
       expect(signal, String(end)).toBe('SIGKILL');
     }
     await Promise.all(writers);

@@ -1,13 +1,13 @@
 /**
  * Whole cells in simulated time (cell-run.ts).
  *
- *     TESSERA_TEST_SEED=123 TESSERA_SIM_STEPS=500 npx vitest run test/sim/cell
+ *     TESSERA_TEST_SEED=123 TESSERA_CELL_STEPS=100 npx vitest run test/sim/cell
  */
 import { expect, test } from 'vitest';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
 
-const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 40);
+const steps = Number(process.env['TESSERA_CELL_STEPS'] ?? 40);
 
 test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
 
-const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 30);
+const steps = Number(process.env['TESSERA_CELL_STEPS'] ?? 30);
 
 test(`inserted rows are stored once (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,
