@@ -1,71 +1,86 @@
 /**
- * Projects that need nothing but the sources: `unit` beside them, and `sim`, which takes longest and
- * begins first. Those that run the built server, or servers of others, as child processes need
- * `npm run build` first (npm test does it): `system`, and `cluster`, whose faults are timed and want
- * the machine alone.
+ * The test projects. CONTRIBUTING.md describes the tiers that they form. All but `unit` and `sim`
+ * run the built program, so they need `npm run build` first, which `npm test` does.
  */
 import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type ViteUserConfig } from 'vitest/config';
 
-/** Vitest's own choice leaves one core idle, which is half of a small machine. */
-const maxWorkers = '100%';
+/** Tests often wait for servers and disks, and one worker more than cores uses these pauses. */
+const maxWorkers = Math.min(availableParallelism() + 1, 8);
+
+/** These measure the heap, which therefore must not hold the garbage of other files. */
+const HEAP_TESTS = ['src/**/{decoder-caches,hot-tile}.test.ts'];
+
+function project(name: string, test: ViteUserConfig['test']) {
+  return { extends: true as const, test: { name, ...test } };
+}
 
 export default defineConfig({
   test: {
     pool: 'forks',
+    maxWorkers,
+    // Vite turns each use of an import into a call of a getter, which doubles the time of hot code.
+    experimental: {
+      viteModuleRunner: !Reflect.get(process.features, 'typescript'),
+      nodeLoader: false,
+    },
+    // Each worker takes one file after the other, and loads the sources once. So a test has to put
+    // back what it changes in its process.
+    isolate: false,
+    setupFiles: ['test/harness/setup.ts'],
     // Other tests may keep the machine busy.
     expect: { poll: { timeout: 20_000 } },
+    testTimeout: 300_000,
+    hookTimeout: 120_000,
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'sim',
-          include: ['test/{sim,differential,backup}/**/*.test.ts'],
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          maxWorkers,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'unit',
-          include: ['{src,console}/**/*.test.ts', 'test/tidy/**/*.test.ts'],
-          // Each worker takes one file after the other, and loads the sources once, which takes half
-          // of the time. So a test has to put back what it changes in its process.
-          isolate: false,
-          setupFiles: 'test/support/fixed-cases.ts',
-          testTimeout: 120_000,
-          maxWorkers,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'system',
-          include: ['test/{e2e,sql,wire,crash,fuzz,package,console,stores}/**/*.test.ts'],
-          globalSetup: 'test/support/shared-server.ts',
-          // They often wait: for servers that start, elections, clocks. One more than there are cores
-          // uses these pauses.
-          maxWorkers: availableParallelism() + 1,
-          testTimeout: 300_000,
-          hookTimeout: 120_000,
+      project('server', {
+        include: ['test/{e2e,sql,wire,crash,fuzz}/**/*.test.ts'],
+        globalSetup: 'test/harness/shared-server.ts',
+      }),
+      project('sim', {
+        include: ['test/{sim,differential,backup}/**/*.test.ts', ...HEAP_TESTS],
+        isolate: true,
+      }),
+      project('unit', {
+        include: ['{src,console}/**/*.test.ts', 'test/{tidy,harness}/**/*.test.ts'],
+        exclude: HEAP_TESTS,
+        setupFiles: ['test/support/fixed-cases.ts'],
+      }),
+      project('integration', {
+        include: ['test/{clients,console,linux,operations,package,slow,stores}/**/*.test.ts'],
+        isolate: true,
+        globalSetup: 'test/harness/shared-server.ts',
+        // The first run downloads and compiles clients.
+        testTimeout: 900_000,
+        hookTimeout: 900_000,
+        sequence: { groupOrder: 1 },
+      }),
+      // Three consecutive seeds give the differential test its three kinds of dataset.
+      ...['2', '3'].map((seed) =>
+        project(`seed-${seed}`, {
+          include: [
+            'test/*/{differential,backup-model,views-model}.test.ts',
+            'test/sim/lifecycle.test.ts',
+          ],
+          env: { TESSERA_TEST_SEED: seed },
+          isolate: true,
           sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'cluster',
-          include: ['test/cluster/**/*.test.ts'],
-          testTimeout: 300_000,
-          hookTimeout: 120_000,
-          // They wait four fifths of the time. But members that get no processor for half a second
-          // lose what they own, so not all of them run at once.
-          maxWorkers: 3,
-          sequence: { groupOrder: 2 },
-        },
-      },
+        }),
+      ),
+      project('cluster', {
+        include: ['test/cluster/**/*.test.ts'],
+        isolate: true,
+        globalSetup: 'test/harness/object-store.ts',
+        // They wait four fifths of the time. But members that get no processor for half a second
+        // lose what they own, so not all of them run at once.
+        maxWorkers: 3,
+        sequence: { groupOrder: 2 },
+      }),
+      project('soak', {
+        include: ['test/soak/**/*.test.ts'],
+        isolate: true,
+        sequence: { groupOrder: 3 },
+      }),
     ],
   },
 });

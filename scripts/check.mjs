@@ -5,11 +5,14 @@
  * All steps run even if one fails, so that one report shows every problem. The exit code is
  * non-zero if any step failed.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { testNode } from './other-node.mjs';
+import { failuresOf } from './tests/verdict.mjs';
+import { runVitest } from './tests/vitest.mjs';
 
 const require = createRequire(import.meta.url);
 const { root } = require('./prepare.cjs');
@@ -61,9 +64,8 @@ if (import.meta.filename === process.argv[1]) {
   const steps = await runSteps(STEPS);
   const failed = steps.filter(({ isOk }) => !isOk).map(({ name }) => name);
   if (!process.argv.includes('--quick')) {
-    const unit = ['run', '--project', 'unit'];
-    const { status } = spawnSync('vitest', unit, { cwd: root, env: onPath, stdio: 'inherit' });
-    if (status !== 0) failed.push('unit tests');
+    const files = await runVitest(testNode(), ['--project=unit']);
+    if (failuresOf(files).length > 0) failed.push('unit tests');
   }
   if (failed.length > 0) console.log(`check: failed: ${failed.join(', ')}`);
   process.exit(failed.length > 0 ? 1 : 0);

@@ -13,11 +13,23 @@ folder=$(mktemp -d)
 export BUILDAH_ISOLATION=chroot STORAGE_DRIVER=vfs DEBIAN_FRONTEND=noninteractive
 port=18453
 container=
+# The background job that is running, if any.
+job=
+
+# Prints the ids of all processes below one, parents first.
+descendants() {
+  for child in $(pgrep -P "$1"); do
+    echo "$child"
+    descendants "$child"
+  done
+}
 
 end() {
+  if [ -n "$job" ]; then
+    { descendants "$job"; echo "$job"; } | xargs kill 2> "$folder/kill" || true
+    wait "$job" || true
+  fi
   [ -z "$container" ] || buildah rm "$container" > "$folder/rm" || true
-  pkill -f "systemd-nspawn -D $folder" || true
-  sleep 1
   rm -rf "$folder"
 }
 trap end EXIT
@@ -59,10 +71,14 @@ buildah bud --format docker --ignorefile deploy/Dockerfile.dockerignore -t tesse
 container=$(buildah from --pull-never localhost/tessera-tried)
 run() { buildah run --user node --env TESSERA_PORT=$port "$container" -- "$@"; }
 run tessera serve > "$folder/serve" 2>&1 &
+job=$!
 ready "the image"
 run tessera query --endpoint "http://127.0.0.1:$port" 'SELECT 1' > "$folder/query"
-pkill -TERM -f '^node .*tessera serve$'
-wait $!
+for pid in $(descendants "$job"); do
+  if [[ $(ps -o args= -p "$pid") == node\ *tessera\ serve ]]; then kill "$pid"; fi
+done
+wait "$job"
+job=
 grep -q '"msg":"stopped"' "$folder/serve"
 
 echo "service: started by systemd, restarted, stopped"
@@ -75,8 +91,9 @@ printf 'listen: 127.0.0.1:4222\nhttp: 127.0.0.1:8222\njetstream { store_dir: /va
 chroot "$root" install -d -o nats /var/lib/nats
 chroot "$root" systemctl -q enable tessera nats-server nats-check.timer
 systemd-nspawn -D "$root" -b --register=no --keep-unit > "$folder/boot" 2>&1 &
+job=$!
 ready "the service"
-inside=$(pgrep -P "$(pgrep -f "^systemd-nspawn -D $root")" | head -1)
+inside=$(pgrep -P "$job" | head -1)
 nsenter -t "$inside" -a systemctl restart tessera
 ready "the restarted service"
 nsenter -t "$inside" -a systemctl stop tessera

@@ -9,15 +9,22 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The version recommended to users. */
-export const NEWEST_NODE = '24.24.0';
+const NEWEST_NODE = '24.24.0';
 
 const cache = fileURLToPath(new URL('../node_modules/.cache', import.meta.url));
+
+/** Returns the Node that runs the tests. Only for Linux does npm have every version. */
+export function testNode() {
+  const isUsable = process.versions.node === NEWEST_NODE || process.platform !== 'linux';
+  return isUsable ? process.execPath : otherNode(NEWEST_NODE);
+}
 
 export function otherNode(version) {
   const name = `node-${process.platform}-${process.arch}`;
   const folder = join(cache, `node-${version}`);
   const program = join(folder, 'node_modules', name, 'bin', 'node');
   if (existsSync(program)) return program;
+  console.error(`tessera: installing Node ${version} into ${folder} …`);
   mkdirSync(folder, { recursive: true });
   const quiet = ['--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
   const install = ['install', '--prefix', folder, ...quiet, `${name}@${version}`];

@@ -5,12 +5,12 @@
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { NEWEST_NODE, otherNode } from './other-node.mjs';
+import { testNode } from './other-node.mjs';
 
 const { root, prepare } = createRequire(import.meta.url)('./prepare.cjs');
 
 prepare();
-const node = process.features.typescript ? process.execPath : otherNode(NEWEST_NODE);
+const node = process.features.typescript ? process.execPath : testNode();
 const [main, ...args] = process.argv.slice(2);
 const { status } = spawnSync(node, [join(root, main), ...args], { stdio: 'inherit' });
 process.exitCode = status ?? 1;

@@ -13,7 +13,6 @@ const { prepare, root } = require('./prepare.cjs');
 
 prepare();
 const program = join(root, 'bin', 'tessera.cjs');
-run([join(root, 'scripts', 'packages.mjs'), 'chromium', 'chromium']);
 const images = join(root, 'docs', 'images');
 mkdirSync(images, { recursive: true });
 

@@ -9,7 +9,11 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   package:
+    needs: test
     runs-on: ubuntu-latest
     permissions: { contents: write, id-token: write }
     outputs:
@@ -19,7 +23,6 @@ jobs:
       - uses: actions/setup-node@v5
         with: { node-version: 24, registry-url: "https://registry.npmjs.org" }
       - run: npm ci --ignore-scripts
-      - run: npm run check
       - id: pack
         run: |
           version=$(node -p 'require("./package.json").version')

@@ -12,7 +12,6 @@ import {
   BACKUP_INSPECTION_MS,
   BACKUP_VERIFICATION_MS,
 } from '../base/limits/backup.ts';
-import { FOREGROUND_OBJECTS_MAX } from '../base/limits/manifests.ts';
 import { type CatalogState, storedFiles } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
@@ -46,6 +45,8 @@ export interface ArchiveSessionDeps extends ChainWriterDeps, OwnTimelineDeps, Re
   readonly progress: Progress | undefined;
   /** Copies the files in users' buckets, if those are in the data directory. */
   readonly files: FileCopies | undefined;
+  /** With more objects than this, verifications run in the background. */
+  readonly foregroundObjectsMax: number;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
@@ -300,7 +301,7 @@ export class ArchiveSession {
     const logs = Object.entries(checkpoint.ranges).filter(([log]) => log !== metadataLog);
     const { objects } = metadata.state.tiles.totals;
     this.#hasRows ||= objects > 0 || logs.some(([, { durable }]) => durable > 0);
-    if (this.#isVerificationDue && objects > FOREGROUND_OBJECTS_MAX) {
+    if (this.#isVerificationDue && objects > this.#deps.foregroundObjectsMax) {
       const { bytes = 0, verifiedMs } = this.#measured ?? {};
       this.#measured = { fromMs, bytes, verifiedMs };
       // Listing millions of objects takes many minutes, during which writes must be archived.

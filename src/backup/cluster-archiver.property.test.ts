@@ -46,6 +46,7 @@ const UNCHANGING = {
   identityStore: { write: close },
   metadataLog: METADATA,
   retentionMs: 1e12,
+  foregroundObjectsMax: 1000,
   stagingDir: root,
   passphrase: undefined,
   progress: undefined,

@@ -3,13 +3,14 @@
  * records have to come of them, or a question. TESSERA_TABLES is how many tables are written.
  */
 import { expect, test } from 'vitest';
+import { testSetting } from '../../test/harness/environment.ts';
 import { readTable } from '../../test/support/read-table.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import { testSeed } from '../../test/support/test-seed.ts';
 import type { Random } from '../host/random.ts';
 import { csvLine } from './row-text.ts';
 
-const TABLES = Number(process.env['TESSERA_TABLES'] ?? 150);
+const TABLES = Number(testSetting('TESSERA_TABLES') ?? 150);
 
 class Choice {
   readonly #random: Random;

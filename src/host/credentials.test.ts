@@ -2,6 +2,7 @@ import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { needs } from '../../test/harness/needs.ts';
 import {
   credentialsFileOf,
   InvalidCredentials,
@@ -80,7 +81,7 @@ describe('readCredentials', () => {
     expect(() => readCredentials(file)).toThrow(`there is no file of access keys at ${file}`);
   });
 
-  it('reads a file whose mode is not its own to change', () => {
+  it('reads a file whose mode is not its own to change', needs('linux'), () => {
     // No process may change the mode of this file, and it contains no keys.
     const mounted = '/proc/self/status';
     expect(() => readCredentials(mounted)).toThrow(InvalidCredentials);

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, it } from 'vitest';
+import { needs } from '../../test/harness/needs.ts';
 import { FaultyDisk } from '../../test/support/faulty-disk.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import { systemClock } from './clock.ts';
@@ -54,7 +55,7 @@ describe('folder lock between processes', () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  it.runIf(process.platform === 'linux')('is not held by a zombie', async () => {
+  it('is not held by a zombie', needs('linux'), async () => {
     const directory = await mkdtemp(`${tmpdir()}/tessera-lock-`);
     cleanups.push(() => rm(directory, { recursive: true }));
     // The parent becomes a program that never waits for its child, which therefore becomes a

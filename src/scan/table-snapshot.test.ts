@@ -1,6 +1,6 @@
 /** Tests that a snapshot stays consistent if its table changes while remote rows are fetched. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../test/support/both-ways.ts';
+import { BothWays } from '../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../test/support/new-ingest.ts';
 import { type Row, write } from '../../test/support/random-statements.ts';
 

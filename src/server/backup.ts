@@ -14,6 +14,7 @@ import {
 import { assertDefined } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
 import { type Caller, isAdministrator } from '../base/caller.ts';
+import { FOREGROUND_OBJECTS_MAX } from '../base/limits/manifests.ts';
 import type { BackupConfig } from '../host/config/backup-config.ts';
 import { credentialsFileOf } from '../host/credentials.ts';
 import { type Disk, ifMissing, makeDurableDirectory, readWhole } from '../host/disk.ts';
@@ -31,6 +32,7 @@ import type { Stores } from './stores.ts';
 type BackedUpStores = Pick<Stores, 'metadata' | 'rows'> & {
   readonly metrics: BackupMetrics;
   readonly disk: DiskUsage;
+  readonly foregroundObjectsMax?: number;
 };
 
 export class ServerBackup {
@@ -89,7 +91,7 @@ export class ServerBackup {
 
   async #commonOptions(
     { location, retentionMs }: BackupConfig,
-    { metadata, rows, metrics }: BackedUpStores,
+    { metadata, rows, metrics, foregroundObjectsMax = FOREGROUND_OBJECTS_MAX }: BackedUpStores,
   ): Promise<CommonArchiverOptions> {
     const { config, logger, platform } = this.#deps;
     const { disk, random, clock, timers } = platform;
@@ -118,6 +120,7 @@ export class ServerBackup {
       copies,
       retentionMs,
       stagingDir,
+      foregroundObjectsMax,
       identityStore,
       identity: await identityStore.readOrCreate(random),
       passphrase: location.passphrase,

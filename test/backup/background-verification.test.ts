@@ -1,17 +1,13 @@
 /** A backup with very many objects is verified in the background. Here one object is that many. */
 import { rmSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { testSeed } from '../support/test-seed.ts';
 import { HOUR, MINUTE, ModelServer } from './model-server.ts';
 import { expectState, filesOf, newWorld } from './restored.ts';
 
-vi.mock('../../src/base/limits/manifests.ts', async (importOriginal) => ({
-  ...(await importOriginal<object>()),
-  FOREGROUND_OBJECTS_MAX: 0,
-}));
-
 async function backedUp() {
   const world = newWorld(testSeed);
+  world.foregroundObjectsMax = 0;
   const server = new ModelServer(world);
   await server.start();
   await server.seal();

@@ -57,6 +57,7 @@ export class World {
   outage: 'none' | 'down' | 'loses responses' = 'none';
   /** Called before each upload. */
   onUpload: (key: string) => Promise<void> = async () => {};
+  foregroundObjectsMax: number | undefined;
   #count = 0;
 
   constructor(root: string, random: Random) {
@@ -193,7 +194,13 @@ export class ModelServer {
     const backup = new ServerBackup({ config, logger, platform } as never, storage);
     const memory = { trimLogs: () => rows.trim(this.state.first as LogIndex) };
     const metrics = { bytes: { inc() {}, total: () => 0 }, failures: { inc() {} } };
-    await backup.start({ metadata, rows: { memory }, metrics, disk: { isLow: false } } as never);
+    await backup.start({
+      metadata,
+      rows: { memory },
+      metrics,
+      disk: { isLow: false },
+      foregroundObjectsMax: world.foregroundObjectsMax,
+    } as never);
     return { storage, catalog, metadata, rows, backup };
   }
 

@@ -144,10 +144,8 @@ test('acknowledged writes are restored after a cluster loses all its disks', {
     writers: 3,
   });
   const first = await copying(members);
-  await expect.poll(chains, { timeout: 60_000 }).toBeGreaterThan(0);
+  await expect.poll(timelines, { timeout: 60_000 }).toBeGreaterThan(0);
   await expectCopiedOnce(lost, members.get('a')!, traffic);
-  // The first shard may have moved while the members started, which can start another timeline.
-  const begun = await chains();
   // Another member takes over when the backup leader is lost.
   await members.get(first)!.kill();
   members.delete(first);
@@ -160,7 +158,7 @@ test('acknowledged writes are restored after a cluster loses all its disks', {
 
   const directory = await mkdtemp(join(tmpdir(), 'tessera-restored-'));
   ending.push(() => rm(directory, { recursive: true, force: true }));
-  expect(await chains()).toBe(begun);
+  expect(await timelines()).toBe(1);
   const alone = ['backup', 'restore', TARGET, '--into', `${directory}/data`];
   const restoredAlone = await runCommand(alone, environment);
   expect(restoredAlone.code, restoredAlone.stderr).toBe(0);
@@ -179,7 +177,7 @@ test('acknowledged writes are restored after a cluster loses all its disks', {
   const refused = await runCommand(into, environment);
   expect(refused.stderr).toContain('members of the cluster are running');
   // The new cluster continues with the same target, which keeps the earlier restore points.
-  await expect.poll(chains, { timeout: 60_000 }).toBe(begun + 1);
+  await expect.poll(timelines, { timeout: 60_000 }).toBe(2);
   const verified = await runCommand(['backup', 'verify', TARGET], environment);
   expect(verified.code, verified.stderr).toBe(0);
   expect(verified.stdout).toContain('unchanged since');
@@ -196,8 +194,10 @@ test('acknowledged writes are restored after a cluster loses all its disks', {
     '3 tables',
   );
 
-  async function chains(): Promise<number> {
+  /** A timeline gets a second chain if the first shard moves while the first one is started. */
+  async function timelines(): Promise<number> {
     const listed = await runCommand(['backup', 'list', TARGET, '--json'], environment);
-    return listed.stdout.split('\n').length - 1;
+    const chains = listed.stdout.split('\n').filter(Boolean);
+    return new Set(chains.map((line) => JSON.parse(line).timeline)).size;
   }
 });

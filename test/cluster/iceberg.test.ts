@@ -7,21 +7,20 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../src/base/assert.ts';
+import { needs } from '../harness/needs.ts';
 import { fileAccess, loadTable, rowCount } from '../support/iceberg-client.ts';
 import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
 import { createTableUser } from '../support/iceberg-user.ts';
+import { pythonPackages } from '../support/installed-tools.ts';
 import { point } from '../support/life.ts';
-import { hasPip, pythonPackages } from '../support/python-packages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { cluster, shareCluster } from './shared-cluster.ts';
 
 shareCluster([], { another: 'a' });
 
 const HOSTS = 90;
-const timeout = 300_000;
 
-const python = hasPip ? '' : ' (python3 and pip are not here)';
-it.skipIf(!hasPip)(`any member serves all rows to PyIceberg${python}`, { timeout }, async () => {
+it('any member serves all rows to PyIceberg', needs('python'), async () => {
   const table = { DatabaseName: 'engines', TableName: 'sensors' };
   const first = cluster.member('a');
   await first.write.send(new CreateDatabaseCommand(table));
@@ -30,7 +29,7 @@ it.skipIf(!hasPip)(`any member serves all rows to PyIceberg${python}`, { timeout
   const Records = hosts.map((host, at) => point(host, Date.now() - at, at));
   await first.write.send(new WriteRecordsCommand({ ...table, Records }));
 
-  const packages = pythonPackages('iceberg', ICEBERG_PACKAGES);
+  const packages = pythonPackages(ICEBERG_PACKAGES);
   for (const member of [
     first,
     assertDefined(cluster.another, 'a second member'),

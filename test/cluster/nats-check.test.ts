@@ -1,5 +1,3 @@
-/** The health check of deploy/, against a real NATS server. */
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -11,7 +9,6 @@ import { natsCheck } from '../support/nats-check.ts';
 import { makeDataDir } from '../support/tessera.ts';
 
 async function startNats() {
-  execFileSync(process.execPath, ['scripts/packages.mjs', 'nats-server', 'nats-server']);
   const directory = await makeDataDir();
   const [client = 0, monitor = 0, closed = 0] = await freePorts(3);
   const settings = [

@@ -2,7 +2,7 @@
  * Connections to NATS servers with TLS, client certificates and users. An unusable server is
  * reported immediately, with the reason.
  */
-import { type ChildProcess, execFileSync } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
@@ -42,7 +42,6 @@ let strange: Certificate;
 const servers: ChildProcess[] = [];
 
 beforeAll(async () => {
-  execFileSync(process.execPath, ['scripts/packages.mjs', 'nats-server', 'nats-server']);
   directory = mkdtempSync(join(tmpdir(), 'tessera-nats-security-'));
   [authority, stranger] = [await newAuthority(), await newAuthority('a stranger')];
   [own, strange] = [await certificateBy(authority), await certificateBy(stranger)];

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
 import { CRASH_POINTS, type CrashPoint } from '../../src/maintenance/api.ts';
+import { testSetting } from '../harness/environment.ts';
 import { createDatabase, type Life, lifeOn, retention } from '../support/life.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, startTessera } from '../support/tessera.ts';
@@ -22,7 +23,7 @@ import { scenarioOf } from './scenarios.ts';
 
 const HOUR = 3_600_000;
 const PAUSE_MS = 30;
-const lives = Number(process.env['TESSERA_CRASH_LIVES'] ?? CRASH_POINTS.length);
+const lives = Number(testSetting('TESSERA_CRASH_LIVES') ?? CRASH_POINTS.length);
 
 /** The rows that each server has written, and the retention of its table. */
 const written: { readonly ledger: Ledger; readonly magneticDays: number }[] = [];
@@ -71,6 +72,7 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
     const { magneticDays, lead, writers: count } = scenarioOf(point);
     const ledger = new Ledger(`rows_${at}`);
     const writers: Promise<void>[] = [];
+    const writing = new AbortController();
     let found: readonly string[] = [];
     const live = async (): Promise<void> => {
       const server = await start('--crash-at', point);
@@ -80,8 +82,12 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
         MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
       });
       written.push({ ledger, magneticDays });
-      for (let writer = 0; writer < count; writer++) writers.push(writeOn(server, ledger));
-      await lead(server, ledger);
+      for (let writer = 0; writer < count; writer++)
+        writers.push(writeOn(server, ledger, writing.signal));
+      await lead(server, ledger, async () => {
+        writing.abort();
+        await Promise.all(writers);
+      });
     };
     // A server may also crash early, while it resumes the work of its predecessor.
     const end = await live().catch((error: Error) => error);
@@ -120,10 +126,10 @@ test('the next server finishes all work', async () => {
   expect(last.server.log()).not.toMatch(/"level":(50|60)/);
 });
 
-/** Writes until the server is gone. */
-async function writeOn(of: Life, ledger: Ledger): Promise<void> {
+/** Writes until the signal, or until the server is gone. */
+async function writeOn(of: Life, ledger: Ledger, signal: AbortSignal): Promise<void> {
   try {
-    for (;;) {
+    while (!signal.aborted) {
       await ledger.write(of, { rows: 2, backMinutes: 1 });
       await setTimeout(PAUSE_MS);
     }

@@ -13,7 +13,7 @@ export interface Scenario {
   /** Number of clients that write all the time; none where tiles have to stay small. */
   readonly writers: number;
   /** Resolves when the steps are done, and rejects when the server dies. */
-  readonly lead: (life: Life, ledger: Ledger) => Promise<void>;
+  readonly lead: (life: Life, ledger: Ledger, stopWriters: () => Promise<void>) => Promise<void>;
 }
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -38,11 +38,13 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   expire: {
     magneticDays: 1,
     writers: 2,
-    async lead(life, ledger) {
+    async lead(life, ledger, stopWriters) {
       await ledger.write(life, { rows: 30, backMinutes: 50 });
       await life.advance('3h');
       // Late rows form a generation that is compacted with the objects.
       await ledger.write(life, { rows: 3, backMinutes: 200 });
+      // A row that arrived during the leap could extend the tile, which would then not expire.
+      await stopWriters();
       await life.advance('2d');
     },
   },

@@ -1,14 +1,6 @@
-/**
- * Runs a database inside the test process, from the product's own modules. Background work does not
- * start, so the rows stay exactly where a layout has put them, deletion lists included.
- *
- * Several query services read the same store. Each is an *executor* with its own settings, which
- * make it take other paths on the same small tables.
- */
-import type { LogIndex, ShardId } from '../../src/base/brand.ts';
 import { ServiceError } from '../../src/base/errors.ts';
 import type { FastPath } from '../../src/base/fast-paths.ts';
-import { type Engine, openEngine } from '../../src/engine/api.ts';
+import type { Engine } from '../../src/engine/api.ts';
 import type { Logger } from '../../src/host/logger.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -31,7 +23,6 @@ import {
   queryMetrics,
   SmallQueries,
 } from '../../src/query/execute/api.ts';
-import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
   FragmentRunner,
   fragmentRunnerMetrics,
@@ -47,9 +38,8 @@ import { InPlaceSealer } from '../sim/in-place-sealer.ts';
 import { InProcessWorkers, withManyRows } from '../support/in-process-workers.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../support/new-ingest.ts';
-import { newMagnetic } from '../support/new-magnetic.ts';
-import { SPILL_FOLDER } from '../support/spill-folder.ts';
 import { type Result, resultOfPages } from './results.ts';
+import { openStore, otherMembers } from './store.ts';
 
 const MB = 1024 * 1024;
 const LOWERED: SizeThresholds = {
@@ -116,14 +106,11 @@ export class Database {
 
   static async open(): Promise<Database> {
     // Nothing stays in the manifest cache, so every statement loads what it needs.
-    const magnetic = await newMagnetic({ idleBytesMax: 0, heldBytesMax: 64 * MB });
-    const engine = await openEngine({
-      memoryLimitBytes: 1024 * MB,
-      threads: 1,
-      tempDirectory: SPILL_FOLDER,
-      allowedDirectories: magnetic.engineDirs,
-    });
-    registerFunctions(engine);
+    const manifestLimits = { idleBytesMax: 0, heldBytesMax: 64 * MB };
+    const { engine, magnetic } = await openStore(
+      { memoryLimitBytes: 1024 * MB, threads: 1 },
+      manifestLimits,
+    );
     const world: IngestWorld = await newIngest({
       inlineManifest: (manifest) => inlineManifest({ catalog: world.catalog, magnetic }, manifest),
     });
@@ -370,14 +357,7 @@ export class Database {
 /** A cluster in which this member holds no hot rows, and two other processes read for it. */
 function clusterOf(read: RemoteReaders['readHere']) {
   const readers = ['first', 'second'];
-  const others: RemoteReaders = {
-    readers,
-    pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
-    isHeld: () => false,
-    holdersOf: () => readers,
-    send: (_name, request, signal) => read(request, signal),
-    readHere: read,
-  };
+  const others = otherMembers(read, readers);
   const sharing = { readers: () => readers, cellsMax: 1, groupsBytesMax: 64 * MB };
   return { others, sharing, metrics: remoteFragmentMetrics(createRegistry()) };
 }

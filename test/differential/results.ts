@@ -47,6 +47,8 @@ export interface Comparison {
   readonly isOrdered: boolean;
   /** Whether each column depends on the order in which doubles are added up. */
   readonly approximate: readonly boolean[];
+  /** The relative error that those columns may have. */
+  readonly tolerance?: number;
 }
 
 const TOLERANCE = 1e-7;
@@ -61,8 +63,10 @@ export function difference(expected: Result, actual: Result, how: Comparison): s
   if (expected.rows.length !== actual.rows.length) {
     return `expected ${summary(expected)}, got ${summary(actual)}`;
   }
+  const { tolerance = TOLERANCE } = how;
   const isSameRow = (a: readonly Value[], b: readonly Value[] = []) =>
-    a.length === b.length && a.every((value, at) => isSame(value, b[at], how.approximate[at]));
+    a.length === b.length &&
+    a.every((value, at) => isSame(value, b[at], how.approximate[at] ? tolerance : 0));
   if (expected.rows.every((row, at) => isSameRow(row, actual.rows[at]))) return undefined;
   const [left, right] = how.isOrdered
     ? [expected.rows, actual.rows]
@@ -72,15 +76,15 @@ export function difference(expected: Result, actual: Result, how: Comparison): s
 }
 
 /** Both zeros are equal, because SQL leaves open which of them `min` returns or a group shows. */
-function isSame(a: Value, b: Value | undefined, isApproximate = false): boolean {
+function isSame(a: Value, b: Value | undefined, tolerance: number): boolean {
   if (a === b) return true;
   if (Array.isArray(a) && Array.isArray(b)) {
-    return a.length === b.length && a.every((each, at) => isSame(each, b[at], isApproximate));
+    return a.length === b.length && a.every((each, at) => isSame(each, b[at], tolerance));
   }
   if (typeof a !== 'number' || typeof b !== 'number') return false;
-  if (Number.isNaN(a) || Number.isNaN(b)) return Number.isNaN(a) && Number.isNaN(b);
+  if (!Number.isFinite(a) || !Number.isFinite(b)) return Object.is(a, b);
   const scale = Math.max(1, Math.min(Math.abs(a), Math.abs(b)));
-  return isApproximate && Math.abs(a - b) <= TOLERANCE * scale;
+  return Math.abs(a - b) <= tolerance * scale;
 }
 
 /** Sorts by the exact columns first, so that rounding errors do not change the order. */

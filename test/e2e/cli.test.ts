@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { needs } from '../harness/needs.ts';
 import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 let server: Tessera;
@@ -110,7 +111,7 @@ test('a command does not fetch AWS credentials from the instance metadata servic
   expect({ code, asked }).toEqual({ code: 0, asked: 0 });
 });
 
-test('a table fits into a narrow terminal', async () => {
+test('a table fits into a narrow terminal', needs('util-linux'), async () => {
   const sql = "SELECT 'a long text that no narrow terminal has room for' AS a, 1 AS b";
   const program = `${process.execPath} bin/tessera.cjs`;
   const command = `stty cols 40; ${program} query "${sql}" --data ${server.dataDir}`;

@@ -13,12 +13,13 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, expect, test, vi } from 'vitest';
+import { testSetting } from '../harness/environment.ts';
 import { rowsOf } from '../support/rows.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
-const ROUNDS = Number(process.env['TESSERA_CRASH_ROUNDS'] ?? 4);
+const ROUNDS = Number(testSetting('TESSERA_CRASH_ROUNDS') ?? 4);
 const CLIENTS = 4;
 const RECORDS_PER_REQUEST = 7;
 const random = seededRandom(testSeed);

@@ -1,14 +1,12 @@
 /** Runs the statements of the guide to downsampling, and compares the results with its numbers. */
 import { readFileSync } from 'node:fs';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { codeBlocks } from '../support/guide-blocks.ts';
-import { startLife } from '../support/life.ts';
+import { resetLife } from '../support/life.ts';
 
 const GUIDE = 'docs/guides/downsampling.md';
 const text = readFileSync(GUIDE, 'utf8').replaceAll(/(?<!\|)\n/g, ' ');
-const life = await startLife({});
-
-afterAll(() => life.server.dispose());
+const life = await resetLife();
 
 async function insert(
   readings: readonly (readonly [time: string, celsius: string])[],

@@ -13,12 +13,13 @@ import {
   CreateTableCommand,
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { scheduleStart } from '../../console/manage/schedule-start.ts';
 import { fitWindow } from '../../console/manage/schedule-window.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
+import { resetLife } from '../support/life.ts';
 import { rowsOf } from '../support/rows.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import type { Tessera } from '../support/tessera.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -44,9 +45,8 @@ let nowMs = 0;
 let points: Point[] = [];
 
 beforeAll(async () => {
-  server = await startTessera({ args: ['--clock', 'manual', '--in-memory'] });
+  ({ server } = await resetLife());
 });
-afterAll(() => server.dispose());
 
 beforeEach(async () => {
   await post('/reset');

@@ -12,10 +12,8 @@ import {
   readFile,
   rowCount,
 } from '../support/iceberg-client.ts';
-import { hasMaven, startJavaClient, startPyIceberg } from '../support/iceberg-refresh.ts';
 import { createTableUser, type TableUser } from '../support/iceberg-user.ts';
 import { type Life, point, retention, startLife } from '../support/life.ts';
-import { hasPip } from '../support/python-packages.ts';
 
 const HOUR_MS = 3_600_000;
 const PROPERTIES = {
@@ -128,29 +126,6 @@ describe('the metadata location', () => {
     await life.rows("DELETE FROM life.source WHERE host = 'a'");
     await life.advance('11m');
     expect(rowCount(await load('hourly'))).toBe(2);
-  });
-});
-
-describe.each([
-  { client: 'PyIceberg', needs: 'python3 and pip', isThere: hasPip, start: startPyIceberg },
-  { client: 'Java', needs: 'java and mvn', isThere: hasMaven, start: startJavaClient },
-])('the unmodified client $client (needs $needs)', ({ client, isThere, start }) => {
-  test.skipIf(!isThere)('sees each change when it refreshes', { timeout: 300_000 }, async () => {
-    await life.createTable(client, PROPERTIES);
-    const { refresh, stop } = start(life.server, `life.${client}`);
-    onTestFinished(stop);
-    expect(await refresh()).toMatchObject({ rows: 0 });
-    await writeDays(client);
-    await life.advance('11m');
-    await life.write(client, [point('recent', await life.now(), 1)]);
-    // Of the two data files, only the sealed one has expired rows, and so a delete file.
-    await life.updateTable(client, retention(1, 1));
-    expect(await refresh()).toMatchObject({ rows: 2, deleteFiles: 1 });
-    await life.rows(`DELETE FROM life.${client} WHERE host = 'recent'`);
-    expect(await refresh()).toMatchObject({ rows: 1 });
-    await life.rows(`ALTER TABLE life.${client} RENAME COLUMN host TO machine`);
-    const columns = 'machine,measure_name,time,measure_value::bigint';
-    expect(await refresh()).toMatchObject({ rows: 1, columns });
   });
 });
 

@@ -1,15 +1,12 @@
 /** Tests the system views of a database with more columns than fit into a statement. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { rowsOf } from '../support/rows.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { sharedTessera } from '../support/shared-tessera.ts';
 
 const FIELDS = 30;
 
-let server: Tessera;
-beforeAll(async () => {
-  server = await startTessera({ args: ['--in-memory', '--auth', 'none'] });
-});
-afterAll(() => server?.dispose());
+const server = sharedTessera();
+const headers = { authorization: `Token ${server.accessKeyId}:${server.secretAccessKey}` };
 
 /** Each column takes about 500 characters of a view, and no two have the same name. */
 async function createTables(database: string, tables: number): Promise<void> {
@@ -20,7 +17,7 @@ async function createTables(database: string, tables: number): Promise<void> {
       return `${`table_${from + at}_`.padEnd(240, 't')},host=a ${values.join(',')}`;
     });
     const url = `${server.url}/api/v3/write_lp?db=${database}`;
-    const response = await fetch(url, { method: 'POST', body: lines.join('\n') });
+    const response = await fetch(url, { method: 'POST', headers, body: lines.join('\n') });
     expect(await response.text()).toBe('');
   }
 }

@@ -30,7 +30,6 @@ let receiver: NotificationReceiver;
 let server: Tessera;
 
 beforeAll(async () => {
-  process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
   receiver = await startNotificationReceiver();
   server = await startTessera({
     args: [

@@ -1,8 +1,3 @@
-/**
- * Follows the README as it is written: starts the server, and then runs each example. The test
- * sends Telegraf's requests itself, with the settings from the README.
- */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -22,7 +17,6 @@ const TELEGRAF_LINES = [
   'system,host=a load1=0.25,n_cpus=2i',
   'disk,device=vda1,fstype=ext4,host=a,mode=rw,path=/ used_percent=12.5',
 ];
-const hasPythonSdk = spawnSync('python3', ['-c', 'import boto3']).status === 0;
 
 interface Dashboard {
   readonly panels: readonly {
@@ -58,12 +52,6 @@ test('importing the example files', () => {
   symlinkSync(join(ROOT, 'examples'), join(directory.path, 'examples'));
   const lines = run(blockUnder('Import CSV files')).trim().split('\n');
   expect(lines.filter((line) => /^(hall|office),.*2026-11-02 /.test(line))).toHaveLength(10);
-});
-
-test.skipIf(!hasPythonSdk)('using boto3', () => {
-  // The test uses the machine's boto3, so that it does not depend on PyPI.
-  const output = run(blockUnder('Use an AWS SDK').replace(/^.*pip install boto3\n/, ''));
-  expect(output).toContain("'ScalarValue': 'lab'");
 });
 
 test('Telegraf and Grafana', async () => {

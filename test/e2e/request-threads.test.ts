@@ -30,7 +30,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { canPostSockets } from '../../src/host/thread-messages.ts';
+import { needs } from '../harness/needs.ts';
 import { newAuthority } from '../support/certificates.ts';
 import { metric } from '../support/metric.ts';
 import { occupyMainThread } from '../support/occupy-main-thread.ts';
@@ -80,7 +80,7 @@ function write({ write: client }: Clients, table: string, at: number, value = `$
 
 const countOf = (table: string) => `SELECT count(*) FROM iot.${table} WHERE host = 'a'`;
 
-describe.runIf(canPostSockets())('a server with request threads', () => {
+describe('a server with request threads', needs('request-threads'), () => {
   let server: Tessera;
   let settings: {
     readonly endpoint: string;
@@ -253,7 +253,7 @@ describe.runIf(canPostSockets())('a server with request threads', () => {
   });
 });
 
-test.runIf(canPostSockets())('request threads follow a manual clock', async () => {
+test('request threads follow a manual clock', needs('request-threads'), async () => {
   const server = await startTessera({ args: [...THREADS, '--clock', 'manual'] });
   onTestFinished(() => server.dispose());
   await occupyMainThread(server.url);
@@ -268,7 +268,7 @@ test.runIf(canPostSockets())('request threads follow a manual clock', async () =
   expect(await metric(server.url, IN_THREADS)).toBe(before + 1);
 });
 
-test.runIf(canPostSockets())('a request thread finishes its requests at shutdown', async () => {
+test('a request thread finishes its requests at shutdown', needs('request-threads'), async () => {
   const server = await startTessera({ args: THREADS });
   onTestFinished(() => server.dispose());
   await occupyMainThread(server.url);
@@ -285,7 +285,7 @@ test.runIf(canPostSockets())('a request thread finishes its requests at shutdown
   expect(await stopped).toBe(0);
 });
 
-test.runIf(canPostSockets())('request threads speak TLS, with renewed certificates', async () => {
+test('request threads speak TLS, with renewed certificates', needs('request-threads'), async () => {
   const [dataDir, authority] = [await makeDataDir(), await newAuthority()];
   const [certFile, keyFile] = [join(dataDir, 'cert.pem'), join(dataDir, 'key.pem')];
   const issue = async (name: string): Promise<void> => {

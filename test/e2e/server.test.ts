@@ -12,7 +12,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { canPostSockets } from '../../src/host/thread-messages.ts';
+import { needs } from '../harness/needs.ts';
 import { metric } from '../support/metric.ts';
 import { occupyMainThread } from '../support/occupy-main-thread.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -55,20 +55,15 @@ describe('tessera serve', () => {
     expect((await stat(join(server.dataDir, 'credentials.json'))).mode & 0o777).toBe(0o600);
   });
 
-  test.runIf(process.platform === 'linux')(
-    'gives its main thread priority over other threads',
-    async () => {
-      const pid = /"pid":(\d+)/.exec(server.log())?.[1] ?? '';
-      const threads = await readdir(`/proc/${pid}/task`);
-      const stats = threads.map((thread) => readFile(`/proc/${pid}/task/${thread}/stat`, 'utf8'));
-      const niceness = (await Promise.all(stats)).map(
-        (text) => text.split(') ')[1]?.split(' ')[16],
-      );
-      expect(niceness.filter((nice) => nice === '5')).toHaveLength(3);
-    },
-  );
+  test('gives its main thread priority over other threads', needs('linux'), async () => {
+    const pid = /"pid":(\d+)/.exec(server.log())?.[1] ?? '';
+    const threads = await readdir(`/proc/${pid}/task`);
+    const stats = threads.map((thread) => readFile(`/proc/${pid}/task/${thread}/stat`, 'utf8'));
+    const niceness = (await Promise.all(stats)).map((text) => text.split(') ')[1]?.split(' ')[16]);
+    expect(niceness.filter((nice) => nice === '5')).toHaveLength(3);
+  });
 
-  test.runIf(canPostSockets())('decodes writes in request threads, and loses none', async () => {
+  test('decodes writes in request threads, and loses none', needs('request-threads'), async () => {
     await occupyMainThread(server.url);
     await writeOne(server, 'fast');
     const names = { DatabaseName: 'fast', TableName: 'table' };

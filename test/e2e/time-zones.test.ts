@@ -87,20 +87,6 @@ test('Trino clients are told the type, with the precision that they support', as
   });
 });
 
-test.each([
-  [`${NOON} ${BERLIN}`, '2026-07-01 14:00'],
-  [
-    `ARRAY[${NOON} ${BERLIN}, ${NOON} AT TIME ZONE 'Asia/Tokyo']`,
-    '[2026-07-01 14:00,2026-07-01 21:00]',
-  ],
-  [`bin(${NOON} ${BERLIN}, 1d)`, '2026-07-01 00:00'],
-  [berlin('07-01 14:00'), '2026-07-01 12:00'],
-  [`hour(with_timezone(${NOON}, 'Europe/Berlin'))`, '10'],
-  [`now() = now() AT TIME ZONE 'Asia/Kolkata'`, 'true'],
-])('through the Timestream API, %s is %s', async (expression, expected) => {
-  expect(short((await timestream(`SELECT ${expression}`))[0]?.[0])).toBe(expected);
-});
-
 describe('as keys', () => {
   const TOKYO = "AT TIME ZONE 'Asia/Tokyo'";
   /** The first two have the same instant, and the last two the same local time. */

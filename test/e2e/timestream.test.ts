@@ -19,6 +19,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { MINIMAL_ENVIRONMENT } from '../harness/environment.ts';
 import { guideBlocks } from '../support/guide-blocks.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
@@ -116,10 +117,9 @@ function follow(script: string): string {
     .replace('timestream ', `timestream --source ${aws.url} --data "${own.dataDir}" `)
     .replace('2026-12-18', new Date(nowMs - 24 * HOUR_MS).toISOString().slice(0, 10));
   const env = {
-    PATH: process.env['PATH'],
+    ...MINIMAL_ENVIRONMENT,
     AWS_ACCESS_KEY_ID: aws.accessKeyId,
     AWS_SECRET_ACCESS_KEY: aws.secretAccessKey,
-    AWS_EC2_METADATA_DISABLED: 'true',
   };
   const { status, stderr } = spawnSync('bash', ['-e', '-c', command], {
     cwd: directory,

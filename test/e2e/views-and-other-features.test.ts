@@ -8,10 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callOperation } from '../../src/cli/call-operation.ts';
 import { ShellSchema } from '../../src/cli/shell/schema.ts';
 import { mistakeIn, proposalsAt } from '../../src/query/edit/api.ts';
-import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
 import { type Life, point, retention, startLife } from '../support/life.ts';
 import { compressed, readRequestOf } from '../support/messages.ts';
-import { hasPip, pythonPackages } from '../support/python-packages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 
@@ -268,26 +266,11 @@ describe('reading', () => {
     expect(response).toEqual({ status: 400, text: expect.stringContaining('is a view') });
   });
 
-  test.skipIf(!hasPip)(
-    'PyIceberg sees the stored bins, and no plain view',
-    async () => {
-      const reader = startReader(
-        life.server,
-        'life.hourly',
-        pythonPackages('iceberg', ICEBERG_PACKAGES),
-      );
-      const { rows } = await reader.read().finally(reader.stop);
-      const stored = await life.rows(
-        'SELECT to_milliseconds(hour), host, total FROM life.hourly WHERE total < 100',
-      );
-      const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
-      expect(seen.sort()).toEqual(stored.map(String).sort());
-      const { text } = await send('/v1/namespaces/life/tables');
-      expect([text.includes('hourly'), text.includes('plain')]).toEqual([true, false]);
-      expect(await send('/v1/namespaces/life/tables/plain')).toMatchObject({ status: 404 });
-    },
-    300_000,
-  );
+  test('the Iceberg catalog has materialized views, and no plain view', async () => {
+    const { text } = await send('/v1/namespaces/life/tables');
+    expect([text.includes('hourly'), text.includes('plain')]).toEqual([true, false]);
+    expect(await send('/v1/namespaces/life/tables/plain')).toMatchObject({ status: 404 });
+  });
 
   test('a repeated small query, which request threads may run, sees every write', async () => {
     for (let total = 1; total <= 12; total++) {

@@ -7,14 +7,15 @@ import { expect, test } from 'vitest';
 import { createDatabase, type Life, point, retention, startLife } from '../support/life.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir } from '../support/tessera.ts';
+import { testSeed } from '../support/test-seed.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
 const RETENTION_MS = 25 * HOUR_MS;
 const HOSTS = ['a', 'b', 'c'];
 const STEPS = 70;
 const VALUE = 'measure_value::bigint';
-const SEEDS = (process.env['VIEW_SEEDS'] ?? '1,2').split(',').map(Number);
 
 interface Row {
   readonly host: string;
@@ -24,6 +25,7 @@ interface Row {
 
 class Run {
   readonly #random;
+  readonly #startMs: number;
   readonly #dataDir: string;
   readonly #rows = new Map<string, Row>();
   #life!: Life;
@@ -32,6 +34,7 @@ class Run {
 
   constructor(seed: number, dataDir: string) {
     this.#random = seededRandom(seed);
+    this.#startMs = seededRandom(seed).integer(DAY_MS);
     this.#dataDir = dataDir;
   }
 
@@ -76,7 +79,8 @@ class Run {
     await createDatabase(life.server);
     const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
     await life.createTable('raw', { ...retention(1, 1), ...late });
-    await this.#advance('1s');
+    // The time of day decides how rows fall into bins and tiles, so it is a part of the seed.
+    await this.#advance(`${DAY_MS - ((await life.now()) % DAY_MS) + this.#startMs}ms`);
     await this.#write(3 * HOUR_MS, 40);
     await life.rows(`CREATE MATERIALIZED VIEW life.short AS
       SELECT bin(time, 2h) AS start, host, sum(${VALUE}) AS total, count(*) AS n FROM life.raw GROUP BY 1, 2`);
@@ -170,7 +174,7 @@ class Run {
   }
 }
 
-test.each(SEEDS)(
+test.each([testSeed])(
   'views equal their queries over all rows ever written, with seed %i',
   async (seed) => {
     const dataDir = await makeDataDir();

@@ -3,13 +3,14 @@
  * sets its length.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { testSetting } from '../harness/environment.ts';
 import { loadTable } from '../sql/golden-load.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { runCampaign } from './campaign.ts';
 import { readCorpus } from './corpus.ts';
 
-const SECONDS = Number(process.env['TESSERA_FUZZ_SECONDS'] ?? 8);
+const SECONDS = Number(testSetting('TESSERA_FUZZ_SECONDS') ?? 8);
 
 /** Memory of all running queries, far below the limit that a campaign sets for the whole server. */
 const QUERY_BYTES_MAX = 512 * 1024 ** 2;

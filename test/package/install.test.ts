@@ -11,6 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { NPM_ONLINE } from '../harness/environment.ts';
 import { expectMainJob, shell } from './installed.ts';
 
 let directory: string;
@@ -80,6 +81,7 @@ test('by the GitHub Action, for the later steps of a job', async () => {
     detached: true,
     env: {
       ...process.env,
+      ...NPM_ONLINE,
       ...noNpm,
       ...paths,
       RUNNER_TEMP: cwd,

@@ -3,7 +3,6 @@
  * program.
  */
 import { execFile } from 'node:child_process';
-import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import {
   CreateDatabaseCommand,
@@ -11,6 +10,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { expect } from 'vitest';
+import { NPM_ONLINE } from '../harness/environment.ts';
 import { startTessera } from '../support/tessera.ts';
 
 const run = promisify(execFile);
@@ -25,10 +25,10 @@ interface Place {
 
 /** Runs lines of the shell, and returns their output on stdout. */
 export async function shell(lines: string, { cwd, programs = '' }: Place): Promise<string> {
-  const path = [programs, dirname(process.execPath), process.env['PATH']].filter(Boolean).join(':');
+  const path = [programs, process.env['PATH']].filter(Boolean).join(':');
   const { stdout } = await run('sh', ['-c', lines], {
     cwd,
-    env: { ...process.env, PATH: path },
+    env: { ...process.env, ...NPM_ONLINE, PATH: path },
     timeout: COMMAND_MS_MAX,
   });
   return stdout;

@@ -5,10 +5,11 @@
  *     TESSERA_TEST_SEED=123 npx vitest run test/sim/replicas.test.ts
  */
 import { expect, test } from 'vitest';
+import { testSetting } from '../harness/environment.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { simulateReplicas } from './replica-simulation.ts';
 
-const lives = Number(process.env['TESSERA_SIM_LIVES'] ?? 8);
+const lives = Number(testSetting('TESSERA_SIM_LIVES') ?? 8);
 
 test.each(Array.from({ length: lives }, (_, at) => lives * testSeed + at))(
   'replicas hold every acknowledged row once, and the same rows (seed %i)',

@@ -5,13 +5,14 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, chai, describe, expect, test } from 'vitest';
+import { testSetting } from '../harness/environment.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
 import { type Answers, answersOf, sameAnswer } from './golden-answer.ts';
 import { type Check, parseGoldenFile, replaceExpectations } from './golden-file.ts';
 import { loadTable } from './golden-load.ts';
 
 const FOLDER = import.meta.dirname;
-const UPDATE = process.env['TESSERA_SQL_UPDATE'] === '1';
+const UPDATE = testSetting('TESSERA_SQL_UPDATE') === '1';
 // Reports show both answers whole.
 chai.config.truncateThreshold = 0;
 

@@ -10,10 +10,9 @@ export let store: S3Server;
 export const BUCKET = 'tessera';
 
 export function shareS3Server(): void {
-  // Packages may have to be installed first.
   beforeAll(async () => {
     store = await startS3Server();
     await store.newBucket(BUCKET);
-  }, 600_000);
+  });
   afterAll(async () => await store?.dispose());
 }

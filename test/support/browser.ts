@@ -1,22 +1,12 @@
 /** A real browser, Debian's Chromium, for tests of the console. */
 
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { consoleLink } from '../../src/cli/export-lines.ts';
 import { bannerKey } from './banner-key.ts';
 import type { Tessera } from './tessera.ts';
 
-/** Installs the browser if it is missing, and fails if that cannot be done. */
 export async function startBrowser(): Promise<Browser> {
-  await promisify(execFile)(process.execPath, [
-    join('scripts', 'packages.mjs'),
-    'chromium',
-    'chromium',
-  ]);
-  // Chromium's sandbox does not work as root, and tests in containers run as root.
-  return await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
+  return await chromium.launch({ executablePath: '/usr/bin/chromium' });
 }
 
 export interface ConsolePage extends Page {

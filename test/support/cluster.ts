@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { type NatsServers, startNatsServers, type Zone } from './nats-servers.ts';
 import type { Network } from './network.ts';
-import { type S3Server, startS3Server } from './s3-server.ts';
-import { startTessera, type Tessera } from './tessera.ts';
+import { newS3Account, type S3Account } from './s3-server.ts';
+import { PROGRAM, startTessera, type Tessera } from './tessera.ts';
 
 export const CLUSTER_ZONES: readonly Zone[] = ['a', 'b', 'c'];
 
 export interface Cluster {
   readonly nats: NatsServers;
-  readonly s3: S3Server;
+  readonly s3: S3Account;
   member(zone: Zone): Tessera;
   /** The second member of a zone; undefined when none was asked for. */
   readonly another: Tessera | undefined;
@@ -49,15 +49,16 @@ export interface ClusterOptions {
   readonly natsHomes?: ReadonlyMap<Zone, string>;
   /** Returns the size of a NATS server's store, each time that it starts. */
   readonly natsMaxFile?: () => string;
+  /** The object store, for a test that makes it fail. It ends with the cluster. */
+  readonly s3?: S3Account;
 }
 
 export async function startCluster(
   args: readonly string[] = [],
   options: ClusterOptions = {},
 ): Promise<Cluster> {
-  const { argsOf = () => [], workers: count = 0, network, authority } = options;
-  const { natsHomes, natsMaxFile } = options;
-  const common = await startCommonParts({ network, authority, natsHomes, natsMaxFile });
+  const { argsOf = () => [], workers: count = 0, network } = options;
+  const common = await startCommonParts(options);
   const { nats, s3, dispose } = common;
   const members = new Map<Zone, Tessera>();
   const workers: Tessera[] = [];
@@ -101,11 +102,16 @@ export async function startCluster(
 /** What the processes of a cluster share. */
 export interface CommonParts {
   readonly nats: NatsServers;
-  readonly s3: S3Server;
+  readonly s3: S3Account;
   /** The flags that all processes have. */
   argsOf(name: string, zone: Zone): readonly string[];
   /** Starts the named member, worker or gateway with the data directory of its predecessor. */
-  startProcess(name: string, zone: Zone, args: readonly string[]): Promise<Tessera>;
+  startProcess(
+    name: string,
+    zone: Zone,
+    args: readonly string[],
+    program?: string,
+  ): Promise<Tessera>;
   /** Stops everything, including the processes, and removes their files. */
   dispose(): Promise<void>;
 }
@@ -120,6 +126,7 @@ export interface CommonPartsOptions {
   readonly authority?: string | undefined;
   readonly natsHomes?: ReadonlyMap<Zone, string> | undefined;
   readonly natsMaxFile?: (() => string) | undefined;
+  readonly s3?: S3Account | undefined;
   /** More lines for the configuration of each NATS server. */
   readonly natsSettings?: string;
 }
@@ -130,7 +137,7 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
   const settings = options.natsSettings ?? '';
   const [nats, s3] = await Promise.all([
     startNatsServers({ ...around, settings, ...(maxFile && { maxFile }) }),
-    startS3Server(),
+    options.s3 ?? newS3Account(),
   ]);
   const directory = await mkdtemp(join(tmpdir(), 'tessera-cluster-'));
   const processes: Tessera[] = [];
@@ -164,8 +171,9 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
     nats,
     s3,
     argsOf,
-    async startProcess(name, zone, args) {
+    async startProcess(name, zone, args, program = PROGRAM) {
       const started = await startTessera({
+        program,
         dataDir: join(directory, name),
         started: (pid) => network?.join(name, pid),
         key,

@@ -9,6 +9,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
+import { MINIMAL_ENVIRONMENT } from '../harness/environment.ts';
 import { bannerKey } from './banner-key.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -34,8 +35,9 @@ export class CommandFolder {
   }
 
   /** Runs a shell script to completion, stopping at the first failing line. */
-  run(script: string): SpawnSyncReturns<string> {
-    const options = { cwd: this.path, env: this.#environment(), encoding: 'utf8' } as const;
+  run(script: string, more: NodeJS.ProcessEnv = {}): SpawnSyncReturns<string> {
+    const env = { ...this.#environment(), ...more };
+    const options = { cwd: this.path, env, encoding: 'utf8' } as const;
     return spawnSync('bash', ['-e', '-c', script], options);
   }
 
@@ -69,15 +71,14 @@ export class CommandFolder {
 
   #environment(): NodeJS.ProcessEnv {
     return {
+      ...MINIMAL_ENVIRONMENT,
       PATH: `${join(this.path, 'bin')}:${process.env['PATH']}`,
       HOME: this.path,
-      TMPDIR: tmpdir(),
       TESSERA_PORT: '0',
       TESSERA_LOG_LEVEL: 'warn',
       AWS_ENDPOINT_URL: 'http://127.0.0.1:1',
       AWS_ACCESS_KEY_ID: 'none',
       AWS_SECRET_ACCESS_KEY: 'none',
-      AWS_EC2_METADATA_DISABLED: 'true',
       AWS_PAGER: '',
     };
   }

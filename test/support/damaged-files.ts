@@ -3,10 +3,11 @@
  * TESSERA_DAMAGED_FILES the number of damaged copies of each sample.
  */
 import type { Random } from '../../src/host/random.ts';
+import { testSetting } from '../harness/environment.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testSeed } from './test-seed.ts';
 
-const COPIES = Number(process.env['TESSERA_DAMAGED_FILES'] ?? 150);
+const COPIES = Number(testSetting('TESSERA_DAMAGED_FILES') ?? 150);
 
 /** Extreme lengths as varints and as fixed-width integers, and the delimiters of text formats. */
 const TOKENS = [

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import type { Tessera } from './tessera.ts';
 
 export const ICEBERG_PACKAGES = ['pyiceberg[pyarrow]==0.12.0'];
-const SCRIPT = join('test', 'support', 'iceberg-reader.py');
+const SCRIPT = join('test', 'clients', 'programs', 'iceberg-reader.py');
 
 export interface Read {
   readonly snapshot: number;

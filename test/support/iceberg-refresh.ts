@@ -1,18 +1,15 @@
 /** Unmodified Iceberg clients that load a table once, and then refresh it on request. */
-import { spawn, spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, renameSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { CatalogUser } from './iceberg-client.ts';
 import { ICEBERG_PACKAGES } from './iceberg-reader.ts';
-import { pythonPackages } from './python-packages.ts';
+import { installed, pythonPackages, runInstaller } from './installed-tools.ts';
 
-const SUPPORT = join('test', 'support');
-const POM = join(SUPPORT, 'iceberg-java.pom.xml');
+const PROGRAMS = join('test', 'clients', 'programs');
+const POM = join(PROGRAMS, 'iceberg-java.pom.xml');
 const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies';
-
-export const hasMaven = spawnSync('mvn', ['-version']).status === 0;
 
 export interface Refreshed {
   /** PyIceberg reads the rows. The Java client counts them in the files of its scan plan. */
@@ -29,12 +26,12 @@ export interface RefreshingClient {
 }
 
 export function startPyIceberg(user: CatalogUser, table: string): RefreshingClient {
-  const args = [join(SUPPORT, 'iceberg-refresh.py'), ...argsOf(user, table)];
-  return start('python3', args, pythonPackages('iceberg', ICEBERG_PACKAGES));
+  const args = [join(PROGRAMS, 'iceberg-refresh.py'), ...argsOf(user, table)];
+  return start('python3', args, pythonPackages(ICEBERG_PACKAGES));
 }
 
 export function startJavaClient(user: CatalogUser, table: string): RefreshingClient {
-  const program = join(SUPPORT, 'IcebergRefresh.java');
+  const program = join(PROGRAMS, 'IcebergRefresh.java');
   return start('java', ['-cp', join(installedJars(), '*'), program, ...argsOf(user, table)], {});
 }
 
@@ -44,19 +41,13 @@ function argsOf({ url, accessKeyId, secretAccessKey }: CatalogUser, table: strin
 
 /** Downloads the libraries into a directory that later runs reuse. */
 function installedJars(): string {
-  const version = createHash('sha256').update(readFileSync(POM)).digest('hex').slice(0, 8);
-  const directory = join(process.cwd(), 'node_modules', '.cache', `iceberg-java-${version}`);
-  if (existsSync(directory)) return directory;
-  const staged = `${directory}.${process.pid}`;
-  const args = ['-q', '-B', '-f', POM, COPY, `-DoutputDirectory=${staged}`];
-  const { status, stdout } = spawnSync('mvn', args, { encoding: 'utf8' });
-  if (status !== 0) throw new Error(stdout);
-  renameSync(staged, directory);
-  return directory;
+  return installed([readFileSync(POM, 'utf8')], (target) =>
+    runInstaller('mvn', '-q', '-B', '-f', POM, COPY, `-DoutputDirectory=${target}`),
+  );
 }
 
 function start(command: string, args: string[], more: NodeJS.ProcessEnv): RefreshingClient {
-  const env = { ...process.env, ...more, AWS_EC2_METADATA_DISABLED: 'true' };
+  const env = { ...process.env, ...more };
   const child = spawn(command, args, { env });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   const closed = new Promise((resolve) => child.once('close', resolve));

@@ -52,6 +52,21 @@ export async function startLife(options: {
   return lifeOn(server);
 }
 
+let workerServer: Promise<Tessera> | undefined;
+
+/**
+ * Resets the server that all files of this test worker use in turn. It keeps its data in memory, so
+ * it suits the tests that move the clock, but neither restart a server nor look at its files.
+ */
+export async function resetLife(): Promise<Life> {
+  const args = ['--in-memory', '--clock', 'manual', '--tile-rows', '100'];
+  workerServer ??= startTessera({ args, endsWithParent: true });
+  const server = await workerServer;
+  await clock(server, '/reset', '');
+  await createDatabase(server);
+  return lifeOn(server);
+}
+
 export async function createDatabase(server: Tessera): Promise<void> {
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: DATABASE }));
 }

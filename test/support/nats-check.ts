@@ -26,7 +26,6 @@ export async function natsCheck(
   target: Target & { readonly tools: 'curl' | 'busybox' },
 ): Promise<NatsCheck> {
   const { tools } = target;
-  await run(process.execPath, ['scripts/packages.mjs', tools, tools]);
   const directory = await mkdtemp(join(tmpdir(), 'tessera-nats-check-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   if (tools === 'busybox') {

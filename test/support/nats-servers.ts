@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
+import { assertDefined } from '../../src/base/assert.ts';
 import {
   findNatsServer,
   type NatsPorts,
@@ -22,7 +23,6 @@ import { connectNats, type NatsConnection, retryJetStream } from '../../src/subs
 import type { Network } from './network.ts';
 
 const run = promisify(execFile);
-const PACKAGES = join('scripts', 'packages.mjs');
 
 export const ZONES = ['a', 'b', 'c'] as const;
 export type Zone = (typeof ZONES)[number];
@@ -72,7 +72,6 @@ export interface NatsServersOptions {
 
 export async function startNatsServers(options: NatsServersOptions = {}): Promise<NatsServers> {
   const { network, homes, settings = '', maxFile } = options;
-  await run(process.execPath, [PACKAGES, 'nats-server', 'nats-server']);
   const directory = await mkdtemp(join(tmpdir(), 'tessera-nats-'));
   const ports = await choosePorts();
   const proxies = network === undefined ? ports : await openProxies(network, ports);
@@ -169,7 +168,11 @@ class Server {
     const { zone, configuration, configure, started } = this.#options;
     if (this.#child !== undefined) throw new Error(`the server of zone ${zone} runs`);
     await configure();
-    const child = spawnNats(findNatsServer()!, configuration, 'pipe');
+    const child = spawnNats(
+      assertDefined(findNatsServer(), 'nats-server is installed'),
+      configuration,
+      'pipe',
+    );
     started(child.pid ?? 0);
     child.stderr?.on('data', (text) => (this.log += String(text)));
     this.exited = new Promise((resolve) => child.once('close', resolve).once('error', resolve));

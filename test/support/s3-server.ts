@@ -19,19 +19,27 @@ import { promisify } from 'node:util';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 
 const run = promisify(execFile);
-const PACKAGES = join('scripts', 'packages.mjs');
 const START_MS_MAX = 60_000;
 const COMMAND_MS_MAX = 30_000;
 /** The maximum number of keys per list response. Other stores return a thousand. */
 export const LISTED_MAX = 50;
 
-const CREDENTIALS = { accessKeyId: 'tessera', secretAccessKey: 'tessera-test' };
+/** The variable through which test/harness/object-store.ts announces the store of a run. */
+export const SHARED_STORE = 'TEST_OBJECT_STORE';
 
-export interface S3Server {
+/** An account has its own namespace for buckets. */
+export interface S3Account {
   readonly endpoint: string;
   readonly region: string;
-  readonly credentials: typeof CREDENTIALS;
+  readonly credentials: { readonly accessKeyId: string; readonly secretAccessKey: string };
   newBucket(name: string): Promise<void>;
+  /** Makes its objects unavailable for good. */
+  dispose(): Promise<void>;
+}
+
+export interface S3Server extends S3Account {
+  /** The path of Ceph's configuration file. */
+  readonly configuration: string;
   /** Kills the gateway, as in a crash; the objects survive. */
   kill(): Promise<void>;
   /** Restarts the gateway; resolves when it responds. */
@@ -41,7 +49,6 @@ export interface S3Server {
 }
 
 export async function startS3Server(): Promise<S3Server> {
-  await run(process.execPath, [PACKAGES, 'radosgw', 'radosgw', 'ceph-mon', 'ceph-osd']);
   const directory = await mkdtemp(join(tmpdir(), 'tessera-s3-'));
   const [monitor, port] = [await freePort(), await freePort()];
   const endpoint = `http://127.0.0.1:${port}`;
@@ -62,39 +69,55 @@ export async function startS3Server(): Promise<S3Server> {
   try {
     await store.start();
     await start();
-    const { accessKeyId, secretAccessKey } = CREDENTIALS;
-    const keys = [`--access-key=${accessKeyId}`, `--secret=${secretAccessKey}`];
-    await store.run(
-      'radosgw-admin',
-      'user',
-      'create',
-      '--uid=test',
-      '--display-name=test',
-      ...keys,
-    );
+    const { configuration } = store;
+    const account = await newAccount({ endpoint, configuration }, '');
+    return { ...account, configuration, kill, start, dispose };
   } catch (error) {
     await dispose();
     throw error;
   }
-  const access = { endpoint, region: 'us-east-1', credentials: CREDENTIALS };
+}
+
+/** Returns a new account in the store of this run, or starts a store if the run has none. */
+export function newS3Account(): Promise<S3Account> {
+  const shared = process.env[SHARED_STORE];
+  if (shared === undefined) return startS3Server();
+  return newAccount(JSON.parse(shared), randomUUID().slice(0, 8));
+}
+
+async function newAccount(
+  { endpoint, configuration }: Pick<S3Server, 'endpoint' | 'configuration'>,
+  tenant: string,
+): Promise<S3Account> {
+  const credentials = { accessKeyId: `tessera${tenant}`, secretAccessKey: 'tessera-test' };
+  const user = async (...args: readonly string[]) => {
+    const all = ['-c', configuration, 'user', ...args, `--uid=${tenant && `${tenant}$`}test`];
+    await run('radosgw-admin', all, { timeout: COMMAND_MS_MAX, killSignal: 'SIGKILL' });
+  };
+  const keys = [
+    `--access-key=${credentials.accessKeyId}`,
+    `--secret=${credentials.secretAccessKey}`,
+  ];
+  await user('create', '--display-name=test', ...keys);
+  const access = { endpoint, region: 'us-east-1', credentials };
   const newBucket = async (name: string) => {
     const client = new S3Client({ ...access, forcePathStyle: true });
     await client.send(new CreateBucketCommand({ Bucket: name }));
     client.destroy();
   };
-  return { ...access, newBucket, kill, start, dispose };
+  return { ...access, newBucket, dispose: () => user('suspend') };
 }
 
 /** The storage backend of the gateway. */
 class Ceph {
   readonly #directory: string;
-  readonly #configuration: string;
+  readonly configuration: string;
   readonly #monitor: string;
   readonly #children: ChildProcess[] = [];
 
   constructor(directory: string, monitorPort: number) {
     this.#directory = directory;
-    this.#configuration = join(directory, 'ceph.conf');
+    this.configuration = join(directory, 'ceph.conf');
     this.#monitor = `[v2:127.0.0.1:${monitorPort}]`;
   }
 
@@ -102,7 +125,7 @@ class Ceph {
     const [cluster, disk] = [randomUUID(), randomUUID()];
     const map = join(this.#directory, 'monmap');
     await mkdir(join(this.#directory, 'osd'));
-    await writeFile(this.#configuration, configuration(this.#directory, cluster, this.#monitor));
+    await writeFile(this.configuration, configuration(this.#directory, cluster, this.#monitor));
     await run('monmaptool', ['--create', '--fsid', cluster, '--addv', 'a', this.#monitor, map]);
     await this.run('ceph-mon', '--mkfs', '-i', 'a', '--monmap', map);
     this.spawn('ceph-mon', '-i', 'a');
@@ -112,13 +135,13 @@ class Ceph {
   }
 
   async run(program: string, ...options: readonly string[]): Promise<void> {
-    const all = ['-c', this.#configuration, ...options];
+    const all = ['-c', this.configuration, ...options];
     await run(program, all, { timeout: COMMAND_MS_MAX, killSignal: 'SIGKILL' });
   }
 
   spawn(program: string, ...options: readonly string[]): ChildProcess {
     // The system kills it when this process ends, however that happens.
-    const command = ['--pdeathsig', 'KILL', '--', program, '-f', '-c', this.#configuration];
+    const command = ['--pdeathsig', 'KILL', '--', program, '-f', '-c', this.configuration];
     const child = spawn('setpriv', [...command, ...options], { stdio: 'ignore' });
     this.#children.push(child);
     return child;

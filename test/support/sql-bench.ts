@@ -39,6 +39,7 @@ import {
 } from '../../src/query/functions/format-time.ts';
 import { parseTimestamp } from '../../src/query/functions/parse-time.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
+import { SPILL_FOLDER } from './spill-folder.ts';
 
 export interface Typed {
   readonly text: string;
@@ -102,7 +103,7 @@ export class SqlBench {
     const engine = await openEngine({
       memoryLimitBytes: 256 * 1024 * 1024,
       threads: 1,
-      tempDirectory: '/tmp/tessera-sql-bench',
+      tempDirectory: SPILL_FOLDER,
       allowedDirectories: [],
     });
     registerFunctions(engine);

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { scrub } from '../harness/environment.ts';
 import { bannerKey } from './banner-key.ts';
 
 export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
@@ -50,6 +51,10 @@ export interface StartOptions {
   /** The working directory. */
   readonly cwd?: string;
   readonly args?: readonly string[];
+  /** Variables in addition to those of the test. */
+  readonly environment?: NodeJS.ProcessEnv;
+  /** Whether the server stops by itself when this process has exited. */
+  readonly endsWithParent?: boolean;
   readonly startMsMax?: number;
   /** The CA of the server's certificate, in PEM format. The clients trust no other. */
   readonly authority?: string;
@@ -81,11 +86,19 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
   const dataDir = options.dataDir ?? (await makeDataDir());
   const { command = ['serve'], program = PROGRAM } = options;
   const args = [...command, '--port', '0', '--data', dataDir, ...(options.args ?? [])];
+  // Global setups and benchmarks call this too, and their own environment is not scrubbed.
+  const inherited = { ...process.env };
+  scrub(inherited);
   const child = spawn(process.execPath, [program, ...args], {
     cwd: options.cwd,
     // The default number of request threads depends on the machine.
-    env: { ...process.env, TESSERA_LOG_FORMAT: 'json', TESSERA_REQUEST_THREADS: '1' },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    env: {
+      ...inherited,
+      TESSERA_LOG_FORMAT: 'json',
+      TESSERA_REQUEST_THREADS: '1',
+      ...options.environment,
+    },
+    stdio: ['ignore', 'pipe', 'pipe', options.endsWithParent ? 'ipc' : 'ignore'],
   });
   options.started?.(child.pid ?? 0);
   const output = collect(child);

@@ -3,4 +3,5 @@
  * depends only on the sources. `npm run soak` uses a new seed for each round, and
  * TESSERA_TEST_SEED=N reproduces a failure.
  */
-export const testSeed = Number(process.env['TESSERA_TEST_SEED'] ?? 1);
+import { testSetting } from '../harness/environment.ts';
+export const testSeed = Number(testSetting('TESSERA_TEST_SEED') ?? 1);

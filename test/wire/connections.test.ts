@@ -8,10 +8,10 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { CreateDatabaseCommand, ListDatabasesCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { needs } from '../harness/needs.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
 
 const DESCRIPTORS_MAX = 400;
-const hasLimits = spawnSync('prlimit', ['--version']).status === 0;
 
 let server: Tessera;
 const sockets: Socket[] = [];
@@ -32,7 +32,7 @@ afterAll(async () => {
   await server.dispose();
 });
 
-test.skipIf(!hasLimits)('idle connections leave descriptors for everything else', async () => {
+test('idle connections leave descriptors for everything else', needs('util-linux'), async () => {
   const { port, hostname } = new URL(server.url);
   for (let at = 0; at < 2 * DESCRIPTORS_MAX; at++) {
     sockets.push(connect(Number(port), hostname).on('error', () => {}));

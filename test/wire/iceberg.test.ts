@@ -1,6 +1,3 @@
-/** Tests the wire protocol of the Iceberg catalog. */
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import {
   CreateAccessKeyCommand,
   CreateUserCommand,
@@ -23,7 +20,6 @@ import {
   readFile,
 } from '../support/iceberg-client.ts';
 import { point } from '../support/life.ts';
-import { hasPip, pythonPackages } from '../support/python-packages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
 
@@ -175,34 +171,6 @@ test('credentials can be requested without the metadata', async () => {
   const file = await readFile({ config }, table['metadata-location']);
   expect(JSON.parse(file)).toEqual(table.metadata);
 });
-
-test.skipIf(!hasPip)(
-  'every operation of the OpenAPI document matches its schema (needs python3 and pip)',
-  { timeout: 300_000 },
-  () => {
-    const env = { ...process.env, ...pythonPackages('iceberg-openapi', ['apache-polaris==1.9.1']) };
-    const script = join('test', 'support', 'iceberg-openapi.py');
-    const args = [script, server.url, `${accessKeyId}:${secretAccessKey}`, 'plant', 'one'];
-    const { status, stdout, stderr } = spawnSync('python3', args, { encoding: 'utf8', env });
-    expect(status, stderr).toBe(0);
-    // The statuses are for existing names, for missing names, and for an unknown key.
-    const all = Object.entries<number[]>(JSON.parse(stdout));
-    const supported = all.filter(([, statuses]) => statuses.some((each) => each !== 406));
-    expect(Object.fromEntries(supported)).toEqual({
-      getConfig: [200, 200, 401],
-      getToken: [200, 200, 401],
-      listNamespaces: [200, 200, 401],
-      loadNamespaceMetadata: [200, 404, 401],
-      namespaceExists: [204, 404, 401],
-      listTables: [200, 404, 401],
-      loadTable: [200, 404, 401],
-      tableExists: [204, 404, 401],
-      loadCredentials: [200, 404, 401],
-      reportMetrics: [204, 404, 401],
-    });
-    expect(all).toHaveLength(35);
-  },
-);
 
 test('a table comes with credentials for its files, and for nothing else', async () => {
   const load = async (name: string) =>

@@ -11,7 +11,7 @@ import {
   TimestreamQueryClient,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import { type Life, point, resetLife, retention } from '../support/life.ts';
 
 const QueryInsights = { Mode: 'ENABLED_WITH_RATE_CONTROL' } as const;
 const HOUR = 3_600_000_000_000;
@@ -20,7 +20,7 @@ const FUTURE = HOUR / 4;
 let life: Life;
 const clients: TimestreamQueryClient[] = [];
 beforeAll(async () => {
-  life = await startLife({});
+  life = await resetLife();
   await life.createTable('year', retention(1, 365));
   await life.createTable('keyed', {
     ...retention(6, 30),
@@ -35,7 +35,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const client of clients) client.destroy();
-  await life.server.dispose();
 });
 
 /**

@@ -143,7 +143,8 @@ describe.each([
     expect(status).toBe(hasCredentials || auth === 'none' ? 204 : 401);
   });
 
-  test.runIf(auth === 'none')('unsigned S3 requests reach a bucket that exists', async () => {
+  if (auth !== 'none') return;
+  test('unsigned S3 requests reach a bucket that exists', async () => {
     expect(await statusOf({ method: 'PUT', path: '/files' })).toBe(200);
     expect(await statusOf({ method: 'PUT', path: '/files/v1/metrics', body: 'x' })).toBe(200);
     const read = await rawRequest(server.url, { method: 'GET', path: '/files/v1/metrics' });

@@ -1,7 +1,7 @@
 /** How long snapshots live, and what they leave on the disk. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { BothWays } from '../../../test/differential/both-ways.ts';
 import { InPlaceSealer } from '../../../test/sim/in-place-sealer.ts';
-import { BothWays } from '../../../test/support/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../test/support/new-magnetic.ts';
 import { assertDefined } from '../../base/assert.ts';

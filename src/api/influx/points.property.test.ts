@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { BothWays } from '../../../test/differential/both-ways.ts';
 import { accessOf } from '../../../test/support/access-of.ts';
-import { BothWays } from '../../../test/support/both-ways.ts';
 import { START_MS } from '../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
 import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';

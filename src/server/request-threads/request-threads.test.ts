@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pino } from 'pino';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { needs } from '../../../test/harness/needs.ts';
 import { QUIET_CONNECTIONS_WITHOUT_THREADS } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
 import { readConfig } from '../../host/config/config.ts';
 import { createRegistry } from '../../host/metrics.ts';
-import { canPostSockets } from '../../host/thread-messages.ts';
 import { RequestThreads, requestThreadsOf } from './request-threads.ts';
 import type { ThreadDeps } from './running-thread.ts';
 
@@ -68,7 +68,7 @@ async function newPool() {
   return { threads, clients, open };
 }
 
-describe.runIf(canPostSockets())('the pool of request threads', () => {
+describe('the pool of request threads', needs('request-threads'), () => {
   test('leaves all connections to the main thread until the server is ready', async () => {
     const { open } = await newPool();
     expect(await open(4)).toEqual(['main', 'main', 'main', 'main']);

@@ -5,6 +5,7 @@
  * Each run has a seed of its own. TESSERA_SIM_LIVES is their number.
  */
 import { describe, expect, it } from 'vitest';
+import { testSetting } from '../../../test/harness/environment.ts';
 import { FaultyLane, VirtualTime } from '../../../test/support/jetstream-faults.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
@@ -16,7 +17,7 @@ import { EntryReader } from './jetstream-reader.ts';
 import { firstPosition, takeOver } from './jetstream-takeover.ts';
 import { LogDiverged, LogTrimmed, StaleWriter } from './log.ts';
 
-const RUNS = Number(process.env['TESSERA_SIM_LIVES'] ?? 20);
+const RUNS = Number(testSetting('TESSERA_SIM_LIVES') ?? 20);
 /** Longer than a lost message can be delayed. */
 const LATE_MS = 6000;
 const LIMIT_MS = 300_000;

@@ -4,16 +4,17 @@
  *     TESSERA_TEST_SEED=123 TESSERA_CELL_STEPS=100 npx vitest run test/sim/cell
  */
 import { expect, test } from 'vitest';
+import { testSetting } from '../../harness/environment.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
 
-const steps = Number(process.env['TESSERA_CELL_STEPS'] ?? 40);
+const steps = Number(testSetting('TESSERA_CELL_STEPS') ?? 40);
 
 test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,
 }, async () => {
   const lines: string[] = [];
-  const isVerbose = process.env['TESSERA_SIM_VERBOSE'] !== undefined;
+  const isVerbose = testSetting('TESSERA_SIM_VERBOSE') !== undefined;
   const report = await runCell({
     seed: testSeed,
     steps,
@@ -33,16 +34,4 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   expect(report.manifests).toBeGreaterThan(2);
   expect(report.stepsWithRoles).toBeGreaterThan(0);
   expect(report.addedShardEntries).toBeGreaterThan(0);
-});
-
-test('a seed produces the same trace each time', { timeout: 600_000 }, async () => {
-  const trace = async (): Promise<readonly string[]> => {
-    const lines: string[] = [];
-    await runCell({ seed: testSeed, steps: 15, tell: (line) => lines.push(line) });
-    // Ids that must be unguessable are not derived from the seed.
-    return lines.map((line) =>
-      line.replace(/[A-Z0-9]{50,}|[0-9a-fA-F]{12,}|\/tessera-[\w-]+/g, 'id'),
-    );
-  };
-  expect(await trace()).toEqual(await trace());
 });

@@ -3,10 +3,11 @@
  * (inserted-table.ts, repaired-table.ts).
  */
 import { expect, test } from 'vitest';
+import { testSetting } from '../../harness/environment.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
 
-const steps = Number(process.env['TESSERA_CELL_STEPS'] ?? 30);
+const steps = Number(testSetting('TESSERA_CELL_STEPS') ?? 30);
 
 test(`inserted rows are stored once (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,

@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays, expectSame } from '../../../../test/support/both-ways.ts';
+import { BothWays, expectSame } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import {
   AROUND,

@@ -1,6 +1,6 @@
 /** Tests that objects with deletion lists answer as objects do that never had these rows. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { START_MS } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
@@ -48,7 +48,7 @@ beforeAll(async () => {
 afterAll(() => ways.close());
 
 const bagOf = (answer: Awaited<ReturnType<BothWays['answer']>>) =>
-  'rows' in answer ? answer.rows.map((row) => JSON.stringify(row)).toSorted() : answer.failure;
+  'rows' in answer ? answer.rows.map((row) => JSON.stringify(row)).toSorted() : answer.error;
 
 test.each([
   'SELECT count(*) FROM iot.sensors',

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { newIngest } from '../../../../test/support/new-ingest.ts';
 import {
   at,

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import {
   AROUND,
@@ -187,7 +187,7 @@ test('a kernel goes through many chunks, and hands over many blocks of results',
   ];
   for (const sql of statements) {
     const own = await ways.expectSameRows(world, sql);
-    expect(own).not.toHaveProperty('failure');
+    expect(own).not.toHaveProperty('error');
     await ways.expectSameRows(world, sql, { cuts: [900, 2200] });
   }
   const [whole] = statements;
@@ -205,7 +205,8 @@ test('a series with two values for a time is refused in the same words', async (
   );
   const sql = 'SELECT measure_name, create_time_series(time, d) FROM iot.sensors GROUP BY 1';
   expect(await ways.expectSameRows(world, sql)).toEqual({
-    failure: 'create_time_series() has two values for 2023-11-14 21:06:41.123000000',
+    isInternal: false,
+    error: 'create_time_series() has two values for 2023-11-14 21:06:41.123000000',
   });
 });
 

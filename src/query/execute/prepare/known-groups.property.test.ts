@@ -1,7 +1,7 @@
 /** Tests that questions answered without reading objects have the answers of their rows. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { newIngest } from '../../../../test/support/new-ingest.ts';
 import { at, FIRST, type Row, rows, write } from '../../../../test/support/random-statements.ts';
 

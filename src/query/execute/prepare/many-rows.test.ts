@@ -1,6 +1,6 @@
 /** Tests what kernels do only with more rows than the random tables of other tests have. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { type Row, write } from '../../../../test/support/random-statements.ts';
 

@@ -1,7 +1,7 @@
 /** Tests that summaries of objects give the answers of their rows. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 
@@ -38,7 +38,7 @@ const CHOSEN = ["sum(IF(measure_name = 'm', d))", "count(CASE WHEN host = 'a' TH
 const SUMS = 'count(*), count(b), sum(d), avg(d), min(d), max(b), sum(b), min(time), max(time)';
 
 const bagOf = (answer: Awaited<ReturnType<BothWays['answer']>>) =>
-  'rows' in answer ? answer.rows.map((row) => JSON.stringify(row)).toSorted() : answer.failure;
+  'rows' in answer ? answer.rows.map((row) => JSON.stringify(row)).toSorted() : answer.error;
 
 async function expectSummed(sql: string, isSummed = true): Promise<void> {
   const own = await ways.summedAnswer(world, sql);

@@ -1,7 +1,7 @@
 /** Tests that a bound on the first sort key never removes a row of the result. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 import { SIZE_THRESHOLDS } from '../../../scan/api.ts';

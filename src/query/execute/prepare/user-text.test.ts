@@ -1,6 +1,6 @@
 /** Tests that strings and names which look like generated SQL reach the engine unchanged. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { type Row, write } from '../../../../test/support/random-statements.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';

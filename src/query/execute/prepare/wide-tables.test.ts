@@ -1,6 +1,6 @@
 /** Tests SQL over a table with 1,000 sparse columns, on an engine with little memory. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { type Row, write } from '../../../../test/support/random-statements.ts';
 
@@ -30,7 +30,7 @@ async function expectRows(firstValue: string): Promise<void> {
   for (const end of ['', 'ORDER BY time LIMIT 3']) {
     const sql = `SELECT f0 + 1, * FROM iot.sensors ${end}`;
     const result = await small.answer(world, sql, { kernels: true, isCold: true });
-    if ('failure' in result) return expect.fail(result.failure);
+    if ('error' in result) return expect.fail(result.error);
     expect(result.rows).toHaveLength(end === '' ? ROWS : 3);
     expect(result.rows.flatMap(([value]) => value ?? [])).toEqual([firstValue]);
     for (const row of result.rows) {

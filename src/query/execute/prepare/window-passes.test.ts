@@ -4,7 +4,7 @@
  * lack.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/support/both-ways.ts';
+import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { OWNER } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
@@ -60,7 +60,7 @@ test.each([
 ])('passes give the rows of %s', async (sql) => {
   const bag = async (way: Parameters<BothWays['answer']>[2]) => {
     const result = await ways.answer(world, sql, way);
-    if ('failure' in result) return expect.fail(result.failure);
+    if ('error' in result) return expect.fail(result.error);
     return result.rows.map((row) => JSON.stringify(row)).toSorted();
   };
   expect(await bag({ kernels: true, isCold: true, engineBytesMax: 3000 })).toEqual(

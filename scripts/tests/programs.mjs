@@ -1,0 +1,100 @@
+/**
+ * Provides the third-party programs of the second tier and the soak, and says what it installs.
+ * Cluster benchmarks and screenshots need them too: `node scripts/tests/programs.mjs`.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+
+/** The Debian packages, each with a file that shows that it is installed. */
+const DEBIAN_PACKAGES = {
+  awscli: '/usr/bin/aws',
+  busybox: '/bin/busybox',
+  'ceph-mon': '/usr/bin/ceph-mon',
+  'ceph-osd': '/usr/bin/ceph-osd',
+  chromium: '/usr/bin/chromium',
+  curl: '/usr/bin/curl',
+  e2fsprogs: '/sbin/mkfs.ext4',
+  fish: '/usr/bin/fish',
+  openssl: '/usr/bin/openssl',
+  radosgw: '/usr/bin/radosgw',
+  zsh: '/bin/zsh',
+};
+
+/** The version that docs/guides/cluster.md recommends. */
+const NATS_VERSION = 'v2.15.3';
+/** Its `bin` comes first on the PATH of tests (test/harness/environment.ts). */
+const TOOLS = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'test-tools');
+/** Maximum time to wait for another installation to release the package manager's lock. */
+const LOCK_WAIT_SECONDS = 120;
+const STEP_MS_MAX = 900_000;
+
+/** Exits with instructions if a program is missing that this user cannot install. */
+export function providePrograms() {
+  const missing = Object.keys(DEBIAN_PACKAGES).filter((name) => !existsSync(DEBIAN_PACKAGES[name]));
+  installDebianPackages(missing);
+  const link = join(TOOLS, 'bin', 'nats-server');
+  const nats = natsServer();
+  mkdirSync(join(TOOLS, 'bin'), { recursive: true });
+  rmSync(link, { force: true });
+  symlinkSync(nats, link);
+  const { status, stdout } = spawnSync(link, ['--version'], { encoding: 'utf8' });
+  if (status !== 0) fail(`${nats} does not run.`);
+  console.log(`tessera: the tests use ${stdout.trim()}`);
+  console.log(
+    'tessera: tests install the previous release, and clients from npm, PyPI, Maven and Go, ' +
+      `into ${TOOLS}`,
+  );
+}
+
+function natsServer() {
+  if (process.env.NATS_SERVER) return resolve(process.env.NATS_SERVER);
+  const GOBIN = join(TOOLS, `nats-${NATS_VERSION}`);
+  const built = join(GOBIN, 'nats-server');
+  if (!existsSync(built) && find('go')) {
+    console.log(`tessera: building nats-server ${NATS_VERSION} into ${GOBIN} …`);
+    const module = `github.com/nats-io/nats-server/v2@${NATS_VERSION}`;
+    run('go', ['install', module], { GOBIN, CGO_ENABLED: '0' });
+  }
+  if (existsSync(built)) return built;
+  console.log(`tessera: nats-server ${NATS_VERSION} cannot be built; NATS_SERVER can name one`);
+  if (!find('nats-server')) installDebianPackages(['nats-server']);
+  return find('nats-server');
+}
+
+function installDebianPackages(names) {
+  if (names.length === 0) return;
+  const byHand = `sudo apt-get install --no-install-recommends ${names.join(' ')}`;
+  if (process.getuid?.() !== 0 || !find('apt-get')) {
+    fail(`these tests need Debian packages. Install them with:\n  ${byHand}`);
+  }
+  console.log(`tessera: installing Debian packages, with their dependencies: ${names.join(', ')}`);
+  apt('update');
+  if (!apt('install', ...names)) fail(`the installation has failed. Try:\n  ${byHand}`);
+}
+
+function apt(...args) {
+  const lock = `DPkg::Lock::Timeout=${LOCK_WAIT_SECONDS}`;
+  const options = ['-qq', '-y', '--no-install-recommends', '-o', lock];
+  // At run level 1 the packages' scripts do not start their services.
+  const variables = { DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' };
+  return run('apt-get', [...options, ...args], variables);
+}
+
+function run(program, args, variables) {
+  const env = { ...process.env, ...variables };
+  const options = { env, stdio: ['ignore', 'ignore', 'inherit'], timeout: STEP_MS_MAX };
+  return spawnSync(program, args, options).status === 0;
+}
+
+function find(name) {
+  const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin'];
+  return folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
+}
+
+function fail(message) {
+  console.error(`tessera: ${message}`);
+  process.exit(1);
+}
+
+if (import.meta.filename === process.argv[1]) providePrograms();

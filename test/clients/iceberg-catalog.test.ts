@@ -1,0 +1,95 @@
+/** The Iceberg catalog as unmodified clients see it, and as the OpenAPI document describes it. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { needs } from '../harness/needs.ts';
+import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
+import { startJavaClient, startPyIceberg } from '../support/iceberg-refresh.ts';
+import { pythonPackages } from '../support/installed-tools.ts';
+import { type Life, point, retention, startLife } from '../support/life.ts';
+
+const HOUR_MS = 3_600_000;
+const PROPERTIES = {
+  ...retention(1, 30),
+  MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+};
+
+let life: Life;
+
+beforeAll(async () => {
+  life = await startLife({ args: ['--keep-deleted', '0', '--iceberg-snapshot-ttl', '3600'] });
+});
+afterAll(() => life.server.dispose());
+
+test('every operation of the OpenAPI document matches its schema', needs('python'), async () => {
+  const { url, accessKeyId, secretAccessKey } = life.server;
+  await life.createTable('one');
+  await life.write('one', [point('a', await life.now(), 7)]);
+  const env = { ...process.env, ...pythonPackages(['apache-polaris==1.9.1']) };
+  const script = join('test', 'clients', 'programs', 'iceberg-openapi.py');
+  const args = [script, url, `${accessKeyId}:${secretAccessKey}`, 'life', 'one'];
+  const { status, stdout, stderr } = spawnSync('python3', args, { encoding: 'utf8', env });
+  expect(status, stderr).toBe(0);
+  // The statuses are for existing names, for missing names, and for an unknown key.
+  const all = Object.entries<number[]>(JSON.parse(stdout));
+  const supported = all.filter(([, statuses]) => statuses.some((each) => each !== 406));
+  expect(Object.fromEntries(supported)).toEqual({
+    getConfig: [200, 200, 401],
+    getToken: [200, 200, 401],
+    listNamespaces: [200, 200, 401],
+    loadNamespaceMetadata: [200, 404, 401],
+    namespaceExists: [204, 404, 401],
+    listTables: [200, 404, 401],
+    loadTable: [200, 404, 401],
+    tableExists: [204, 404, 401],
+    loadCredentials: [200, 404, 401],
+    reportMetrics: [204, 404, 401],
+  });
+  expect(all).toHaveLength(35);
+});
+
+describe.each([
+  { client: 'PyIceberg', options: needs('python'), start: startPyIceberg },
+  { client: 'Java', options: needs('maven'), start: startJavaClient },
+])('the unmodified client $client', ({ client, options, start }) => {
+  test('sees each change when it refreshes', options, async () => {
+    await life.createTable(client, PROPERTIES);
+    const { refresh, stop } = start(life.server, `life.${client}`);
+    onTestFinished(stop);
+    expect(await refresh()).toMatchObject({ rows: 0 });
+    const now = await life.now();
+    await life.write(
+      client,
+      ['a', 'b', 'c'].map((host, at) => point(host, now - (at + 1) * 24 * HOUR_MS, at)),
+    );
+    await life.advance('11m');
+    await life.write(client, [point('recent', await life.now(), 1)]);
+    // Of the two data files, only the sealed one has expired rows, and so a delete file.
+    await life.updateTable(client, retention(1, 1));
+    expect(await refresh()).toMatchObject({ rows: 2, deleteFiles: 1 });
+    await life.rows(`DELETE FROM life.${client} WHERE host = 'recent'`);
+    expect(await refresh()).toMatchObject({ rows: 1 });
+    await life.rows(`ALTER TABLE life.${client} RENAME COLUMN host TO machine`);
+    const columns = 'machine,measure_name,time,measure_value::bigint';
+    expect(await refresh()).toMatchObject({ rows: 1, columns });
+  });
+});
+
+test('PyIceberg sees the stored bins of a materialized view', needs('python'), async () => {
+  await life.createTable('raw', PROPERTIES);
+  const firstMs = (Math.floor((await life.now()) / HOUR_MS) - 8) * HOUR_MS;
+  const records = Array.from({ length: 8 }, (_, step) =>
+    ['1', '2'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
+  );
+  await life.write('raw', records.flat());
+  await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
+    SELECT bin(time, 1h) AS hour, host, sum(measure_value::bigint) AS total FROM life.raw GROUP BY 1, 2`);
+  await life.advance('11m');
+  const stored = await life.rows('SELECT to_milliseconds(hour), host, total FROM life.hourly');
+  expect(stored).toHaveLength(8);
+  await life.write('raw', [point('1', await life.now(), 100)]);
+  const reader = startReader(life.server, 'life.hourly', pythonPackages(ICEBERG_PACKAGES));
+  const { rows } = await reader.read().finally(reader.stop);
+  const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
+  expect(seen.sort()).toEqual(stored.map(String).sort());
+});

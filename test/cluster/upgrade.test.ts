@@ -1,0 +1,69 @@
+/**
+ * Upgrades a cluster of the previous release as docs/guides/upgrade.md says, one member at a time,
+ * while clients write and read on all of them.
+ */
+import { readFileSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { needs } from '../harness/needs.ts';
+import { CLUSTER_ZONES, startCommonParts } from '../support/cluster.ts';
+import { createDatabase, lifeOn, retention } from '../support/life.ts';
+import type { Zone } from '../support/nats-servers.ts';
+import { PREVIOUS_RELEASE, previousProgram } from '../support/previous-release.ts';
+import { rowsOf } from '../support/rows.ts';
+import { PROGRAM, type Tessera } from '../support/tessera.ts';
+import { Traffic } from './traffic.ts';
+
+const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+/** With small tiles, both versions cut and seal tiles that the other one reads. */
+const FLAGS = ['--shards', '3', '--tile-rows', '500'];
+const TABLES = [
+  { table: 'recent', ageMs: 3_600_000 },
+  { table: 'late', ageMs: 7 * 3_600_000 },
+];
+const ROWS_PER_STAGE = 600;
+const SLOW = { timeout: 90_000 };
+
+test('a rolling upgrade from the previous release loses no row', needs('history'), async () => {
+  const previous = previousProgram();
+  const parts = await startCommonParts();
+  onTestFinished(parts.dispose);
+  const running = new Map<Zone, Tessera>();
+  const start = async (zone: Zone, program: string) =>
+    running.set(zone, await parts.startProcess(`member-${zone}`, zone, FLAGS, program));
+  await Promise.all(CLUSTER_ZONES.map((zone) => start(zone, previous)));
+
+  const members = () => [...running.values()];
+  const first = lifeOn(running.get('a')!);
+  await createDatabase(first.server);
+  const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
+  for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });
+  const all = TABLES.map((one) => new Traffic({ members, database: 'life', writers: 2, ...one }));
+
+  const expectServing = async (upgraded: number): Promise<void> => {
+    const versions = async () =>
+      (await rowsOf(members()[0]!.query, 'SHOW MEMBERS')).map((row) =>
+        [version, PREVIOUS_RELEASE.version].find((each) => row.includes(each)),
+      );
+    const expected = CLUSTER_ZONES.map((_, at) =>
+      at < upgraded ? version : PREVIOUS_RELEASE.version,
+    );
+    await expect.poll(versions, SLOW).toEqual(expected);
+    const written = () => Math.min(...all.map(({ acknowledged }) => acknowledged.size));
+    await expect.poll(written, SLOW).toBeGreaterThan(written() + ROWS_PER_STAGE);
+  };
+  await expectServing(0);
+  await expect.poll(() => first.metric('tessera_magnetic_objects'), SLOW).toBeGreaterThan(0);
+  for (const [at, zone] of CLUSTER_ZONES.entries()) {
+    const old = running.get(zone)!;
+    running.delete(zone);
+    expect(await old.stop()).toBe(0);
+    await start(zone, PROGRAM);
+    await expectServing(at + 1);
+  }
+
+  for (const traffic of all) {
+    await traffic.stop();
+    expect(traffic.stale).toEqual([]);
+    for (const member of members()) expect(await traffic.faultsAt(member)).toEqual([]);
+  }
+});

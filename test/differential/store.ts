@@ -1,0 +1,34 @@
+/** The parts on which generated queries (database.ts) and forced paths (both-ways.ts) both run. */
+import type { LogIndex, ShardId } from '../../src/base/brand.ts';
+import { type Engine, openEngine } from '../../src/engine/api.ts';
+import type { MagneticStore, MagneticStoreOptions } from '../../src/magnetic/api.ts';
+import { registerFunctions } from '../../src/query/functions/register-functions.ts';
+import type { RemoteReaders } from '../../src/scan/api.ts';
+import { newMagnetic } from '../support/new-magnetic.ts';
+import { SPILL_FOLDER } from '../support/spill-folder.ts';
+
+export async function openStore(
+  limits: { readonly memoryLimitBytes: number; readonly threads: number },
+  manifestLimits?: MagneticStoreOptions['manifestLimits'],
+): Promise<{ readonly engine: Engine; readonly magnetic: MagneticStore }> {
+  const magnetic = await newMagnetic(manifestLimits);
+  const allowedDirectories = magnetic.engineDirs;
+  const engine = await openEngine({ ...limits, tempDirectory: SPILL_FOLDER, allowedDirectories });
+  registerFunctions(engine);
+  return { engine, magnetic };
+}
+
+/** A cluster in which other members hold all hot rows, and `readers` read objects for this one. */
+export function otherMembers(
+  read: RemoteReaders['readHere'],
+  readers: readonly string[],
+): RemoteReaders {
+  return {
+    readers,
+    pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
+    isHeld: () => false,
+    holdersOf: () => (readers.length > 0 ? readers : ['holder']),
+    send: (_name, request, signal) => read(request, signal),
+    readHere: read,
+  };
+}

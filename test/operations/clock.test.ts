@@ -1,0 +1,142 @@
+/**
+ * Tests clock skew and paused servers. Neither causes data to be deleted, and the server recovers
+ * without intervention.
+ */
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { afterEach, describe, expect, test } from 'vitest';
+import { systemClock } from '../../src/host/clock.ts';
+import { lockDirectory } from '../../src/host/directory-lock.ts';
+import { nodeDisk } from '../../src/host/node-disk.ts';
+import { systemRandom } from '../../src/host/random.ts';
+import { systemTimers } from '../../src/host/timers.ts';
+import { createDatabase, type Life, lifeOn, point, retention } from '../support/life.ts';
+import { startTessera, type Tessera } from '../support/tessera.ts';
+
+const MINUTE = 60_000;
+const DAY = 24 * 60 * MINUTE;
+const servers: Tessera[] = [];
+
+afterEach(async () => {
+  for (const server of servers.splice(0).reverse()) await server.dispose();
+});
+
+/** Starts a server whose clock is ahead by this time, and by `leapMs` more after each SIGUSR2. */
+async function startAhead(options: {
+  readonly aheadMs?: number;
+  readonly leapMs?: number;
+  readonly dataDir?: string;
+}): Promise<Life> {
+  const { aheadMs = 0, leapMs = 0, dataDir } = options;
+  const program =
+    `let ahead=${aheadMs};const now=Date.now;Date.now=()=>now()+ahead;` +
+    `process.on('SIGUSR2',()=>{ahead+=${leapMs}});`;
+  const preload = `--import=data:text/javascript,${encodeURIComponent(program)}`;
+  const server = await startTessera({
+    ...(dataDir !== undefined && { dataDir }),
+    args: ['--tile-rows', '100'],
+    environment: { NODE_OPTIONS: `${process.env['NODE_OPTIONS']} ${preload}` },
+  });
+  servers.push(server);
+  if (dataDir === undefined) await createDatabase(server);
+  return lifeOn(server);
+}
+
+/** Writes two rows a minute, which are more than a tile takes before it is cut and can be sealed. */
+async function writeHour(life: Life, table: string): Promise<void> {
+  await life.createTable(table, retention(1, 30));
+  for (const offsetMs of [0, MINUTE / 2]) {
+    const timeOf = (at: number) => Date.now() - offsetMs - at * MINUTE;
+    const records = Array.from({ length: 59 }, (_, at) => point('a', timeOf(at), at));
+    await life.write(table, records);
+  }
+}
+
+const keptTiles = (life: Life) => life.metric('tessera_tiles_kept_by_doubt');
+const COUNT = 'SELECT count(*) FROM life.kept';
+
+describe('a clock that is ahead', () => {
+  test('for one run deletes nothing', async () => {
+    const right = await startAhead({});
+    await writeHour(right, 'kept');
+    expect(await right.server.stop()).toBe(0);
+
+    const { dataDir } = right.server;
+    const ahead = await startAhead({ dataDir, aheadMs: 60 * DAY });
+    await expect.poll(() => keptTiles(ahead)).toBeGreaterThan(0);
+    // The server is started once more, because it must not have recorded the wrong time.
+    expect(await ahead.server.stop(), ahead.server.log()).toBe(0);
+    expect(ahead.server.log()).toContain('the system clock is ahead of the last trusted time');
+    const again = await startAhead({ dataDir, aheadMs: 60 * DAY });
+    await expect.poll(() => keptTiles(again)).toBeGreaterThan(0);
+    expect(await again.server.stop()).toBe(0);
+
+    const after = await startAhead({ dataDir });
+    expect(await after.rows(COUNT)).toEqual([['118']]);
+    expect(await after.metric('tessera_clock_ahead_seconds')).toBe(0);
+  });
+
+  test('for some time while the server runs deletes nothing', async () => {
+    const life = await startAhead({ leapMs: 60 * DAY });
+    await writeHour(life, 'kept');
+    process.kill(life.server.pid, 'SIGUSR2');
+    await expect.poll(() => keptTiles(life)).toBeGreaterThan(0);
+    await life.server.kill();
+    const after = await startAhead({ dataDir: life.server.dataDir });
+    expect(await after.rows(COUNT)).toEqual([['118']]);
+  });
+});
+
+describe('a server that was paused', () => {
+  test('resumes, and serves the requests that arrived meanwhile', async () => {
+    const life = await startAhead({});
+    await writeHour(life, 'kept');
+    process.kill(life.server.pid, 'SIGSTOP');
+    const written = life.write('kept', [point('b', Date.now(), 1)]);
+    const read = life.rows('SELECT min(host) FROM life.kept');
+    await setTimeout(10_000);
+    process.kill(life.server.pid, 'SIGCONT');
+    await written;
+    expect(await read).toEqual([['a']]);
+    expect(await life.rows(COUNT)).toEqual([['119']]);
+    expect(await life.server.stop()).toBe(0);
+  });
+
+  test('stops writing to a directory that another process has taken over', async () => {
+    const life = await startAhead({});
+    await writeHour(life, 'kept');
+    const { pid, dataDir } = life.server;
+    process.kill(pid, 'SIGSTOP');
+    const written = life.write('kept', [point('b', Date.now(), 1)]);
+    const refused = expect(written).rejects.toThrow();
+    // The lock appears to belong to another machine, so only its heartbeat can be observed.
+    const lock = await lockDirectory({
+      disk: nodeDisk,
+      clock: systemClock,
+      timers: systemTimers,
+      random: systemRandom,
+      directory: dataDir,
+      processes: {
+        self: () => ({ pid: 1, startedAt: undefined, space: 'elsewhere' }),
+        verdict: () => 'unknown',
+      },
+      onLost: () => {},
+    });
+    const before = await logBytes(dataDir);
+    process.kill(pid, 'SIGCONT');
+    await refused;
+    await life.server.ended();
+    expect(life.server.log()).toContain('another process took over');
+    expect(await logBytes(dataDir)).toEqual(before);
+    await lock.release();
+    const after = await startAhead({ dataDir });
+    expect(await after.rows(COUNT)).toEqual([['118']]);
+  });
+});
+
+async function logBytes(dataDir: string): Promise<readonly number[]> {
+  const directory = join(dataDir, 'log', 'shard-0');
+  const names = (await readdir(directory)).sort();
+  return await Promise.all(names.map(async (name) => (await stat(join(directory, name))).size));
+}

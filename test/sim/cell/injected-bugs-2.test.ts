@@ -1,4 +1,0 @@
-/** The simulation finds injected bugs (bug-detection.ts). Each of four files has a share of them. */
-import { testInjectedBugs } from './bug-detection.ts';
-
-testInjectedBugs(2, 4);

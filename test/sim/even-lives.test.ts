@@ -1,4 +1,0 @@
-/** Half of the simulation runs (lives.ts). */
-import { testLives } from './lives.ts';
-
-testLives(0);
