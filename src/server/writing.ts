@@ -136,9 +136,7 @@ export function startWriting(
       await loads.settle();
       await schedules.settle();
       await erasures.settle();
-      await offloader.settle(() => scheduler.settle());
-      // Seals make bins of views stale, and refreshes let tiles expire.
-      while (await schedules.settleViews()) await offloader.settle(() => scheduler.settle());
+      await schedules.settleViews(() => offloader.settle(() => scheduler.settle()));
       await losses.flush();
     },
     stop: () =>

@@ -6,7 +6,7 @@ import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
-import { refreshView } from '../../src/jobs/schedules/view-refresh.ts';
+import { refreshView, type ViewRefreshDeps } from '../../src/jobs/schedules/view-refresh.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
   inlineManifest,
@@ -186,20 +186,18 @@ export class Database {
     return catalog.state.tiles.manifests.size;
   }
 
-  /** Stores all stale bins of a materialized view. */
-  async refresh(view: string): Promise<void> {
+  get refreshDeps(): ViewRefreshDeps {
     const { catalog, clock, memory } = this.world;
-    const { id } = catalog.own.table({ database: 'iot', table: view });
     const stores = { catalog, memory, magnetic: this.#magnetic, scheduler: this.#maintenance };
     const queries = this.#executors.get('default') as QueryService;
-    const deps = {
-      catalog,
-      clock,
-      queries,
-      viewObjects: viewObjects(stores),
-      creatorOf: () => OWNER,
-    };
-    while ((await refreshView(id, new AbortController().signal, deps)) > 0);
+    return { catalog, clock, queries, viewObjects: viewObjects(stores), creatorOf: () => OWNER };
+  }
+
+  /** Stores all stale bins of a materialized view. */
+  async refresh(view: string): Promise<void> {
+    const { catalog } = this.world;
+    const { id } = catalog.own.table({ database: 'iot', table: view });
+    while ((await refreshView(id, new AbortController().signal, this.refreshDeps)) > 0);
     if (catalog.state.tiles.sizeOf(id).objects === 0) throw new Error('the view stores nothing');
   }
 

@@ -60,7 +60,7 @@ class Run {
       await this.#check(STEPS);
       const tiles = await this.#life.rows('SHOW TILES FROM life.raw');
       expect(tiles.filter((tile) => tile[7] !== '0' || tile[10] !== '0')).toEqual([]);
-      await expect.poll(() => this.#life.metric('tessera_views_stale')).toBe(0);
+      expect(await this.#life.metric('tessera_views_stale')).toBe(0);
       const log = this.#life.server.log().split('\n');
       expect(log.filter((line) => line.includes('materialized view failed'))).toEqual([]);
       expect(await this.#life.metric('tessera_view_refresh_failures_total')).toBe(0);

@@ -99,12 +99,9 @@ export class QueryScheduler {
     return this.#running.settle();
   }
 
-  /** Like settle(). Resolves with whether a materialized view was waiting for a refresh. */
-  async settleViews(): Promise<boolean> {
-    const isDue =
-      this.#options.isOurs() && !this.#running.signal.aborted && this.#views.next() !== undefined;
-    if (isDue) await this.settle();
-    return isDue;
+  /** Completes all refreshes of views, and the maintenance of tiles that precedes or follows them. */
+  settleViews(maintain: () => Promise<void>): Promise<void> {
+    return this.#views.settle(maintain, () => this.settle());
   }
 
   /** Starts a manual run. Throws ThrottlingException. */

@@ -18,12 +18,16 @@ export interface StaleViewsOptions extends ViewRefreshDeps {
 /** The pause after a failed refresh. It doubles with each further failure. */
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 60_000;
+/** Number of rounds without a commit after which settle() gives up on refreshes that conflict. */
+const SETTLE_ROUNDS_MAX = 5;
 
 interface Waiting {
   /** When the view became stale, or last had a refresh. */
   readonly sinceMs: number;
   readonly failures: number;
   readonly dueMs: number;
+  /** Whether the last refresh has only met other work, so that the next one is likely to succeed. */
+  readonly wasThrottled?: boolean;
 }
 
 export class StaleViews {
@@ -31,6 +35,7 @@ export class StaleViews {
   readonly #metrics: ViewMetrics;
   /** In the order of their turns. Every member keeps the list, so that any can take over. */
   readonly #waiting = new Map<TableId, Waiting>();
+  #commits = 0;
 
   constructor(options: StaleViewsOptions) {
     this.#options = options;
@@ -62,20 +67,39 @@ export class StaleViews {
     return undefined;
   }
 
+  /**
+   * Alternates between the maintenance of tiles and the refreshes that are due, until neither has
+   * work left: seals make bins stale, and refreshes let tiles expire. A refresh may also commit in
+   * the background meanwhile, or conflict with maintenance.
+   */
+  async settle(maintain: () => Promise<void>, refreshDue: () => Promise<void>): Promise<void> {
+    const throttled = () => [...this.#waiting].filter(([, { wasThrottled }]) => wasThrottled);
+    for (let rounds = 0; rounds < SETTLE_ROUNDS_MAX; ) {
+      const commits = this.#commits;
+      await maintain();
+      for (const [id, waiting] of throttled()) this.#waiting.set(id, { ...waiting, dueMs: 0 });
+      await refreshDue();
+      if (this.#commits > commits) continue;
+      if (throttled().length === 0) return;
+      rounds += 1;
+    }
+  }
+
   /** Runs one refresh. Never throws: a failure is logged, and the view waits for a retry. */
   async refresh(id: TableId, signal: AbortSignal): Promise<void> {
     const { catalog, logger } = this.#options;
     try {
       const bins = await refreshView(id, signal, this.#options);
       this.#metrics.bins.inc(bins);
-      if (bins === 0) this.#postpone(id);
+      if (bins === 0) this.#postpone(id, true);
     } catch (err) {
       const view = catalog.tableById(id);
       if (signal.aborted || !needsRefresh(catalog.state, view)) return;
-      this.#postpone(id);
       // A conflict with other changes, or a lack of free workers, passes by itself. If it does not,
       // the view falls behind, which has a metric of its own.
-      if (err instanceof ServiceError && err.name === 'ThrottlingException') return;
+      const wasThrottled = err instanceof ServiceError && err.name === 'ThrottlingException';
+      this.#postpone(id, wasThrottled);
+      if (wasThrottled) return;
       this.#metrics.failures.inc();
       const fields = { view: `${view.database}.${view.name}` };
       const message = 'a refresh of a materialized view failed; queries compute its bins meanwhile';
@@ -84,14 +108,14 @@ export class StaleViews {
     }
   }
 
-  #postpone(id: TableId): void {
+  #postpone(id: TableId, wasThrottled: boolean): void {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     const { sinceMs, failures } = waiting;
     const dueMs =
       this.#options.clock.elapsedMs() + Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** failures);
     this.#waiting.delete(id);
-    this.#waiting.set(id, { sinceMs, failures: failures + 1, dueMs });
+    this.#waiting.set(id, { sinceMs, failures: failures + 1, dueMs, wasThrottled });
   }
 
   #follow(change: CatalogChange): void {
@@ -100,6 +124,7 @@ export class StaleViews {
       this.#check(change.table.id);
     if (change.kind !== 'tiles-changed') return;
     if (change.refreshed !== undefined) {
+      this.#commits += 1;
       this.#waiting.delete(change.refreshed);
       this.#check(change.refreshed);
     }
