@@ -5,7 +5,7 @@ export { accountOwner, Callers, type SigningKey } from './callers.ts';
 export { IamError } from './iam-error.ts';
 export { type Claim, KeyGuard } from './key-guard.ts';
 export { refusalCounter } from './metrics.ts';
-export type { CallerOf, Origin } from './origin.ts';
+export type { CallerOf } from './origin.ts';
 export { MANAGED_POLICIES } from './policy/managed-policies.ts';
 export type { FoundPolicy, SharedPolicies } from './shared-policies.ts';
 export { StoreRule } from './store-rule.ts';

@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type CatalogWorld, newCatalog } from '../../test/support/new-catalog.ts';
-import type { Caller } from '../base/caller.ts';
+import type { Caller, Origin } from '../base/caller.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import { Callers } from './callers.ts';
-import type { Origin } from './origin.ts';
 
 const origin: Origin = { region: 'eu-west-1', address: '127.0.0.1', scheme: 'http' };
 const keys = [

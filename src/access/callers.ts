@@ -8,14 +8,14 @@
  * Users come from the catalog. A change takes effect as soon as its record is applied, so a removed
  * key or policy is never used afterwards.
  */
-import type { Caller, CreatorOf } from '../base/caller.ts';
+import type { Caller, CreatorOf, Origin } from '../base/caller.ts';
 import { ServiceError } from '../base/errors.ts';
 import type { AccountCatalog, Catalog, SharedPolicy, UserEntry, UserKey } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import { systemRandom } from '../host/random.ts';
-import type { CallerOf, Origin } from './origin.ts';
+import type { CallerOf } from './origin.ts';
 import { MalformedPolicy } from './policy/malformed-policy.ts';
 import { Permissions } from './policy/permissions.ts';
 import { type Policy, readPolicy } from './policy/policy.ts';
@@ -167,8 +167,7 @@ export class Callers {
     const account = this.#catalog?.forAccount(accountId);
     for (const user of account?.state.users.values() ?? []) {
       if (account === undefined || user.id !== userId) continue;
-      const origin: Origin = { region: '*', address: '', scheme: 'https' };
-      return this.#userCaller({ account, user, accessKeyId, origin });
+      return this.#userCaller({ account, user, accessKeyId, origin: undefined });
     }
     const message = 'The user who created this does not exist any more.';
     throw new ServiceError('AccessDeniedException', message);

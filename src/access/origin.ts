@@ -1,14 +1,7 @@
-/** Types for looking up a caller by access key and request origin. */
-import type { Caller } from '../base/caller.ts';
-
-/** Where a request comes from, for conditions of policies. */
-export interface Origin {
-  /** The region in the credential scope of the signature, else the configured default. */
-  readonly region: string;
-  /** The IP address of the client, or of the proxy in front of it. */
-  readonly address: string;
-  readonly scheme: 'http' | 'https';
-}
+/** The origin of a request, by which a caller is looked up together with its access key. */
+import type { Caller, Origin } from '../base/caller.ts';
+import { FORWARDED_ADDRESSES_MAX } from '../base/limits/access.ts';
+import { addressIn } from '../host/address-ranges.ts';
 
 /**
  * The access key is undefined for an unsigned request. A cluster member may first have to catch up
@@ -18,3 +11,16 @@ export type CallerOf = (
   accessKeyId: string | undefined,
   origin: Origin,
 ) => Caller | Promise<Caller>;
+
+/**
+ * Returns all addresses that a request has passed, with undefined for one that is not known. A
+ * policy has to allow each of them, so a client gains nothing by forging the header.
+ */
+export function sourceAddresses({
+  address,
+  forwardedFor,
+}: Origin): readonly (string | undefined)[] {
+  const earlier = forwardedFor?.split(',') ?? [];
+  if (earlier.length > FORWARDED_ADDRESSES_MAX) return [undefined];
+  return [address, ...earlier].map(addressIn);
+}

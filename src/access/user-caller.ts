@@ -1,9 +1,9 @@
 /** A caller that is an IAM user, authorized by that user's policies. */
-import type { Action, Caller, ConditionContext } from '../base/caller.ts';
+import type { Action, Caller, ConditionContext, Origin } from '../base/caller.ts';
 import { ServiceError } from '../base/errors.ts';
 import { type AccountCatalog, resourceArn, type Tag, type UserEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
-import type { Origin } from './origin.ts';
+import { sourceAddresses } from './origin.ts';
 import { type FactKey, type Facts, tagIn } from './policy/facts.ts';
 import type { Permissions } from './policy/permissions.ts';
 import { findPolicy } from './shared-policies.ts';
@@ -15,7 +15,8 @@ export interface UserCallerDeps {
   readonly permissions: Permissions;
   readonly storeRule: StoreRule | undefined;
   readonly account: AccountCatalog;
-  readonly origin: Origin;
+  /** Undefined for deferred work, such as a scheduled query, which has no connection. */
+  readonly origin: Origin | undefined;
   readonly clock: Clock;
 }
 
@@ -24,17 +25,23 @@ interface AccessCheck {
   readonly action: Action;
   readonly resource: string;
   readonly requested: ConditionContext;
+  /** One of the addresses that the request has passed. */
+  readonly address: string | undefined;
 }
 
 export class UserCaller implements Caller {
   readonly accountId: string;
   readonly accessKeyId: string;
+  readonly origin: Origin | undefined;
   readonly #deps: UserCallerDeps;
+  readonly #addresses: readonly (string | undefined)[];
 
   constructor(deps: UserCallerDeps) {
     this.#deps = deps;
     this.accountId = deps.account.accountId;
     this.accessKeyId = deps.accessKeyId;
+    this.origin = deps.origin;
+    this.#addresses = deps.origin ? sourceAddresses(deps.origin) : [undefined];
   }
 
   get arn(): string {
@@ -42,9 +49,10 @@ export class UserCaller implements Caller {
   }
 
   /** Whether this caller can be reused for a request with this origin and these permissions. */
-  isFor({ region, address, scheme }: Origin, permissions: Permissions): boolean {
+  isFor({ region, address, forwardedFor, scheme }: Origin, permissions: Permissions): boolean {
     const { origin } = this.#deps;
-    if (permissions !== this.#deps.permissions) return false;
+    if (origin === undefined || permissions !== this.#deps.permissions) return false;
+    if (origin.forwardedFor !== forwardedFor) return false;
     return origin.address === address && origin.region === region && origin.scheme === scheme;
   }
 
@@ -55,20 +63,24 @@ export class UserCaller implements Caller {
   require(action: Action, resource: string, requested: ConditionContext = {}): void {
     const { accountId } = this;
     const { permissions, storeRule, account } = this.#deps;
-    const facts: Facts = (key) => this.#fact(key, { action, resource, requested });
     const { state } = account;
-    const verdict = permissions.evaluate({ accountId, action, resource, facts, state });
-    if (verdict === 'allowed') {
-      storeRule?.require(this, action, resource);
-      return;
+    for (const address of this.#addresses) {
+      const check = { action, resource, requested, address };
+      const facts: Facts = (key) => this.#fact(key, check);
+      const verdict = permissions.evaluate({ accountId, action, resource, facts, state });
+      if (verdict === 'allowed') continue;
+      const reasons = {
+        denied: 'with an explicit deny in an identity-based policy',
+        'not-allowed': `because no identity-based policy allows the ${action} action`,
+        'out-of-bounds': `because no permissions boundary allows the ${action} action`,
+      };
+      this.#deny(check, reasons[verdict]);
     }
+    storeRule?.require(this, action, resource);
+  }
+
+  #deny({ action, resource }: AccessCheck, reason: string): never {
     const arn = this.#arnOf(action, resource);
-    const reasons = {
-      denied: 'with an explicit deny in an identity-based policy',
-      'not-allowed': `because no identity-based policy allows the ${action} action`,
-      'out-of-bounds': `because no permissions boundary allows the ${action} action`,
-    };
-    const reason = reasons[verdict];
     throw new ServiceError(
       'AccessDeniedException',
       `User: ${this.arn} is not authorized to perform: ${action} on resource: ${arn} ${reason}`,
@@ -80,7 +92,7 @@ export class UserCaller implements Caller {
     if (action.startsWith('s3:')) return `arn:aws:s3:::${resource}`;
     const { accountId } = this;
     if (action.startsWith('iam:')) return `arn:aws:iam::${accountId}:${resource}`;
-    return resourceArn({ region: this.#deps.origin.region, accountId }, resource);
+    return resourceArn({ region: this.origin?.region ?? '*', accountId }, resource);
   }
 
   #fact(key: FactKey, check: AccessCheck): readonly string[] | undefined {
@@ -100,11 +112,13 @@ export class UserCaller implements Caller {
       case 'aws:epochtime':
         return [String(Math.floor(clock.nowMs() / 1000))];
       case 'aws:securetransport':
-        return [String(origin.scheme === 'https')];
+        return [String(origin?.scheme !== 'http')];
       case 'aws:sourceip':
-        return origin.address === '' ? undefined : [origin.address];
+        return (
+          origin && [check.address ?? this.#deny(check, 'because its source address is not known')]
+        );
       case 'aws:tagkeys':
-        return tagKeys;
+        return tagKeys.length === 0 ? undefined : tagKeys;
       case 's3:prefix':
         return prefix === undefined ? undefined : [prefix];
       default:

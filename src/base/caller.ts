@@ -72,6 +72,17 @@ export interface ConditionContext {
   readonly prefix?: string;
 }
 
+/** Where a request comes from, for conditions of policies. */
+export interface Origin {
+  /** The region in the credential scope of the signature, else the configured default. */
+  readonly region: string;
+  /** The IP address of the client, or of the proxy in front of it. Empty if it is not known. */
+  readonly address: string;
+  /** The X-Forwarded-For header: the client and earlier proxies, as far as they say. */
+  readonly forwardedFor?: string | undefined;
+  readonly scheme: 'http' | 'https';
+}
+
 export interface Caller {
   readonly accountId: string;
   /** Empty for an unsigned request, which only `--auth none` allows. */
@@ -79,6 +90,8 @@ export interface Caller {
   readonly arn: string;
   /** Undefined for a caller with full access to the account. */
   readonly userId: string | undefined;
+  /** Absent where no policy could ask for it: with full access, and for deferred work. */
+  readonly origin?: Origin | undefined;
   /**
    * Throws AccessDeniedException unless the action is allowed. Call it before looking up the
    * resource, so that a denial does not reveal whether the resource exists.

@@ -9,6 +9,7 @@
  * shard's current owner. This is idempotent: the version rule accepts rows that are already stored.
  */
 import type { ShardId, TableId } from '../base/brand.ts';
+import type { Origin } from '../base/caller.ts';
 import { SERVICE_ERRORS, ServiceError, type ServiceErrorName } from '../base/errors.ts';
 import {
   FORWARDED_WRITE_MS_MAX,
@@ -39,11 +40,8 @@ const OK = 200;
 const STARTING = 503;
 
 /** The client whose call is forwarded. */
-export interface Client {
+export interface Client extends Origin {
   readonly accessKeyId: string;
-  readonly region: string;
-  readonly address: string;
-  readonly scheme: string;
 }
 
 export interface PeersOptions {
@@ -118,7 +116,9 @@ export class Peers implements OtherOwners {
       readonly signal: AbortSignal;
     },
   ): Promise<Uint8Array> {
-    const parameters = new URLSearchParams({ operation: call.operation, ...call.client });
+    const { forwardedFor, ...client } = call.client;
+    const parameters = new URLSearchParams({ operation: call.operation, ...client });
+    if (forwardedFor !== undefined) parameters.set('forwardedFor', forwardedFor);
     const { members, timers, post } = this.#options;
     const gone = new AbortController();
     let silentMs = 0;

@@ -20,3 +20,12 @@ export function addressRanges(
     return version !== 0 && list.check(address, version === 4 ? 'ipv4' : 'ipv6');
   };
 }
+
+/** Returns the IP address in a text such as `192.0.2.7:80` or `[::1]`; undefined if it has none. */
+export function addressIn(text: string): string | undefined {
+  const address = text
+    .trim()
+    .replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2')
+    .replace(/^::ffff:(?=\d+\.)|%.*$/i, '');
+  return isIP(address) === 0 ? undefined : address;
+}

@@ -85,6 +85,7 @@ export class Connections {
       });
     });
     server.on('secureConnection', (secure: Socket) => {
+      recordAddress(secure);
       const socket = this.under(secure);
       const state = socket && this.#open.get(socket);
       if (socket === undefined || state === undefined) return;
@@ -97,6 +98,7 @@ export class Connections {
     this.#open.set(socket, { requests: 0, requestSocket: socket });
     this.#options.metrics.connections.set(this.#open.size);
     socket.once('close', () => this.#remove(socket));
+    recordAddress(socket);
   }
 
   #remove(socket: Socket): void {
@@ -110,6 +112,16 @@ export class Connections {
     // Move it to the end of the LRU order, unless it has been removed.
     if (this.#open.delete(socket)) this.#open.set(socket, state);
   }
+}
+
+/**
+ * The kernel forgets the peer when it resets the connection, although its requests can still be
+ * read. Policies and the audit log need the address, so a connection without one is not served.
+ */
+function recordAddress(socket: Socket): void {
+  const value = socket.remoteAddress;
+  if (value === undefined) socket.destroy();
+  else Object.defineProperty(socket, 'remoteAddress', { value });
 }
 
 function clientOf({ remoteAddress, remotePort }: Socket): string {

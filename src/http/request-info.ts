@@ -1,6 +1,7 @@
 /** Extracts a request's claimed identity, origin and operation. None of it is verified yet. */
 
-import type { Claim, Origin } from '../access/api.ts';
+import type { Claim } from '../access/api.ts';
+import type { Origin } from '../base/caller.ts';
 import type { HttpRequest } from './messages.ts';
 import { claimedKey } from './sigv4/authorization.ts';
 import { QueryParameters } from './sigv4/query-parameters.ts';
@@ -27,7 +28,12 @@ export const FORWARDED_SCHEME = 'x-forwarded-proto';
 
 /** Used for policy conditions, and for URLs in responses. */
 export function originOf(request: HttpRequest, region: string): Origin {
-  return { region, address: request.socket.remoteAddress ?? '', scheme: schemeOf(request) };
+  return {
+    region,
+    address: request.socket.remoteAddress ?? '',
+    forwardedFor: request.headers['x-forwarded-for']?.toString(),
+    scheme: schemeOf(request),
+  };
 }
 
 export function schemeOf({ headers, socket }: HttpRequest): Origin['scheme'] {

@@ -103,7 +103,12 @@ export class Access {
     const { secretOf, callerOf, region } = this.#options;
     const accessKeyId = secretOf && this.#idIn(head);
     const { address = '', scheme = 'http' } = head;
-    return callerOf(accessKeyId, { region, address, scheme });
+    return callerOf(accessKeyId, {
+      region,
+      address,
+      forwardedFor: head.headers['x-forwarded-for'],
+      scheme,
+    });
   }
 
   #watch(head: RequestHead, signer: string, check: () => void): void {

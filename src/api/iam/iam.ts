@@ -12,7 +12,7 @@ import { IAM_PARAMETERS } from './known-parameters.ts';
 import { isoSeconds, pageOf } from './page.ts';
 import { policyOperations } from './policies.ts';
 import type { QueryApi, QueryCall, QueryOperation } from './query-api-endpoint.ts';
-import { renderTags, tagsIn, tagsWithout, tagsWithThese } from './tags.ts';
+import { renderTags, tagContextOf, tagsIn, tagsWithout, tagsWithThese } from './tags.ts';
 
 /** The context of an operation on one user. */
 interface UserCall extends QueryCall {
@@ -36,7 +36,11 @@ export function iamApi(changing: Changing): QueryApi {
     (call) => {
       const { accountId } = call.caller;
       const name = nameIn(call, opened());
-      call.caller.require(`iam:${action}`, resourceOf(opened(), accountId, name), askedWith(call));
+      call.caller.require(
+        `iam:${action}`,
+        resourceOf(opened(), accountId, name),
+        tagContextOf(call),
+      );
       return run({ ...call, users: opened(), accountId, name });
     },
   ]);
@@ -239,11 +243,6 @@ function nameIn({ caller, parameters }: QueryCall, users: Users): string {
 function resourceOf(users: Users, accountId: string, name: string): string {
   const user = users.list(accountId).find((each) => each.name === name);
   return `user${user?.path ?? '/'}${name}`;
-}
-
-function askedWith({ parameters }: Pick<QueryCall, 'parameters'>) {
-  const [tags, tagKeys] = [tagsIn(parameters), parameters.texts('TagKeys')];
-  return { ...(tags.length > 0 && { tags }), ...(tagKeys.length > 0 && { tagKeys }) };
 }
 
 /** A key whose secret can no longer be decrypted is shown as expired. */

@@ -4,7 +4,7 @@ import type { PolicyVersion } from '../../catalog/api.ts';
 import type { XmlMembers } from '../s3/xml.ts';
 import { isoSeconds, pageOf } from './page.ts';
 import type { QueryCall, QueryOperation } from './query-api-endpoint.ts';
-import { renderTags, tagsIn, tagsWithout, tagsWithThese } from './tags.ts';
+import { renderTags, tagContextOf, tagsIn, tagsWithout, tagsWithThese } from './tags.ts';
 
 /** The context of an operation on one policy. */
 interface PolicyCall extends QueryCall {
@@ -25,9 +25,7 @@ export function policyOperations(
     (call) => {
       const { caller, parameters } = call;
       const arn = parameters.required('PolicyArn');
-      caller.require(`iam:${action}`, arn.split(':').slice(5).join(':'), {
-        tags: tagsIn(parameters),
-      });
+      caller.require(`iam:${action}`, arn.split(':').slice(5).join(':'), tagContextOf(call));
       return run({ ...call, policies: policies(), accountId: caller.accountId, arn });
     },
   ]);

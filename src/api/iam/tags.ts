@@ -2,6 +2,7 @@
 import type { Tag } from '../../catalog/api.ts';
 import type { XmlMembers } from '../s3/xml.ts';
 import type { Parameters } from './parameters.ts';
+import type { QueryCall } from './query-api-endpoint.ts';
 
 export function tagsIn(parameters: Parameters): readonly Tag[] {
   return parameters
@@ -24,4 +25,10 @@ export function tagsWithThese(parameters: Parameters): (tags: readonly Tag[]) =>
 export function tagsWithout(parameters: Parameters): (tags: readonly Tag[]) => readonly Tag[] {
   const removed = parameters.texts('TagKeys');
   return (tags) => tags.filter(({ key }) => !removed.includes(key));
+}
+
+/** The tags that a request adds or removes, for the conditions of policies. */
+export function tagContextOf({ parameters }: Pick<QueryCall, 'parameters'>) {
+  const tags = tagsIn(parameters);
+  return { tags, tagKeys: [...tags.map(({ key }) => key), ...parameters.texts('TagKeys')] };
 }

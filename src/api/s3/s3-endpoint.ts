@@ -13,7 +13,8 @@
 
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { CallerOf, Claim, KeyGuard, Origin } from '../../access/api.ts';
+import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
+import type { Origin } from '../../base/caller.ts';
 import { BUCKET_SILENCE_MS_MAX } from '../../base/limits/buckets.ts';
 import { BUCKET_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';

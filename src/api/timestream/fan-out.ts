@@ -45,7 +45,8 @@ async function callMember(
 ): Promise<Page> {
   const { operation, body, context, peers } = request;
   const { caller, region, address, scheme } = context;
-  const client = { accessKeyId: caller.accessKeyId, region, address, scheme };
+  const { accessKeyId, origin } = caller;
+  const client = { accessKeyId, region, address, forwardedFor: origin?.forwardedFor, scheme };
   const signal = AbortSignal.any([context.signal(), AbortSignal.timeout(RESPONSE_MS_MAX)]);
   try {
     return pageOf(await peers.call(member, { operation, body, client, signal }));

@@ -12,7 +12,8 @@ export function forwardToQueryOwner(operation: string, handler: Handler, peers: 
     const member = queryId === undefined ? undefined : peers.memberOf(queryId);
     if (member === undefined) return await handler(body, context);
     const { caller, region, address, scheme } = context;
-    const client = { accessKeyId: caller.accessKeyId, region, address, scheme };
+    const { accessKeyId, origin } = caller;
+    const client = { accessKeyId, region, address, forwardedFor: origin?.forwardedFor, scheme };
     return await peers.call(member, { operation, body, client, signal: context.signal() });
   };
 }

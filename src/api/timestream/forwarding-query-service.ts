@@ -39,7 +39,8 @@ export function forwardingQueryService(
   const call = (operation: string, queryId: string, request: object, by: Requester) => {
     const member = peers.memberOf(queryId);
     if (member === undefined) return undefined;
-    const client = { accessKeyId: by.caller.accessKeyId, region, address: '', scheme: 'http' };
+    const unknown = { region, address: '', scheme: 'http' } as const;
+    const client = { accessKeyId: by.caller.accessKeyId, ...(by.caller.origin ?? unknown) };
     const body = Buffer.from(JSON.stringify(request));
     return peers.call(member, { operation, body, client, signal: by.signal() });
   };
@@ -66,7 +67,9 @@ export function forwardingQueryService(
   };
 }
 
-type Requester = Pick<QueryRequest, 'signal'> & { readonly caller: Pick<Caller, 'accessKeyId'> };
+type Requester = Pick<QueryRequest, 'signal'> & {
+  readonly caller: Pick<Caller, 'accessKeyId' | 'origin'>;
+};
 
 /** The rows are the last member of a response. No JSON string can contain this sequence. */
 const ROWS_START = ',"Rows":[';

@@ -116,6 +116,7 @@ async function call(
   const origin = {
     region: query.get('region') ?? '',
     address: query.get('address') ?? '',
+    forwardedFor: query.get('forwardedFor') ?? undefined,
     scheme: query.get('scheme') === 'https' ? ('https' as const) : ('http' as const),
   };
   const caller = await callerOf(query.get('accessKeyId') ?? '', origin);

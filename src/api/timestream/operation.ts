@@ -3,8 +3,8 @@
  * its dependencies, and throws failures as ServiceError, which respond.ts renders. All operations
  * are listed in operations/table.ts.
  */
-import type { AuditLog, Origin } from '../../access/api.ts';
-import type { Caller } from '../../base/caller.ts';
+import type { AuditLog } from '../../access/api.ts';
+import type { Caller, Origin } from '../../base/caller.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import type { CellDirectory } from '../../cells/api.ts';
 import type { CatalogBarrier, Peers } from '../../cluster/api.ts';

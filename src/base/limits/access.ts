@@ -29,3 +29,8 @@ export const ADDRESSES_REMEMBERED_MAX = 100;
 export const USERS_PAGE_MAX = 1000;
 /** Keys in credentials.json under which a user's secret is encrypted; at least one must remain. */
 export const SEALS_MAX = 3;
+/**
+ * Number of addresses in X-Forwarded-For. With more, a policy that tests `aws:SourceIp` denies the
+ * request. @public
+ */
+export const FORWARDED_ADDRESSES_MAX = 16;

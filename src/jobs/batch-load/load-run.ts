@@ -8,7 +8,12 @@
  * so the version rule accepts them without duplicates, and they are counted once.
  */
 
-import { type Action, type CreatorOf, tableResource } from '../../base/caller.ts';
+import {
+  type Action,
+  type ConditionContext,
+  type CreatorOf,
+  tableResource,
+} from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
   BATCH_LOAD_BYTES_MAX,
@@ -134,7 +139,7 @@ export class LoadRun {
   /** The files that have not been read to their end. Those without content are left out. */
   async #filesLeft(): Promise<readonly BucketFile[]> {
     const { bucketName, objectKeyPrefix = '' } = this.#source.dataSourceS3Configuration;
-    this.#require('s3:ListBucket', bucketName);
+    this.#require('s3:ListBucket', bucketName, { prefix: objectKeyPrefix });
     const files = await this.#withRetries(async () => {
       const found: BucketFile[] = [];
       for await (const file of this.#deps.buckets.list(bucketName, objectKeyPrefix)) {
@@ -354,10 +359,10 @@ export class LoadRun {
   }
 
   /** A task has its creator's current permissions. */
-  #require(action: Action, resource: string): void {
+  #require(action: Action, resource: string, context?: ConditionContext): void {
     const { id, creator } = this.#task;
     const { creatorOf, catalog } = this.#deps;
-    creatorOf(catalog.accountId, creator, `batch load ${id}`).require(action, resource);
+    creatorOf(catalog.accountId, creator, `batch load ${id}`).require(action, resource, context);
   }
 
   get #source(): BatchLoadEntry['definition']['dataSourceConfiguration'] {

@@ -6,7 +6,8 @@
  * anything is unusual. The request thread then forwards the whole request, so that errors have only
  * one source.
  */
-import type { Origin, SigningKey } from '../../../access/api.ts';
+import type { SigningKey } from '../../../access/api.ts';
+import type { Origin } from '../../../base/caller.ts';
 import type { ServiceError } from '../../../base/errors.ts';
 import type { DecodedMemory } from '../../../ingest/api.ts';
 import type { SlabHandle } from '../../../memory/api.ts';

@@ -174,6 +174,6 @@ export class ThreadCalls {
     this.updateKeys();
     if (sender.keysVersion !== this.#keysVersion) return undefined;
     guard?.admit({ accessKeyId: accessKeyId ?? '', operation, address, forwardedFor });
-    return callers.callerOf(accessKeyId, { region, address, scheme });
+    return callers.callerOf(accessKeyId, { region, address, forwardedFor, scheme });
   }
 }
