@@ -70,7 +70,7 @@ export class TesseraStates {
     const scale = bytes / (DATA_TO_MEMORY * CONSTRAINED_BYTES);
     const flags = ['--memory-limit', `${CONSTRAINED_BYTES / 2 ** 20}M`];
     if (scale < 1) {
-      const cacheBytes = scale * AUTO_CACHE_SHARE * dividedBytes(CONSTRAINED_BYTES, 1);
+      const cacheBytes = scale * AUTO_CACHE_SHARE * dividedBytes(CONSTRAINED_BYTES, 1, 0);
       flags.push('--object-cache-limit', `${Math.ceil(cacheBytes / 1024)}K`);
     }
     console.log(

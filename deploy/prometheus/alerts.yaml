@@ -3,9 +3,9 @@
 groups:
   - name: tessera
     rules:
-      # Matches any target that has exposed Tessera metrics in the last week, regardless of its job label.
+      # Matches any target that has exposed Tessera metrics in the last week, regardless of its role and job label.
       - alert: TesseraDown
-        expr: up == 0 and on (job, instance) max_over_time(tessera_disk_size_bytes[7d])
+        expr: up == 0 and on (job, instance) max_over_time(tessera_event_loop_delay_max_seconds[7d])
         for: 2m
         labels: { severity: critical }
         annotations:

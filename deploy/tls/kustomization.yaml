@@ -17,10 +17,10 @@ patches:
       - op: add
         path: /spec/template/spec/initContainers/0/volumeMounts/-
         value: { name: tls, mountPath: /etc/tls }
-      # Has the NATS server read its certificate again every hour.
+      # The NATS server reloads its certificate on SIGHUP, which a background loop sends every hour.
       - op: add
-        path: /spec/template/spec/initContainers/0/livenessProbe
-        value: { exec: { command: [kill, -HUP, "1"] }, periodSeconds: 3600 }
+        path: /spec/template/spec/initContainers/0/command
+        value: [sh, -c, 'while sleep 3600; do kill -HUP 1; done & exec nats-server "$@"', nats-server]
   - target: { kind: Deployment, name: tessera-gateway }
     patch: |
       - { op: add, path: /spec/template/spec/volumes, value: [] }

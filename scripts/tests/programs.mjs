@@ -17,6 +17,7 @@ const DEBIAN_PACKAGES = {
   e2fsprogs: '/sbin/mkfs.ext4',
   fish: '/usr/bin/fish',
   openssl: '/usr/bin/openssl',
+  prometheus: '/usr/bin/promtool',
   radosgw: '/usr/bin/radosgw',
   zsh: '/bin/zsh',
 };

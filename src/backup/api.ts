@@ -6,28 +6,31 @@
  */
 
 export { Archiver, type ArchiverOptions } from './archiver.ts';
-export { bytesOfChain, type RestorePoint } from './chains.ts';
+export { bytesOfChain } from './chains.ts';
 export {
   type Candidate,
   candidateIn,
+  candidateInChain,
   candidatesAt,
   forkedIdentity,
-  restorePointOf,
 } from './choose-timeline.ts';
 export { ClusterIndex } from './cluster-index.ts';
 export { ClusterProgress } from './cluster-progress.ts';
 export { BackupDamaged, RepositoryChanged, RepositoryMismatch } from './errors.ts';
-export { forgetTimeline } from './expiry.ts';
 export { FileCopies } from './file-copies.ts';
+export { forgetTimeline } from './forget.ts';
 export {
   clusterIdentity,
   directoryIdentity,
   type Identity,
   type IdentityStore,
+  restoredIdentity,
 } from './identity.ts';
 export { newId, objectKey } from './layout.ts';
+export type { Loss } from './losses.ts';
 export { copiesIn, copyFromAny, failOnLostCopy, fetchCopy, ObjectCopies } from './object-copies.ts';
-export { localProgress, type Progress, readLocalProgress } from './progress.ts';
+export { chainsWrittenBy, localProgress, type Progress, readLocalProgress } from './progress.ts';
+export { type IncompleteSpan, Reachability } from './reachability.ts';
 export { rekey } from './rekey.ts';
 export {
   checkRepository,
@@ -43,8 +46,10 @@ export {
   type RestoreSummary,
   restore,
   restoreLogs,
+  restoreObjects,
 } from './restore.ts';
-export { type SourceState, storeSnapshot } from './snapshot.ts';
+export { type RestorePoint, restorePointOf } from './restore-point.ts';
+export { type SnapshotOptions, type SourceState, storeSnapshot } from './snapshot.ts';
 export type { BackupMetrics, BackupStatus } from './status.ts';
 export { type UploadedTable, uploadTable } from './table-upload.ts';
 export { type BackupFiles, openTarget, readTarget, type Target } from './target.ts';

@@ -1,41 +1,34 @@
 /**
  * Decides what one round of archiving does, and keeps the state between rounds:
  *
- *   connect ─► inspect the repository ─► start a chain ─► append ─► checkpoint, expire, verify
- *   if needed  once a minute             if there is none           hourly; verification daily
+ *   connect ─► inspect the repository ─► start a chain ─► append ─► checkpoint ─► upkeep.ts
+ *   if needed  once a minute             if there is none           hourly
  *
- * Nothing is assumed to have stayed in the repository. If the chain is no longer there, or another
- * server writes to it, a new one is started, in the latter case on a new timeline.
+ * Nothing is assumed to have stayed in the repository. If the chain is no longer there, another
+ * server writes to it, or the clock was set back, a new one is started. That happens on a new
+ * timeline if the old one has anything that this directory lacks (descent.ts).
  */
+
+import { assertDefined } from '../base/assert.ts';
 import {
   BACKUP_CHECKPOINT_MS,
+  BACKUP_CLOCK_TOLERANCE_MS,
   BACKUP_INSPECTION_MS,
-  BACKUP_VERIFICATION_MS,
 } from '../base/limits/backup.ts';
-import { type CatalogState, storedFiles } from '../catalog/api.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Logger } from '../host/logger.ts';
-import {
-  ChainWriter,
-  type ChainWriterDeps,
-  OtherWriter,
-  type PendingCheckpoint,
-} from './chain-writer.ts';
-import { hasSegment, listChains } from './chains.ts';
-import type { Checkpoint } from './checkpoint.ts';
-import { candidatesAt } from './choose-timeline.ts';
-import { removeExpired } from './expiry.ts';
-import type { FileCopies } from './file-copies.ts';
+import { ChainWriter, OtherWriter, type PendingCheckpoint } from './chain-writer.ts';
+import { hasSegment, listChains, segmentCountOf } from './chains.ts';
+import { forkTimeOf } from './descent.ts';
 import { chainName, timelineOf } from './layout.ts';
+import { type LockDeps, UploadLock } from './locks.ts';
 import { OwnTimeline, type OwnTimelineDeps } from './own-timeline.ts';
 import type { Progress } from './progress.ts';
 import { openRepository, type Repository, type RepositoryDeps } from './repository.ts';
 import type { BackupContents } from './status.ts';
 import type { Target } from './target.ts';
-import { listTimelines, recencyOf } from './timelines.ts';
-import { verifyChain } from './verification.ts';
+import { listTimelines, recencyOf, type Timeline } from './timelines.ts';
+import { Upkeep, type UpkeepDeps } from './upkeep.ts';
 
-export interface ArchiveSessionDeps extends ChainWriterDeps, OwnTimelineDeps, RepositoryDeps {
+export interface ArchiveSessionDeps extends UpkeepDeps, LockDeps, OwnTimelineDeps, RepositoryDeps {
   readonly openTarget: () => Promise<Target>;
   /** A local directory for staging files. */
   readonly stagingDir: string;
@@ -43,12 +36,6 @@ export interface ArchiveSessionDeps extends ChainWriterDeps, OwnTimelineDeps, Re
   readonly hasData: () => boolean;
   /** What an earlier process has archived. A cluster reads that from the repository instead. */
   readonly progress: Progress | undefined;
-  /** Copies the files in users' buckets, if those are in the data directory. */
-  readonly files: FileCopies | undefined;
-  /** With more objects than this, verifications run in the background. */
-  readonly foregroundObjectsMax: number;
-  readonly clock: Clock;
-  readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
 
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -57,6 +44,7 @@ export class ArchiveSession {
   readonly #deps: ArchiveSessionDeps;
   readonly #onChainLost: () => void;
   readonly #timeline: OwnTimeline;
+  readonly #upkeep: Upkeep;
   #target: Target | undefined;
   /** It stays set after a disconnect, as its keys may be needed to connect again. */
   #repository: Repository | undefined;
@@ -65,21 +53,16 @@ export class ArchiveSession {
   /** Segments that were the newest at the last checkpoint and at the last inspection. */
   #marks = { checkpoint: 0, inspection: 0 };
   /** When each periodic step last ran, by the monotonic clock. */
-  readonly #lastMs = { inspection: NEVER, checkpoint: NEVER, verification: NEVER };
+  readonly #lastMs = { inspection: NEVER, checkpoint: NEVER };
   /** The other timelines that have been seen in the repository. */
   #others: ReadonlySet<string> | undefined;
-  #hasRows = false;
-  /** `bytes` leaves out what this process has uploaded. */
-  #measured: Omit<BackupContents, 'untilMs'> | undefined;
   #lostObjects = 0;
-  /** A verification that runs in the background, and its error until a round has thrown it. */
-  #verifying: Promise<void> | undefined;
-  #failure: { readonly error: unknown } | undefined;
 
   constructor(deps: ArchiveSessionDeps, onChainLost: () => void) {
     this.#deps = deps;
     this.#onChainLost = onChainLost;
     this.#timeline = new OwnTimeline(deps);
+    this.#upkeep = new Upkeep(deps);
     this.#writer = deps.progress && new ChainWriter(deps, deps.progress);
     this.#isProgressKnown = !deps.progressStore.isShared;
   }
@@ -98,36 +81,30 @@ export class ArchiveSession {
   }
 
   get contents(): BackupContents | undefined {
-    const [measured, writer] = [this.#measured, this.#writer];
-    if (measured === undefined || writer === undefined) return undefined;
-    const bytes = measured.bytes + this.#deps.metrics.bytes.total();
-    return { ...measured, bytes, untilMs: writer.progress.untilMs };
+    return this.#writer && this.#upkeep.contentsAt(this.#writer.progress);
   }
 
   /** The last round before a stop does only what makes the newest write restorable. */
   async archive({ isLast }: { readonly isLast: boolean }): Promise<void> {
-    const { index, files, captureMetadata, copies } = this.#deps;
-    if (!isLast) this.#reportFailure();
+    const { index, files, copies, clock, logger } = this.#deps;
+    if (!isLast) this.#upkeep.reportFailure();
     const repository = (this.#target && this.#repository) ?? (await this.#connect());
     if (!index.isComplete) await this.abandonChain();
     const isInspected = isLast || this.#isDue('inspection', BACKUP_INSPECTION_MS);
     if (isInspected) await this.#inspect(repository);
-    let writer = this.#writer;
-    let pending: PendingCheckpoint | undefined;
-    if (writer === undefined) {
-      ({ writer, pending } = await this.#startChain(repository));
-    } else if (isLast || this.#isCheckpointDue(writer.progress)) {
-      pending = isLast ? undefined : { metadata: captureMetadata(), since: writer.progress };
-      await index.sync();
+    const upload = () =>
+      UploadLock.with(repository.objects, this.#deps, (lock) =>
+        this.#upload(repository, lock, isLast),
+      );
+    let { progress, stored } = await upload();
+    if (progress.untilMs > clock.nowMs() + BACKUP_CLOCK_TOLERANCE_MS) {
+      const newest = new Date(progress.untilMs).toISOString();
+      logger.warn({ newest }, 'the clock is behind the newest restore point; starting a new chain');
+      await this.abandonChain();
+      ({ progress, stored } = await upload());
     }
-    const { objects } = repository;
-    await writer.append(repository, (segment) => this.#timeline.inspectSegment(objects, segment));
-    if (pending !== undefined) {
-      const checkpoint = await writer.storeCheckpoint(repository, pending);
-      this.#lastMs.checkpoint = this.#deps.clock.elapsedMs();
-      this.#marks = { checkpoint: checkpoint.segment, inspection: checkpoint.segment };
-      if (!isLast) await this.#maintain(repository, checkpoint, pending);
-    }
+    if (stored && !isLast) await this.#upkeep.maintain(repository, stored.checkpoint, stored.state);
+    if (isInspected) await this.#upkeep.check(repository, progress, isLast);
     if (isInspected || copies.lost.size !== this.#lostObjects) await this.#retryLost(repository);
     if (!isLast) return files?.copyInBackground(repository, this.timeline);
     await files?.copy(repository, this.timeline);
@@ -142,17 +119,19 @@ export class ArchiveSession {
   /** Makes the next round read from the repository how far other members have archived. */
   reloadProgress(): void {
     this.#isProgressKnown = false;
+    this.#upkeep.reset();
     this.#writer = undefined;
   }
 
   /** Gives up the chain, so that neither this process nor the next one continues it. */
   async abandonChain(): Promise<void> {
-    if (this.#writer === undefined) return;
+    const written = this.#writer?.written;
+    if (written === undefined) return;
     this.#writer = undefined;
-    this.#measured = undefined;
+    this.#upkeep.reset();
     this.#onChainLost();
     this.#deps.index.retain(new Map());
-    await this.#deps.progressStore.forget();
+    await this.#deps.progressStore.forget(written);
   }
 
   /** Without a chain to continue, the backup needs neither the logs nor their index. */
@@ -161,6 +140,30 @@ export class ArchiveSession {
     const { index } = this.#deps;
     index.retain(new Map());
     await index.truncate(index.end);
+  }
+
+  /** Archives what the logs have, and stores a checkpoint if one is due. */
+  async #upload(repository: Repository, lock: UploadLock, isLast: boolean) {
+    const { index, captureMetadata, clock } = this.#deps;
+    const started = this.#writer ? undefined : await this.#startChain(repository, lock);
+    const writer = assertDefined(this.#writer, 'a chain');
+    const append = () =>
+      writer.append(repository, lock, (segment) =>
+        this.#timeline.inspectSegment(repository.objects, segment),
+      );
+    let pending = started;
+    if (!started && !isLast && this.#isCheckpointDue(writer.progress)) {
+      if (writer.progress.hasErasedRows) await writer.leaveErasedRowsBehind(repository, append);
+      pending = { metadata: captureMetadata(), since: writer.progress };
+    }
+    if (!started && (isLast || pending)) await index.sync();
+    await append();
+    if (pending === undefined) return { progress: writer.progress };
+    await lock.confirm();
+    const checkpoint = await writer.storeCheckpoint(repository, pending);
+    this.#lastMs.checkpoint = clock.elapsedMs();
+    this.#marks = { checkpoint: checkpoint.segment, inspection: checkpoint.segment };
+    return { progress: writer.progress, stored: { checkpoint, state: pending.metadata.state } };
   }
 
   async #connect(): Promise<Repository> {
@@ -196,7 +199,7 @@ export class ArchiveSession {
       await writer.recover(repository);
     } catch (error) {
       if (!(error instanceof OtherWriter)) throw error;
-      return await this.#fork(writer.progress);
+      return await this.abandonChain();
     }
     if (!(await this.#deps.index.has(writer.progress.after))) await this.abandonChain();
   }
@@ -215,14 +218,16 @@ export class ArchiveSession {
     if (progress !== undefined) {
       const { chain, segment } = progress;
       const isNewer = (other: string) => timelineOf(other) === this.timeline && other > chain;
-      const newestCheckpoint = chains.get(chain)?.at(-1)?.segment ?? -1;
-      let isIntact = newestCheckpoint >= this.#marks.checkpoint;
+      const newest = chains.get(chain)?.at(-1);
+      let isIntact = (newest?.segment ?? -1) >= this.#marks.checkpoint;
       for (const end of new Set([this.#marks.inspection, segment])) {
         isIntact &&= end === 0 || (await hasSegment(repository.objects, chain, end - 1));
       }
-      if (isIntact && !progressStore.isShared && [...chains.keys()].some(isNewer)) {
-        await this.#fork(progress);
-      } else if (!isIntact) {
+      const isOvertaken = async () =>
+        [...chains.keys()].some(isNewer) ||
+        (newest !== undefined && (await segmentCountOf(repository.objects, newest)) > segment);
+      if (!progressStore.isShared && (await isOvertaken())) await this.abandonChain();
+      else if (!isIntact) {
         logger.warn({ chain }, 'the backup lacks files that this server stored; starting over');
         await this.abandonChain();
       }
@@ -238,143 +243,51 @@ export class ArchiveSession {
   #noticeOthers(timelines: readonly string[]): void {
     const others = new Set(timelines.filter((timeline) => timeline !== this.timeline));
     if ([...others].some((other) => this.#others?.has(other) === false)) {
-      this.#lastMs.verification = NEVER;
+      this.#upkeep.verifySoon();
     }
     this.#others = others;
   }
 
-  async #fork({ untilMs }: Progress): Promise<void> {
+  /** Resolves with what the repository has of the timeline on which this server continues. */
+  async #forkIfOutdated({ objects }: Repository): Promise<Timeline | undefined> {
+    const { progressStore, logger } = this.#deps;
     const parent = this.timeline;
-    await this.#timeline.fork(untilMs);
-    await this.abandonChain();
-    this.#deps.logger.warn(
+    const own = (await listTimelines(objects)).find(({ id }) => id === parent);
+    const written = await progressStore.abandoned?.();
+    const forkMs = written && (await forkTimeOf(objects, own, written));
+    if (forkMs === undefined) return own;
+    await this.#timeline.fork(forkMs);
+    logger.warn(
       { parent, timeline: this.timeline },
-      'a copy of this data directory has written to the same backup; continuing on a new timeline',
+      'a copy of this data directory has written to the same backup, which may have newer data; ' +
+        'continuing on a new timeline',
     );
+    return undefined;
   }
 
-  async #startChain(repository: Repository): ReturnType<typeof ChainWriter.start> {
+  async #startChain(repository: Repository, lock: UploadLock): Promise<PendingCheckpoint> {
     const { clock, logger } = this.#deps;
     const { objects } = repository;
+    const own = await this.#forkIfOutdated(repository);
     await this.#timeline.register(objects);
-    const own = (await listTimelines(objects)).find(({ id }) => id === this.timeline);
     const afterMs = Math.max(0, ...(own?.chains ?? []).map(recencyOf)) + 1;
     const newName = () => chainName(Math.max(clock.nowMs(), afterMs), this.timeline);
-    const started = await ChainWriter.start(this.#deps, repository, newName);
+    const started = await ChainWriter.start(this.#deps, repository, lock, newName);
     await this.#timeline.inspectMetadata(objects, started.pending.metadata.position);
     this.#writer = started.writer;
     this.#marks = { checkpoint: 0, inspection: 0 };
-    this.#lastMs.verification = NEVER;
+    this.#upkeep.reset();
     logger.info({ chain: started.writer.progress.chain }, 'starting a full backup');
-    return started;
+    return started.pending;
   }
 
-  #isCheckpointDue({ segment, ranges }: Progress): boolean {
-    const { metadataLog } = this.#deps;
-    this.#hasRows ||= Object.entries(ranges).some(
-      ([log, { durable }]) => log !== metadataLog && durable > 0,
-    );
-    const hasChanges = segment > this.#marks.checkpoint;
-    if (hasChanges && this.#isDue('checkpoint', BACKUP_CHECKPOINT_MS)) return true;
-    return this.#measured === undefined || this.#isVerificationDue;
+  /** An idle server stores no new checkpoint, but its backup needs the same upkeep. */
+  #isCheckpointDue(progress: Progress): boolean {
+    return this.#upkeep.isUrgent(progress) || this.#isDue('checkpoint', BACKUP_CHECKPOINT_MS);
   }
 
-  /** Verifying a backup that has no rows yet would prove nothing. */
-  get #isVerificationDue(): boolean {
-    if (this.#verifying !== undefined) return false;
-    return this.#hasRows && this.#isDue('verification', BACKUP_VERIFICATION_MS);
-  }
-
-  #isDue(step: 'inspection' | 'checkpoint' | 'verification', intervalMs: number): boolean {
+  #isDue(step: 'inspection' | 'checkpoint', intervalMs: number): boolean {
     return this.#deps.clock.elapsedMs() - this.#lastMs[step] >= intervalMs;
-  }
-
-  async #maintain(
-    repository: Repository,
-    checkpoint: Checkpoint,
-    { metadata }: PendingCheckpoint,
-  ): Promise<void> {
-    const { metadataLog } = this.#deps;
-    // Expiry could delete what a running verification is about to read.
-    if (this.#verifying !== undefined) return;
-    const fromMs = (await this.#expire(repository, checkpoint.chain)) ?? checkpoint.atMs;
-    const logs = Object.entries(checkpoint.ranges).filter(([log]) => log !== metadataLog);
-    const { objects } = metadata.state.tiles.totals;
-    this.#hasRows ||= objects > 0 || logs.some(([, { durable }]) => durable > 0);
-    if (this.#isVerificationDue && objects > this.#deps.foregroundObjectsMax) {
-      const { bytes = 0, verifiedMs } = this.#measured ?? {};
-      this.#measured = { fromMs, bytes, verifiedMs };
-      // Listing millions of objects takes many minutes, during which writes must be archived.
-      this.#verifying = this.#verify(repository, checkpoint, metadata.state).then(
-        () => {
-          this.#verifying = undefined;
-        },
-        (error: unknown) => {
-          this.#failure = { error };
-        },
-      );
-      return;
-    }
-    if (this.#isVerificationDue) await this.#verify(repository, checkpoint, metadata.state);
-    const { verifiedMs, bytes = await this.#otherBytes(repository) } = this.#measured ?? {};
-    this.#measured = { fromMs, bytes, verifiedMs };
-  }
-
-  async #verify(
-    repository: Repository,
-    checkpoint: Checkpoint,
-    state: CatalogState,
-  ): Promise<void> {
-    const { clock, copies, files, logger } = this.#deps;
-    const writer = this.#writer;
-    const nowMs = clock.nowMs();
-    const sample = { checkpoint, segments: checkpoint.segment, objects: storedFiles(state) };
-    const repaired = await verifyChain(repository, { ...sample, copies, nowMs });
-    if (repaired > 0) logger.warn({ objects: repaired }, 'repaired objects in the backup');
-    const bytes = await this.#otherBytes(repository);
-    if (this.#writer !== writer) return;
-    this.#lastMs.verification = clock.elapsedMs();
-    files?.invalidate();
-    this.#measured = {
-      fromMs: this.#measured?.fromMs ?? checkpoint.atMs,
-      bytes,
-      verifiedMs: nowMs,
-    };
-  }
-
-  /** Returns the size of the repository without what this process has uploaded. */
-  async #otherBytes({ objects }: Repository): Promise<number> {
-    return (await objects.bytesOf('')) - this.#deps.metrics.bytes.total();
-  }
-
-  /** Throws the error of a verification that has failed in the background. */
-  #reportFailure(): void {
-    const failure = this.#failure;
-    if (failure === undefined) return;
-    this.#failure = undefined;
-    this.#verifying = undefined;
-    throw failure.error;
-  }
-
-  /** Resolves with the time of the chain's oldest restore point. A failure only delays expiry. */
-  async #expire({ objects }: Repository, chain: string): Promise<number | undefined> {
-    const { clock, retentionMs, metadataLog, logger } = this.#deps;
-    try {
-      const timelines = await listTimelines(objects);
-      const candidates = candidatesAt(timelines, Number.POSITIVE_INFINITY);
-      if (candidates.length > 1) {
-        logger.warn(
-          { timelines: candidates.map(({ timeline }) => timeline.id), own: this.timeline },
-          'the backup has diverged timelines, so a restore needs --timeline; delete those that ' +
-            'are not needed with tessera backup forget',
-        );
-      }
-      const expiry = { timelines, chain, retentionMs, metadataLog, nowMs: clock.nowMs() };
-      return await removeExpired(objects, expiry);
-    } catch (err) {
-      logger.warn({ err }, 'expired restore points could not be deleted; retrying later');
-      return undefined;
-    }
   }
 
   /** An object that could not be copied matters only as long as a tile has it. */

@@ -6,7 +6,7 @@
 
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../base/limits/backup.ts';
 import { BackgroundTask } from '../host/background-task.ts';
-import { type Timers, within } from '../host/timers.ts';
+import { within } from '../host/timers.ts';
 import { LogDiverged, LogTrimmed } from '../substrate/wal/api.ts';
 import { ArchiveSession, type ArchiveSessionDeps } from './archive-session.ts';
 import { OtherWriter } from './chain-writer.ts';
@@ -16,7 +16,6 @@ import type { BackupStatus } from './status.ts';
 export interface ArchiverOptions extends ArchiveSessionDeps {
   /** Lets the logs delete what they have retained only for the backup. */
   readonly trimLogs: () => Promise<void>;
-  readonly timers: Timers;
 }
 
 /**

@@ -93,6 +93,11 @@ export class SegmentFiles {
     return (await this.#fromBundle(number)) ?? (await this.#read(number));
   }
 
+  /** This is current after get() has found no such segment. */
+  hasBundleAfter(number: number): boolean {
+    return this.#bundles?.some(({ last }) => last > number) ?? false;
+  }
+
   #read(number: number): Promise<Uint8Array | undefined> {
     const packed = this.#objects.get(segmentKey(this.#chain, number));
     packed.catch(() => {}); // The error is thrown when the segment is requested.

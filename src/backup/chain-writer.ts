@@ -8,7 +8,7 @@
  */
 import { BACKUP_BUNDLE_BYTES } from '../base/limits/backup.ts';
 import { storedFiles } from '../catalog/api.ts';
-import type { LogEntry } from '../substrate/wal/api.ts';
+import { type LogEntry, LogTrimmed } from '../substrate/wal/api.ts';
 import { bundleSegments, isBundled, SegmentFiles } from './bundles.ts';
 import {
   type CapturedMetadata,
@@ -17,13 +17,21 @@ import {
   type LogRange,
   snapshotOf,
 } from './checkpoint.ts';
+import type { WrittenChain } from './descent.ts';
 import { checkpointKey, segmentKey } from './layout.ts';
-import { addedObjects } from './metadata-records.ts';
+import type { UploadLock } from './locks.ts';
+import { addedObjects, completesErasure } from './metadata-records.ts';
 import type { ObjectCopies } from './object-copies.ts';
 import { type Progress, type ProgressStore, segmentWith, startsFrom } from './progress.ts';
 import type { Repository } from './repository.ts';
-import type { RestorePointIndex } from './restore-point-index.ts';
-import { decodeSegment, encodeSegment, type Segment, SegmentBuilder } from './segment.ts';
+import type { IndexPosition, RestorePointIndex } from './restore-point-index.ts';
+import {
+  decodeSegment,
+  encodeSegment,
+  type Segment,
+  SegmentBuilder,
+  segmentsWith,
+} from './segment.ts';
 import type { BackupMetrics } from './status.ts';
 
 /** What is archived: the logs and the metadata of a server or cluster. */
@@ -64,6 +72,10 @@ const START_INTERVAL = 32;
 export class ChainWriter {
   readonly #deps: ChainWriterDeps;
   #progress: Progress;
+  /** The end of the segment whose upload began last. */
+  #attempted: IndexPosition | undefined;
+  /** The number of completed erasures that this process has archived. */
+  #erasures = 0;
 
   constructor(deps: ChainWriterDeps, progress: Progress) {
     this.#deps = deps;
@@ -74,14 +86,15 @@ export class ChainWriter {
   static async start(
     deps: ChainWriterDeps,
     repository: Repository,
+    lock: UploadLock,
     newName: () => string,
   ): Promise<{ readonly writer: ChainWriter; readonly pending: PendingCheckpoint }> {
-    const { copies, captureMetadata, index, logs, metadataLog, firstOf } = deps;
+    const { copies, captureMetadata, index, logs, metadataLog } = deps;
+    await lock.cancelSweeps();
     // Most objects are copied first, because the logs cannot be truncated after this step.
     await copies.copyMissing(repository, storedFiles(captureMetadata().state));
     index.retain(new Map(logs().map((log) => [log, 0])));
-    const firstEntries = logs().map(async (log) => [log, await firstOf(log)] as const);
-    const first = new Map(await Promise.all(firstEntries));
+    const first = await firstEntriesOf(deps);
     const metadata = captureMetadata();
     const after = await index.restart(first);
     const watermark = new Map([...first, [metadataLog, metadata.position]]);
@@ -97,12 +110,19 @@ export class ChainWriter {
       starts: new Map([...watermark].map(([log, entry]) => [log, [[entry, 0]]])),
       small: [],
       added: [],
+      checkpoint: undefined,
+      hasErasedRows: false,
     };
     return { writer: new ChainWriter(deps, progress), pending: { metadata, since: progress } };
   }
 
   get progress(): Progress {
     return this.#progress;
+  }
+
+  get written(): WrittenChain {
+    const { chain, segment, untilMs } = this.#progress;
+    return { chain, segment, untilMs, attempted: this.#attempted };
   }
 
   /**
@@ -126,6 +146,7 @@ export class ChainWriter {
   /** Archives everything that the index has now. `beforeStoring` sees each segment first. */
   async append(
     repository: Repository,
+    lock: UploadLock,
     beforeStoring: (segment: Segment) => Promise<void>,
   ): Promise<void> {
     const { index, readLog, progressStore } = this.#deps;
@@ -134,6 +155,7 @@ export class ChainWriter {
     const readers = new Map<string, AsyncIterator<LogEntry>>();
     const flush = async (): Promise<void> => {
       await beforeStoring(builder);
+      await this.#copyObjects(repository, lock, builder);
       await this.#store(repository, builder);
       builder = new SegmentBuilder(this.#progress.after);
     };
@@ -163,6 +185,40 @@ export class ChainWriter {
     }
   }
 
+  /**
+   * Archives the rows in the logs a second time, so that the next checkpoint needs no earlier
+   * segment. Erased rows share their segments with rows that may stay in the logs for months. A
+   * restore skips the entries that it has already.
+   */
+  async leaveErasedRowsBehind(repository: Repository, append: () => Promise<void>): Promise<void> {
+    const { index, readLog, metadataLog } = this.#deps;
+    await append();
+    const erasures = this.#erasures;
+    await index.recordTruncation(await firstEntriesOf(this.#deps));
+    await append();
+    const { after, ranges, segment } = this.#progress;
+    const rowLogs = Object.entries(ranges).filter(([log]) => log !== metadataLog);
+    const logs = rowLogs.map(([log, range]) => {
+      return [log, { ...range, entries: readLog(log, range.first) }] as const;
+    });
+    try {
+      for await (const each of segmentsWith(logs, after)) await this.#store(repository, each);
+    } catch (error) {
+      // The next checkpoint tries again, with fewer entries.
+      if (error instanceof LogTrimmed) return;
+      throw error;
+    }
+    // The last segment of a chain is never deleted, so it must be a new one as well.
+    if (this.#progress.segment === segment)
+      await this.#store(repository, new SegmentBuilder(after));
+    const starts = new Map(this.#progress.starts);
+    for (const [log, { first }] of rowLogs) starts.set(log, [[first, segment]]);
+    const erased = this.#progress.small.filter((number) => number < segment);
+    const small = this.#progress.small.slice(erased.length);
+    this.#progress = { ...this.#progress, starts, small, hasErasedRows: this.#erasures > erasures };
+    await bundleSegments(repository.objects, this.#progress.chain, erased);
+  }
+
   /** The segments must have reached the captured metadata. */
   async storeCheckpoint(
     { objects }: Repository,
@@ -180,11 +236,12 @@ export class ChainWriter {
       chain,
       atMs: progress.untilMs,
       segment,
-      firstNeeded: Math.min(since.segment, ...needed),
+      firstNeeded: Math.min(since.segment, Math.max(0, segment - 1), ...needed),
       snapshot: await snapshotOf(metadata),
       ranges,
-      // Later objects may be newer than the snapshot, and expiry must not take them for old ones.
       added: since.added,
+      addedLater: progress.added.slice(since.added.length),
+      previous: progress.checkpoint,
       credentials: await readCredentials(),
       retentionMs,
     };
@@ -194,25 +251,37 @@ export class ChainWriter {
       return checkpoint;
     }
     metrics.bytes.inc(packed.length);
-    // Manifests stay in the list, from which expiry learns that they may have its objects.
-    const inSnapshot = new Set(storedFiles(metadata.state).objects.map(({ key }) => key));
     const bundled = progress.small.filter((number) => number < segment - 1);
     this.#progress = {
       ...progress,
       starts: startsFrom(progress.starts, checkpoint.firstNeeded),
       small: progress.small.slice(bundled.length),
-      added: progress.added.slice(since.added.length).filter((key) => !inSnapshot.has(key)),
+      added: [],
+      checkpoint: segment,
     };
     await progressStore.write(objects, this.#progress, true);
     await bundleSegments(objects, chain, bundled);
     return checkpoint;
   }
 
+  async #copyObjects(repository: Repository, lock: UploadLock, { logs }: Segment): Promise<void> {
+    const { copies, metadataLog } = this.#deps;
+    const added = addedObjects(logs.get(metadataLog) ?? []);
+    if (added.length === 0) return;
+    await lock.acquire();
+    const found = await copies.copy(repository, added);
+    if (found.length > 0) {
+      await lock.cancelSweeps();
+      await copies.copyIfGone(repository, found);
+    }
+    await lock.confirm();
+  }
+
   async #store(repository: Repository, segment: Segment): Promise<void> {
-    const { copies, metadataLog, metrics, progressStore } = this.#deps;
+    const { metrics, progressStore } = this.#deps;
     const { objects } = repository;
     const { chain, segment: number } = this.#progress;
-    await copies.copy(repository, addedObjects(segment.logs.get(metadataLog) ?? []));
+    this.#attempted = segment.after;
     const packed = await encodeSegment(segment);
     const key = segmentKey(chain, number);
     if ((await objects.putIfAbsent(key, packed)) === 'present') {
@@ -233,7 +302,11 @@ export class ChainWriter {
     const before = this.#progress;
     const watermark = new Map(before.watermark);
     const starts = new Map(before.starts);
-    for (const [log, entries] of segment.logs) {
+    // Entries that are archived a second time change nothing.
+    const fresh = [...segment.logs].filter(
+      ([log, [entry]]) => (entry?.index ?? 0) >= (watermark.get(log) ?? 0),
+    );
+    for (const [log, entries] of fresh) {
       const first = entries[0]?.index ?? 0;
       const earlier = starts.get(log) ?? [];
       const isDue = before.segment - (earlier.at(-1)?.[1] ?? -START_INTERVAL) >= START_INTERVAL;
@@ -242,7 +315,10 @@ export class ChainWriter {
     }
     const ranges: Record<string, LogRange> = { ...before.ranges };
     for (const { log, durable, first } of segment.advances) ranges[log] = { durable, first };
-    const added = addedObjects(segment.logs.get(metadataLog) ?? []).map(({ key }) => key);
+    const records = segment.logs.get(metadataLog) ?? [];
+    const erasures = records.filter(completesErasure).length;
+    this.#erasures += erasures;
+    const added = addedObjects(records).map(({ key }) => key);
     const progress: Progress = {
       chain: before.chain,
       segment: before.segment + 1,
@@ -253,11 +329,17 @@ export class ChainWriter {
       starts,
       small: bytes < BACKUP_BUNDLE_BYTES ? [...before.small, before.segment] : before.small,
       added: [...before.added, ...added],
+      checkpoint: before.checkpoint,
+      hasErasedRows: before.hasErasedRows || erasures > 0,
     };
     await progressStore.write(objects, progress, false);
     this.#progress = progress;
-    for (const [log, entries] of segment.logs) index.onArchived?.(log, entries);
+    for (const [log, entries] of fresh) index.onArchived?.(log, entries);
     index.retain(watermark);
     await index.truncate(progress.after);
   }
+}
+
+async function firstEntriesOf({ logs, firstOf }: ArchiveSource): Promise<Map<string, number>> {
+  return new Map(await Promise.all(logs().map(async (log) => [log, await firstOf(log)] as const)));
 }

@@ -1,7 +1,10 @@
-/** Reads the checkpoints and WAL segments of chains, and finds the restore points in them. */
+/** Reads the checkpoints and WAL segments of chains. */
+
+import { forEachLimited } from '../base/for-each-limited.ts';
+import { OBJECT_DELETIONS_AT_ONCE_MAX } from '../base/limits/store.ts';
 import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
 import { isBundled, SegmentFiles } from './bundles.ts';
-import { type Checkpoint, decodeCheckpoint, type LogRange } from './checkpoint.ts';
+import { type Checkpoint, decodeCheckpoint } from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';
 import {
   bundlesOf,
@@ -11,6 +14,7 @@ import {
   checkpointsOf,
   firstInNextDirectory,
   parseCheckpointKey,
+  parseSegmentRange,
   segmentDirectory,
   segmentKey,
   segmentsOf,
@@ -21,22 +25,14 @@ import { decodeSegment, type Segment } from './segment.ts';
 /** The checkpoints of each chain, oldest first. The chains are in the order of their start. */
 export type Chains = ReadonlyMap<string, readonly CheckpointName[]>;
 
-/** A state of the database that can be restored. */
-export interface RestorePoint {
-  /** When its last entry became durable. */
-  readonly atMs: number;
-  /** The requested time, which selects the listing of the users' buckets. */
-  readonly requestedMs: number;
-  readonly checkpoint: Checkpoint;
-  /** The segment with its last entry. */
-  readonly lastSegment: number;
-  readonly ranges: ReadonlyMap<string, LogRange>;
-}
-
 export async function listKeys(objects: Pick<Objects, 'list'>, prefix: string): Promise<string[]> {
   const keys: string[] = [];
   for await (const key of objects.list(prefix)) keys.push(key);
   return keys;
+}
+
+export function deleteAll(objects: Objects, keys: readonly string[]): Promise<void> {
+  return forEachLimited(keys, OBJECT_DELETIONS_AT_ONCE_MAX, (key) => objects.delete(key));
 }
 
 /** Lists the chains that have a checkpoint. Others cannot be restored yet. */
@@ -76,7 +72,9 @@ export async function* readSegments(
     let packed = await files.get(number);
     if (packed === undefined) {
       const last = await lastSegmentKey(objects, chain, number);
-      if (last === undefined || last <= key) return;
+      // The segments after a gap may all be in bundles.
+      const isLast = (last === undefined || last <= key) && !files.hasBundleAfter(number);
+      if (isLast) return;
       // A running server may have stored both segments since the first attempt.
       packed = await files.get(number);
       if (packed === undefined) throw new BackupDamaged(`${key} is missing`);
@@ -136,27 +134,30 @@ export async function verifiedMsOf(
   return newest === undefined ? undefined : Number(newest.slice(verificationsOf(chain).length));
 }
 
-/**
- * Finds the newest restore point up to the requested time, starting at a checkpoint. If the clock
- * was set back, a time occurs twice. The later occurrence counts, with all entries before it.
- */
-export async function restorePointAfter(
+/** Returns the number of segments that the chain has ever had, from its newest checkpoint. */
+export async function segmentCountOf(
   objects: StoredObjects,
-  name: CheckpointName,
-  requestedMs: number,
-): Promise<RestorePoint> {
-  const checkpoint = await readCheckpoint(objects, name);
-  const ranges = new Map(Object.entries(checkpoint.ranges));
-  const base = { requestedMs, checkpoint };
-  const { chain, segment, atMs: checkpointMs } = checkpoint;
-  let found = { ...base, atMs: checkpointMs, lastSegment: segment - 1, ranges: new Map(ranges) };
-  for await (const { number, advances } of readSegments(objects, chain, segment)) {
-    for (const { log, durable, first, atMs, isPartial } of advances) {
-      ranges.set(log, { durable, first });
-      if (isPartial || atMs > requestedMs) continue;
-      found = { ...base, atMs, lastSegment: number, ranges: new Map(ranges) };
-    }
-    if (advances.length > 0 && advances.every(({ atMs }) => atMs > requestedMs)) break;
+  { chain, segment }: CheckpointName,
+): Promise<number> {
+  const last = parseSegmentRange((await lastSegmentKey(objects, chain, segment)) ?? '')?.last;
+  return Math.max(segment, (last ?? -1) + 1);
+}
+
+/** Returns a function that finds the first number in a range for which there is none of the keys. */
+export function missingSegments(
+  keys: readonly string[],
+  chain: string,
+): (from: number, until: number) => number | undefined {
+  const ranges = keys.flatMap((key) => (key.includes(chain) && parseSegmentRange(key)) || []);
+  const runs: { readonly first: number; last: number }[] = [];
+  for (const { first, last } of ranges.sort((a, b) => a.first - b.first)) {
+    const run = runs.at(-1);
+    if (run !== undefined && first <= run.last + 1) run.last = Math.max(run.last, last);
+    else runs.push({ first, last });
   }
-  return found;
+  return (from, until) => {
+    const run = runs.find(({ first, last }) => first <= from && from <= last);
+    const missing = run === undefined ? from : run.last + 1;
+    return missing < until ? missing : undefined;
+  };
 }

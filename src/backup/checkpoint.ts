@@ -43,6 +43,10 @@ export interface Checkpoint extends CheckpointName {
   readonly ranges: Readonly<Record<string, LogRange>>;
   /** Objects that tiles have gained since the previous checkpoint, even if only for a while. */
   readonly added: readonly string[];
+  /** Those that were gained while this checkpoint was made. Undefined before version 0.5.0. */
+  readonly addedLater: readonly string[] | undefined;
+  /** The `segment` of the previous checkpoint, which shows if that is lost; undefined if unknown. */
+  readonly previous: number | undefined;
   /** The contents of credentials.json, if the server keeps its access keys there. */
   readonly credentials: string | undefined;
   /**
@@ -62,6 +66,8 @@ interface StoredHeader {
   readonly snapshot: string;
   readonly reach: Readonly<Record<string, { readonly durable: number; readonly first: number }>>;
   readonly added: readonly string[];
+  readonly addedLater?: readonly string[] | undefined;
+  readonly previous?: number | undefined;
   readonly credentials?: string | undefined;
   readonly retentionMs?: number | undefined;
 }
@@ -75,12 +81,15 @@ const HEADER = objectWith({
   snapshot: aString,
   reach: recordOf(objectWith({ durable: aNumber, first: aNumber })),
   added: arrayOf(aString),
+  addedLater: optional(arrayOf(aString)),
+  previous: optional(aNumber),
   credentials: optional(aString),
   retentionMs: optional(aNumber),
 });
 
 export async function encodeCheckpoint(checkpoint: Checkpoint): Promise<Uint8Array> {
-  const { chain, atMs, snapshot, added, credentials, retentionMs } = checkpoint;
+  const { chain, atMs, snapshot, added, addedLater, previous, credentials, retentionMs } =
+    checkpoint;
   const header: StoredHeader = {
     chain,
     atMs,
@@ -90,6 +99,8 @@ export async function encodeCheckpoint(checkpoint: Checkpoint): Promise<Uint8Arr
     snapshot: snapshot.name,
     reach: checkpoint.ranges,
     added,
+    addedLater,
+    previous,
     credentials,
     retentionMs,
   };
@@ -108,6 +119,8 @@ export async function decodeCheckpoint(name: string, packed: Uint8Array): Promis
     snapshot: { position: stored.position, name: stored.snapshot, bytes },
     ranges: stored.reach,
     added: stored.added,
+    addedLater: stored.addedLater,
+    previous: stored.previous,
     credentials: stored.credentials,
     retentionMs: stored.retentionMs,
   };

@@ -6,11 +6,12 @@
  *   after a restore drill    the fork has no changes of its own              the parent
  *   both have changed        each has writes that the other lacks            ambiguous
  */
+
+import { BACKUP_CLOCK_TOLERANCE_MS } from '../base/limits/backup.ts';
 import type { Random } from '../host/random.ts';
-import type { StoredObjects } from '../substrate/objects/api.ts';
-import { type RestorePoint, restorePointAfter } from './chains.ts';
 import type { Identity, TimelinePoint } from './identity.ts';
-import { newId } from './layout.ts';
+import { newId, startMsOf, timelineOf } from './layout.ts';
+import type { RestorePoint } from './restore-point.ts';
 import { type Chain, recencyOf, type Timeline } from './timelines.ts';
 
 /** What a timeline has at the requested time. */
@@ -21,6 +22,8 @@ export interface Candidate {
   readonly untilMs: number;
   /** The requested time, or that of a fork if the timeline stands in for a descendant. */
   readonly requestedMs: number;
+  /** Whether the operator has chosen the chain. */
+  readonly isNamed?: boolean;
 }
 
 /**
@@ -53,22 +56,25 @@ export function candidateIn(
   return found;
 }
 
-/** Throws BackupDamaged. */
-export function restorePointOf(
-  objects: StoredObjects,
-  { chain, requestedMs }: Candidate,
-): Promise<RestorePoint> {
-  const checkpoint = chain.checkpoints.findLast(({ atMs }) => atMs <= requestedMs)!;
-  return restorePointAfter(objects, checkpoint, requestedMs);
+/** Returns what a given chain has, whichever other chains have the same time. */
+export function candidateInChain(
+  timelines: readonly Timeline[],
+  name: string,
+  atMs: number,
+): Candidate | undefined {
+  const timeline = timelines.find(({ id }) => id === timelineOf(name));
+  const chains = timeline?.chains.filter((chain) => chain.name === name) ?? [];
+  const found = timeline && candidateOf({ ...timeline, chains }, atMs);
+  return timeline && found && { ...found, timeline, isNamed: true };
 }
 
 /** Returns the identity of a new copy of this restore point. */
 export function forkedIdentity(
   { timeline, untilMs }: Candidate,
-  { atMs }: RestorePoint,
+  { atMs, cutShort }: RestorePoint,
   random: Random,
 ): Identity {
-  const ancestors = historyOf(timeline, Math.max(untilMs, atMs));
+  const ancestors = historyOf(timeline, cutShort ? atMs : Math.max(untilMs, atMs));
   return { database: timeline.origin?.database ?? timeline.id, timeline: newId(random), ancestors };
 }
 
@@ -97,8 +103,11 @@ function contains(one: Candidate, other: Candidate): boolean {
   if (isAnonymousSnapshot(one) || isAnonymousSnapshot(other)) return one.untilMs >= other.untilMs;
   const history = historyOf(one.timeline, one.untilMs);
   const end = historyOf(other.timeline, other.untilMs).at(-1);
+  // After the clock was set back, a later time on that timeline may belong to an earlier state.
+  const isSetBack = other.chain.untilMs + BACKUP_CLOCK_TOLERANCE_MS < startMsOf(other.chain.name);
   const isWithin = history.some(
-    ({ timeline, atMs }) => timeline === end?.timeline && atMs >= end.atMs,
+    ({ timeline, atMs }) =>
+      timeline === end?.timeline && (isSetBack ? atMs === end.atMs : atMs >= end.atMs),
   );
   // A parent that kept running beside its fork may be the one in production, even if it was idle.
   const ranConcurrently =

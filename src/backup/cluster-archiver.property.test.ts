@@ -12,7 +12,7 @@ import { seededRandom } from '../../test/support/seeded-random.ts';
 import { testSeed } from '../../test/support/test-seed.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
-import { BACKUP_INTERVAL_MS } from '../base/limits/backup.ts';
+import { BACKUP_INTERVAL_MS, BACKUP_RESTORE_POINT_MS } from '../base/limits/backup.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import type { Timers } from '../host/timers.ts';
 import { guardOwnLog } from '../substrate/metadata/api.ts';
@@ -117,12 +117,10 @@ class Cluster {
     const timers: Timers = {
       after: (delayMs, callback) => {
         if (delayMs === BACKUP_INTERVAL_MS) next = callback;
+        if (delayMs === BACKUP_RESTORE_POINT_MS) look = callback;
         return () => {};
       },
-      every: (_, callback) => {
-        look = callback;
-        return () => {};
-      },
+      every: () => () => {},
       sleep: () => Promise.resolve(),
     };
     const clock = { nowMs: () => this.nowMs, elapsedMs: () => this.nowMs };
@@ -154,6 +152,7 @@ class Cluster {
     const archiver = new Archiver({
       ...machine,
       ...UNCHANGING,
+      trustedClock: clock,
       index,
       logs,
       firstOf,
@@ -182,7 +181,10 @@ class Cluster {
 /** Returns the numbers of the rows that the newest restore point up to this time has. */
 async function rowsAt(atMs: number): Promise<readonly number[]> {
   const [candidate] = candidatesAt(await listTimelines(files), atMs);
-  const point = await restorePointOf(files, assertDefined(candidate, 'a restore point'));
+  const point = await restorePointOf(files, assertDefined(candidate, 'a restore point'), {
+    metadataLog: METADATA,
+    nowMs: Infinity,
+  });
   const rows: number[] = [];
   const append = async (entry: Uint8Array) => rows.push(Number(Buffer.from(entry))) as LogIndex;
   await restoreLogs({ files, point, metadataLog: METADATA }, async (_, first) => {

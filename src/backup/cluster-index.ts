@@ -112,6 +112,12 @@ export class ClusterIndex implements RestorePointIndex {
     await this.#poll();
   }
 
+  async recordTruncation(firstEntries: ReadonlyMap<string, number>): Promise<void> {
+    await this.#poll();
+    this.#first = firstEntries;
+    this.#add(this.#ends);
+  }
+
   async *read(from: IndexPosition, until: IndexPosition): AsyncGenerator<IndexedAdvance> {
     const after = from.file === this.#name ? from.offset : 0;
     for (const { number, atMs, ends, first } of [...this.#queue]) {

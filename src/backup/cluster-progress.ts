@@ -81,8 +81,9 @@ export class ClusterProgress implements ProgressStore {
     const ends = await this.#options.ends();
     for (const [log, next] of watermark) if (next > (ends.get(log) ?? 0)) return false;
     for (let number = segment - 1; number >= 0; number--) {
-      const { value } = await readSegments(objects, chain, number).next();
-      if (value === undefined) return false;
+      const value = (await readSegments(objects, chain, number).next().catch(ifDamaged))?.value;
+      // Any segment but the last may have expired.
+      if (value === undefined) return number < segment - 1;
       // A segment may consist of advances only.
       if (value.logs.size > 0) return await this.#hasEntriesOf(value);
     }

@@ -25,6 +25,8 @@ const CHECKPOINT = await encodeCheckpoint({
   snapshot: { position: 3, name: 'snapshot', bytes: Buffer.from('{}') },
   ranges: { 'shard-0': { durable: 8, first: 0 } },
   added: ['tiles/a'],
+  addedLater: [],
+  previous: 0,
   credentials: undefined,
   retentionMs: 1000,
 });

@@ -25,6 +25,7 @@ const STORED_KINDS = {
   checkpoint: 'backup-point',
   listing: 'backup-files',
   timeline: 'backup-timeline',
+  garbage: 'backup-garbage',
 } as const;
 
 type FileKind = keyof typeof STORED_KINDS;

@@ -49,7 +49,7 @@ it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async
     states.push({ atMs: nowMs, files: new Map(files) });
   }
   const keptFrom = states[STEPS / 2]!.atMs;
-  await removeListings(target.objects, timeline, keptFrom);
+  await removeListings(target.objects, timeline, { horizonMs: keptFrom, latestMs: Infinity });
   const used = new Set<string>();
   for (const state of states.slice(STEPS / 2)) {
     const found = await filesAt(target.objects, timeline, state.atMs);

@@ -22,7 +22,7 @@ import { listKeys } from './chains.ts';
 import { pack, unpack } from './envelope.ts';
 import { ifDamaged } from './errors.ts';
 import { aNumber, arrayOf, aString, objectWith } from './json-shape.ts';
-import { BUCKET_FILES, listingKey, listingsOf, objectKey } from './layout.ts';
+import { BUCKET_FILES, listingKey, listingsOf, objectKey, timeOfListing } from './layout.ts';
 import type { Repository } from './repository.ts';
 
 // @format backup-listing
@@ -63,7 +63,12 @@ export class FileCopies {
   readonly #options: FileCopiesOptions;
   /** The newest listing, and the repository and timeline in which it is known to be intact. */
   #cached:
-    | { readonly repository: Destination; readonly timeline: string; files: readonly CopiedFile[] }
+    | {
+        readonly repository: Destination;
+        readonly timeline: string;
+        readonly key: string | undefined;
+        readonly files: readonly CopiedFile[];
+      }
     | undefined;
   #dueMs = Number.NEGATIVE_INFINITY;
   #running: Promise<void> | undefined;
@@ -93,16 +98,22 @@ export class FileCopies {
     await this.#scan(repository, timeline);
   }
 
-  /** Makes the next scan, which is due at once, check that the copies still exist. */
-  invalidate(): void {
+  /** Makes the next scan check that the copies still exist. */
+  recheck(): void {
     this.#cached = undefined;
+  }
+
+  /** Like recheck(), and the next scan is due at once. */
+  invalidate(): void {
+    this.recheck();
     this.#dueMs = Number.NEGATIVE_INFINITY;
   }
 
   async #scan(repository: Destination, timeline: string): Promise<void> {
     const { clock, logger } = this.#options;
     if (this.#cached?.repository !== repository || this.#cached.timeline !== timeline) {
-      this.#cached = { repository, timeline, files: await intactFiles(repository, timeline) };
+      const key = (await listKeys(repository.objects, listingsOf(timeline))).at(-1);
+      this.#cached = { repository, timeline, key, files: await intactFiles(repository, timeline) };
     }
     const cached = this.#cached;
     const atMs = clock.nowMs();
@@ -124,10 +135,13 @@ export class FileCopies {
       isChanged ||= !isSame;
       files.push(file);
     }
+    // A listing from the future would be missed by restores to the present time.
+    isChanged ||= timeOfListing(cached.key ?? '') > atMs;
     if (!isChanged && files.length === before.size) return;
     const listing = await pack('listing', files, []);
-    await repository.objects.putIfAbsent(listingKey(timeline, atMs), listing);
-    cached.files = files;
+    const key = listingKey(timeline, atMs, cached.key);
+    await repository.objects.putIfAbsent(key, listing);
+    Object.assign(cached, { key, files });
   }
 
   /** Resolves with undefined if the file has changed or vanished. The next scan deals with it. */
@@ -187,24 +201,28 @@ export async function filesAt(
   atMs: number,
 ): Promise<readonly CopiedFile[]> {
   const keys = await listKeys(objects, listingsOf(timeline));
-  const newest = keys.findLast((key) => timeOf(timeline, key) <= atMs);
+  const newest = keys.findLast((key) => timeOfListing(key) <= atMs);
   return newest === undefined ? [] : await readListing(objects, newest);
 }
 
 /**
- * Deletes the listings that no restore point from `horizonMs` on needs, and the copies that only
- * they have. Without a horizon, it deletes all of the timeline's.
+ * Deletes the listings that no restore point in the window of time needs, and the copies that only
+ * they have. Without a window, it deletes all of the timeline's.
  */
 export async function removeListings(
   objects: Objects,
   timeline: string,
-  horizonMs?: number,
+  window?: { readonly horizonMs: number; readonly latestMs: number },
 ): Promise<void> {
   const keys = await listKeys(objects, listingsOf(timeline));
-  const oldestKept =
-    horizonMs === undefined
-      ? keys.length
-      : keys.findLastIndex((key) => timeOf(timeline, key) <= horizonMs);
+  let oldestKept = keys.length;
+  if (window !== undefined) {
+    const { horizonMs, latestMs } = window;
+    const times = keys.map(timeOfListing);
+    const inside = times.findIndex((atMs) => horizonMs < atMs && atMs <= latestMs);
+    const before = inside < 0 ? times : times.slice(0, inside);
+    oldestKept = before.findLastIndex((atMs) => atMs <= horizonMs);
+  }
   if (oldestKept <= 0) return;
   const kept = keys[oldestKept];
   const needed = new Set((kept ? await readListing(objects, kept) : []).map(({ copy }) => copy));
@@ -227,8 +245,4 @@ async function readListing(objects: StoredObjects, key: string): Promise<readonl
   const packed = await objects.get(key);
   if (packed === undefined) return [];
   return (await unpack('listing', key, packed, LISTING)).header as readonly CopiedFile[];
-}
-
-function timeOf(timeline: string, key: string): number {
-  return Number(key.slice(listingsOf(timeline).length));
 }

@@ -51,6 +51,16 @@ interface SmallFiles {
 const TIMELINE_FILE = 'backup/server';
 const ORIGIN_FILE = 'backup/origin.json';
 
+/** A partial restore lacks something of its parent, so it must never be chosen in its place. */
+export function restoredIdentity(identity: Identity, isPartial = false): Identity {
+  const parent = identity.ancestors.at(-1);
+  if (!isPartial || parent === undefined) return identity;
+  return {
+    ...identity,
+    ancestors: identity.ancestors.with(-1, { ...parent, atMs: parent.atMs - 1 }),
+  };
+}
+
 /** Only the process that holds the directory's lock may write. */
 export function directoryIdentity(disk: Disk, dataDir: string): IdentityStore {
   const replace = async (name: string, bytes: Uint8Array): Promise<void> => {

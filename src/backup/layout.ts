@@ -12,6 +12,8 @@
  *   objects/files/<name>                    the files in these listings
  *   proofs/<chain>/<time>                   the time of the last verification
  *   progress/<timeline>/<chain>/<segment>   where a cluster resumes (cluster-progress.ts)
+ *   garbage/<timeline>/<time>               unneeded files in their grace period (sweep.ts)
+ *   locks/upload-<id>, locks/sweep-<id>     exist while a process uploads or deletes (locks.ts)
  *
  * A timeline is the history of one data directory or cluster; every restored copy gets a new one.
  * It consists of chains, which are sequences of WAL segments without a gap. A new chain starts when
@@ -44,6 +46,10 @@ export const SEGMENTS = 'parts/';
 export const BUNDLES = 'bundles/';
 export const OBJECTS = 'objects/';
 export const BUCKET_FILES = `${OBJECTS}files/`;
+export const LOCKS = 'locks/';
+export const UPLOAD_LOCKS = `${LOCKS}upload-`;
+export const SWEEP_LOCKS = `${LOCKS}sweep-`;
+const GARBAGE = 'garbage/';
 const LISTINGS = 'files/';
 const VERIFICATIONS = 'proofs/';
 const PROGRESS = 'progress/';
@@ -58,6 +64,8 @@ export const DATA_PREFIXES = [
   LISTINGS,
   VERIFICATIONS,
   PROGRESS,
+  GARBAGE,
+  LOCKS,
 ];
 
 const ID_BYTES = 6;
@@ -140,8 +148,16 @@ export function listingsOf(timeline: string): string {
   return `${LISTINGS}${timeline}/`;
 }
 
-export function listingKey(timeline: string, atMs: number): string {
-  return `${listingsOf(timeline)}${digits(Math.floor(atMs), 15)}`;
+/** Listings sort in the order of their creation. After the clock was set back, that needs a prefix. */
+export function listingKey(timeline: string, atMs: number, previous = ''): string {
+  const [directory, time] = [listingsOf(timeline), digits(Math.floor(atMs), 15)];
+  if (`${directory}${time}` > previous) return `${directory}${time}`;
+  const ordinal = Number.parseInt(previous.slice(directory.length), 10) + 1;
+  return `${directory}${digits(ordinal, 15)}-${time}`;
+}
+
+export function timeOfListing(key: string): number {
+  return Number(key.slice(-15));
 }
 
 export function verificationsOf(chain: string): string {
@@ -150,6 +166,14 @@ export function verificationsOf(chain: string): string {
 
 export function verificationKey(chain: string, atMs: number): string {
   return `${verificationsOf(chain)}${digits(Math.floor(atMs), 15)}`;
+}
+
+export function garbageOf(owner: string): string {
+  return `${GARBAGE}${owner}/`;
+}
+
+export function garbageKey(owner: string, atMs: number): string {
+  return `${garbageOf(owner)}${digits(Math.floor(atMs), 15)}`;
 }
 
 export function progressOf(timeline: string): string {

@@ -15,6 +15,7 @@ const MAINTENANCE: ReadonlySet<string> = new Set<CatalogRecord['kind']>([
   'tiles-merged',
   'tiles-offloaded',
   'manifest-inlined',
+  'manifest-dropped',
   'shards-fixed',
   'shards-added',
   'shard-owned',
@@ -39,4 +40,10 @@ export function isUserChange({ index, payload }: LogEntry): boolean {
   if (!(record.kind in catalogModel.versions)) return false;
   if (record.kind !== 'rows-changed') return !MAINTENANCE.has(record.kind);
   return record.tiles.length > 0 && record.refreshCommitted === undefined;
+}
+
+/** Whether the record says that permanently deleted rows have left the server's own files. */
+export function completesErasure({ index, payload }: LogEntry): boolean {
+  const record = parseRecord(payload, index) as CatalogRecord;
+  return record.kind === 'rows-changed' && record.erasure !== undefined && !record.erasure.by;
 }

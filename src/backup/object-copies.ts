@@ -25,7 +25,8 @@ import {
   objectsInManifests,
   tableOfKey,
 } from '../magnetic/api.ts';
-import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
+import type { Objects, PutOutcome, StoredObjects } from '../substrate/objects/api.ts';
+import { listKeys } from './chains.ts';
 import type { CopiedObject } from './checkpoint.ts';
 import { BackupDamaged, ifDamaged } from './errors.ts';
 import { OBJECTS, objectKey } from './layout.ts';
@@ -45,6 +46,10 @@ export interface ObjectCopiesOptions {
   readonly onLost: (key: string, reason: string) => void;
 }
 
+/** An object whose size and checksum may be unknown. A restore checks them in any case. */
+export type WantedObject = Pick<CopiedObject, 'key'> & Partial<CopiedObject>;
+
+type CopyOutcome = PutOutcome | 'is missing' | 'is damaged';
 type Destination = Pick<Repository, 'objects' | 'stagingDir'>;
 
 const NAME_BYTES = 12;
@@ -58,10 +63,34 @@ export class ObjectCopies {
     this.#options = options;
   }
 
-  copy(repository: Destination, objects: readonly CopiedObject[]): Promise<void> {
-    return forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, (object) =>
-      this.#copy(repository, object),
-    );
+  /** Resolves with those that the repository had already. */
+  async copy(repository: Destination, objects: readonly CopiedObject[]): Promise<CopiedObject[]> {
+    const found: CopiedObject[] = [];
+    await forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
+      if ((await this.#copy(repository, object)) === 'present') found.push(object);
+    });
+    return found;
+  }
+
+  /** Like copyMissing(), for so few objects that each is looked up by itself. */
+  copyIfGone(repository: Destination, objects: readonly CopiedObject[]): Promise<void> {
+    return forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
+      const keys = await listKeys(repository.objects, objectKey(object.key));
+      if (keys.length === 0) await this.#copy(repository, object);
+      else this.lost.delete(object.key);
+    });
+  }
+
+  /**
+   * Replaces copies that earlier restore points need, as far as the server still has the originals.
+   * Resolves with their number.
+   */
+  async repair(repository: Destination, objects: readonly WantedObject[]): Promise<number> {
+    let count = 0;
+    await forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
+      if ((await this.#upload(repository, object, { replaces: true })) === 'stored') count += 1;
+    });
+    return count;
   }
 
   /** Copies those objects that the repository lacks, and resolves with their number. */
@@ -77,7 +106,7 @@ export class ObjectCopies {
     for await (const batch of this.#batches(repository, stored)) {
       const missing = batch.filter(({ key }) => !present.has(objectKey(key)));
       await this.copy(repository, missing);
-      count += missing.length;
+      count += missing.filter(({ key }) => !this.lost.has(key)).length;
     }
     return count;
   }
@@ -87,7 +116,7 @@ export class ObjectCopies {
     const forgotten = new Set(this.lost);
     const stored = storedFiles(state, new Set([...this.lost].map(tableOfKey)));
     for await (const batch of this.#batches(repository, stored)) {
-      await this.copy(
+      await this.copyIfGone(
         repository,
         batch.filter(({ key }) => forgotten.delete(key)),
       );
@@ -158,7 +187,7 @@ export class ObjectCopies {
   async #replace(repository: Destination, object: CopiedObject): Promise<void> {
     await repository.objects.delete(objectKey(object.key));
     // The store itself might copy a damaged original again.
-    await this.#copyThroughFile(repository, object);
+    this.#note(object.key, await this.#upload(repository, object, { replaces: false }));
   }
 
   async #isIntact({ objects, stagingDir }: Destination, object: CopiedObject): Promise<boolean> {
@@ -173,30 +202,39 @@ export class ObjectCopies {
     }
   }
 
-  async #copy(repository: Destination, object: CopiedObject): Promise<void> {
+  async #copy(repository: Destination, object: CopiedObject): Promise<CopyOutcome> {
     const { source, onCopied } = this.#options;
     const { key, bytes } = object;
-    const outcome =
-      source && (await repository.objects.copyIfAbsent?.(objectKey(key), source, key));
-    if (outcome === undefined) return await this.#copyThroughFile(repository, object);
-    this.lost.delete(key);
-    onCopied(bytes);
+    const direct = source && (await repository.objects.copyIfAbsent?.(objectKey(key), source, key));
+    if (direct !== undefined) onCopied(bytes);
+    return this.#note(key, direct ?? (await this.#upload(repository, object, { replaces: false })));
   }
 
-  async #copyThroughFile(repository: Destination, object: CopiedObject): Promise<void> {
-    const { disk, random, fetch, onCopied, onLost } = this.#options;
-    const { key, bytes, crc32 } = object;
-    const path = stagingPath(repository.stagingDir, random);
+  #note(key: string, outcome: CopyOutcome): CopyOutcome {
+    if (outcome === 'stored' || outcome === 'present') this.lost.delete(key);
+    else if (!this.lost.has(key)) {
+      this.#options.onLost(key, outcome);
+      this.lost.add(key);
+    }
+    return outcome;
+  }
+
+  async #upload(
+    { objects, stagingDir }: Destination,
+    object: WantedObject,
+    { replaces }: { readonly replaces: boolean },
+  ): Promise<CopyOutcome> {
+    const { disk, random, fetch, onCopied } = this.#options;
+    const path = stagingPath(stagingDir, random);
     try {
-      const found = (await fetch(key, path)) ? await fileChecksum(disk, path) : undefined;
-      if (found?.bytes !== bytes || found.crc32 !== crc32) {
-        if (!this.lost.has(key)) onLost(key, found === undefined ? 'is missing' : 'is damaged');
-        this.lost.add(key);
-        return;
-      }
-      await repository.objects.putFileIfAbsent(objectKey(key), path);
-      this.lost.delete(key);
+      if (!(await fetch(object.key, path))) return 'is missing';
+      const found = await fileChecksum(disk, path);
+      const { key, bytes = found.bytes, crc32 = found.crc32 } = object;
+      if (found.bytes !== bytes || found.crc32 !== crc32) return 'is damaged';
+      if (replaces) await objects.delete(objectKey(key));
+      const outcome = await objects.putFileIfAbsent(objectKey(key), path);
       onCopied(bytes);
+      return outcome;
     } finally {
       await removeIfThere(disk, path);
     }
@@ -205,7 +243,8 @@ export class ObjectCopies {
 
 /** Returns a reader of the repository's copies, by the keys of their originals. */
 export function copiesIn(files: StoredObjects): GetObject {
-  return (key) => files.get(objectKey(key));
+  // A copy that cannot be decrypted then fails its checksum, like any other damaged one.
+  return (key) => files.get(objectKey(key)).catch((error) => ifDamaged(error) ?? new Uint8Array(0));
 }
 
 /** Passes a manifest that cannot be read on as BackupDamaged. */

@@ -6,6 +6,7 @@
 import { type Disk, ifMissing, readWhole, removeIfThere, replaceWhole } from '../host/disk.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import type { LogRange } from './checkpoint.ts';
+import { addWrittenChain, readWrittenChains, type WrittenChain } from './descent.ts';
 import type { IndexPosition } from './restore-point-index.ts';
 
 export interface Progress {
@@ -26,6 +27,10 @@ export interface Progress {
   readonly small: readonly number[];
   /** Objects that tiles have gained, and that no checkpoint lists as added yet. */
   readonly added: readonly string[];
+  /** The `segment` of the newest checkpoint; undefined if that is not known. */
+  readonly checkpoint: number | undefined;
+  /** Whether segments that a restore reads may have rows that were deleted permanently. */
+  readonly hasErasedRows: boolean;
 }
 
 export type SegmentStart = readonly [index: number, segment: number];
@@ -37,7 +42,9 @@ export interface ProgressStore {
   read(objects: Objects): Promise<Progress | undefined>;
   write(objects: Objects, progress: Progress, isCheckpoint: boolean): Promise<void>;
   /** Called when this process abandons the chain. */
-  forget(): Promise<void>;
+  forget(written: WrittenChain): Promise<void>;
+  /** Returns the chains that this directory has abandoned. A cluster keeps no such record. */
+  abandoned?(): Promise<readonly WrittenChain[]>;
   /** Called when this process stops archiving. */
   flush(): Promise<void>;
 }
@@ -54,6 +61,8 @@ interface StoredProgress {
   readonly starts: readonly (readonly [string, readonly SegmentStart[]])[];
   readonly small: readonly number[];
   readonly added: readonly string[];
+  readonly checkpoint?: number | undefined;
+  readonly hasErasedRows?: boolean;
 }
 
 const VERSION = 1;
@@ -63,7 +72,9 @@ export function localProgress(disk: Disk, directory: string): ProgressStore {
     isShared: false,
     read: () => readLocalProgress(disk, directory),
     write: (_, progress) => replaceWhole(disk, pathIn(directory), encodeProgress(progress)),
-    async forget() {
+    abandoned: () => readWrittenChains(disk, directory),
+    async forget(written) {
+      if (written.segment > 0) await addWrittenChain(disk, directory, written);
       if (await removeIfThere(disk, pathIn(directory))) await disk.syncDirectory(directory);
     },
     flush: () => Promise.resolve(),
@@ -78,8 +89,14 @@ export async function readLocalProgress(
   return bytes && decodeProgress(bytes);
 }
 
+/** Returns all chains that a data directory has written, the current one last. */
+export async function chainsWrittenBy(disk: Disk, directory: string): Promise<WrittenChain[]> {
+  const current = await readLocalProgress(disk, directory);
+  return [...(await readWrittenChains(disk, directory)), ...(current ? [current] : [])];
+}
+
 export function encodeProgress(progress: Progress): Uint8Array {
-  const { chain, after, untilMs, small, added } = progress;
+  const { chain, after, untilMs, small, added, checkpoint, hasErasedRows } = progress;
   const stored: StoredProgress = {
     v: VERSION,
     chain,
@@ -91,6 +108,8 @@ export function encodeProgress(progress: Progress): Uint8Array {
     starts: [...progress.starts],
     small,
     added,
+    checkpoint,
+    hasErasedRows,
   };
   return Buffer.from(`${JSON.stringify(stored)}\n`);
 }
@@ -110,6 +129,9 @@ export function decodeProgress(bytes: Uint8Array): Progress | undefined {
       starts: new Map(stored.starts),
       small: stored.small,
       added: stored.added,
+      checkpoint: stored.checkpoint,
+      // Version 0.4.0 did not keep track of this.
+      hasErasedRows: stored.hasErasedRows ?? true,
     };
   } catch {
     return undefined;

@@ -41,6 +41,8 @@ export interface RestorePointIndex {
   restart(firstEntries: ReadonlyMap<string, number>): Promise<IndexPosition>;
   /** Resolves when the index includes everything that was acknowledged before the call. */
   sync(): Promise<void>;
+  /** Adds a restore point at which the logs begin with these entries, even if nothing was written. */
+  recordTruncation(firstEntries: ReadonlyMap<string, number>): Promise<void>;
   read(from: IndexPosition, until: IndexPosition): AsyncIterable<IndexedAdvance>;
   /** Whether the index up to this position was written here, and has not been lost. */
   has(position: IndexPosition): Promise<boolean>;

@@ -6,23 +6,26 @@
  * The metadata come last. A server refuses to start without them, so an interrupted restore is
  * never mistaken for a complete one.
  */
-import type { GenerationId } from '../base/brand.ts';
+import type { GenerationId, TableId } from '../base/brand.ts';
 import { forEachLimited } from '../base/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX } from '../base/limits/backup.ts';
 import { type CatalogState, storedFiles, type TableEntry } from '../catalog/api.ts';
-import type { Disk } from '../host/disk.ts';
+import { type Disk, removeIfThere } from '../host/disk.ts';
 import type { Random } from '../host/random.ts';
 import { isManifestKey, objectsInManifests } from '../magnetic/api.ts';
 import { MalformedEntry, readEntrySize } from '../memory/api.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
 import type { Log, LogEntry } from '../substrate/wal/api.ts';
 import { generationsOf } from '../tiles/api.ts';
-import { type RestorePoint, readSegments } from './chains.ts';
+import { readSegments } from './chains.ts';
 import { type CopiedObject, catalogAt } from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';
 import { type CopiedFile, filesAt } from './file-copies.ts';
 import { timelineOf } from './layout.ts';
+import { hotRowLosses, type Loss, withoutLost } from './losses.ts';
 import { copiesIn, failOnLostCopy, fetchCopy, stagingPath } from './object-copies.ts';
+import type { RestorePoint } from './restore-point.ts';
+import type { Segment } from './segment.ts';
 import type { BackupFiles } from './target.ts';
 
 export type RestoredLog = Pick<Log, 'append' | 'close'>;
@@ -48,12 +51,16 @@ export interface RestoredMetadata {
   readonly position: number;
   /** The contents of credentials.json, if the backup has them. */
   readonly credentials: string | undefined;
+  /** Whether anything was left out. */
+  readonly isPartial?: boolean;
 }
 
 export interface RestoreSource {
   readonly files: BackupFiles;
   readonly point: RestorePoint;
   readonly metadataLog: string;
+  /** Whether files that are missing or damaged are left out, instead of failing the restore. */
+  readonly acceptsLoss?: boolean | undefined;
 }
 
 export interface RestoreOptions extends RestoreSource {
@@ -72,43 +79,70 @@ export interface RestoreSummary {
   readonly bytes: number;
   /** Files in users' buckets. */
   readonly files: number;
+  readonly losses: readonly Loss[];
 }
 
 export interface RestoredLogs extends RestoredMetadata {
   /** The number of rows that the logs have for each generation. */
   readonly rowsOf: ReadonlyMap<GenerationId, number>;
+  readonly losses: readonly Loss[];
 }
+
+type LogSource = Omit<RestoreSource, 'files'> & { readonly files: StoredObjects };
 
 /** Throws BackupDamaged if anything that the restore point needs is missing or damaged. */
 export async function restore(options: RestoreOptions): Promise<RestoreSummary> {
+  const { into } = options;
+  const logs = await restoreLogs(options, into.openLog);
+  const { state, losses: ofObjects } = await restoreObjects(options, logs.state);
+  const { count: files, losses: ofFiles } = await restoreFiles(options);
+  const losses = [...logs.losses, ...ofObjects, ...ofFiles];
+  const restored = { ...logs, state, isPartial: losses.length > 0 };
+  await into.commit(restored);
+  const tables = [...state.tables.values()].filter((one) => one.droppedMs === undefined);
+  const rows = tables.reduce((sum, table) => sum + storedRows(restored, table), 0);
+  const { objects, bytes } = state.tiles.totals;
+  return { tables: tables.length, rows, objects, bytes, files, losses };
+}
+
+/** Fetches the objects of these tables, or of all. Resolves with the state that has just those. */
+export async function restoreObjects(
+  options: Omit<RestoreOptions, 'into'> & {
+    readonly into: Pick<RestoreDestination, 'stagingDir' | 'takeObject'>;
+  },
+  state: CatalogState,
+  tables?: readonly TableId[],
+): ReturnType<typeof withoutLost> {
   const { files, into, disk, random, onProgress } = options;
-  const restored = await restoreLogs(options, into.openLog);
-  const { objects, manifests } = storedFiles(restored.state);
-  const { objects: count, bytes } = restored.state.tiles.totals;
+  const { objects, manifests } = storedFiles(state, tables);
+  const lost = new Map<string, string>();
   const take = (batch: readonly CopiedObject[]): Promise<void> =>
     forEachLimited(batch, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
       const path = stagingPath(into.stagingDir, random);
-      await fetchCopy(files, object, { disk, path });
-      await into.takeObject(object.key, path);
-      if (!isManifestKey(object.key)) onProgress?.(object.bytes, bytes);
+      try {
+        await fetchCopy(files, object, { disk, path });
+        await into.takeObject(object.key, path);
+      } catch (error) {
+        lost.set(object.key, acceptedReason(options, error));
+        await removeIfThere(disk, path);
+      }
+      if (!isManifestKey(object.key)) onProgress?.(object.bytes, state.tiles.totals.bytes);
     });
   await take([...objects, ...manifests]);
-  for await (const batch of objectsInManifests(copiesIn(files), manifests, failOnLostCopy)) {
+  const readable = manifests.filter(({ key }) => !lost.has(key));
+  for await (const batch of objectsInManifests(copiesIn(files), readable, failOnLostCopy)) {
     await take(batch);
   }
-  const fileCount = await restoreFiles(options);
-  await into.commit(restored);
-  const tables = [...restored.state.tables.values()].filter((one) => one.droppedMs === undefined);
-  const rows = tables.reduce((sum, table) => sum + storedRows(restored, table), 0);
-  return { tables: tables.length, rows, objects: count, bytes, files: fileCount };
+  return await withoutLost(state, lost, copiesIn(files));
 }
 
 /** Writes the entries of the restore point into new logs, and replays its metadata. */
 export async function restoreLogs(
-  { files, point, metadataLog }: Omit<RestoreSource, 'files'> & { readonly files: StoredObjects },
+  source: LogSource,
   openLog: OpenRestoredLog,
 ): Promise<RestoredLogs> {
-  const { checkpoint, ranges, lastSegment } = point;
+  const { point, metadataLog } = source;
+  const { checkpoint, ranges, cutShort } = point;
   const endOf = (name: string): number => ranges.get(name)?.durable ?? 0;
   const logs = new Map<string, { readonly log: RestoredLog; next: number }>();
   for (const [name, { first }] of ranges) {
@@ -117,12 +151,14 @@ export async function restoreLogs(
   const { position } = checkpoint.snapshot;
   const records: LogEntry[] = [];
   const rowsOf = new Map<GenerationId, number>();
-  const segments = readSegments(files, checkpoint.chain, checkpoint.firstNeeded);
-  for await (const segment of lastSegment < checkpoint.firstNeeded ? [] : segments) {
+  const gaps: string[] = [];
+  for await (const segment of neededSegments(source, gaps)) {
     for (const [name, entries] of segment.logs) {
       const restored = logs.get(name);
-      const from = restored?.next ?? position;
+      const from = restored?.next ?? position + records.length;
       const needed = entries.filter(({ index }) => index >= from && index < endOf(name));
+      // Entries depend on earlier ones, so a log ends at its first gap.
+      if (needed[0]?.index !== from) continue;
       if (restored === undefined) {
         for (const record of needed) records.push(record);
         continue;
@@ -131,19 +167,50 @@ export async function restoreLogs(
       restored.next += needed.length;
       for (const entry of needed) countRows(rowsOf, entry);
     }
-    if (segment.number === lastSegment) break;
   }
+  let rowsLost: string | undefined;
   for (const [name, { log, next }] of logs) {
     await log.close();
     if (next === endOf(name)) continue;
-    throw new BackupDamaged(`entries ${next} to ${endOf(name) - 1} of the log ${name} are missing`);
+    const missing = `entries ${next} to ${endOf(name) - 1} of the log ${name} are missing`;
+    rowsLost = acceptedReason(source, new BackupDamaged(gaps[0] ?? missing));
   }
   if (position + records.length < endOf(metadataLog)) {
     throw new BackupDamaged(`metadata records before ${endOf(metadataLog)} are missing`);
   }
   const { credentials } = checkpoint;
   const state = catalogAt(checkpoint, records);
-  return { state, position: position + records.length, credentials, rowsOf };
+  const later = `all tables: any changes after ${new Date(point.atMs).toISOString()}`;
+  const losses = [
+    ...(cutShort === undefined ? [] : [{ what: later, reason: cutShort }]),
+    ...(rowsLost === undefined ? [] : hotRowLosses(state, rowsLost)),
+  ];
+  return { state, position: position + records.length, credentials, rowsOf, losses };
+}
+
+/** If loss is accepted, this skips the segments that cannot be read, and adds the reasons to `gaps`. */
+async function* neededSegments(source: LogSource, gaps: string[]): AsyncGenerator<Segment> {
+  const { checkpoint, lastSegment } = source.point;
+  for (let next = checkpoint.firstNeeded; next <= lastSegment; next++) {
+    try {
+      for await (const segment of readSegments(source.files, checkpoint.chain, next)) {
+        yield segment;
+        if (++next > lastSegment) break;
+      }
+      return;
+    } catch (error) {
+      gaps.push(acceptedReason(source, error));
+    }
+  }
+}
+
+/** Returns the message of damage that the operator has accepted, and throws any other error. */
+function acceptedReason(
+  { acceptsLoss }: Pick<RestoreSource, 'acceptsLoss'>,
+  error: unknown,
+): string {
+  if (acceptsLoss && error instanceof BackupDamaged) return error.message;
+  throw error;
 }
 
 function countRows(rowsOf: Map<GenerationId, number>, { payload }: LogEntry): void {
@@ -166,19 +233,33 @@ function storedRows({ state, rowsOf }: RestoredLogs, { id }: TableEntry): number
   return rows;
 }
 
-/** Returns the number of files. */
-async function restoreFiles({ files, point, into, disk, random }: RestoreOptions): Promise<number> {
-  const listing = await filesAt(files, timelineOf(point.checkpoint.chain), point.requestedMs);
-  for (const file of listing) {
+async function restoreFiles(options: RestoreOptions) {
+  const { files, point, into, disk, random } = options;
+  const losses: Loss[] = [];
+  const lose = (what: string, error: unknown) =>
+    losses.push({ what, reason: acceptedReason(options, error) });
+  const listing = await filesAt(files, timelineOf(point.checkpoint.chain), point.requestedMs).catch(
+    (error: unknown) => void lose('all files in buckets', error),
+  );
+  let count = 0;
+  for (const file of listing ?? []) {
     if (file.path.split('/').includes('..')) {
       throw new BackupDamaged(`a listing of bucket files has the invalid path ${file.path}`);
     }
     const path = stagingPath(into.stagingDir, random);
-    await fetchCopy(files, { ...file, key: file.copy }, { disk, path }).catch((error: unknown) => {
+    try {
+      await fetchCopy(files, { ...file, key: file.copy }, { disk, path });
+    } catch (error) {
       if (!(error instanceof BackupDamaged)) throw error;
-      throw new BackupDamaged(`${error.message}; it is the copy of ${file.path}`);
-    });
+      lose(
+        'a file in a bucket',
+        new BackupDamaged(`${error.message}; it is the copy of ${file.path}`),
+      );
+      await removeIfThere(disk, path);
+      continue;
+    }
     await into.takeFile(file, path);
+    count += 1;
   }
-  return listing.length;
+  return { count, losses };
 }

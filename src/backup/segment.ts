@@ -125,3 +125,30 @@ export async function decodeSegment(name: string, packed: Uint8Array): Promise<S
   });
   return { after: { file: stored.after.file, offset: stored.after.offset }, logs, advances };
 }
+
+/** The entries of a log from `first` up to `durable`. */
+export interface LogEntries extends Pick<Advance, 'first' | 'durable'> {
+  readonly entries: AsyncIterable<LogEntry>;
+}
+
+/** Divides whole logs into segments that have no restore points. Throws BackupDamaged. */
+export async function* segmentsWith(
+  logs: Iterable<readonly [string, LogEntries]>,
+  after: IndexPosition,
+): AsyncGenerator<Segment> {
+  let builder = new SegmentBuilder(after);
+  for (const [log, { first, durable, entries }] of logs) {
+    let next = first;
+    for await (const entry of first < durable ? entries : []) {
+      if (entry.index !== next) break;
+      if (!builder.fits(entry)) {
+        yield builder;
+        builder = new SegmentBuilder(after);
+      }
+      builder.add(log, entry);
+      if (++next === durable) break;
+    }
+    if (next < durable) throw new BackupDamaged(`entry ${next} of the log ${log} is damaged`);
+  }
+  if (!builder.isEmpty) yield builder;
+}

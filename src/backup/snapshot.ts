@@ -3,9 +3,7 @@
  * timeline with a single restore point, so it never expires.
  */
 import { storedFiles } from '../catalog/api.ts';
-import type { Random } from '../host/random.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import type { LogEntry } from '../substrate/wal/api.ts';
 import { listKeys } from './chains.ts';
 import {
   type CapturedMetadata,
@@ -13,13 +11,14 @@ import {
   type LogRange,
   snapshotOf,
 } from './checkpoint.ts';
-import { BackupDamaged } from './errors.ts';
+import { forkTimeOf, type WrittenChain } from './descent.ts';
 import type { Identity } from './identity.ts';
 import { chainName, checkpointKey, newId, segmentKey, segmentsOf } from './layout.ts';
+import { type LockDeps, UploadLock } from './locks.ts';
 import type { ObjectCopies } from './object-copies.ts';
 import type { Repository } from './repository.ts';
-import { encodeSegment, SegmentBuilder } from './segment.ts';
-import { registerTimeline } from './timelines.ts';
+import { encodeSegment, type LogEntries, segmentsWith } from './segment.ts';
+import { listTimelines, markDiverged, registerTimeline } from './timelines.ts';
 
 /** The state of a data directory or cluster at one point in time. */
 export interface SourceState {
@@ -27,43 +26,47 @@ export interface SourceState {
   readonly metadata: CapturedMetadata;
   readonly metadataLog: string;
   /** The other logs, with their entries. */
-  readonly logs: ReadonlyMap<string, LogRange & { readonly entries: AsyncIterable<LogEntry> }>;
+  readonly logs: ReadonlyMap<string, LogEntries>;
   readonly credentials: string | undefined;
 }
 
-export interface SnapshotOptions {
+export interface SnapshotOptions extends LockDeps {
   readonly source: SourceState;
   /** Undefined for a data directory that only version 0.3.0 has opened, without a backup. */
   readonly identity: Identity | undefined;
   readonly copies: ObjectCopies;
   /** Copies the files in users' buckets into this timeline. */
   readonly copyFiles: (timeline: string) => Promise<void>;
-  readonly random: Random;
+  /** Reads how far a data directory has written its chains. Absent for a cluster. */
+  readonly writtenChains?: (() => Promise<readonly WrittenChain[]>) | undefined;
 }
 
+const RECORDING_MS = 500;
 /** No server continues the chain, so its segments refer to no timestamp index. */
 const NO_POSITION = { file: '', offset: 0 };
 
 /** Resolves with the new timeline. Throws LogTrimmed if a running server has truncated a log. */
-export async function storeSnapshot(
-  repository: Repository,
-  { source, identity, copies, copyFiles, random }: SnapshotOptions,
-): Promise<string> {
+export function storeSnapshot(repository: Repository, options: SnapshotOptions): Promise<string> {
+  return UploadLock.with(repository.objects, options, (lock) => store(repository, lock, options));
+}
+
+async function store(repository: Repository, lock: UploadLock, options: SnapshotOptions) {
+  const { source, identity, copies, copyFiles, random } = options;
   const { objects } = repository;
   const { atMs, metadata, metadataLog, logs, credentials } = source;
   const timeline = newId(random);
   const chain = chainName(atMs, timeline);
   try {
-    const segment = await storeLogs(objects, chain, logs);
+    await lock.cancelSweeps();
+    let segment = 0;
+    for await (const each of segmentsWith(logs, NO_POSITION)) {
+      await objects.putIfAbsent(segmentKey(chain, segment++), await encodeSegment(each));
+    }
     const stored = storedFiles(metadata.state);
     await copies.copyMissing(repository, stored);
     if (repository.hasLeftovers) await copies.verify(repository, stored, { readsAll: true });
     await copyFiles(timeline);
-    if (identity !== undefined) {
-      const ancestors = [...identity.ancestors, { timeline: identity.timeline, atMs }];
-      const origin = { database: identity.database, ancestors, isSnapshot: true };
-      await registerTimeline(objects, timeline, origin);
-    }
+    if (identity !== undefined) await register(objects, timeline, identity, options);
     const { position } = metadata;
     const ranges: Record<string, LogRange> = {
       [metadataLog]: { durable: position, first: position },
@@ -76,9 +79,12 @@ export async function storeSnapshot(
       snapshot: await snapshotOf(metadata),
       ranges,
       added: [],
+      addedLater: [],
+      previous: undefined,
       credentials,
       retentionMs: undefined,
     });
+    await lock.confirm();
     await objects.putIfAbsent(checkpointKey(name), packed);
     return timeline;
   } catch (error) {
@@ -87,28 +93,21 @@ export async function storeSnapshot(
   }
 }
 
-/** Resolves with the number of segments. */
-async function storeLogs(
+/** The snapshot of an old image must not pass for the newest state of the image's timeline. */
+async function register(
   objects: Objects,
-  chain: string,
-  logs: SourceState['logs'],
-): Promise<number> {
-  let builder = new SegmentBuilder(NO_POSITION);
-  let count = 0;
-  const flush = async (): Promise<void> => {
-    await objects.putIfAbsent(segmentKey(chain, count++), await encodeSegment(builder));
-    builder = new SegmentBuilder(NO_POSITION);
+  timeline: string,
+  { database, timeline: parent, ancestors: earlier }: Identity,
+  { source, writtenChains, timers }: SnapshotOptions,
+): Promise<void> {
+  const forkTime = async (): Promise<number | undefined> => {
+    const own = (await listTimelines(objects)).find(({ id }) => id === parent);
+    return writtenChains && (await forkTimeOf(objects, own, await writtenChains()));
   };
-  for (const [log, { first, durable, entries }] of logs) {
-    let next = first;
-    for await (const entry of entries) {
-      if (entry.index !== next || next === durable) break;
-      if (!builder.fits(entry)) await flush();
-      builder.add(log, entry);
-      next += 1;
-    }
-    if (next < durable) throw new BackupDamaged(`entry ${next} of the log ${log} is damaged`);
-  }
-  if (!builder.isEmpty) await flush();
-  return count;
+  let forkMs = await forkTime();
+  // A running server records a segment a moment after it has stored it.
+  if (forkMs !== undefined) forkMs = await timers.sleep(RECORDING_MS).then(forkTime);
+  const ancestors = [...earlier, { timeline: parent, atMs: forkMs ?? source.atMs }];
+  await registerTimeline(objects, timeline, { database, ancestors, isSnapshot: true });
+  if (forkMs !== undefined) await markDiverged(objects, timeline);
 }

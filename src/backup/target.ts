@@ -2,6 +2,8 @@
  * The target of a backup, which is a directory or a prefix in a bucket. This file knows nothing of
  * the contents; repository.ts adds identity and encryption.
  */
+
+import { BACKUP_STAGING_MS_MAX, BACKUP_UPLOAD_SILENCE_MS_MAX } from '../base/limits/backup.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import type { BackupLocation } from '../host/config/backup-config.ts';
 import { copyWhole, type Disk, isMissing } from '../host/disk.ts';
@@ -41,10 +43,15 @@ export async function openTarget(
   deps: TargetDeps,
 ): Promise<Target<ReplaceableObjects>> {
   if (location.kind === 'folder') {
-    const objects = await DirectoryObjects.open({ ...deps, directory: location.directory });
+    const objects = await DirectoryObjects.open({
+      ...deps,
+      directory: location.directory,
+      stagingMsMax: BACKUP_STAGING_MS_MAX,
+    });
     return { objects, stagingDir: objects.stagingDir, close: () => {} };
   }
-  const objects = await openS3Objects({ ...deps, ...location });
+  const silence = { uploadMs: BACKUP_UPLOAD_SILENCE_MS_MAX };
+  const objects = await openS3Objects({ ...deps, ...location, silence });
   return { objects, stagingDir: undefined, close: () => objects.close() };
 }
 

@@ -69,17 +69,18 @@ export async function listTimelines(objects: StoredObjects): Promise<readonly Ti
   const timelines: Timeline[] = [];
   for (const [id, chains] of chainsOf) {
     const origin = files.has(originKey(id)) ? await readOrigin(objects, id) : undefined;
-    const untilMs = Math.max(...chains.map((chain) => chain.untilMs));
+    // Earlier chains may have later times, from a clock that was ahead.
+    const { untilMs, verifiedMs = 0 } = newestChainOf(chains);
     timelines.push({
       id,
       origin,
       // A server of version 0.3.0 verifies each chain as soon as it has a checkpoint.
-      isSnapshot: origin?.isSnapshot ?? chains.every(({ verifiedMs }) => verifiedMs === undefined),
+      isSnapshot: origin?.isSnapshot ?? chains.every((chain) => chain.verifiedMs === undefined),
       isDiverged: !origin?.ancestors.length || files.has(divergedKey(id)),
       chains,
       startMs: Math.min(...chains.map(({ name }) => startMsOf(name))),
       untilMs,
-      lastSeenMs: Math.max(untilMs, ...chains.map(({ verifiedMs = 0 }) => verifiedMs)),
+      lastSeenMs: Math.max(untilMs, verifiedMs),
     });
   }
   return timelines;
@@ -91,6 +92,10 @@ export async function listTimelines(objects: StoredObjects): Promise<readonly Ti
  */
 export function recencyOf({ name, untilMs }: Chain): number {
   return Math.max(untilMs, startMsOf(name));
+}
+
+export function newestChainOf(chains: readonly Chain[]): Chain {
+  return chains.reduce((newest, chain) => (recencyOf(chain) >= recencyOf(newest) ? chain : newest));
 }
 
 export async function registerTimeline(

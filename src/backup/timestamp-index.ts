@@ -189,6 +189,12 @@ export class TimestampIndex implements RestorePointIndex {
   /** Every entry is indexed before it is acknowledged, so there is nothing to wait for. */
   async sync(): Promise<void> {}
 
+  async recordTruncation(firstEntries: ReadonlyMap<string, number>): Promise<void> {
+    for (const [log, { durable, first }] of this.#ends) {
+      this.#write(log, FLUSHED, durable, Math.max(first, firstEntries.get(log) ?? 0));
+    }
+  }
+
   async *read(from: IndexPosition, until: IndexPosition): AsyncGenerator<IndexedAdvance> {
     for (const file of await filesIn(this.#options)) {
       if (file < from.file || file > until.file) continue;

@@ -2,14 +2,14 @@
 import { BACKUP_VERIFIED_SEGMENTS } from '../base/limits/backup.ts';
 import type { StoredFiles } from '../catalog/api.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
-import { listKeys, readCheckpoint, readSegments } from './chains.ts';
+import { listKeys, missingSegments, readCheckpoint, readSegments } from './chains.ts';
 import { BackupDamaged } from './errors.ts';
 import {
   bundlesOf,
   type CheckpointName,
-  parseSegmentRange,
+  firstInNextDirectory,
+  segmentDirectory,
   segmentKey,
-  segmentsOf,
   verificationKey,
   verificationsOf,
 } from './layout.ts';
@@ -19,8 +19,6 @@ import type { Repository } from './repository.ts';
 export interface VerificationOptions {
   /** The chain's newest checkpoint. */
   readonly checkpoint: CheckpointName;
-  /** The number of segments that the chain should have. */
-  readonly segments: number;
   /** The objects that the tiles have now. */
   readonly objects: StoredFiles;
   readonly copies: ObjectCopies;
@@ -33,11 +31,11 @@ export interface VerificationOptions {
  */
 export async function verifyChain(
   repository: Repository,
-  { checkpoint, segments, objects, copies, nowMs }: VerificationOptions,
+  { checkpoint, objects, copies, nowMs }: VerificationOptions,
 ): Promise<number> {
   const { objects: files, hasLeftovers } = repository;
-  const { chain, firstNeeded } = await readCheckpoint(files, checkpoint);
-  await requireSegments(files, chain, { from: firstNeeded, until: segments });
+  const { chain, firstNeeded, segment: segments } = await readCheckpoint(files, checkpoint);
+  await requireSegments(files, chain, firstNeeded, segments);
   const sampleFrom = Math.max(firstNeeded, segments - BACKUP_VERIFIED_SEGMENTS);
   for await (const { number } of readSegments(files, chain, sampleFrom)) {
     if (number + 1 >= segments) break;
@@ -51,21 +49,19 @@ export async function verifyChain(
   return missing + damaged;
 }
 
-/** Checks by their names alone that all segments in a range exist. */
-async function requireSegments(
+/** Checks by their names alone that all segments in a range exist. Throws BackupDamaged. */
+export async function requireSegments(
   files: StoredObjects,
   chain: string,
-  { from, until }: { readonly from: number; readonly until: number },
+  from: number,
+  until: number,
 ): Promise<void> {
-  // In this order, a segment that is bundled meanwhile is listed at least once.
-  const keys = [
-    ...(await listKeys(files, segmentsOf(chain))),
-    ...(await listKeys(files, bundlesOf(chain))),
-  ];
-  const ranges = keys.flatMap((key) => parseSegmentRange(key) ?? []);
-  let next = from;
-  for (const { first, last } of ranges.sort((a, b) => a.first - b.first)) {
-    if (first <= next) next = Math.max(next, last + 1);
+  const keys: string[] = [];
+  for (let number = from; number < until; number = firstInNextDirectory(number)) {
+    keys.push(...(await listKeys(files, segmentDirectory(chain, number))));
   }
-  if (next < until) throw new BackupDamaged(`${segmentKey(chain, next)} is missing`);
+  // In this order, a segment that is bundled meanwhile is listed at least once.
+  const all = [...keys, ...(await listKeys(files, bundlesOf(chain)))];
+  const missing = missingSegments(all, chain)(from, until);
+  if (missing !== undefined) throw new BackupDamaged(`${segmentKey(chain, missing)} is missing`);
 }

@@ -94,6 +94,7 @@ export type { ReadSet } from './read-set.ts';
 export {
   type CatalogRecord,
   COMMIT_PROTOCOL_FORMAT,
+  MANIFEST_DROP_FORMAT,
   MUTATIONS_FORMAT,
   RECORDS_FORMAT,
   type RestoredDefinition,

@@ -51,6 +51,7 @@ export function changeOf(
     case 'tile-divided':
     case 'tiles-merged':
     case 'tiles-offloaded':
+    case 'manifest-dropped':
     case 'manifest-inlined':
       return tileChangeOf(before, after, record);
     case 'shards-added':
@@ -153,6 +154,7 @@ function tilesChanged(before: CatalogState, after: CatalogState, record: TileRec
       return { ...NO_CHANGES, touched: [record.a, record.b] };
     case 'tiles-offloaded':
       return { ...NO_CHANGES, touched: tilesOf(record), retired: record.replaced, isMove: true };
+    case 'manifest-dropped':
     case 'manifest-inlined': {
       const { key } = record;
       const { table, rectangle } = assertDefined(before.tiles.manifests.get(key), key);

@@ -122,6 +122,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'tiles-merged': 1,
     'tiles-offloaded': 1,
     'manifest-inlined': 1,
+    'manifest-dropped': 1,
     'shards-fixed': 1,
     'shards-added': 1,
     'shard-owned': 1,

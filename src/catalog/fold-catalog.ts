@@ -53,6 +53,7 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     case 'manifest-inlined':
       checkReadSet(state, record);
       return foldTiles(state, record);
+    case 'manifest-dropped':
     case 'tile-sealed':
       checkReadSet(state, record);
       return foldViews(foldTiles(state, record), record);

@@ -54,6 +54,8 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
       return assertDefined(tiles.withMerge(record), 'tiles that can be merged');
     case 'tiles-offloaded':
       return tiles.withOffloaded(manifestOf(record));
+    case 'manifest-dropped':
+      return tiles.withoutManifest(record.key, record.tile);
     case 'manifest-inlined': {
       const manifest = assertDefined(tiles.manifests.get(record.key), `manifest ${record.key}`);
       return tiles.withInlined(record.key, manifestTreeOf(record.contents, manifest));
@@ -77,6 +79,8 @@ function newIds(record: TileRecord): readonly number[] {
     case 'tile-cut':
     case 'tile-divided':
       return record.above;
+    case 'manifest-dropped':
+      return [record.tile];
     case 'generation-frozen':
     case 'tile-sealed':
     case 'rows-changed':

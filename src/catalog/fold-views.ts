@@ -2,11 +2,13 @@
  * Updates the materialized views that a record about tiles affects. It is part of applying that
  * record, so no state has a changed source and an unaware view.
  */
+
+import type { TileId } from '../base/brand.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
 import { type MsRange, unionOf, wholeBins, without } from '../base/ms-ranges.ts';
 import { type CatalogState, withTable } from './catalog-state.ts';
 import { allViewsOf, isMaterialized, pendingBins, timesOf } from './materialized-views.ts';
-import type { RowsChanged, TileSealedRecord } from './records.ts';
+import type { ManifestDropped, RowsChanged, TileSealedRecord } from './records.ts';
 import { CommitConflict } from './tile-commit.ts';
 import type { Materialization, RefreshCommitted, RefreshStarted } from './view.ts';
 
@@ -14,21 +16,23 @@ type Change = (before: Materialization) => Materialization;
 
 export function foldViews(
   state: CatalogState,
-  record: TileSealedRecord | RowsChanged,
+  record: TileSealedRecord | RowsChanged | ManifestDropped,
 ): CatalogState {
-  const { changed } = record;
   const table = record.read && state.tables.get(record.read.table);
   const ofSource = (after: CatalogState, change: Change): CatalogState =>
     (table === undefined ? [] : allViewsOf(after, table)).reduce(
       (all, view) => withTable(all, { ...view, materialization: change(view.materialization) }),
       after,
     );
+  const expired = (after: CatalogState, id: TileId): CatalogState => {
+    const tile = after.tiles.tile(id);
+    return tile ? ofSource(after, (view) => finalized(view, timesOf(tile))) : after;
+  };
+  if (record.kind === 'manifest-dropped') return expired(state, record.tile);
+  const { changed } = record;
   const marked =
     changed === undefined ? state : ofSource(state, (view) => withStale(view, changed));
-  if (record.kind === 'tile-sealed') {
-    const tile = record.isExpiry && state.tiles.tile(record.tile);
-    return tile ? ofSource(marked, (view) => finalized(view, timesOf(tile))) : marked;
-  }
+  if (record.kind === 'tile-sealed') return record.isExpiry ? expired(marked, record.tile) : marked;
   const { refreshStarted: started, refreshCommitted: committed } = record;
   if (started) return ofView(marked, started, (view) => claimed(view, started));
   return committed ? ofView(marked, committed, (view) => refreshed(view, committed)) : marked;
@@ -46,7 +50,7 @@ function withStale(view: Materialization, changed: readonly MsRange[]): Material
   return { ...view, stale: unionOf(open, STALE_RANGES_MAX) };
 }
 
-/** Only a deleted view can have pending bins here, because all others hold back the expiry. */
+/** Pending bins hold back the expiry, except those of a deleted view or over a lost manifest. */
 function finalized(view: Materialization, expired: MsRange): Materialization {
   const finalBeforeMs = Math.max(view.finalBeforeMs, wholeBins(expired, view.binMs)[1]);
   const isCutShort = view.refreshing !== undefined && view.refreshing[0] < finalBeforeMs;

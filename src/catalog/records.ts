@@ -30,7 +30,7 @@ import type { Materialization, RefreshCommitted, RefreshStarted, ViewDefinition 
  * Incremented for each new record kind, or schemaless row column, that all members of a cluster
  * must support before any of them writes it. Members advertise the format they support.
  */
-export const RECORDS_FORMAT = 9;
+export const RECORDS_FORMAT = 10;
 /** The first format that supports all record kinds written by statements. */
 export const MUTATIONS_FORMAT = 5;
 /** The first format in which members declare read sets and take part in erasures. */
@@ -44,6 +44,8 @@ export const SNAPSHOT_10_FORMAT = 8;
  * changed times.
  */
 export const VIEWS_FORMAT = 9;
+/** The first format that supports the `manifest-dropped` record. */
+export const MANIFEST_DROP_FORMAT = 10;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -365,6 +367,12 @@ export interface ManifestInlined extends TileCommit<'manifest-inlined'> {
   readonly contents: ManifestContents;
 }
 
+/** A manifest that is lost has expired with all its rows. An empty tile takes its place. */
+export interface ManifestDropped extends TileCommit<'manifest-dropped'> {
+  readonly key: string;
+  readonly tile: TileId;
+}
+
 /** Sets the number of shards with which a cluster starts. */
 export interface ShardsFixed extends RecordOf<'shards-fixed'> {
   readonly shards: number;
@@ -396,7 +404,8 @@ export type TileRecord =
   | TileDividedRecord
   | TilesMerged
   | TilesOffloaded
-  | ManifestInlined;
+  | ManifestInlined
+  | ManifestDropped;
 
 /** Creates a user, or changes its keys or policies. */
 export interface UserChanged extends RecordOf<'user-changed'> {

@@ -49,7 +49,7 @@ function versionOf({ tiles }: CatalogState, id: TileId): string {
 export function tilesOf(record: TileRecord): readonly TileId[] {
   if (record.kind === 'rows-changed') return record.tiles.map(({ tile }) => tile);
   if (record.kind === 'tiles-offloaded') return record.read.tiles.map(([id]) => id);
-  if (record.kind === 'manifest-inlined') return [];
+  if (record.kind === 'manifest-inlined' || record.kind === 'manifest-dropped') return [];
   return record.kind === 'tiles-merged' ? [record.a, record.b] : [record.tile];
 }
 

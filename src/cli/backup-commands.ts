@@ -8,6 +8,7 @@ import { flagOf } from './setting-flags.ts';
 
 const AT = 'point in time, such as 2026-12-18T08:00:00Z [default: latest]';
 const TIMELINE = 'timeline ID from backup list [default: the one that contains all changes]';
+const CHAIN = 'chain from backup list --json, for a time that occurs twice after a wrong clock';
 
 export function addBackup(program: Command): void {
   const backup = program
@@ -56,6 +57,7 @@ export function addBackup(program: Command): void {
     .addHelpText('before', examples('tessera backup verify s3://backups/tessera'))
     .option('--at <time>', AT)
     .option('--timeline <id>', TIMELINE)
+    .option('--chain <name>', CHAIN)
     .action(async (target: string, flags: RestoreFlags) => {
       const { verifyBackup } = await import('./backup/restore.ts');
       await verifyBackup(target, flags);
@@ -104,6 +106,8 @@ function addRestore(backup: Command): void {
     )
     .option('--at <time>', AT)
     .option('--timeline <id>', TIMELINE)
+    .option('--chain <name>', CHAIN)
+    .option('--accept-loss', 'leave out what is missing or damaged in the backup, and list it')
     .option('--into <directory>', 'new data directory, for tessera serve --data')
     .option(
       '--into-cluster',

@@ -53,6 +53,8 @@ export interface RestoreFlags extends BackupFlags, EndpointFlags {
   readonly into?: string;
   readonly intoCluster?: boolean;
   readonly timeline?: string;
+  readonly chain?: string;
+  readonly acceptLoss?: boolean;
   readonly table?: string;
   readonly database?: string;
   readonly account?: string;

@@ -8,6 +8,8 @@ import type { Nanos } from '../base/brand.ts';
 export interface Clock {
   /** How far the system clock is ahead of `nowMs()` while the clock-skew guard distrusts it. */
   skewMs?(): number;
+  /** False while that guard distrusts the system clock, which may be ahead or behind. */
+  isTrusted?(): boolean;
   /** Milliseconds since the Unix epoch, UTC, with a fraction if the clock has one. */
   nowMs(): number;
   /** Monotonic milliseconds from an arbitrary start. */

@@ -26,6 +26,7 @@ export {
   isManifestKey,
   ManifestLost,
   objectsInManifests,
+  readManifest,
   withAllResident,
 } from './manifest-files.ts';
 export {
@@ -45,7 +46,7 @@ export type { StoredFile } from './object-checks.ts';
 export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
 export type { ObjectPin } from './object-files.ts';
-export { asideOf as asideKeyOf, getEvenIfSetAside, tableOfKey } from './object-keys.ts';
+export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
 export {
   type ColumnContent,
   isKeyColumn,

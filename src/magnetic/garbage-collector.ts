@@ -26,6 +26,7 @@
  * there is no grace period, and objects are deleted as soon as they are added.
  */
 
+import { sumOf } from '../base/arithmetic.ts';
 import type { TableId } from '../base/brand.ts';
 import {
   OBJECT_DELETIONS_AT_ONCE_MAX,
@@ -198,28 +199,48 @@ export class GarbageCollector {
   }
 
   /**
-   * Finds all unreferenced objects of a table, whichever process left them. Resolves with a
-   * function that deletes those that are safe to delete, without a grace period, and reports
-   * whether all are gone.
+   * Finds all unreferenced objects of a table, whichever process left them, and starts their grace
+   * period. Throws ManifestLost if they cannot be told from the objects of a lost manifest.
    */
-  async beginErasure(table: TableId): Promise<() => Promise<boolean>> {
+  async findUnreferenced(table: TableId): Promise<readonly string[]> {
     const { objects, clock } = this.#options;
-    const get = getEvenIfSetAside(objects);
-    const live = await fingerprintsOf(await this.references.live(new Set([table])), { get });
-    const found = new Set<string>();
+    const lost: ManifestLost[] = [];
+    const walk = { get: getEvenIfSetAside(objects), onLost: (one: ManifestLost) => lost.push(one) };
+    const references = await this.references.live(new Set([table]));
+    const live = await fingerprintsOf(references, walk);
+    const [inPlace, moved] = [new Set<string>(), new Set<string>()];
     for (const prefix of prefixesOf(table)) {
-      for await (const key of objects.list(prefix)) if (!live.has(key)) found.add(key);
+      for await (const key of objects.list(prefix)) if (!live.has(key)) inPlace.add(key);
       // Listing in this order misses no file that is moved meanwhile.
       for await (const aside of objects.list(asideOf(prefix))) {
         const key = aside.slice(SET_ASIDE.length);
-        if (!live.has(key)) found.add(key);
+        if (!live.has(key)) moved.add(key);
       }
     }
-    const keys = [...found];
+    if (lost.length > 0) {
+      // If the lost manifests had exactly as many objects as are unaccounted for, none is an orphan.
+      const unknown = [...inPlace].filter((key) => !this.has(key) && !moved.has(key));
+      const manifests = references.manifests?.filter((one) =>
+        lost.some(({ manifest }) => manifest === one),
+      );
+      if (unknown.length !== sumOf(manifests ?? [], ({ totals }) => totals?.objects ?? Number.NaN))
+        throw lost[0];
+      for (const key of unknown) inPlace.delete(key);
+    }
+    const keys = [...new Set([...inPlace, ...moved])];
+    const reason = lost.length > 0 ? 'replaced' : 'orphan';
     const state = { sinceMs: clock.nowMs(), record: undefined, isBackedUp: this.#watchBackup() };
     // These are not moved, as they may still be committed.
-    for (const key of keys)
-      if (!this.has(key)) this.#entries.set(key, { key, reason: 'orphan', ...state });
+    for (const key of keys) if (!this.has(key)) this.#entries.set(key, { key, reason, ...state });
+    return keys;
+  }
+
+  /**
+   * Resolves with a function that deletes the unreferenced objects of a table that are safe to
+   * delete, without a grace period, and reports whether all are gone.
+   */
+  async beginErasure(table: TableId): Promise<() => Promise<boolean>> {
+    const keys = await this.findUnreferenced(table);
     const left = () => keys.flatMap((key) => this.#entries.get(key) ?? []);
     return async () => {
       this.#queue(() => this.#collect(left()));

@@ -3,7 +3,7 @@ import type { TableId } from '../base/brand.ts';
 import { FingerprintSet } from '../base/fingerprint-set.ts';
 import { KEYS_PER_TURN } from '../base/limits/manifests.ts';
 import { nextTurn } from '../host/timers.ts';
-import type { NamedFile } from '../tiles/api.ts';
+import type { Manifest, NamedFile } from '../tiles/api.ts';
 import { type GetObject, type ManifestLost, objectsInManifests } from './manifest-files.ts';
 
 /** What one state of the metadata refers to. */
@@ -11,7 +11,7 @@ export interface LiveObjects {
   /** The keys of the objects of resident tiles, and those of the manifests. */
   readonly keys: ReadonlySet<string>;
   /** The objects in these are live too. */
-  readonly manifests?: readonly NamedFile[];
+  readonly manifests?: readonly (NamedFile & Partial<Pick<Manifest, 'totals'>>)[];
 }
 
 /** What may refer to objects, across all processes. */

@@ -364,6 +364,11 @@ export class MagneticStore {
     await this.#files?.dropStrays((key) => tableOfKey(key) !== table || keys.has(key));
   }
 
+  /** See GarbageCollector.findUnreferenced(). */
+  findUnreferenced(table: TableId): Promise<readonly string[]> {
+    return this.#collector.findUnreferenced(table);
+  }
+
   /** See GarbageCollector.beginErasure(). No process may read the objects any more. */
   beginErasure(table: TableId): Promise<() => Promise<boolean>> {
     return this.#collector.beginErasure(table);

@@ -140,15 +140,22 @@ export class ExpiryClock {
   }
 }
 
-/** Returns the trusted time as a Clock, for other code that permanently deletes expired data. */
-export async function trustedClock(options: ExpiryClockOptions): Promise<Clock> {
+/**
+ * Returns the trusted time as a Clock, for other code that permanently deletes expired data. If no
+ * time has been persisted, it starts from `lastKnownMs`, or else from the clock.
+ */
+export async function trustedClock(
+  options: ExpiryClockOptions,
+  lastKnownMs?: number,
+): Promise<Clock> {
   const { clock } = options;
   const expiry = new ExpiryClock(options);
-  await expiry.open(() => undefined);
+  await expiry.open(() => lastKnownMs);
   const nowMs = () => Number(expiry.now() / 1_000_000n);
   return {
     nowMs,
     skewMs: () => Math.max(0, clock.nowMs() - nowMs()),
+    isTrusted: () => expiry.aheadMs() === 0,
     elapsedMs: () => clock.elapsedMs(),
   };
 }

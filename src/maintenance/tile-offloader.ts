@@ -4,6 +4,7 @@
  *
  *   more tiles than the budget      the longest spans of cold tiles are offloaded to manifests
  *   a manifest has expired tiles    it is inlined, after which maintenance expires them as usual
+ *   a lost one has only such tiles  it is dropped, which makes its objects orphans
  *
  * An index within its budget never gets a manifest, so earlier releases can still open it.
  */
@@ -21,6 +22,7 @@ import type { Steps } from '../base/steps.ts';
 import {
   type Catalog,
   type CatalogChange,
+  type CatalogState,
   offloadRecord,
   readSetOf,
   retentionHorizon,
@@ -52,6 +54,8 @@ export interface TileOffloaderOptions {
   readonly residentTilesMax: number;
   /** Whether this member does the work, and all others can read manifests. */
   readonly isOurs: () => boolean;
+  /** Returns the trusted time; undefined while some member could not follow a dropped manifest. */
+  readonly dropsAt?: () => Nanos | undefined;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after'>;
   readonly logger: Pick<Logger, 'info' | 'error'>;
@@ -232,7 +236,7 @@ export class TileOffloader {
       if (waiting >= EXPIRED_TILES_WAITING_MAX || !this.#mayWork) break;
       if (magnetic.setAsideCount >= SET_ASIDE_OBJECTS_MAX) break;
       try {
-        await inlineManifest(this.#options, manifest);
+        if (!(await this.#dropIfLost(manifest))) await inlineManifest(this.#options, manifest);
         waiting += manifest.totals.tiles;
         isAny = true;
       } catch (err) {
@@ -240,6 +244,28 @@ export class TileOffloader {
       }
     }
     return isAny;
+  }
+
+  /** Resolves with whether the manifest could not be read, and has been dropped with its rows. */
+  async #dropIfLost(manifest: Manifest): Promise<boolean> {
+    const { catalog, magnetic, dropsAt, logger } = this.#options;
+    const { key, table: id, rectangle } = manifest;
+    const hasExpired = (state: CatalogState): boolean => {
+      const [table, now] = [state.tables.get(id), dropsAt?.()];
+      if (table === undefined || now === undefined || !state.tiles.manifests.has(key)) return false;
+      return rectangle.timeHi <= retentionHorizon(storedRetention(state, table), now);
+    };
+    if (!hasExpired(catalog.state)) return false;
+    if ((await magnetic.readManifest(manifest, async () => false)) !== undefined) return false;
+    const isDropped = await catalog.changeTiles((state) => {
+      const read = readSetOf(state, { table: id, tiles: [] });
+      const record = { v: 1, kind: 'manifest-dropped', key, tile: state.next.tile, read } as const;
+      return hasExpired(state) ? record : undefined;
+    });
+    if (!isDropped) return false;
+    logger.info({ key }, 'the rows of a lost manifest have expired');
+    await magnetic.findUnreferenced(id);
+    return true;
   }
 
   /** Returns the manifests that have expired tiles, and the number of resident tiles that have. */

@@ -8,7 +8,7 @@
  * its rows stay where they are, so nothing is lost.
  */
 
-import type { TileId } from '../base/brand.ts';
+import type { Nanos, TileId } from '../base/brand.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
@@ -108,6 +108,11 @@ export class TileScheduler {
       this.#due.hurry();
       while (!this.#isStopped && ((await this.#pass({ rests: false })) || this.#due.isBehind));
     });
+  }
+
+  /** Returns the time by which rows expire (expiry-clock.ts). */
+  trustedNow(): Nanos {
+    return this.#expiry.now();
   }
 
   /** Seals replayed rows to free memory, when WAL replay finds more rows than fit. */

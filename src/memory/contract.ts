@@ -189,6 +189,8 @@ export interface RecoveryOptions {
    * rows are read into memory, regardless of the limit.
    */
   readonly makeSpace?: () => Promise<void>;
+  /** Called after each entry of a generation that exceeds the limit by itself. It may throw. */
+  readonly onOverflow?: (() => void) | undefined;
 }
 
 export interface RecoverySummary {

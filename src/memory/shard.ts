@@ -321,11 +321,11 @@ export class Shard implements TileLog {
   async #applyLog(
     log: Log,
     epoch: number,
-    { makeSpace, progress }: RecoveryOptions & { readonly progress: RecoveryProgress },
+    { makeSpace, onOverflow, progress }: RecoveryOptions & { readonly progress: RecoveryProgress },
   ): Promise<void> {
     const [first, loggedBytes] = [this.#applied, this.logged.bytes];
     if (makeSpace === undefined) return await this.#applyAll(log.read(first), epoch, progress);
-    const passes = new ReplayPasses();
+    const passes = new ReplayPasses(onOverflow);
     this.#passes = passes;
     try {
       await this.#applyAll(log.read(first), epoch, progress);

@@ -26,12 +26,12 @@ import { contentsOf, newDataDirectory } from './restored-directory.ts';
 
 /** Must be called before a single server opens its data directory. Throws UnusableDependency. */
 export async function prepareDataDirectory(
-  { backup }: Config,
+  { backup, acceptLoss }: Config,
   dataDir: string,
   logger: Logger,
 ): Promise<void> {
   if (backup?.restoresIfEmpty && (await contentsOf(dataDir)) !== 'database') {
-    await restoreNewest(backup, dataDir, logger);
+    await restoreNewest(backup, acceptLoss, dataDir, logger);
   }
   const contents = await contentsOf(dataDir);
   if (contents === 'interrupted') {
@@ -94,10 +94,15 @@ async function checkBackup(
 }
 
 /** Does nothing if the target has no backup, as on the very first start. */
-async function restoreNewest({ location }: BackupConfig, dataDir: string, logger: Logger) {
+async function restoreNewest(
+  { location }: BackupConfig,
+  acceptsLoss: boolean,
+  dataDir: string,
+  logger: Logger,
+) {
   await withBackup(location, async (backup) => {
     if (backup.timelines.length === 0) return await adoptDatabase(backup, dataDir);
-    const selected = await selectPoint(backup, {});
+    const selected = await selectPoint(backup, { acceptsLoss });
     const source = { timeline: selected.candidate.timeline.id, at: isoTime(selected.point.atMs) };
     logger.info(source, 'the data directory is empty; restoring it from the backup');
     const into = await newDataDirectory(dataDir, { identity: selected.identity, logger });

@@ -20,6 +20,7 @@ import { credentialsFileOf } from '../host/credentials.ts';
 import { type Disk, ifMissing, makeDurableDirectory, readWhole } from '../host/disk.ts';
 import { emptyDirectory } from '../host/scratch-directory.ts';
 import { asideKeyOf } from '../magnetic/api.ts';
+import { trustedClock } from '../maintenance/api.ts';
 import type { BackupReport } from '../query/execute/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { ClusterBackup, type CommonArchiverOptions } from './cluster-backup.ts';
@@ -102,6 +103,9 @@ export class ServerBackup {
     const identityStore = cluster
       ? clusterIdentity(objects)
       : directoryIdentity(disk, config.dataDir);
+    const identity = await identityStore.readOrCreate(random);
+    const lastKnownMs = this.#storage.backup?.progress?.untilMs ?? identity.ancestors.at(-1)?.atMs;
+    const keptIn = { disk, directory: config.dataDir };
     const copies = new ObjectCopies({
       disk,
       random,
@@ -122,7 +126,8 @@ export class ServerBackup {
       stagingDir,
       foregroundObjectsMax,
       identityStore,
-      identity: await identityStore.readOrCreate(random),
+      identity,
+      trustedClock: await trustedClock({ clock, logger, keptIn }, lastKnownMs),
       passphrase: location.passphrase,
       metadataLog: METADATA_LOG,
       openTarget: () => platform.openBackupTarget(location),

@@ -10,7 +10,7 @@
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
 import { Gateway } from '../api/api.ts';
 import { assert } from '../base/assert.ts';
-import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
+import { MEMBER_HEARTBEAT_MS, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import { MemberChoice } from '../cluster/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
@@ -74,6 +74,8 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
   readiness.starting({ step: 'waiting for a member' });
   logger.info({ port }, 'waiting for a member');
   while (members.isEmpty) await timers.sleep(SHARD_WATCH_MS);
+  // The choice of a member is stable only when all of them have been heard.
+  await timers.sleep(2 * MEMBER_HEARTBEAT_MS);
   readiness.ready();
   logger.info({ port }, 'ready, as a gateway');
   return {

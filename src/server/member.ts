@@ -14,8 +14,10 @@ import type { AuditLog, Callers } from '../access/api.ts';
 import type { TableSnapshots } from '../api/api.ts';
 import { type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import type { CellDirectory } from '../cells/api.ts';
 import { memberToken, serveTableShards } from '../cluster/api.ts';
+import { replayRefusal } from '../host/config/memory-plan.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
 import type { BufferedRoute } from '../http/buffered-route.ts';
 import type { RecoverySummary } from '../memory/api.ts';
@@ -194,14 +196,21 @@ function localHandlers(handlers: MemberHandlers): Pick<SharedRowsOptions, 'takeH
   };
 }
 
-function recover(
-  { readiness }: ServerDeps,
+async function recover(
+  { readiness, config }: ServerDeps,
   { rows }: Stores,
   { makeSpace }: Writing,
 ): Promise<RecoverySummary> {
-  return rows.recover({
+  const recovered = await rows.recover({
     makeSpace,
+    onOverflow() {
+      const refusal = replayRefusal(config, rows.memory.usage().usedBytes);
+      if (refusal !== undefined) throw new UnusableDependency(refusal);
+    },
     onProgress: ({ bytes, rows: count }) =>
       readiness.starting({ step: `replaying the log: ${bytes} bytes, ${count} rows` }),
   });
+  // A full memory store refuses writes, so the server is not ready yet.
+  if (config.cluster === undefined && rows.memory.isFull()) await makeSpace();
+  return recovered;
 }

@@ -2,10 +2,13 @@
 import {
   type Candidate,
   candidateIn,
+  candidateInChain,
   candidatesAt,
   forkedIdentity,
   type Identity,
+  type IncompleteSpan,
   listTimelines,
+  Reachability,
   type RepositoryReader,
   type RestoreSource,
   readRepository,
@@ -14,6 +17,7 @@ import {
   type Timeline,
 } from '../backup/api.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
+import { systemClock } from '../host/clock.ts';
 import type { BackupLocation } from '../host/config/backup-config.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { OWN_COMMAND } from '../host/own-command.ts';
@@ -36,6 +40,8 @@ export interface RestoreRequest {
   /** By default, the newest restore point. */
   readonly atMs?: number | undefined;
   readonly timeline?: string | undefined;
+  readonly chain?: string | undefined;
+  readonly acceptsLoss?: boolean | undefined;
 }
 
 export const MACHINE = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
@@ -58,8 +64,13 @@ export function candidatesFor(
   { timelines }: OpenBackup,
   request: RestoreRequest,
 ): readonly Candidate[] {
-  const { atMs = Number.POSITIVE_INFINITY, timeline: id } = request;
+  const { atMs = Number.POSITIVE_INFINITY, timeline: id, chain } = request;
   const hint = `see ${OWN_COMMAND} backup list`;
+  if (chain !== undefined) {
+    const found = candidateInChain(timelines, chain, atMs);
+    if (found !== undefined && (id ?? found.timeline.id) === found.timeline.id) return [found];
+    throw new UnusableDependency(`the chain ${chain} has no such restore point; ${hint} --json`);
+  }
   const named = timelines.find((timeline) => timeline.id === id);
   if (id !== undefined && named === undefined) {
     throw new UnusableDependency(`the backup has no timeline ${id}; ${hint}`);
@@ -79,7 +90,7 @@ export async function selectPoint(
   request: RestoreRequest,
 ): Promise<SelectedPoint> {
   const candidates = candidatesFor(backup, request);
-  if (candidates.length === 1) return await pointOf(backup, candidates[0]!);
+  if (candidates.length === 1) return await pointOf(backup, candidates[0]!, request);
   const lines = candidates.map(
     ({ timeline, untilMs }) =>
       `  ${timeline.id}   up to ${isoTime(untilMs)}   ${describeTimeline(timeline)}`,
@@ -93,17 +104,31 @@ export async function selectPoint(
 export async function pointOf(
   { repository }: OpenBackup,
   candidate: Candidate,
+  { acceptsLoss }: RestoreRequest = {},
 ): Promise<SelectedPoint> {
   const files = repository.objects;
-  const point = await restorePointOf(files, candidate);
+  const options = { metadataLog: METADATA_LOG, acceptsLoss };
+  const point = await restorePointOf(files, candidate, { ...options, nowMs: systemClock.nowMs() });
   const identity = forkedIdentity(candidate, point, systemRandom);
-  return { files, point, metadataLog: METADATA_LOG, candidate, identity };
+  return { ...options, files, point, candidate, identity };
+}
+
+/** Finds the restore points that lack a file. It reads all checkpoints and manifests, but no object. */
+export async function incompleteSpans({
+  repository,
+  timelines,
+}: OpenBackup): Promise<readonly IncompleteSpan[]> {
+  const chains = timelines.flatMap((timeline) => timeline.chains);
+  const roots = new Map(chains.map(({ name, checkpoints }) => [name, checkpoints]));
+  return (await new Reachability(METADATA_LOG).survey(repository.objects, roots)).incomplete;
 }
 
 export function describeTimeline({ origin, isSnapshot, isDiverged }: Timeline): string {
   const parent = origin?.ancestors.at(-1);
   if (parent === undefined) return isSnapshot ? 'snapshot' : 'original';
-  if (isSnapshot) return `snapshot of ${parent.timeline}`;
+  if (isSnapshot)
+    return `snapshot of ${isDiverged ? 'an outdated copy of ' : ''}${parent.timeline}`;
+  if (parent.atMs === 0) return `forked from an outdated copy of ${parent.timeline}`;
   const fork = `forked from ${parent.timeline} at ${isoTime(parent.atMs)}`;
   return isDiverged ? fork : `${fork}, unchanged since`;
 }

@@ -2,7 +2,7 @@
  * Fills the NATS servers and the bucket of a new cluster with a restored backup. The members are
  * started afterwards.
  */
-import { clusterIdentity, type Identity } from '../backup/api.ts';
+import { clusterIdentity, type Identity, restoredIdentity } from '../backup/api.ts';
 import { MEMBER_HEARTBEAT_MS } from '../base/limits/cluster.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { type CatalogState, catalogModel } from '../catalog/api.ts';
@@ -83,8 +83,11 @@ export async function newCluster(options: NewClusterOptions): Promise<OpenDestin
     },
     // The users of a cluster have their buckets in its store.
     takeFile: (_, staged) => nodeDisk.remove(staged),
-    commit: ({ state }) =>
-      commitToCluster({ objects, metadata, logs: opened }, { state, identity }),
+    commit: ({ state, isPartial }) =>
+      commitToCluster(
+        { objects, metadata, logs: opened },
+        { state, identity: restoredIdentity(identity, isPartial) },
+      ),
     async close() {
       await metadata.close();
       await storage.release();

@@ -6,7 +6,12 @@
  * which is possible because each entry names the generation that it belongs to.
  */
 import { utimes } from 'node:fs/promises';
-import { directoryIdentity, type Identity, type RestoreDestination } from '../backup/api.ts';
+import {
+  directoryIdentity,
+  type Identity,
+  type RestoreDestination,
+  restoredIdentity,
+} from '../backup/api.ts';
 import type { LogIndex } from '../base/brand.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { type CatalogState, catalogModel } from '../catalog/api.ts';
@@ -81,13 +86,16 @@ export async function newDataDirectory(
       return await rows;
     },
     takeFile: (file, staged) => moveIntoBucket(dataDir, file, staged),
-    async commit({ state, position, credentials }) {
+    async commit({ state, position, credentials, isPartial }) {
       // Access keys that the operator has provided take precedence.
       if (credentials !== undefined && !(await entriesOf(dataDir)).includes(CREDENTIALS)) {
         await replaceWhole(nodeDisk, credentialsFileOf(dataDir), Buffer.from(credentials));
       }
       const restoredEnds = { [METADATA_LOG]: position, [SHARD_LOG]: (await rows)?.next ?? 0 };
-      await directoryIdentity(nodeDisk, dataDir).write({ ...identity, restoredEnds });
+      await directoryIdentity(nodeDisk, dataDir).write({
+        ...restoredIdentity(identity, isPartial),
+        restoredEnds,
+      });
       const unsharded = { ...state, shards: 1, earlierShards: [], owners: new Map() };
       await writeMetadata(storage, unsharded, position);
       if (lockError !== undefined) throw lockError;

@@ -10,9 +10,11 @@ import {
   copiesIn,
   failOnLostCopy,
   fetchCopy,
+  type Loss,
   objectKey,
   type RestoreSource,
   restoreLogs,
+  restoreObjects,
 } from '../backup/api.ts';
 import { MAGNETIC_RETENTION_DAYS_MAX } from '../base/limits/catalog.ts';
 import { RESIDENT_TILES_MAX } from '../base/limits/manifests.ts';
@@ -30,7 +32,7 @@ import { generationsOf, type TileIndex, type TileObject } from '../tiles/api.ts'
 import { objectDirOf } from './data-directory.ts';
 import { type Member, startMember } from './member.ts';
 import { nodeDeps } from './node-platform.ts';
-import type { SelectedPoint } from './open-backup.ts';
+import { MACHINE, type SelectedPoint } from './open-backup.ts';
 import { newDataDirectory } from './restored-directory.ts';
 import { openStorage } from './stores.ts';
 
@@ -40,6 +42,7 @@ export interface SealedTables {
   readonly tables: readonly TableEntry[];
   /** The tiles of these tables, none of which has rows outside its objects. */
   readonly tiles: TileIndex;
+  readonly losses: readonly Loss[];
   /** Copies one of their objects to a new local file. Throws BackupDamaged. */
   fetch(object: StoredFile, path: string): Promise<void>;
 }
@@ -62,8 +65,16 @@ export async function sealTables(
     const tables = await select(restored.state);
     const ids = tables.map(({ id }) => id);
     const get = copiesIn(source.files);
-    const tiles = await withAllResident(restored.state.tiles, ids, get, failOnLostCopy);
-    const state = { ...restored.state, tiles };
+    // Which objects are lost has to be known before any is merged or sent, so all are read twice.
+    const discarding = { ...into, takeObject: (_: string, path: string) => nodeDisk.remove(path) };
+    const whole = source.acceptsLoss
+      ? await restoreObjects({ ...MACHINE, ...source, into: discarding }, restored.state, ids)
+      : { state: restored.state, losses: [] };
+    const ofLogs = restored.losses.filter(
+      ({ table }) => table === undefined || ids.includes(table),
+    );
+    const tiles = await withAllResident(whole.state.tiles, ids, get, failOnLostCopy);
+    const state = { ...whole.state, tiles };
     // Whether rows have expired is for the receiving server to decide.
     const unexpiring = tables.map((table) => {
       const retention = { ...table.retention, magneticDays: MAGNETIC_RETENTION_DAYS_MAX };
@@ -71,9 +82,9 @@ export async function sealTables(
     });
     const reduced = onlyTables(state, unexpiring);
     await into.commit({ ...restored, state: reduced, credentials: undefined });
-    return { ...restored, state, tables, reduced };
+    return { ...restored, state, tables, reduced, losses: [...ofLogs, ...whole.losses] };
   };
-  const { state, tables, reduced, rowsOf } = await prepare().finally(() => into.close());
+  const { state, tables, reduced, rowsOf, losses } = await prepare().finally(() => into.close());
   const archived = new Map(storedObjects(reduced).map((object) => [object.key, object]));
   const generations = tables.flatMap(({ id }) => state.tiles.within(id).flatMap(generationsOf));
   const hasHotRows = generations.some((generation) => rowsOf.has(generation));
@@ -84,7 +95,7 @@ export async function sealTables(
     archived.has(object.key)
       ? fetchCopy(source.files, object, { disk: nodeDisk, path })
       : copyWhole(nodeDisk, `${objectDirOf(dataDir)}/${object.key}`, path);
-  return { state, tables, tiles, fetch };
+  return { state, tables, tiles, losses, fetch };
 }
 
 async function sealInMember(

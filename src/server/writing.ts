@@ -7,6 +7,7 @@ import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
 import type { AlterTable } from '../catalog/api.ts';
+import { MANIFEST_DROP_FORMAT } from '../catalog/api.ts';
 import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
 import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from '../jobs/api.ts';
@@ -106,6 +107,8 @@ export function startWriting(
     timers: context.platform.timers,
     residentTilesMax: context.config.residentTilesMax,
     isOurs: () => isOurs() && rows.allReadVersion10(),
+    dropsAt: () =>
+      rows.olderMembers(MANIFEST_DROP_FORMAT).length === 0 ? scheduler.trustedNow() : undefined,
   });
   const loads = new BatchLoadScheduler({
     ...deps,

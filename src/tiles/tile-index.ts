@@ -237,12 +237,24 @@ export class TileIndex {
     return this.#withSpan(assertDefined(this.#manifests.get(key), `manifest ${key}`), tree);
   }
 
-  #withSpan({ table, rectangle }: Manifest, replacement: TileTree): TileIndex {
+  /** Replaces a manifest, with all its rows, by an empty tile. */
+  withoutManifest(key: string, id: TileId): TileIndex {
+    const manifest = assertDefined(this.#manifests.get(key), `manifest ${key}`);
+    const { table, rectangle } = manifest;
+    const empty = leaf({ id, table, rectangle, frozen: [], active: undefined, objects: [] });
+    return this.#withReplaced(manifest, empty);
+  }
+
+  #withReplaced({ table, rectangle }: Manifest, replacement: TileTree): TileIndex {
     const span = assertDefined(subtreeOf(this.#treeOf({ table }), rectangle), 'a span of tiles');
     const removed = entriesOf(span.tree);
     assert(removed.tiles.every(isOffloadable), 'a tile with hot or deleted rows stays resident');
     const trees = this.#trees.with(table, span.replacedBy(replacement));
-    const after = this.#changed(trees, removed, entriesOf(replacement));
+    return this.#changed(trees, removed, entriesOf(replacement));
+  }
+
+  #withSpan(manifest: Manifest, replacement: TileTree): TileIndex {
+    const after = this.#withReplaced(manifest, replacement);
     const { tiles, objects, bytes } = after.totals;
     const { totals } = this;
     const isSame = tiles === totals.tiles && objects === totals.objects && bytes === totals.bytes;

@@ -26,8 +26,7 @@ test('writes are archived while a verification waits, which then repairs the bac
   world.onUpload = async (key) => {
     if (key.startsWith('proofs/')) await new Promise<void>((resolve) => (resume = resolve));
   };
-  await server.archive();
-  await expect.poll(() => resume).toBeDefined();
+  await expect.poll(() => server.archive().then(() => resume)).toBeDefined();
   world.elapsedMs += MINUTE;
   await server.write();
   await server.archive();
@@ -41,8 +40,8 @@ test('writes are archived while a verification waits, which then repairs the bac
 test('damage that a verification finds makes a later round start over', async () => {
   const { world, server } = await backedUp();
   await server.write();
-  await server.archive();
-  await expect.poll(() => server.status.contents?.verifiedMs).toBeGreaterThan(world.nowMs - HOUR);
+  const verifiedMs = () => server.archive().then(() => server.status.contents?.verifiedMs);
+  await expect.poll(verifiedMs).toBeGreaterThan(world.nowMs - HOUR);
   const [oldest] = filesOf(world)
     .filter((path) => /^(parts|bundles)\//.test(path))
     .sort();

@@ -10,7 +10,7 @@ import { expect, vi } from 'vitest';
 import { type BackupStatus, directoryIdentity, openTarget } from '../../src/backup/api.ts';
 import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
-import { BACKUP_INTERVAL_MS } from '../../src/base/limits/backup.ts';
+import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../../src/base/limits/backup.ts';
 import { runSteps } from '../../src/base/steps.ts';
 import { offloadRecord, readSetOf, storedObjects } from '../../src/catalog/api.ts';
 import { type Clock, systemClock } from '../../src/host/clock.ts';
@@ -126,8 +126,8 @@ export class ModelServer {
       return () => {};
     },
     every: () => () => {},
-    sleep: async () => {
-      if (++this.#attempts < STOP_ATTEMPTS) return;
+    sleep: async (delayMs) => {
+      if (delayMs !== BACKUP_STOP_RETRY_MS || ++this.#attempts < STOP_ATTEMPTS) return;
       this.#onTimeout();
       await new Promise(() => {});
     },

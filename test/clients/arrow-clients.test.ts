@@ -17,7 +17,7 @@ import { sharedTessera } from '../support/shared-tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const PACKAGES = ['pyarrow==27.0.0', 'pandas==3.1.2', 'polars==2.2.0', 'duckdb==2.0.1'];
-const READER = join(import.meta.dirname, '..', 'support', 'arrow-reader.py');
+const READER = join(import.meta.dirname, 'programs', 'arrow-reader.py');
 const GUIDE = readFileSync(join(process.cwd(), 'docs', 'guides', 'clients.md'), 'utf8');
 const ALL_READERS = ['pyarrow', 'pandas', 'polars', 'duckdb'];
 const EXTENSIONS = { arrow: 'arrows', parquet: 'parquet' } as const;

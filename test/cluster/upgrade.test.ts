@@ -29,7 +29,7 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
   onTestFinished(parts.dispose);
   const running = new Map<Zone, Tessera>();
   const start = async (zone: Zone, program: string) =>
-    running.set(zone, await parts.startProcess(`member-${zone}`, zone, FLAGS, program));
+    running.set(zone, await parts.startProcess(`member-${zone}`, zone, FLAGS, { program }));
   await Promise.all(CLUSTER_ZONES.map((zone) => start(zone, previous)));
 
   const members = () => [...running.values()];

@@ -33,7 +33,14 @@ describe('the loopback guard', () => {
   );
 
   test('allows this machine', async () => {
-    const hosts = ['127.0.0.1', '127.0.0.2', 'localhost', '::1', '::ffff:127.0.0.1'];
+    const hosts = [
+      '127.0.0.1',
+      '127.0.0.2',
+      'localhost',
+      '::1',
+      '::ffff:127.0.0.1',
+      '::ffff:7f00:1',
+    ];
     for (const args of [...hosts.flatMap(formsOf), [80], ['socket'], [{ path: 'socket' }]]) {
       expect(await attempt(args)).toBe('connects');
     }

@@ -8,6 +8,8 @@ const net = require('net');
 
 /** The unspecified addresses also lead to this machine. */
 function isLoopback(host) {
+  // A URL has ::ffff:127.0.0.1 in hexadecimal.
+  if (/^::ffff:7f[\da-f]{2}:[\da-f]+$/i.test(host)) return true;
   const address = host.toLowerCase().replace(/^::ffff:/, '');
   if (net.isIPv4(address)) return address.startsWith('127.') || address === '0.0.0.0';
   return ['localhost', '::1', '::'].includes(address);

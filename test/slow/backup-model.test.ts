@@ -234,7 +234,11 @@ class Operator {
     const { passphrase, root: stagingDir } = this.#world;
     const options = { ...MACHINE, passphrase, stagingDir, writer: undefined };
     const { objects } = await openRepository(await this.#world.openTarget(), options);
-    await forgetTimeline(objects, timeline, 'metadata');
+    await forgetTimeline(objects, timeline, {
+      ...MACHINE,
+      metadataLog: 'metadata',
+      clock: this.#world.clock,
+    });
     this.#promised = this.#promised.filter((one) => one.timeline !== timeline);
     await this.#wait(0);
   }

@@ -9,9 +9,11 @@ import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { type NatsServers, startNatsServers, type Zone } from './nats-servers.ts';
 import type { Network } from './network.ts';
 import { newS3Account, type S3Account } from './s3-server.ts';
-import { PROGRAM, startTessera, type Tessera } from './tessera.ts';
+import { type StartOptions, startTessera, type Tessera } from './tessera.ts';
 
 export const CLUSTER_ZONES: readonly Zone[] = ['a', 'b', 'c'];
+
+type ProcessOptions = Pick<StartOptions, 'program' | 'environment'>;
 
 export interface Cluster {
   readonly nats: NatsServers;
@@ -26,7 +28,7 @@ export interface Cluster {
   /** Starts another gateway, in zone a. */
   startGateway(args?: readonly string[]): Promise<Tessera>;
   /** Starts a member in the zone, with the data directory of its predecessor. */
-  start(zone: Zone): Promise<Tessera>;
+  start(zone: Zone, options?: ProcessOptions): Promise<Tessera>;
   /** Stops all processes and removes their files. */
   dispose(): Promise<void>;
 }
@@ -69,9 +71,9 @@ export async function startCluster(
     addresses.set(zone, ['--port', String(port), '--member-url', `http://127.0.0.1:${door}`]);
   }
   const argsIn = (zone: Zone) => ['--shards', '3', ...args, ...argsOf(zone)];
-  const start = async (zone: Zone) => {
+  const start = async (zone: Zone, how?: ProcessOptions) => {
     const own = [...(addresses.get(zone) ?? []), ...argsIn(zone)];
-    const member = await common.startProcess(`member-${zone}`, zone, own);
+    const member = await common.startProcess(`member-${zone}`, zone, own, how);
     members.set(zone, member);
     return member;
   };
@@ -87,7 +89,7 @@ export async function startCluster(
     common.startProcess('gateway', 'a', ['--role', 'gateway', ...own]);
   try {
     await Promise.all([
-      ...CLUSTER_ZONES.map(start),
+      ...CLUSTER_ZONES.map((zone) => start(zone)),
       startAnother(options.another),
       ...Array.from({ length: count }, (_, at) => startWorker(at)),
     ]);
@@ -110,7 +112,7 @@ export interface CommonParts {
     name: string,
     zone: Zone,
     args: readonly string[],
-    program?: string,
+    options?: ProcessOptions,
   ): Promise<Tessera>;
   /** Stops everything, including the processes, and removes their files. */
   dispose(): Promise<void>;
@@ -171,9 +173,9 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
     nats,
     s3,
     argsOf,
-    async startProcess(name, zone, args, program = PROGRAM) {
+    async startProcess(name, zone, args, own) {
       const started = await startTessera({
-        program,
+        ...own,
         dataDir: join(directory, name),
         started: (pid) => network?.join(name, pid),
         key,

@@ -1,5 +1,7 @@
 /** Builds the previous release from this repository's history, with its own locked packages. */
 import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installed, runInstaller } from './installed-tools.ts';
 
@@ -13,10 +15,16 @@ export function hasReleasedCommit(): boolean {
 export function previousProgram(): string {
   const { commit } = PREVIOUS_RELEASE;
   const directory = installed(['release', commit], (target) => {
-    const archive = join(target, 'sources.tar');
+    // Its build would take a directory below node_modules for a package.
+    const sources = mkdtempSync(join(tmpdir(), 'tessera-release-'));
+    const archive = join(sources, 'sources.tar');
     execFileSync('git', ['archive', '--output', archive, commit, ':!test', ':!docs']);
-    execFileSync('tar', ['-xf', archive, '-C', target]);
-    runInstaller('npm', 'ci', '--silent', '--prefer-offline', '--prefix', target);
+    execFileSync('tar', ['-xf', archive, '-C', sources]);
+    runInstaller('npm', 'ci', '--silent', '--prefer-offline', '--prefix', sources);
+    for (const part of ['bin', 'dist', 'package.json', 'node_modules/@duckdb']) {
+      cpSync(join(sources, part), join(target, part), { recursive: true });
+    }
+    rmSync(sources, { recursive: true });
   });
   return join(directory, 'bin', 'tessera.cjs');
 }

@@ -29,6 +29,12 @@ export const BACKUP_INDEX_FILE_BYTES = 1024 * 1024;
 /** Number of objects that are copied concurrently, which is enough to saturate a fast network. */
 export const BACKUP_COPIES_AT_ONCE_MAX = 4;
 
+/**
+ * Idle timeout of a large upload to a backup. Buffers in the kernel and in proxies take megabytes
+ * at once, and a slow line then needs minutes to drain them, in which it seems idle. @public
+ */
+export const BACKUP_UPLOAD_SILENCE_MS_MAX = 300_000;
+
 // --- backup segments and checkpoints ---
 
 /** Size of the log entries in one WAL segment, which a restore holds in memory. */
@@ -56,8 +62,31 @@ export const BACKUP_ENVELOPE_BYTES_MAX = 1024;
  */
 export const BACKUP_KEY_COST_MAX = 2 ** 18;
 
+// --- expiry ---
+
+/**
+ * Time for which a file of a backup stays after it was found to be unneeded. It is a little less
+ * than the hour between two sweeps. @public
+ */
+export const BACKUP_GRACE_MS = 45 * 60_000;
+/** Interval at which a writer replaces its lock, several times within the grace period. */
+export const BACKUP_LOCK_RENEWAL_MS = 10 * 60_000;
+/** Time that a cancelled sweep gets to finish the deletions that it has sent. */
+export const BACKUP_SWEEP_STOP_MS = 4000;
+/** Number of files that one sweep deletes or repairs, at about 100 bytes of memory each. */
+export const BACKUP_SURVEYED_KEYS_MAX = 500_000;
+/** Age from which a staging file in a backup directory counts as left by a killed process. */
+export const BACKUP_STAGING_MS_MAX = 3_600_000;
+/**
+ * If the clock is set back by more than this, a backup starts a new chain. The members of a cluster
+ * differ by less. @public
+ */
+export const BACKUP_CLOCK_TOLERANCE_MS = 120_000;
+
 // --- verification ---
 
+/** Pause between two checks that the newest restore point has its files: an hour for 100,000 objects. */
+export const BACKUP_CHECK_MS_PER_OBJECT = 36;
 /** Interval at which a server reads a sample of its backup back. */
 export const BACKUP_VERIFICATION_MS = 24 * 3_600_000;
 /** Number of objects in that sample. If one is damaged, all objects are read back. */

@@ -12,6 +12,10 @@ export const SERVER_MEMORY_BYTES = 320 * 1024 * 1024;
  * memory would ever be freed.
  */
 export const SEAL_ENGINE_BYTES_MIN = 128 * 1024 * 1024;
+/** Memory that is set aside for each request thread: its code, heap and buffers. @public */
+export const REQUEST_THREAD_MEMORY_BYTES = 64 * 1024 * 1024;
+/** A replay may always exceed the memory store by this factor, as the last writes before it may have. */
+export const REPLAY_MEMORY_STORE_FACTOR = 1.5;
 /** Minimum share of memory for rows and queries, even if it cuts into the fixed overhead. */
 export const DIVIDED_MEMORY_SHARE_MIN = 0.25;
 /** Minimum memory that a server needs to start. @public */

@@ -66,7 +66,7 @@ export const LOG_EMPTY_MESSAGES_MAX = 10_000;
 export const OBJECT_KEY_BYTES_MAX = 512;
 /**
  * Bytes that are sent to a bucket in one request. S3 accepts 10,000 parts of 5 MB or more, which
- * allows objects of 80 GB. A slow line of 4 Mbit/s sends one part within OBJECT_SILENCE_MS_MAX.
+ * allows objects of 80 GB.
  */
 export const OBJECT_PART_BYTES = 8 * 1024 * 1024;
 /**

@@ -1,5 +1,6 @@
 /** `tessera backup create`: stores a snapshot of a data directory or cluster, which may be in use. */
 import {
+  chainsWrittenBy,
   clusterIdentity,
   copyFromAny,
   directoryIdentity,
@@ -7,6 +8,7 @@ import {
   type Identity,
   ObjectCopies,
   openRepository,
+  type SnapshotOptions,
   type SourceState,
   storeSnapshot,
 } from '../../backup/api.ts';
@@ -19,6 +21,7 @@ import { asideKeyOf } from '../../magnetic/api.ts';
 import { readCredentialsFile } from '../../server/backup.ts';
 import { openCopiedCluster } from '../../server/copied-cluster.ts';
 import {
+  backupDirOf,
   bucketDirOf,
   logDirOf,
   METADATA_LOG,
@@ -37,12 +40,13 @@ import { countText, sizeText } from '../inspect/text.ts';
 import { flagsByName } from '../setting-flags.ts';
 import { writeOut } from '../write-out.ts';
 import { locationOf, withExplanation, withTemporaryDirectory, writeTarget } from './open.ts';
+import { refuseUnusedCreateFlags } from './unused-flags.ts';
 
 /** A running server may change its metadata, or truncate its logs, while they are read. */
 const ATTEMPTS_MAX = 20;
 
 /** A data directory or a cluster. */
-interface Source {
+interface Source extends Pick<SnapshotOptions, 'writtenChains'> {
   readonly name: string;
   readonly identity: Identity | undefined;
   readonly copies: ObjectCopies;
@@ -64,6 +68,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     bytes += copied;
   };
   const create = async (scratch: string): Promise<void> => {
+    if (!isOfCluster(flags)) refuseUnusedCreateFlags(flags);
     const location = locationOf(target, flags);
     const source = isOfCluster(flags)
       ? await clusterSource(flags, { scratch, onCopied })
@@ -80,7 +85,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
 }
 
 function copy(
-  { capture, copies, identity, bucketDirectory: directory }: Source,
+  { capture, copies, identity, writtenChains, bucketDirectory: directory }: Source,
   { location, onCopied }: Copied & { readonly location: BackupLocation },
 ): Promise<SourceState & { readonly timeline: string }> {
   return writeTarget(location, async (target, stagingDir) => {
@@ -105,7 +110,7 @@ function copy(
         });
         await files.copy(repository, timeline);
       };
-      const options = { source, identity, copies, copyFiles, random: MACHINE.random };
+      const options = { ...MACHINE, source, identity, writtenChains, copies, copyFiles };
       return { ...source, timeline: await storeSnapshot(repository, options) };
     });
   });
@@ -148,6 +153,7 @@ async function directorySource(
     name: stored.dataDir,
     copies: copiesOf(stored, onCopied),
     identity: await directoryIdentity(nodeDisk, stored.dataDir).read(),
+    writtenChains: () => chainsWrittenBy(nodeDisk, backupDirOf(stored.dataDir)),
     bucketDirectory: bucketDirOf(stored.dataDir),
     capture: () => captureDirectory(stored),
     close: async () => {},

@@ -1,5 +1,6 @@
 /** `tessera backup forget`: deletes a timeline, which expiry never does entirely. */
 import { forgetTimeline, openRepository } from '../../backup/api.ts';
+import { systemClock } from '../../host/clock.ts';
 import { METADATA_LOG } from '../../server/data-directory.ts';
 import { candidatesFor, isoTime, MACHINE } from '../../server/open-backup.ts';
 import type { BackupFlags } from '../flags.ts';
@@ -21,10 +22,14 @@ export async function forgetBackup(
       );
     }
     const location = locationOf(target, flags);
-    await writeTarget(location, async (opened, stagingDir) => {
+    const obstacle = await writeTarget(location, async (opened, stagingDir) => {
       const options = { ...MACHINE, ...location, stagingDir, writer: undefined };
-      await forgetTimeline((await openRepository(opened, options)).objects, timeline, METADATA_LOG);
+      const { objects } = await openRepository(opened, options);
+      const deps = { ...MACHINE, clock: systemClock, metadataLog: METADATA_LOG };
+      return await forgetTimeline(objects, timeline, deps);
     });
     await writeOut(`deleted the timeline ${timeline}\n`);
+    if (obstacle === undefined) return;
+    await writeOut(`its objects stay for now, because ${obstacle}; a server deletes them later\n`);
   });
 }

@@ -1,6 +1,11 @@
 /** `tessera backup list`: the timelines of a backup, and the times that can be restored. */
 import { bytesOfChain, candidatesAt } from '../../backup/api.ts';
-import { describeTimeline, isoTime, type OpenBackup } from '../../server/open-backup.ts';
+import {
+  describeTimeline,
+  incompleteSpans,
+  isoTime,
+  type OpenBackup,
+} from '../../server/open-backup.ts';
 import type { BackupFlags } from '../flags.ts';
 import { aligned, sizeText } from '../inspect/text.ts';
 import { writeOut } from '../write-out.ts';
@@ -19,6 +24,12 @@ interface Span {
   /** Without the objects, which all timelines share. */
   readonly bytes: number;
   readonly chain: string;
+  /** The parts of it in which restore points lack a file. */
+  readonly incomplete: readonly {
+    readonly from: string;
+    readonly until: string;
+    readonly reason: string;
+  }[];
 }
 
 const HEADINGS = ['timeline', 'restorable from', 'last change', 'last verified', 'size', 'origin'];
@@ -38,6 +49,12 @@ export async function listBackups(target: string, flags: BackupFlags): Promise<v
     );
     const lines = [
       ...aligned([HEADINGS, ...rows]),
+      ...spans.flatMap(({ timeline, incomplete }) =>
+        incomplete.map(
+          ({ from, until, reason }) =>
+            `incomplete: ${timeline} from ${from} to ${until}, as ${reason}`,
+        ),
+      ),
       `with all objects: ${total}, ${keyring === undefined ? 'not encrypted' : 'encrypted'}`,
       ids.length === 1
         ? `a restore uses the timeline ${ids[0]}`
@@ -47,7 +64,9 @@ export async function listBackups(target: string, flags: BackupFlags): Promise<v
   });
 }
 
-async function spansOf({ repository, timelines }: OpenBackup): Promise<readonly Span[]> {
+async function spansOf(backup: OpenBackup): Promise<readonly Span[]> {
+  const { repository, timelines } = backup;
+  const incomplete = await incompleteSpans(backup);
   const spans: Span[] = [];
   for (const timeline of timelines) {
     for (const { name, fromMs, untilMs, verifiedMs } of timeline.chains) {
@@ -62,6 +81,13 @@ async function spansOf({ repository, timelines }: OpenBackup): Promise<readonly 
         proved: verified,
         bytes: await bytesOfChain(repository.objects, name),
         chain: name,
+        incomplete: incomplete
+          .filter(({ chain }) => chain === name)
+          .map((part) => ({
+            from: isoTime(part.fromMs),
+            until: isoTime(Math.min(part.untilMs, untilMs)),
+            reason: part.reason,
+          })),
       });
     }
   }

@@ -10,6 +10,7 @@ import { MACHINE, type OpenBackup, withBackup } from '../../server/open-backup.t
 import { UnknownRecord } from '../../substrate/metadata/api.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import type { BackupFlags } from '../flags.ts';
+import { flagsByName } from '../setting-flags.ts';
 
 const EXPECTED = [
   BackupDamaged,
@@ -20,8 +21,8 @@ const EXPECTED = [
 ];
 
 /** Throws ConfigError. */
-export function locationOf(target: string, { backupEndpoint }: BackupFlags): BackupLocation {
-  const flags = backupEndpoint === undefined ? {} : { 'backup-endpoint': backupEndpoint };
+export function locationOf(target: string, given: BackupFlags): BackupLocation {
+  const flags = flagsByName({ ...given });
   return backupLocation(target, settingsOf({ flags, environment: process.env }));
 }
 

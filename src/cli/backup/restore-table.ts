@@ -59,7 +59,7 @@ export async function restoreTables(backup: OpenBackup, flags: RestoreFlags): Pr
       await writeOut(`${fullName(newNameOf(table, flags))} has ${rows}, as of ${time}\n`);
     }
     for (const note of notes) await writeOut(`${note}\n`);
-    await writeOut(describePoint(backup, selected));
+    await writeOut(describePoint(backup, selected, sealed.losses));
   });
 }
 

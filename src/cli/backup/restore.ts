@@ -1,6 +1,11 @@
 /** `tessera backup restore` and `verify`: everything that was stored at a point in time. */
 import { resolve } from 'node:path';
-import { type RestoreDestination, type RestoreSummary, restore } from '../../backup/api.ts';
+import {
+  BackupDamaged,
+  type RestoreDestination,
+  type RestoreSummary,
+  restore,
+} from '../../backup/api.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { createLogger } from '../../host/logger.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
@@ -24,23 +29,24 @@ import { Progress, rowsText } from '../transfer/progress.ts';
 import { writeOut } from '../write-out.ts';
 import { readBackup, usageError, withTemporaryDirectory } from './open.ts';
 import { describePoint, requestOf } from './restore-point.ts';
+import { refuseUnusedRestoreFlags } from './unused-flags.ts';
 
 export async function restoreBackup(target: string, flags: RestoreFlags): Promise<void> {
-  const { into, intoCluster, table, database } = flags;
+  const { into, intoCluster } = flags;
   await readBackup(target, flags, async (backup) => {
-    if ([into, intoCluster, table, database].filter((one) => one !== undefined).length !== 1) {
-      throw usageError(
-        'give one of --into DIRECTORY and --into-cluster, which restore everything, or of ' +
-          '--table and --database, which restore into a running server',
-      );
+    refuseUnusedRestoreFlags(flags);
+    try {
+      if (into !== undefined) return await restoreDirectory(backup, into, flags);
+      if (intoCluster) return await restoreCluster(backup, flags);
+      const { restoreTables } = await import('./restore-table.ts');
+      await restoreTables(backup, flags);
+    } catch (error) {
+      if (!(error instanceof BackupDamaged)) throw error;
+      const hint = flags.acceptLoss
+        ? 'try an earlier time with --at'
+        : '--accept-loss restores the rest, and lists what is missing';
+      throw new BackupDamaged(`${error.message}\n${hint}`);
     }
-    if (flags.as !== undefined && (table ?? database) === undefined) {
-      throw usageError('--as is for --table and --database');
-    }
-    if (into !== undefined) return await restoreDirectory(backup, into, flags);
-    if (intoCluster) return await restoreCluster(backup, flags);
-    const { restoreTables } = await import('./restore-table.ts');
-    await restoreTables(backup, flags);
   });
 }
 
@@ -49,6 +55,9 @@ export async function verifyBackup(target: string, flags: RestoreFlags): Promise
   await readBackup(target, flags, async (backup) => {
     for (const candidate of candidatesFor(backup, requestOf(flags))) {
       const selected = await pointOf(backup, candidate);
+      const { fallback } = selected.point;
+      if (fallback)
+        throw new BackupDamaged(`${fallback}\na restore would use an earlier checkpoint`);
       const summary = await withTemporaryDirectory((directory) =>
         restoreWithProgress(selected, discarding(directory)),
       );
@@ -72,8 +81,8 @@ async function restoreDirectory(backup: OpenBackup, path: string, flags: Restore
   });
   const summary = await restoreWithProgress(selected, into).finally(() => into.close());
   await writeOut(
-    `restored ${summaryText(summary, selected)} into ${dataDir}\n` +
-      describePoint(backup, selected) +
+    `${verbOf(summary)} ${summaryText(summary, selected)} into ${dataDir}\n` +
+      describePoint(backup, selected, summary.losses) +
       `start a server on it: ${OWN_COMMAND} serve --data ${path}\n`,
   );
 }
@@ -89,8 +98,8 @@ async function restoreCluster(backup: OpenBackup, flags: RestoreFlags): Promise<
     return await restoreWithProgress(selected, into).finally(() => into.close());
   });
   await writeOut(
-    `restored ${summaryText(summary, selected)} into the cluster\n` +
-      describePoint(backup, selected) +
+    `${verbOf(summary)} ${summaryText(summary, selected)} into the cluster\n` +
+      describePoint(backup, selected, summary.losses) +
       'start its members, with the access keys that they had\n',
   );
 }
@@ -122,6 +131,10 @@ function discarding(stagingDir: string): RestoreDestination {
     openLog: async () => ({ append: async () => 0 as LogIndex, close: async () => {} }),
     commit: async () => {},
   };
+}
+
+function verbOf({ losses }: RestoreSummary): string {
+  return losses.length === 0 ? 'restored' : 'partly restored';
 }
 
 function summaryText(summary: RestoreSummary, { point }: SelectedPoint): string {

@@ -4,13 +4,20 @@
  */
 
 import { readFileSync } from 'node:fs';
+import { REQUEST_THREAD_MEMORY_BYTES } from '../../base/limits/memory.ts';
 import { REQUEST_THREADS_MAX } from '../../base/limits/requests.ts';
 import type { AccessKey } from '../credentials.ts';
 import type { CertificateFiles } from '../tls/certificate.ts';
 import { type BackupConfig, backupConfig, checkLocation } from './backup-config.ts';
 import { ConfigError } from './config-error.ts';
 import { type Environment, settingIn } from './environment.ts';
-import { dividedBytes, type MemoryPlan, memoryRefusal, sealMemoryBytes } from './memory-plan.ts';
+import {
+  dividedBytes,
+  type MemoryPlan,
+  memoryRefusal,
+  requestThreadCount,
+  sealMemoryBytes,
+} from './memory-plan.ts';
 import { type NatsConfig, natsConfig } from './nats-config.ts';
 import { type NotificationConfig, notificationConfig } from './notification-config.ts';
 import { environmentName, OPTIONS, type Option, type OptionName } from './options.ts';
@@ -117,6 +124,8 @@ export interface ConfigSources {
   readonly environment: Environment;
   /** Bytes of memory of this machine or container, for settings in percent. */
   readonly machineBytes: number;
+  /** The number of CPUs, if this Node.js can run request threads. */
+  readonly threadCpus?: number;
   /** Whether stderr is a terminal, for `log-format auto`. */
   readonly terminal: boolean;
 }
@@ -267,10 +276,17 @@ function checkCells(config: Config): void {
 
 function memoryPlan(
   value: (name: OptionName) => string,
-  { machineBytes }: ConfigSources,
+  { machineBytes, threadCpus = 0 }: ConfigSources,
 ): MemoryPlan {
   const processBytesMax = bytes('memory-limit', value('memory-limit'), machineBytes);
-  const divided = dividedBytes(processBytesMax, integer('cells', value('cells')));
+  const setting = requestThreads(value('request-threads'));
+  const requestThreadsBytes =
+    requestThreadCount(setting, processBytesMax, threadCpus) * REQUEST_THREAD_MEMORY_BYTES;
+  const divided = dividedBytes(
+    processBytesMax,
+    integer('cells', value('cells')),
+    requestThreadsBytes,
+  );
   const share = (name: OptionName): number => bytes(name, value(name), divided);
   const queryMemoryBytesMax = share('query-memory-limit');
   const cache = value('object-cache-limit');
@@ -281,6 +297,7 @@ function memoryPlan(
     objectCacheBytesMax: bytes('object-cache-limit', cache === 'auto' ? '10%' : cache, divided),
     objectCacheGrows: cache === 'auto',
     sealMemoryBytesMax: sealMemoryBytes(divided, queryMemoryBytesMax),
+    requestThreadsBytes,
   };
 }
 

@@ -3,6 +3,7 @@
  * percentage settings refer to the rest:
  *
  *   memory-limit ─┬─ the server itself: threads, requests, memory held by allocators
+ *                 ├─ request threads, each with its own heap
  *                 ├─ sealing, without which no rows leave the memory store
  *                 └─ rest ─┬─ memory store   50 %
  *                          ├─ queries        25 %
@@ -14,9 +15,15 @@
 import {
   DIVIDED_MEMORY_SHARE_MIN,
   PROCESS_MEMORY_BYTES_MIN,
+  REPLAY_MEMORY_STORE_FACTOR,
   SEAL_ENGINE_BYTES_MIN,
   SERVER_MEMORY_BYTES,
 } from '../../base/limits/memory.ts';
+import {
+  CPUS_WITHOUT_REQUEST_THREADS,
+  MEMORY_BYTES_PER_REQUEST_THREAD,
+  REQUEST_THREADS_DEFAULT_MAX,
+} from '../../base/limits/requests.ts';
 import { SEAL_MEMORY_BYTES_MIN } from '../../base/limits/write.ts';
 
 /** Memory budget of each component, in bytes. */
@@ -28,11 +35,28 @@ export interface MemoryPlan {
   /** Whether the object cache may also borrow free space of the memory store. */
   readonly objectCacheGrows: boolean;
   readonly sealMemoryBytesMax: number;
+  readonly requestThreadsBytes: number;
+}
+
+/** Returns the most request threads that a server starts on a machine with this many CPUs. */
+export function requestThreadCount(
+  setting: number | 'auto',
+  processBytesMax: number,
+  cpus: number,
+): number {
+  if (setting !== 'auto') return setting;
+  const affordable = Math.floor(processBytesMax / MEMORY_BYTES_PER_REQUEST_THREAD);
+  const spareCpus = Math.max(0, cpus - CPUS_WITHOUT_REQUEST_THREADS);
+  return Math.min(spareCpus, affordable, REQUEST_THREADS_DEFAULT_MAX);
 }
 
 /** The bytes to which settings in percent refer. */
-export function dividedBytes(processBytesMax: number, servers: number): number {
-  const fixedBytes = servers * (SERVER_MEMORY_BYTES + SEAL_ENGINE_BYTES_MIN);
+export function dividedBytes(
+  processBytesMax: number,
+  servers: number,
+  requestThreadsBytes: number,
+): number {
+  const fixedBytes = servers * (SERVER_MEMORY_BYTES + SEAL_ENGINE_BYTES_MIN) + requestThreadsBytes;
   return Math.max(processBytesMax - fixedBytes, processBytesMax * DIVIDED_MEMORY_SHARE_MIN);
 }
 
@@ -51,6 +75,22 @@ export function memoryRefusal(processBytesMax: number, servers: number): string 
   return (
     `memory-limit is ${megabytes(processBytesMax)}, of what this machine or container has; ` +
     `${servers > 1 ? `${servers} cells need` : 'a server needs'} at least ${megabytes(bytesMin)}`
+  );
+}
+
+/**
+ * Returns an error message if replayed rows that cannot be divided have outgrown the process. They
+ * may exceed the memory store, because no query runs yet.
+ */
+export function replayRefusal(plan: MemoryPlan, rowBytes: number): string | undefined {
+  const spareBytes = plan.processBytesMax - SERVER_MEMORY_BYTES - plan.sealMemoryBytesMax;
+  if (rowBytes <= Math.max(spareBytes, REPLAY_MEMORY_STORE_FACTOR * plan.memoryStoreBytesMax))
+    return undefined;
+  return (
+    `one tile has more than ${megabytes(rowBytes)} of rows in the WAL, which do not fit into a ` +
+    `memory-limit of ${megabytes(plan.processBytesMax)}; nothing is lost: start once with the ` +
+    `earlier memory-limit and --memory-store-limit ${Math.floor(plan.memoryStoreBytesMax / 2 ** 20)}M, ` +
+    'which moves them to the magnetic store'
   );
 }
 
@@ -74,6 +114,7 @@ export function plannedBytes(plan: MemoryPlan): number {
 function usedBytes(plan: MemoryPlan): number {
   return (
     SERVER_MEMORY_BYTES +
+    plan.requestThreadsBytes +
     plan.memoryStoreBytesMax +
     plan.queryMemoryBytesMax +
     plan.objectCacheBytesMax +
@@ -86,6 +127,7 @@ export function memoryShares(plan: MemoryPlan): Readonly<Record<string, string>>
   return {
     process: megabytes(plannedBytes(plan)),
     server: megabytes(SERVER_MEMORY_BYTES),
+    requestThreads: megabytes(plan.requestThreadsBytes),
     memoryStore: megabytes(plan.memoryStoreBytesMax),
     queries: megabytes(plan.queryMemoryBytesMax),
     objectCache: megabytes(plan.objectCacheBytesMax),

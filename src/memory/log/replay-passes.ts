@@ -17,6 +17,12 @@ export class ReplayPasses {
   #selected: ReadonlySet<GenerationId> | undefined;
   readonly #started = new Set<GenerationId>();
   #deferred = new Set<GenerationId>();
+  readonly #onOverflow: (() => void) | undefined;
+
+  /** `onOverflow` is called whenever memory is full and nothing can be deferred. */
+  constructor(onOverflow?: () => void) {
+    this.#onOverflow = onOverflow;
+  }
 
   /** Whether an entry of the generation has to be applied in this pass. */
   takes(generation: GenerationId): boolean {
@@ -36,7 +42,10 @@ export class ReplayPasses {
    * only one is left.
    */
   deferNewest(): GenerationId | undefined {
-    if (this.#started.size < 2) return undefined;
+    if (this.#started.size < 2) {
+      this.#onOverflow?.();
+      return undefined;
+    }
     const newest = Math.max(...this.#started) as GenerationId;
     this.#started.delete(newest);
     this.#deferred.add(newest);

@@ -12,15 +12,13 @@ import {
   CONNECTION_BURST_MS,
   CONNECTIONS_IN_TRANSIT_MAX,
   CONNECTIONS_WITHOUT_THREADS,
-  CPUS_WITHOUT_REQUEST_THREADS,
   EXCESS_CONNECTIONS_IN_TRANSIT_MAX,
-  MEMORY_BYTES_PER_REQUEST_THREAD,
   QUIET_CONNECTIONS_WITHOUT_THREADS,
   REQUEST_THREAD_RESTART_MS,
-  REQUEST_THREADS_DEFAULT_MAX,
 } from '../../base/limits/requests.ts';
 import { ManualClock, systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
+import { requestThreadCount } from '../../host/config/memory-plan.ts';
 import { sumSamples, withoutGauges } from '../../host/metric-samples.ts';
 import { addSampleSource } from '../../host/metrics.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
@@ -34,10 +32,7 @@ import { RunningThread, type ThreadDeps } from './running-thread.ts';
 /** The most request threads that a server with these settings starts. */
 export function requestThreadsOf({ requestThreads, processBytesMax }: Config): number {
   if (!canPostSockets()) return 0;
-  if (requestThreads !== 'auto') return requestThreads;
-  const affordable = Math.floor(processBytesMax / MEMORY_BYTES_PER_REQUEST_THREAD);
-  const spareCpus = Math.max(0, availableParallelism() - CPUS_WITHOUT_REQUEST_THREADS);
-  return Math.min(spareCpus, affordable, REQUEST_THREADS_DEFAULT_MAX);
+  return requestThreadCount(requestThreads, processBytesMax, availableParallelism());
 }
 
 type PoolDeps = Pick<ServerDeps, 'config' | 'clock' | 'certificates' | 'registry' | 'logger'>;

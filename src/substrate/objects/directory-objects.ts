@@ -10,6 +10,7 @@
 import {
   copyWhole,
   type Disk,
+  ifMissing,
   isMissing,
   isOtherFileSystem,
   isPresent,
@@ -29,16 +30,20 @@ export interface DirectoryObjectsOptions {
   readonly directory: string;
   readonly disk: Disk;
   readonly random: Random;
+  /** If other processes use the directory too, only staging files of at least this age are removed. */
+  readonly stagingMsMax?: number;
 }
 
 export class DirectoryObjects implements ReplaceableObjects {
   readonly #dir: string;
+  readonly #isShared: boolean;
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #stored: ReadOnlyDirectoryObjects;
   readonly #directories: DurableDirectories;
 
-  private constructor({ directory, disk, random }: DirectoryObjectsOptions) {
+  private constructor({ directory, disk, random, stagingMsMax }: DirectoryObjectsOptions) {
+    this.#isShared = stagingMsMax !== undefined;
     this.#dir = directory;
     this.#disk = disk;
     this.#random = random;
@@ -46,13 +51,34 @@ export class DirectoryObjects implements ReplaceableObjects {
     this.#stored = new ReadOnlyDirectoryObjects(disk, directory);
   }
 
-  /** Removes all staging files, so only one process may have the directory open. */
   static async open(options: DirectoryObjectsOptions): Promise<DirectoryObjects> {
     const { directory, disk } = options;
     const staging = `${directory}/${STAGING}`;
     await makeDurableDirectory(disk, staging, directory);
-    for (const { name } of await disk.list(staging)) await disk.remove(`${staging}/${name}`);
-    return new DirectoryObjects(options);
+    const objects = new DirectoryObjects(options);
+    const paths = (await disk.list(staging)).map(({ name }) => `${staging}/${name}`);
+    for (const path of await objects.#olderThan(options.stagingMsMax, paths)) {
+      await removeIfThere(disk, path);
+    }
+    return objects;
+  }
+
+  /** A new file tells the time of the file system, whose clock may not be this machine's. */
+  async #olderThan(
+    ageMs: number | undefined,
+    paths: readonly string[],
+  ): Promise<readonly string[]> {
+    if (ageMs === undefined || paths.length === 0) return paths;
+    const probe = this.#stagingPath();
+    await writeWhole(this.#disk, probe, new Uint8Array(0));
+    const modifiedMs = async (path: string): Promise<number> => {
+      const file = await this.#disk.open(path, 'read').catch(ifMissing);
+      return (await file?.modifiedMs().finally(() => file.close())) ?? 0;
+    };
+    const untilMs = (await modifiedMs(probe)) - ageMs;
+    const old = [probe];
+    for (const path of paths) if ((await modifiedMs(path)) < untilMs) old.push(path);
+    return old;
   }
 
   /** Files written to this directory can become objects without being copied. */
@@ -102,7 +128,9 @@ export class DirectoryObjects implements ReplaceableObjects {
 
   async getFile(key: string, path: string): Promise<boolean> {
     try {
-      await this.#disk.link(this.localPath(key), path);
+      // A link has the age of its object, so other processes could take it for an old staging file.
+      if (this.#isShared) await copyWhole(this.#disk, this.localPath(key), path);
+      else await this.#disk.link(this.localPath(key), path);
       return true;
     } catch (error) {
       if (isMissing(error)) return false;

@@ -34,7 +34,13 @@ import {
   type PutOutcome,
   type ReplaceableObjects,
 } from './objects.ts';
-import { continuationOf, errorStatusOf, type S3Access, S3Requests } from './s3-requests.ts';
+import {
+  continuationOf,
+  errorStatusOf,
+  type S3Access,
+  S3Requests,
+  type SilenceLimits,
+} from './s3-requests.ts';
 import { type PutTarget, uploadInParts } from './upload-in-parts.ts';
 
 export interface S3ObjectsOptions {
@@ -46,6 +52,7 @@ export interface S3ObjectsOptions {
   readonly disk: Disk;
   readonly random: Random;
   readonly timers: Timers;
+  readonly silence?: SilenceLimits;
   /** Whether objects are only read, so that no other permissions are needed. */
   readonly isReadOnly?: boolean;
 }
@@ -66,7 +73,7 @@ export class S3Objects implements ReplaceableObjects {
 
   private constructor(options: S3ObjectsOptions) {
     this.#options = options;
-    this.#requests = new S3Requests(options.access, options.timers);
+    this.#requests = new S3Requests(options.access, options.timers, options.silence);
   }
 
   /** Throws UnusableDependency if a required permission on the bucket is missing. */
@@ -262,7 +269,7 @@ export class S3Objects implements ReplaceableObjects {
       Metadata: { mark },
       ...condition,
     });
-    await this.#requests.try(() => this.#requests.client.send(command));
+    await this.#requests.try(() => this.#requests.clientFor(body).send(command));
   }
 
   /** The mark of the object, '' if it has none, or undefined when there is no object. */

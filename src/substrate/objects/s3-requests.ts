@@ -32,35 +32,31 @@ export interface S3Access {
 // operators.
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
 
+/** The times after which a request fails if nothing has been sent or received. */
+export interface SilenceLimits {
+  readonly usualMs?: number;
+  /** For requests with a large body. */
+  readonly uploadMs?: number;
+}
+
+const LARGE_BODY_BYTES = 128 * 1024;
 const DELAYS = { minDelayMs: 100, maxDelayMs: 2000 };
 
 export class S3Requests {
   readonly client: S3Client;
+  readonly #uploadClient: S3Client;
   readonly #timers: Timers;
 
-  constructor({ endpoint, region, credentials }: S3Access, timers: Timers) {
+  constructor(access: S3Access, timers: Timers, silence: SilenceLimits = {}) {
     this.#timers = timers;
-    this.client = new S3Client({
-      region,
-      ...(endpoint && { endpoint }),
-      ...(credentials && { credentials }),
-      // Some stores lack virtual-hosted buckets or do not support the SDK's newer checksums.
-      forcePathStyle: true,
-      // A user's bucket may be in another Amazon S3 region.
-      followRegionRedirects: true,
-      requestChecksumCalculation: 'WHEN_REQUIRED',
-      responseChecksumValidation: 'WHEN_REQUIRED',
-      maxAttempts: 1,
-      // By default the SDK sends `Expect: 100-continue` for bodies of 2 MiB or more. That costs six
-      // seconds with stores that ignore the header and proxies that drop it.
-      expectContinueHeader: false,
-      requestHandler: {
-        connectionTimeout: OBJECT_CONNECT_MS_MAX,
-        requestTimeout: OBJECT_SILENCE_MS_MAX,
-        socketTimeout: OBJECT_SILENCE_MS_MAX,
-        throwOnRequestTimeout: true,
-      },
-    });
+    const { usualMs = OBJECT_SILENCE_MS_MAX, uploadMs } = silence;
+    this.client = newClient(access, usualMs);
+    this.#uploadClient = uploadMs === undefined ? this.client : newClient(access, uploadMs);
+  }
+
+  /** Returns the client for a request with this body. */
+  clientFor({ length }: Uint8Array): S3Client {
+    return length < LARGE_BODY_BYTES ? this.client : this.#uploadClient;
   }
 
   /** Returns the result of the last attempt, or throws its error. */
@@ -85,7 +81,31 @@ export class S3Requests {
 
   close(): void {
     this.client.destroy();
+    this.#uploadClient.destroy();
   }
+}
+
+function newClient({ endpoint, region, credentials }: S3Access, silenceMs: number): S3Client {
+  return new S3Client({
+    region,
+    ...(endpoint && { endpoint }),
+    ...(credentials && { credentials }),
+    // Some stores lack virtual-hosted buckets or do not support the SDK's newer checksums.
+    forcePathStyle: true,
+    // A user's bucket may be in another Amazon S3 region.
+    followRegionRedirects: true,
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    maxAttempts: 1,
+    // By default the SDK sends `Expect: 100-continue` for bodies of 2 MiB or more. That costs six
+    // seconds with stores that ignore the header and proxies that drop it.
+    expectContinueHeader: false,
+    // The SDK's `requestTimeout` is a deadline, which would also end an upload that is moving.
+    requestHandler: {
+      connectionTimeout: OBJECT_CONNECT_MS_MAX,
+      socketTimeout: silenceMs,
+    },
+  });
 }
 
 /** Returns the HTTP status of an S3 error response, or undefined for any other failure. */

@@ -74,7 +74,7 @@ async function sendParts(
       Body: body,
       ContentMD5: createHash('md5').update(body).digest('base64'),
     });
-    const { ETag } = await requests.try(() => requests.client.send(command));
+    const { ETag } = await requests.try(() => requests.clientFor(body).send(command));
     parts.push({ PartNumber, ETag });
   }
   return parts;

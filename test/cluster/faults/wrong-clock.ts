@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { metric } from '../../support/metric.ts';
 import { cluster } from '../shared-cluster.ts';
 
@@ -23,21 +23,19 @@ beforeAll(async () => {
   );
   await writeFile(wrong(), '');
 });
-afterEach(() => vi.unstubAllEnvs());
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
 it('a member reports its clock skew, and gateways avoid it until the clock is fixed', async () => {
   // It is in the gateway's zone, so it would get all requests.
   await cluster.member('a').stop();
-  vi.stubEnv('NODE_OPTIONS', `--require=${join(directory, 'ahead.cjs')}`);
-  const member = await cluster.start('a');
-  vi.unstubAllEnvs();
+  const NODE_OPTIONS = `${process.env['NODE_OPTIONS']} --require=${join(directory, 'ahead.cjs')}`;
+  const member = await cluster.start('a', { environment: { NODE_OPTIONS } });
   const gateway = await cluster.startGateway();
   const ready = async () => {
     const answer = await fetch(`${member.url}/ready`);
     return { code: answer.status, ...((await answer.json()) as object) };
   };
-  await expect.poll(ready, { timeout: 5000 }).toMatchObject({
+  await expect.poll(ready).toMatchObject({
     code: 503,
     status: 'unfit',
     reason: expect.stringMatching(/^the clock of this machine is 1200 s ahead of those of most/),
@@ -50,7 +48,7 @@ it('a member reports its clock skew, and gateways avoid it until the clock is fi
   for (let at = 0; at < 20; at++) await ask();
 
   await rm(wrong());
-  await expect.poll(ready, { timeout: 5000 }).toMatchObject({ code: 200, status: 'ready' });
+  await expect.poll(ready).toMatchObject({ code: 200, status: 'ready' });
   await member.query.send(new QueryCommand({ QueryString }));
   await gateway.stop();
 });

@@ -22,7 +22,10 @@ export async function newestPoint({ backup: files }: CellGround) {
   if (candidate === undefined || candidates.length > 1) {
     throw new Error(`the backup has ${candidates.length} timelines to choose from`);
   }
-  const point = await restorePointOf(files, candidate);
+  const point = await restorePointOf(files, candidate, {
+    metadataLog: METADATA_LOG,
+    nowMs: Infinity,
+  });
   return { files, candidate, point, metadataLog: METADATA_LOG };
 }
 
