@@ -302,10 +302,10 @@ function changeDay(lo: number, hi: number): number {
   return sinceMidnight;
 }
 
-/** Writes the last digits of a number below 2^31. */
+/** Writes the last digits of a number below 2^32. */
 function putDigits(out: PageBuffer, value: number, digits: number): void {
   const { bytes, at } = out;
-  let rest = value | 0;
+  let rest = value >>> 0;
   for (let i = digits - 1; i >= 0; i--) {
     const tens = (rest / 10) | 0;
     bytes[at + i] = ZERO + rest - tens * 10;

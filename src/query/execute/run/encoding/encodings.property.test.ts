@@ -270,6 +270,11 @@ test('a Timestream page has the bytes that JSON.stringify makes of its rows', ()
   );
 });
 
+test('the smallest integer, which has no positive counterpart, is written in digits', () => {
+  const page = pageOf({ columns: [{ kind: 'integer' }], rows: [[-(2 ** 31)]] }, 'trino');
+  expect(textOf(page)).toBe('[-2147483648]');
+});
+
 test.each(['trino', 'trino-millis'] as const)(
   'a page in %s has a JSON array per row',
   (encoding) => {
