@@ -17,7 +17,7 @@ import {
 } from '../base/limits/backup.ts';
 import { ChainWriter, OtherWriter, type PendingCheckpoint } from './chain-writer.ts';
 import { hasSegment, listChains, segmentCountOf } from './chains.ts';
-import { forkTimeOf } from './descent.ts';
+import { forkTimeOf, markCopiesAhead } from './descent.ts';
 import { chainName, timelineOf } from './layout.ts';
 import { type LockDeps, UploadLock } from './locks.ts';
 import { OwnTimeline, type OwnTimelineDeps } from './own-timeline.ts';
@@ -34,6 +34,8 @@ export interface ArchiveSessionDeps extends UpkeepDeps, LockDeps, OwnTimelineDep
   readonly stagingDir: string;
   /** Whether the server has any table. */
   readonly hasData: () => boolean;
+  /** Returns the index after the last entry of a log. Absent in a cluster, which has no images. */
+  readonly endOf?: (log: string) => Promise<number>;
   /** What an earlier process has archived. A cluster reads that from the repository instead. */
   readonly progress: Progress | undefined;
 }
@@ -189,7 +191,19 @@ export class ArchiveSession {
     await this.#recover(repository);
     await this.#inspect(repository);
     await this.#timeline.register(repository.objects);
+    if (this.#writer !== undefined) await this.#markCopiesAhead(repository);
     return repository;
+  }
+
+  async #markCopiesAhead({ objects }: Repository): Promise<void> {
+    const { metadataLog, endOf, logger } = this.#deps;
+    if (endOf === undefined) return;
+    const timelines = await markCopiesAhead(objects, this.timeline, { metadataLog, endOf });
+    if (timelines.length > 0)
+      logger.warn(
+        { timelines },
+        'these timelines of the backup have data that this directory lacks',
+      );
   }
 
   async #recover(repository: Repository): Promise<void> {
@@ -270,6 +284,7 @@ export class ArchiveSession {
     const { objects } = repository;
     const own = await this.#forkIfOutdated(repository);
     await this.#timeline.register(objects);
+    await this.#markCopiesAhead(repository);
     const afterMs = Math.max(0, ...(own?.chains ?? []).map(recencyOf)) + 1;
     const newName = () => chainName(Math.max(clock.nowMs(), afterMs), this.timeline);
     const started = await ChainWriter.start(this.#deps, repository, lock, newName);

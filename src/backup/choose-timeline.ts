@@ -11,7 +11,6 @@ import { BACKUP_CLOCK_TOLERANCE_MS } from '../base/limits/backup.ts';
 import type { Random } from '../host/random.ts';
 import type { Identity, TimelinePoint } from './identity.ts';
 import { newId, startMsOf, timelineOf } from './layout.ts';
-import type { RestorePoint } from './restore-point.ts';
 import { type Chain, recencyOf, type Timeline } from './timelines.ts';
 
 /** What a timeline has at the requested time. */
@@ -71,7 +70,7 @@ export function candidateInChain(
 /** Returns the identity of a new copy of this restore point. */
 export function forkedIdentity(
   { timeline, untilMs }: Candidate,
-  { atMs, cutShort }: RestorePoint,
+  { atMs, cutShort }: { readonly atMs: number; readonly cutShort: string | undefined },
   random: Random,
 ): Identity {
   const ancestors = historyOf(timeline, cutShort ? atMs : Math.max(untilMs, atMs));

@@ -7,12 +7,18 @@
  * the current one, and `backup/chains.json` for those that it has given up.
  */
 import { type Disk, ifMissing, readWhole, replaceWhole } from '../host/disk.ts';
-import type { StoredObjects } from '../substrate/objects/api.ts';
-import { readSegments, segmentCountOf } from './chains.ts';
+import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
+import { readCheckpoint, readSegments, segmentCountOf } from './chains.ts';
 import { ifDamaged } from './errors.ts';
 import { aNumber, arrayOf, aString, objectWith } from './json-shape.ts';
 import type { IndexPosition } from './restore-point-index.ts';
-import { type Chain, newestChainOf, type Timeline } from './timelines.ts';
+import {
+  type Chain,
+  listTimelines,
+  markDiverged,
+  newestChainOf,
+  type Timeline,
+} from './timelines.ts';
 
 // @format backup-written-chain
 export interface WrittenChain {
@@ -56,6 +62,35 @@ async function hasAllOf(
   if (count !== segment + 1 || attempted === undefined) return count <= segment;
   const last = (await readSegments(objects, name, segment).next().catch(ifDamaged))?.value;
   return last?.after.file === attempted.file && last.after.offset === attempted.offset;
+}
+
+/**
+ * A restore prefers a timeline to its snapshots and unchanged forks, as it has all that they have.
+ * An old image makes that untrue if the timeline itself lacks the newer entries, for example after
+ * it was forgotten. Such copies are marked as diverged, and their ids are returned.
+ */
+export async function markCopiesAhead(
+  objects: Objects,
+  timeline: string,
+  {
+    metadataLog,
+    endOf,
+  }: { readonly metadataLog: string; readonly endOf: (log: string) => Promise<number> },
+): Promise<readonly string[]> {
+  const marked: string[] = [];
+  for (const { id, origin, isDiverged, isSnapshot, chains } of await listTimelines(objects)) {
+    if (isDiverged || origin?.ancestors.at(-1)?.timeline !== timeline) continue;
+    const oldest = await readCheckpoint(objects, chains[0]!.checkpoints[0]!).catch(ifDamaged);
+    let isAhead = false;
+    for (const [log, { durable }] of Object.entries(oldest?.ranges ?? {})) {
+      // A fork's metadata log also grows through its own maintenance.
+      if (isSnapshot || log !== metadataLog) isAhead ||= durable > (await endOf(log));
+    }
+    if (!isAhead) continue;
+    await markDiverged(objects, id);
+    marked.push(id);
+  }
+  return marked;
 }
 
 /** A damaged file proves nothing, so the directory then forks. */

@@ -152,6 +152,7 @@ export class ServerBackup {
       files: new FileCopies({ ...common, directory: bucketDir, onCopied }),
       logs: () => [METADATA_LOG, SHARD_LOG],
       firstOf: (log) => logs.firstOf(log),
+      endOf: (log) => logs.endOf(log),
       readLog: (log, from) => logs.read(log, from as LogIndex),
     });
     archiver.start();

@@ -126,8 +126,7 @@ export async function incompleteSpans({
 export function describeTimeline({ origin, isSnapshot, isDiverged }: Timeline): string {
   const parent = origin?.ancestors.at(-1);
   if (parent === undefined) return isSnapshot ? 'snapshot' : 'original';
-  if (isSnapshot)
-    return `snapshot of ${isDiverged ? 'an outdated copy of ' : ''}${parent.timeline}`;
+  if (isSnapshot) return `snapshot of ${parent.timeline}${isDiverged ? ', diverged from it' : ''}`;
   if (parent.atMs === 0) return `forked from an outdated copy of ${parent.timeline}`;
   const fork = `forked from ${parent.timeline} at ${isoTime(parent.atMs)}`;
   return isDiverged ? fork : `${fork}, unchanged since`;

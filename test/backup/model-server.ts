@@ -3,11 +3,20 @@
  * checks and archiver. Rows are strings, objects are random bytes, and the test decides when time
  * passes and when the archiver runs.
  */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { expect, vi } from 'vitest';
-import { type BackupStatus, directoryIdentity, openTarget } from '../../src/backup/api.ts';
+import {
+  type BackupStatus,
+  chainsWrittenBy,
+  copyFromAny,
+  directoryIdentity,
+  ObjectCopies,
+  openRepository,
+  openTarget,
+  storeSnapshot,
+} from '../../src/backup/api.ts';
 import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../../src/base/limits/backup.ts';
@@ -52,6 +61,10 @@ export class World {
   elapsedMs = 0;
   /** Added to the elapsed time, this gives the time of day. */
   epochMs = Date.now();
+  /** How far the clock is ahead of the time that servers have persisted. */
+  skewMs = 0;
+  /** The states that any server has had. */
+  readonly states: State[] = [{ atMs: 0, rows: [], first: 0, objects: [] }];
   passphrase: string | undefined;
   /** A target that "loses responses" may store a file although the request fails. */
   outage: 'none' | 'down' | 'loses responses' = 'none';
@@ -67,7 +80,7 @@ export class World {
   }
 
   get nowMs(): number {
-    return this.epochMs + this.elapsedMs;
+    return this.epochMs + this.elapsedMs + this.skewMs;
   }
 
   get target(): string {
@@ -80,6 +93,11 @@ export class World {
 
   unique(prefix: string): string {
     return `${prefix}-${++this.#count}`;
+  }
+
+  async openRepository() {
+    const options = { passphrase: this.passphrase, stagingDir: this.root, writer: undefined };
+    return await openRepository(await this.openTarget(), { ...MACHINE, ...options });
   }
 
   async openTarget() {
@@ -108,6 +126,7 @@ export class ModelServer {
   readonly dataDir: string;
   /** The states that it has had, oldest first. */
   history: readonly State[];
+  retentionMs = RETENTION_MS;
   readonly #world: World;
   #open: Awaited<ReturnType<ModelServer['open']>> | undefined;
   #nextRound: (() => void) | undefined;
@@ -171,7 +190,7 @@ export class ModelServer {
     const flags = {
       data: dataDir,
       backup: world.target,
-      'backup-keep': `${RETENTION_MS / HOUR}h`,
+      'backup-keep': `${this.retentionMs / HOUR}h`,
       'backup-key': world.passphrase ?? '',
       ...changed,
     };
@@ -189,6 +208,9 @@ export class ModelServer {
       await catalog.own.createDatabase({ name: 'plant', region: 'us-east-1' });
       await catalog.own.createTable({ database: 'plant', table: 'rows' });
     }
+    const believedMs = world.nowMs - world.skewMs;
+    const trusted = { believedMs, clockMs: believedMs, steadyMs: 0 };
+    await writeFile(`${dataDir}/clock.json`, JSON.stringify(trusted));
     const openBackupTarget = () => world.openTarget();
     const platform = { ...MACHINE, clock: world.clock, timers: this.#timers, openBackupTarget };
     const backup = new ServerBackup({ config, logger, platform } as never, storage);
@@ -277,6 +299,54 @@ export class ModelServer {
     this.#record({});
   }
 
+  /** Permanently deletes all rows of the log, and an object of the newest tile. */
+  async erase(key: string): Promise<void> {
+    const { catalog, rows } = this.#running;
+    const { id: tile, table } = this.#tile;
+    this.#world.elapsedMs += 1;
+    const change = { v: 1, kind: 'rows-changed', rows: 1, atMs: this.#world.nowMs } as const;
+    const tiles = [{ tile, removed: [key], added: [] }];
+    await catalog.changeTiles(() => ({ ...change, purged: table, tiles }));
+    await rows.divide?.();
+    await rows.trim(rows.next);
+    const erasure = { table, request: catalog.state.erasures[0]!.requested };
+    await catalog.changeTiles(() => ({ ...change, tiles: [], erasure }));
+    this.#record({ first: rows.next });
+  }
+
+  /** Does what `tessera backup create` does, and resolves with the new timeline. */
+  async snapshot(): Promise<string> {
+    const { metadata, rows } = this.#running;
+    const { state, position } = metadata;
+    const log = { first: rows.first, durable: rows.durable, entries: rows.read(rows.first) };
+    const fetch = (key: string, path: string) =>
+      copyFromAny(nodeDisk, [`${this.dataDir}/objects/${key}`], path);
+    return await storeSnapshot(await this.#world.openRepository(), {
+      random: MACHINE.random,
+      timers: { ...this.#timers, sleep: async () => {} },
+      source: {
+        atMs: this.#world.nowMs,
+        metadata: { state, position },
+        metadataLog: 'metadata',
+        logs: new Map([['shard-0', log]]),
+        credentials: undefined,
+      },
+      identity: await directoryIdentity(nodeDisk, this.dataDir).read(),
+      writtenChains: () => chainsWrittenBy(nodeDisk, `${this.dataDir}/backup`),
+      copies: new ObjectCopies({ ...MACHINE, fetch, onCopied() {}, onLost: expect.unreachable }),
+      copyFiles: async () => {},
+    });
+  }
+
+  /** Returns a stopped server with a copy of the data directory. */
+  image(): ModelServer {
+    const copy = new ModelServer(this.#world, this.history);
+    copy.retentionMs = this.retentionMs;
+    const filter = (path: string) => !path.includes('/lock-');
+    cpSync(this.dataDir, copy.dataDir, { recursive: true, filter });
+    return copy;
+  }
+
   /** Starts a new tile, and moves the older ones into a manifest, with or without earlier ones. */
   async offload(): Promise<void> {
     const { catalog, storage } = this.#running;
@@ -345,6 +415,7 @@ export class ModelServer {
     const objects = [...storedObjects({ tiles }).map(({ key }) => key), ...tiles.manifests.keys()];
     const state = { ...this.state, ...changes, atMs: this.#world.nowMs, objects: objects.sort() };
     this.history = [...this.history, state];
+    this.#world.states.push(state);
     this.#world.elapsedMs += 1;
   }
 

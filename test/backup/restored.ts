@@ -3,7 +3,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
-import { restore } from '../../src/backup/api.ts';
+import { forgetTimeline, restore } from '../../src/backup/api.ts';
+import { readSegments } from '../../src/backup/chains.ts';
+import { parseSegmentRange } from '../../src/backup/layout.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { createLogger } from '../../src/host/logger.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -30,7 +32,7 @@ export function newWorld(seed: number): World {
 export async function contentsAt(world: World, backup: OpenBackup, request: RestoreRequest) {
   const found = { rows: [] as string[], first: 0, objects: [] as string[] };
   const append = async (entry: Uint8Array) => found.rows.push(`${Buffer.from(entry)}`) as LogIndex;
-  await restore({
+  const { losses } = await restore({
     ...MACHINE,
     ...(await selectPoint(backup, request)),
     into: {
@@ -47,7 +49,7 @@ export async function contentsAt(world: World, backup: OpenBackup, request: Rest
       commit: async () => {},
     },
   });
-  return { ...found, objects: found.objects.sort() };
+  return { ...found, losses, objects: found.objects.sort() };
 }
 
 export async function expectState(
@@ -91,4 +93,28 @@ export function unencryptedFiles(world: World): readonly string[] {
   const isPlain = (path: string) =>
     !`${readFileSync(join(world.target, path))}`.startsWith('TSRAENC1');
   return filesOf(world).filter((path) => !path.startsWith('repository.') && isPlain(path));
+}
+
+/** Returns the rows in all segments of the target, whether or not a restore point needs them. */
+export function archivedRows(world: World): Promise<readonly string[]> {
+  return withBackup(world.place, async ({ repository }) => {
+    const rows: string[] = [];
+    const ranges = filesOf(world).flatMap((path) => parseSegmentRange(path) ?? []);
+    for (const { chain, first, last } of ranges) {
+      for await (const { number, logs } of readSegments(repository.objects, chain, first)) {
+        rows.push(...(logs.get('shard-0') ?? []).map(({ payload }) => `${Buffer.from(payload)}`));
+        if (number === last) break;
+      }
+    }
+    return rows;
+  });
+}
+
+export async function forget(world: World, timeline: string): Promise<string | undefined> {
+  const { objects } = await world.openRepository();
+  return await forgetTimeline(objects, timeline, {
+    ...MACHINE,
+    metadataLog: 'metadata',
+    clock: world.clock,
+  });
 }

@@ -9,28 +9,11 @@ import { BACKUP_BACKLOG_BYTES_MAX } from '../../src/base/limits/backup.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { MACHINE, withBackup } from '../../src/server/open-backup.ts';
 import { testSeed } from '../support/test-seed.ts';
+import { backedUp, change } from './backed-up.ts';
 import { HOUR, MINUTE, ModelServer, RETENTION_MS, type World } from './model-server.ts';
 import { expectState, filesOf, newWorld, restoredServer, unencryptedFiles } from './restored.ts';
 
 const PASSPHRASE = 'sixteen characters or more';
-
-/** Returns a running server whose rows and objects are in the backup. */
-async function backedUp(passphrase?: string) {
-  const world = newWorld(testSeed);
-  world.passphrase = passphrase;
-  const server = new ModelServer(world);
-  await server.start();
-  await change(world, server);
-  return { world, server };
-}
-
-async function change(world: World, server: ModelServer, afterMs = MINUTE): Promise<void> {
-  world.elapsedMs += afterMs;
-  await server.write(20);
-  await server.seal();
-  await server.write();
-  await server.archive();
-}
 
 describe('timelines', () => {
   test("a restore drill with a short retention leaves the original's history alone", async () => {

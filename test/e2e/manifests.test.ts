@@ -199,3 +199,17 @@ test('offloaded tiles expire', async () => {
     .toBeLessThan(before.length - 1);
   expect(await offloaded()).toBeGreaterThan(0);
 });
+
+test('a lost manifest expires with its rows, and its table can then be erased from', async () => {
+  const lost = await life.objects('manifests/1/');
+  expect(lost).not.toEqual([]);
+  await life.server.stop();
+  for (const key of lost) await rm(`${root}/data/objects/${key}`, { force: true });
+  life = await start();
+  await life.advance('30d');
+  await life.advance('30d');
+  await write([['last', await life.now(), 1]]);
+  await life.rows("DELETE FROM life.old WHERE host = 'last' PERMANENTLY");
+  await expect.poll(() => life.objects('tiles/1/'), { timeout: 60_000 }).toEqual([]);
+  expect(await rows('SELECT count(*) FROM life.old')).toEqual([['0']]);
+});

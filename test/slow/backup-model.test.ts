@@ -1,48 +1,30 @@
 /**
  * A model-based test of what operators do to servers and their backup, in random order. After each
- * step, every restore point that a server has reported as available must restore row for row, until
- * it is older than the retention. The newest one of each timeline must do so for ever.
+ * step, every restore point that is listed, or that a server has reported within its retention, must
+ * restore row for row. The newest one of each timeline must do so for ever.
  *
- * TESSERA_BACKUP_RUNS sets the number of runs.
+ * TESSERA_BACKUP_RUNS sets the number of runs, and TESSERA_BACKUP_STEPS their length.
  */
 import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { forgetTimeline, openRepository, rekey } from '../../src/backup/api.ts';
-import { candidatesFor, MACHINE, withBackup } from '../../src/server/open-backup.ts';
-import {
-  HOUR,
-  MINUTE,
-  ModelServer,
-  RETENTION_MS,
-  type State,
-  type World,
-} from '../backup/model-server.ts';
-import {
-  contentsAt,
-  expectState,
-  newWorld,
-  restoredServer,
-  unencryptedFiles,
-} from '../backup/restored.ts';
+import { rekey } from '../../src/backup/api.ts';
+import { MACHINE } from '../../src/server/open-backup.ts';
+import { HOUR, MINUTE, ModelServer, RETENTION_MS, type World } from '../backup/model-server.ts';
+import { Promises } from '../backup/promises.ts';
+import { archivedRows, filesOf, forget, newWorld, restoredServer } from '../backup/restored.ts';
 import { testSetting } from '../harness/environment.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const RUNS = Number(testSetting('TESSERA_BACKUP_RUNS') ?? 1);
-const STEPS = 70;
+const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? 70);
 const SERVERS_MAX = 3;
-
-/** A restore point that a server has reported as available. */
-interface Promised {
-  readonly timeline: string;
-  /** The last of these states is the promised one. */
-  readonly history: readonly State[];
-}
 
 class Operator {
   readonly trace: string[] = [];
   readonly #world: World;
   #servers: ModelServer[] = [];
-  #promised: Promised[] = [];
+  readonly #promises: Promises;
+  #images: ModelServer[] = [];
 
   /** Each action with its weight. It does nothing in a situation to which it does not apply. */
   readonly #actions: Readonly<Record<string, readonly [number, () => Promise<unknown>]>> = {
@@ -61,7 +43,13 @@ class Operator {
     'copy the directory, and run the copy': [1, () => this.#copyDirectory()],
     'start with a wrong passphrase': [1, () => this.#startWithWrongPassphrase()],
     rekey: [1, () => this.#rekey()],
-    'forget a timeline': [1, () => this.#forget()],
+    'take a snapshot': [2, () => this.#snapshot()],
+    'take a disk image': [2, async () => this.#takeImage()],
+    'start from an old image': [2, () => this.#startOldImage()],
+    'start with the clock ahead': [1, () => this.#startAhead()],
+    'lose a file, and put it back': [2, () => this.#loseFile()],
+    'erase rows, and let them expire': [1, () => this.#erase()],
+    'forget a timeline': [2, () => this.#forget()],
     'empty the target': [1, () => this.#emptyTarget()],
     'begin an outage': [1, async () => this.#setOutage('loses responses')],
     'end the outage': [4, async () => this.#setOutage('none')],
@@ -70,12 +58,14 @@ class Operator {
 
   constructor(world: World) {
     this.#world = world;
+    this.#promises = new Promises(world);
   }
 
   async begin(): Promise<void> {
     this.#servers.push(new ModelServer(this.#world));
     await this.#servers[0]!.start();
     await this.#servers[0]!.write();
+    this.#takeImage();
     await this.#wait(MINUTE);
   }
 
@@ -88,7 +78,7 @@ class Operator {
     this.trace.push(name);
     await this.#actions[name]![1]();
     if (random.integer(3) > 0) await this.#wait(random.integer(40 * MINUTE));
-    await this.#check();
+    await this.#promises.check();
   }
 
   async end(): Promise<void> {
@@ -104,8 +94,11 @@ class Operator {
   }
 
   #any(isRunning: boolean): ModelServer | undefined {
-    const matching = this.#servers.filter((server) => server.isRunning === isRunning);
-    return matching[this.#world.random.integer(Math.max(1, matching.length))];
+    return this.#oneOf(this.#servers.filter((server) => server.isRunning === isRunning));
+  }
+
+  #oneOf<T>(items: readonly T[]): T | undefined {
+    return items[this.#world.random.integer(Math.max(1, items.length))];
   }
 
   #setOutage(outage: World['outage']): void {
@@ -120,23 +113,9 @@ class Operator {
         await server.archive();
       }
       if (this.#world.outage === 'none') expect(server.status).toMatchObject({ lagMs: 0 });
-      if (server.status.lagMs === 0) this.#promise(server, server.status);
+      const { lagMs, timeline = '', contents } = server.status;
+      if (lagMs === 0) this.#promises.add(server, timeline, contents?.fromMs);
     }
-  }
-
-  #promise({ history }: ModelServer, { timeline = '', contents }: ModelServer['status']): void {
-    const fromMs = contents?.fromMs ?? Number.POSITIVE_INFINITY;
-    for (const [at, state] of history.entries()) {
-      const isNewest = at === history.length - 1;
-      if (state.atMs < fromMs && !isNewest) continue;
-      // A chain that starts later has the server's newest state from its own start on.
-      const atMs = state.atMs < fromMs ? this.#world.nowMs : state.atMs;
-      const isKnown = (one: Promised) =>
-        one.timeline === timeline && one.history.at(-1)?.atMs === atMs;
-      if (this.#promised.some(isKnown)) continue;
-      this.#promised.push({ timeline, history: [...history.slice(0, at), { ...state, atMs }] });
-    }
-    this.#world.elapsedMs += 1;
   }
 
   async #stop(): Promise<void> {
@@ -144,7 +123,7 @@ class Operator {
     if (server === undefined) return;
     const isBackedUp = await server.stop();
     if (this.#world.outage === 'none') expect(isBackedUp).toBe(true);
-    if (isBackedUp) this.#promise(server, { lagMs: 0, timeline: await server.timeline() });
+    if (isBackedUp) this.#promises.add(server, (await server.timeline())!);
   }
 
   async #runWithoutBackup(): Promise<void> {
@@ -156,7 +135,7 @@ class Operator {
 
   async #loseDisk(): Promise<void> {
     const server = this.#servers[this.#world.random.integer(this.#servers.length)]!;
-    if (this.#servers.length === 1 && this.#promised.length === 0) return;
+    if (this.#servers.length === 1 && this.#promises.available.length === 0) return;
     if (server.isRunning) await server.kill();
     this.#servers = this.#servers.filter((other) => other !== server);
     if (this.#servers.length === 0) await this.#restore();
@@ -170,14 +149,12 @@ class Operator {
   }
 
   async #restore(): Promise<void> {
-    const available = this.#available();
-    const chosen = available[this.#world.random.integer(Math.max(1, available.length))];
+    const chosen = this.#oneOf(this.#promises.available);
     if (chosen === undefined || this.#servers.length === SERVERS_MAX) return;
-    const { timeline, history } = chosen;
-    const server = await restoredServer(this.#world, history, {
-      timeline,
-      atMs: history.at(-1)?.atMs,
-    });
+    const { timeline, earlier, state } = chosen;
+    const request = { timeline, atMs: state.atMs };
+    const server = await restoredServer(this.#world, [...earlier, state], request);
+    server.retentionMs = this.#oneOf([HOUR, 3 * HOUR, RETENTION_MS])!;
     this.#servers.push(server);
     await server.start();
   }
@@ -187,11 +164,87 @@ class Operator {
     if (original === undefined || this.#servers.length === SERVERS_MAX || !this.#isReachable)
       return;
     await this.#wait(0);
-    const copy = new ModelServer(this.#world, original.history);
-    const filter = (path: string) => !path.includes('/lock-');
-    cpSync(original.dataDir, copy.dataDir, { recursive: true, filter });
+    const copy = original.image();
     this.#servers.push(copy);
     await copy.start();
+  }
+
+  async #snapshot(): Promise<void> {
+    const server = this.#any(true);
+    if (server === undefined || !this.#isReachable) return;
+    const forEver = { history: server.history, retentionMs: Number.POSITIVE_INFINITY };
+    this.#promises.add(forEver, await server.snapshot());
+  }
+
+  #takeImage(): void {
+    const server = this.#oneOf(this.#servers);
+    if (server !== undefined) this.#images.push(server.image());
+  }
+
+  /** The image replaces the directory of some server. */
+  async #startOldImage(): Promise<void> {
+    const image = this.#images.shift();
+    if (image === undefined || !this.#isReachable) return;
+    const replaced = this.#oneOf(this.#servers);
+    if (replaced?.isRunning) await replaced.kill();
+    this.#servers = [...this.#servers.filter((other) => other !== replaced), image];
+    await image.start();
+  }
+
+  /** The server may write with the wrong clock, and is then restarted with the right one. */
+  async #startAhead(): Promise<void> {
+    const [world, server] = [this.#world, this.#any(true)];
+    if (server === undefined || !this.#isReachable) return;
+    await server.write();
+    await this.#wait(0);
+    await server.stop();
+    const { history } = server;
+    world.skewMs = 30 * 24 * HOUR;
+    await server.start();
+    if (world.random.integer(2) === 0) await server.write();
+    for (let hour = world.random.integer(3); hour > 0; hour--) {
+      world.elapsedMs += HOUR;
+      await server.archive();
+    }
+    await server.stop();
+    world.skewMs = 0;
+    server.history = [...history, { ...server.state, atMs: world.nowMs }];
+    await server.start();
+  }
+
+  /** Servers keep running meanwhile, for less than the grace period. */
+  async #loseFile(): Promise<void> {
+    const world = this.#world;
+    if (!this.#isReachable) return;
+    const kind = this.#oneOf(['objects/', 'objects/manifests/', 'points/', 'parts/', 'bundles/'])!;
+    const file = this.#oneOf(filesOf(world, kind).toSorted());
+    if (file === undefined) return;
+    this.trace.push(`(${file})`);
+    const [path, aside] = [`${world.target}/${file}`, `${world.root}/aside`];
+    cpSync(path, aside);
+    rmSync(path);
+    if (kind.startsWith('objects/')) await this.#promises.checkDamaged();
+    world.elapsedMs += 30 * MINUTE;
+    for (const server of this.#running) await server.archive();
+    cpSync(aside, path, { force: false });
+    await this.#wait(0);
+  }
+
+  async #erase(): Promise<void> {
+    const [world, server] = [this.#world, this.#any(true)];
+    if (server === undefined || !this.#isReachable) return;
+    const before = server.state;
+    await server.write();
+    await server.seal({ replaces: false });
+    await this.#wait(0);
+    const row = server.state.rows.at(-1)!;
+    const object = server.state.objects.find((key) => !before.objects.includes(key))!;
+    expect(filesOf(world, `objects/${object}`)).toHaveLength(1);
+    await server.erase(object);
+    if (world.random.integer(2) === 0) await server.write();
+    for (const ms of [0, HOUR, server.retentionMs, HOUR, HOUR]) await this.#wait(ms);
+    expect(await archivedRows(world), 'an erased row has stayed').not.toContain(row);
+    expect(filesOf(world, `objects/${object}`), 'an erased object has stayed').toEqual([]);
   }
 
   async #startWithWrongPassphrase(): Promise<void> {
@@ -228,18 +281,13 @@ class Operator {
 
   /** A server that is still running on the timeline has to start over. */
   async #forget(): Promise<void> {
-    const timeline = this.#promised[0]?.timeline;
-    const hasOthers = this.#promised.some((one) => one.timeline !== timeline);
-    if (timeline === undefined || !hasOthers || !this.#isReachable) return;
-    const { passphrase, root: stagingDir } = this.#world;
-    const options = { ...MACHINE, passphrase, stagingDir, writer: undefined };
-    const { objects } = await openRepository(await this.#world.openTarget(), options);
-    await forgetTimeline(objects, timeline, {
-      ...MACHINE,
-      metadataLog: 'metadata',
-      clock: this.#world.clock,
-    });
-    this.#promised = this.#promised.filter((one) => one.timeline !== timeline);
+    const { timelines } = this.#promises;
+    if (timelines.length < 2 || !this.#isReachable) return;
+    const timeline = this.#oneOf(timelines)!;
+    await forget(this.#world, timeline);
+    this.#promises.forget(timeline);
+    // A running server would repair what was deleted wrongly.
+    await this.#promises.check();
     await this.#wait(0);
   }
 
@@ -247,42 +295,8 @@ class Operator {
     if (!this.#isReachable) return;
     rmSync(this.#world.target, { recursive: true });
     mkdirSync(this.#world.target);
-    this.#promised = [];
+    this.#promises.forget(...this.#promises.timelines);
     await this.#wait(0);
-  }
-
-  #newestOfEach(): readonly Promised[] {
-    const timeOf = ({ history }: Promised): number => history.at(-1)!.atMs;
-    const sorted = this.#promised.toSorted((a, b) => timeOf(a) - timeOf(b));
-    return [...new Map(sorted.map((one) => [one.timeline, one])).values()];
-  }
-
-  /** Returns the promises that are within the retention. */
-  #available(): readonly Promised[] {
-    const horizonMs = this.#world.nowMs - RETENTION_MS;
-    return this.#promised.filter(({ history }) => history.at(-1)!.atMs >= horizonMs);
-  }
-
-  async #check(): Promise<void> {
-    const world = this.#world;
-    if (this.#promised.length === 0) return;
-    if (world.passphrase !== undefined) expect(unencryptedFiles(world)).toEqual([]);
-    await withBackup(world.place, async (backup) => {
-      for (const { timeline, history } of this.#available()) {
-        const state = history.at(-1)!;
-        await expectState(world, state, { backup, timeline, atMs: state.atMs });
-      }
-      // A restore either asks, or has every row that any timeline has.
-      const isAmbiguous = candidatesFor(backup, {}).length > 1;
-      const chosen = isAmbiguous ? undefined : await contentsAt(world, backup, {});
-      for (const { timeline, history } of this.#newestOfEach()) {
-        const { rows } = history.at(-1)!;
-        for (const found of [await contentsAt(world, backup, { timeline }), chosen ?? []].flat()) {
-          const expected = rows.slice(found.first);
-          expect(found.rows.slice(0, expected.length)).toEqual(expected);
-        }
-      }
-    });
   }
 }
 

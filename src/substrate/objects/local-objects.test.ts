@@ -1,5 +1,5 @@
 /** Tests objects on this machine: the common tests, and guarantees that only folders give. */
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, it } from 'vitest';
 import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
@@ -73,4 +73,16 @@ describe('directory objects', () => {
       expect(await disk.list('/objects/.drafts')).toEqual([]);
     }
   });
+});
+
+it('opening a shared directory removes only the staging files of dead processes', async () => {
+  const directory = await mkdtemp(`${tmpdir()}/tessera-objects-`);
+  cleanups.push(() => rm(directory, { recursive: true }));
+  const options = { directory, disk: nodeDisk, random: systemRandom, stagingMsMax: 3_600_000 };
+  await DirectoryObjects.open(options);
+  const staging = `${directory}/${(await readdir(directory))[0]}`;
+  for (const name of ['new', 'old']) await writeFile(`${staging}/${name}`, name);
+  await utimes(`${staging}/old`, 1, 1);
+  await DirectoryObjects.open(options);
+  expect(await readdir(staging)).toEqual(['new']);
 });

@@ -88,6 +88,11 @@ export class LocalLogs implements Logs {
     return (await this.#owners.get(name))?.first ?? 0;
   }
 
+  /** The index after the last entry of a log that is open. */
+  async endOf(name: string): Promise<number> {
+    return (await this.#owners.get(name))?.next ?? 0;
+  }
+
   /** Reads a log that is open, as its owner can. */
   async *read(name: string, from: LogIndex): AsyncGenerator<LogEntry> {
     const owner = await this.#owners.get(name);
