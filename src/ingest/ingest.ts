@@ -277,6 +277,12 @@ export class Ingest {
 
     const deps = { window, dimensionsMax: decoded.dimensionsMax };
     let additions = admitRecords(rows, table, deps);
+    if (this.#others !== undefined && hasTypeConflict(rows)) {
+      // Clients do not retry a rejection, and another member may have just changed the type.
+      await this.#catalog.catchUp();
+      table = this.#refetchTable(table);
+      additions = admitRecords(rows, table, deps);
+    }
     for (let attempt = 1; additions !== undefined; attempt++) {
       if (attempt > SCHEMA_ATTEMPTS_MAX) throw schemaBusy();
       // Revalidate against the current schema whatever the result: a failure means that another
@@ -367,6 +373,11 @@ export class Ingest {
     this.#metrics?.records.inc({ outcome: `rejected_${kind.replace('-', '_')}` });
     return { kind: 'rejected', reason, ...(existingVersion !== undefined && { existingVersion }) };
   }
+}
+
+function hasTypeConflict({ rejection, count }: MergedRows): boolean {
+  for (let row = 0; row < count; row++) if (rejection[row]?.kind === 'type-conflict') return true;
+  return false;
 }
 
 function schemaBusy(): ServiceError {

@@ -265,7 +265,8 @@ class CellRun {
   #sdkOf(cell: SimCell): SimSdk {
     const random = seededRandom(this.#options.seed + 3);
     const door = () => cell.doorFor(random);
-    return new SimSdk({ time: this.#ground.time, random, door, tell: this.#tell });
+    const { time, network } = this.#ground;
+    return new SimSdk({ time, network, random, door, tell: this.#tell });
   }
 
   #check(): void {

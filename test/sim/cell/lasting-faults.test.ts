@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { SimCell, ZONES } from './sim-cell.ts';
+import { doorOf } from './sim-gateway.ts';
 import { type CellGround, leaveGround, newGround } from './sim-ground.ts';
 import { SimSdk } from './sim-sdk.ts';
 import { TableClients } from './table-clients.ts';
@@ -84,4 +85,32 @@ test('a member owns no shards for as long as its clock is wrong', LONG, async ()
   cell.machines.get('b')!.setClock({ aheadMs: 0, haste: 0 });
   await aWhile();
   expect(owned()).toBeGreaterThan(0);
+});
+
+test('a member that has missed a change of type does not reject the new type', LONG, async () => {
+  const { time, network } = ground;
+  const at = (name: string) =>
+    new SimSdk({ time, random, door: () => doorOf(network, name), tell: () => {} });
+  const table = { DatabaseName: 'sim', TableName: 'retyped' };
+  const write = (member: string, Type: string) => {
+    const record = {
+      Dimensions: [{ Name: 'host', Value: Type }],
+      Time: `${Math.floor(time.dayMs)}`,
+      MeasureName: 'm',
+      MeasureValueType: 'MULTI',
+      MeasureValues: [{ Name: 'v', Value: '1', Type }],
+    };
+    return at(member).call('WriteRecords', { ...table, Records: [record] });
+  };
+  const scenario = async () => {
+    await at('m-c').call('CreateTable', table);
+    await write('m-c', 'BIGINT');
+    cell.processOf('c').pause(8000);
+    const sql = 'ALTER TABLE sim.retyped ALTER COLUMN v SET DATA TYPE varchar';
+    await at('m-a').execute(sql, 'retype'.padStart(32, '0'));
+    return (await write('m-c', 'VARCHAR')).answer;
+  };
+  expect(await time.until(scenario(), 4 * ANSWER_MS_MAX)).toMatchObject({
+    RecordsIngested: { Total: 1 },
+  });
 });

@@ -21,6 +21,8 @@ export interface SimSdkOptions {
   /** Chooses the endpoint for a request; undefined if no process is running. */
   readonly door: () => ApiDoor | undefined;
   readonly tell: (line: string) => void;
+  /** Shows that a request was sent twice although it was answered quickly, during a failover. */
+  readonly network?: { readonly abandonedMs: number };
 }
 
 export interface Called {
@@ -84,12 +86,13 @@ export class SimSdk {
 
   /** Retries a request until it gets a response, however long faults last. Throws SimError. */
   async call(name: string, request: object, mayRetry = () => true): Promise<Called> {
-    const { time, random, tell } = this.#options;
+    const { time, random, tell, network } = this.#options;
     const startMs = time.nowMs;
     for (let tries = 1; ; tries++) {
       try {
         const answer = await this.#send(name, request);
-        return { answer, isClean: tries === 1 && time.nowMs - startMs < CLEAN_MS_MAX };
+        const isResent = tries > 1 || (network !== undefined && network.abandonedMs >= startMs);
+        return { answer, isClean: !isResent && time.nowMs - startMs < CLEAN_MS_MAX };
       } catch (error) {
         const { message } = error as Error;
         // A retry may find the resource that the first attempt created.
