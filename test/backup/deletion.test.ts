@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { UploadLock, withSweepLock } from '../../src/backup/locks.ts';
 import { candidatesFor, MACHINE, withBackup } from '../../src/server/open-backup.ts';
 import { backedUp, change } from './backed-up.ts';
-import { HOUR } from './model-server.ts';
-import { expectState, filesOf, forget } from './restored.ts';
+import { HOUR, RETENTION_MS } from './model-server.ts';
+import { archivedRows, expectState, filesOf, forget } from './restored.ts';
 
 const ORPHAN = 'objects/tiles/1/orphan.parquet';
 
@@ -89,4 +89,39 @@ test('an old image does not displace a newer snapshot of its forgotten timeline'
   await image.start();
   expect(await withBackup(world.place, async (all) => candidatesFor(all, {}))).toHaveLength(2);
   await image.stop();
+});
+
+test('an old image forks, and never expires the newer data', async () => {
+  const { world, server } = await backedUp();
+  const image = server.image();
+  await change(world, server);
+  await server.stop();
+  await image.start();
+  for (const ms of [RETENTION_MS, HOUR, HOUR]) await change(world, image, ms);
+  await expectState(world, server.state, { timeline: await server.timeline() });
+  await image.stop();
+});
+
+test('a start with the clock ahead expires nothing', async () => {
+  const { world, server } = await backedUp();
+  const early = server.state;
+  for (let hour = 0; hour < 2; hour++) await change(world, server, HOUR);
+  await server.stop();
+  world.skewMs = 30 * 24 * HOUR;
+  await server.start();
+  await server.stop();
+  world.skewMs = 0;
+  await expectState(world, early);
+});
+
+test('erased rows leave the backup of an idle server after the retention', async () => {
+  const { world, server } = await backedUp();
+  await server.erase(server.state.objects[0]!);
+  expect(await archivedRows(world)).not.toEqual([]);
+  for (const ms of [0, HOUR, RETENTION_MS, HOUR, HOUR]) {
+    world.elapsedMs += ms;
+    await server.archive();
+  }
+  expect([await archivedRows(world), filesOf(world, 'objects/')]).toEqual([[], []]);
+  await server.stop();
 });

@@ -1,7 +1,7 @@
 /**
  * A model-based test of what operators do to servers and their backup, in random order. After each
- * step, every restore point that is listed, or that a server has reported within its retention, must
- * restore row for row. The newest one of each timeline must do so for ever.
+ * step, every restore point that is listed, or that a server has reported within its retention,
+ * must restore row for row. The newest one of each timeline must do so for ever.
  *
  * TESSERA_BACKUP_RUNS sets the number of runs, and TESSERA_BACKUP_STEPS their length.
  */
