@@ -239,7 +239,8 @@ test(`every restore point reproduces the data as it was (seed ${testSeed})`, asy
   const changed = story.changes[random.integer(story.changes.length)]!;
   const chosen = [random.integer(moments.length), changed - 1, changed];
   for (const at of chosen) await expectMoment(backup, moments[at]!);
-  const restored = await expectMoment(backup, moments.at(-1)!);
+  // A seal may have followed the last step, and a copy without it would not replace the original.
+  const restored = await expectMoment(backup, { ...moments.at(-1)!, atMs: Date.now() });
   // A restored server continues with the same target, which keeps the earlier restore points.
   const next = await start(backup, restored);
   const going = new Story(next, backup, story);

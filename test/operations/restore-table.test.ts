@@ -124,7 +124,7 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
   const [source, copy] = [`sensor.${seed}`, `copy.${seed}`];
   const key = { Type: 'DIMENSION', Name: 'host', EnforcementInRecord: 'OPTIONAL' } as const;
   await life.createTable(source, {
-    ...retention(1 + random.integer(3), 5000 + seed),
+    ...retention(1 + random.integer(3), 5000 + (seed % 5000)),
     ...LATE_WRITES,
     ...(seed % 2 === 0 && { Schema: { CompositePartitionKey: [key] } }),
     Tags: [{ Key: 'team', Value: `team ${seed}` }],
