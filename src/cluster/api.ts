@@ -29,3 +29,4 @@ export { raiseShardCount } from './shard-count.ts';
 export { ShardLoads } from './shard-loads.ts';
 export { ShardReplicas } from './shard-replicas.ts';
 export { type NamedTable, serveTableShards } from './table-shards.ts';
+export { newAttempt, WriteFence } from './write-fence.ts';

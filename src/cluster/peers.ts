@@ -7,6 +7,7 @@
  *
  * If an owner does not respond, it may or may not have stored the rows. They are resent to the
  * shard's current owner. This is idempotent: the version rule accepts rows that are already stored.
+ * The abandoned attempt is fenced (write-fence.ts).
  */
 import type { ShardId, TableId } from '../base/brand.ts';
 import type { Origin } from '../base/caller.ts';
@@ -31,6 +32,7 @@ import { forwardedWrite } from './forwarded-write.ts';
 import { memberTag, tagOf } from './member-tag.ts';
 import type { Member, Members } from './members.ts';
 import { postWhileAlive } from './post-while-alive.ts';
+import { newAttempt, type WriteFence } from './write-fence.ts';
 
 export const MEMBER_WRITE_PATH = '/member/write';
 export const MEMBER_CALL_PATH = '/member/call';
@@ -48,6 +50,7 @@ export interface PeersOptions {
   readonly members: Members;
   readonly catalog: Catalog;
   readonly timers: Timers;
+  readonly fence: WriteFence;
   /** Sends requests with the members' token. */
   readonly post: HttpPost;
   /** Stores rows for shards that this member acquired after the rows were routed. */
@@ -89,6 +92,10 @@ export class Peers implements OtherOwners {
     const isMoving = outcomes.length < answers.length || outcomes.some(hasAcceptedNothing);
     if (isMoving) await timers.sleep(SHARD_WATCH_MS);
     return outcomes;
+  }
+
+  checkFence({ fencingTokens }: DecodedWrite): void {
+    this.#options.fence.check(fencingTokens);
   }
 
   /** The other live members. */
@@ -156,7 +163,8 @@ export class Peers implements OtherOwners {
     const taken = decoded.takenMs === undefined ? '' : `&taken=${decoded.takenMs}`;
     const again = decoded.isSentAgain ? '&again=1' : '';
     const target = `?table=${table}&shards=${shards.join(',')}${load}${reportFlag}${taken}${again}`;
-    const url = `${member.url}${MEMBER_WRITE_PATH}${target}`;
+    const attempt = newAttempt(decoded.fencingTokens);
+    const url = `${member.url}${MEMBER_WRITE_PATH}${target}&tokens=${attempt.tokens}`;
     const signal = abortAfter(timers, FORWARDED_WRITE_MS_MAX);
     // A hung member never responds. Abort once a shard has a new owner, and retry there.
     const isOwner = (): boolean =>
@@ -166,6 +174,7 @@ export class Peers implements OtherOwners {
       { url, body, signal },
       () => members.find(member.name) !== undefined && isOwner(),
     ).catch(() => undefined);
+    if (response === undefined) decoded.fencingTokens = attempt.revoke(decoded.fencingTokens);
     if (response === undefined || response.status === STARTING) return undefined;
     if (response.status !== OK) throw errorOf(response);
     const outcomes = JSON.parse(response.body.toString()) as OutcomeJson[];

@@ -13,3 +13,10 @@ export function isSentAgain(
 }
 
 const LATER_ATTEMPT = /\battempt=(?!1\b)\d/;
+
+/** The header in which a gateway identifies its own attempts (cluster/write-fence.ts). */
+export const FENCING_TOKENS = 'x-tessera-attempts';
+
+export function fencingTokensOf(headers: Parameters<typeof isSentAgain>[0]): string {
+  return String(headers[FENCING_TOKENS] ?? '');
+}

@@ -6,6 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
 import type { Outgoing } from '../host/outgoing.ts';
+import { FENCING_TOKENS } from '../host/sent-again.ts';
 import type { HttpRequest } from './messages.ts';
 import { FORWARDED_SCHEME, schemeOf } from './request-info.ts';
 
@@ -33,6 +34,7 @@ export interface ProxiedRequest {
 export interface MemberCall {
   readonly body: Uint8Array;
   readonly outgoing: Outgoing;
+  readonly fencingTokens: string;
   /** Whether the request may reuse a keep-alive connection. */
   readonly use: 'kept' | 'single';
   /** Whether a response with status 200 is returned as a stream, instead of being buffered. */
@@ -53,12 +55,13 @@ const HOP_BY_HOP_HEADERS = new Set([
 export function proxyToMember(
   url: string,
   incoming: HttpRequest,
-  { body, outgoing, use, isStreamed }: MemberCall,
+  { body, outgoing, use, isStreamed, fencingTokens }: MemberCall,
 ): ProxiedRequest {
   const { method, url: path, rawHeaders, headers: byName } = incoming;
   const headers = endToEnd(rawHeaders);
   if (byName[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(incoming));
   headers.push('x-forwarded-for', incoming.socket.remoteAddress ?? '');
+  headers.push(FENCING_TOKENS, fencingTokens);
   if (byName['transfer-encoding'] !== undefined) headers.push('Content-Length', `${body.length}`);
   const timeout = GATEWAY_CONNECT_MS_MAX;
   const sent = outgoing.request(url, use, { method, path, headers, timeout });

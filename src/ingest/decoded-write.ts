@@ -78,6 +78,8 @@ export class DecodedWrite {
   isReported = false;
   /** The request is a client retry, so it must not resurrect deleted rows. */
   isSentAgain = false;
+  /** Identifies the attempts of gateways and members (cluster/write-fence.ts). */
+  fencingTokens = '';
   /**
    * Arrival time by the clock of the receiving process. Other processes also validate record times
    * against it, because their clocks may be wrong.
@@ -150,6 +152,7 @@ export class DecodedWrite {
     this.load = '';
     this.isReported = false;
     this.isSentAgain = false;
+    this.fencingTokens = '';
     this.takenMs = undefined;
     this.source = source;
     this.request = NOTHING;

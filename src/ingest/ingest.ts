@@ -50,7 +50,7 @@ import {
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
-import { presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
+import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { NO_REJECTIONS, type Rejections, TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
@@ -143,6 +143,7 @@ export class Ingest {
         const records = recordsLeft(outcomes);
         if (records.size === 0) return ingestOutcome(outcomes);
         if (this.#others === undefined || attempt > ROUTING_ATTEMPTS_MAX) throw ownersBusy();
+        this.#others.checkFence(decoded);
         const { id: table } = this.#tableOf(decoded, accountId);
         for (const others of await this.#others.write(decoded, { table, records })) {
           outcomes = combineOutcomes(outcomes, others);
@@ -271,17 +272,20 @@ export class Ingest {
     let table = requested;
     if (decoded.load !== '' && this.#hasOlderMembers()) decoded.load = '';
     const nowMs = decoded.takenMs ?? this.#clock.nowMs();
-    const window = new TimeWindow(table, nowMs, decoded.isLoad);
     const writes = this.#writesOf(table);
     mergeRecords(decoded, writes, rows);
 
-    const deps = { window, dimensionsMax: decoded.dimensionsMax };
-    let additions = admitRecords(rows, table, deps);
-    if (this.#others !== undefined && hasTypeConflict(rows)) {
-      // Clients do not retry a rejection, and another member may have just changed the type.
+    const admit = () =>
+      admitRecords(rows, table, {
+        window: new TimeWindow(table, nowMs, decoded.isLoad),
+        dimensionsMax: decoded.dimensionsMax,
+      });
+    let additions = admit();
+    if (this.#others !== undefined && hasCatalogRejection(rows)) {
+      // Clients do not retry a rejection, and another member may have just altered the table.
       await this.#catalog.catchUp();
       table = this.#refetchTable(table);
-      additions = admitRecords(rows, table, deps);
+      additions = admit();
     }
     for (let attempt = 1; additions !== undefined; attempt++) {
       if (attempt > SCHEMA_ATTEMPTS_MAX) throw schemaBusy();
@@ -289,7 +293,7 @@ export class Ingest {
       // request changed the schema first.
       await this.#catalog.extendSchema(table.id, additions);
       table = this.#refetchTable(table);
-      additions = admitRecords(rows, table, deps);
+      additions = admit();
     }
 
     const losers = await storeRows(
@@ -302,6 +306,7 @@ export class Ingest {
         holds: this.#holds,
         earlier: this.#earlier,
         inlineManifest: this.#inlineManifest,
+        fence: this.#others,
       },
     );
     if (decoded.isReported) for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
@@ -375,8 +380,13 @@ export class Ingest {
   }
 }
 
-function hasTypeConflict({ rejection, count }: MergedRows): boolean {
-  for (let row = 0; row < count; row++) if (rejection[row]?.kind === 'type-conflict') return true;
+/** The kinds of rejection that a change of the table's definition can lift. */
+const CATALOG_REJECTIONS: readonly unknown[] = ['type-conflict', 'time', 'partition-key'];
+
+function hasCatalogRejection({ rejection, count }: MergedRows): boolean {
+  for (let row = 0; row < count; row++) {
+    if (CATALOG_REJECTIONS.includes(rejection[row]?.kind)) return true;
+  }
   return false;
 }
 
@@ -398,7 +408,7 @@ function ownersBusy(): ServiceError {
  * Ingest's interface for forwarding rows to other processes. Higher layers implement it, because
  * they know which process owns each shard and how to reach it.
  */
-export interface OtherOwners {
+export interface OtherOwners extends Fence {
   /**
    * Sends these records to the owners of their shards, which call Ingest.writeShards(); that may be
    * this process if it has regained a shard. Resolves with each owner's outcomes, and waits a

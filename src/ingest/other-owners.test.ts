@@ -50,6 +50,7 @@ async function newPair({ aheadMs = 0 } = {}) {
   await own(b, ODD);
   const forwarded: (readonly ShardId[])[] = [];
   const to = (ingest: () => Ingest): OtherOwners => ({
+    checkFence() {},
     async write(decoded, { table, records }) {
       const shards = [...records.keys()];
       forwarded.push(shards);

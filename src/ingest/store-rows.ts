@@ -43,10 +43,17 @@ import type { MergedRows } from './merged-rows.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileHolds } from './tile-holds.ts';
 
+export interface Fence {
+  /** Throws if the sender has given up this attempt of the write, and has resent it. */
+  checkFence(decoded: DecodedWrite): void;
+}
+
 export interface RowStoreOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly holds: TileHolds;
+  /** Absent on a single server. */
+  readonly fence?: Fence | undefined;
   /** Absent if no caller needs conflict checks against sealed rows. */
   readonly earlier?: EarlierRows | undefined;
   /** Makes the tiles of a manifest resident. Absent if no tiles are ever offloaded. */
@@ -82,6 +89,7 @@ export async function storeRows(
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
     if (writes.isOutdated) throw renamedMeanwhile();
+    store.fence?.checkFence(decoded);
     let unready: Tile | undefined;
     try {
       unready = fillBatches(decoded, rows, {

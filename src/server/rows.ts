@@ -24,6 +24,7 @@ import {
   ShardLoads,
   ShardReplicas,
   WORKLOADS,
+  WriteFence,
 } from '../cluster/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { MemberRole } from '../host/config/config.ts';
@@ -182,6 +183,7 @@ export async function shareRows(
   clusterMetrics(registry, () =>
     usageOf({ shards: catalog.state.shards, memory, members, copies, natsServers, natsState }),
   );
+  const fence = new WriteFence(bus, self.name);
   const pass = () => barrier.pass();
   const deps = { bus, clock, timers, members, post };
   const others = new ClusterReaders({ ...deps, pass, isHeld, readHere });
@@ -202,7 +204,7 @@ export async function shareRows(
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
     written: { changeToken: () => changeTokenOf(members, clock), ends: pass },
-    peers: new Peers({ members, catalog, timers, post, takeHere }),
+    peers: new Peers({ members, catalog, timers, fence, post, takeHere }),
     idPrefix: memberTag(self.name),
     async recover({ onProgress }) {
       openGenerations(memory, catalog);
@@ -223,6 +225,7 @@ export async function shareRows(
       catalogBarrier.stop();
       members.stop();
       others.stop();
+      fence.stop();
       await scheduler.stop();
       await copies.stop();
     },

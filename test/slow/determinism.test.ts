@@ -6,7 +6,7 @@ import { testSeed } from '../support/test-seed.ts';
 test('a seed produces the same trace each time', { timeout: 600_000 }, async () => {
   const trace = async (): Promise<readonly string[]> => {
     const lines: string[] = [];
-    await runCell({ seed: testSeed, steps: 15, tell: (line) => lines.push(line) });
+    await runCell({ seed: testSeed, steps: 15, trace: (line) => lines.push(line) });
     // Ids that must be unguessable are not derived from the seed.
     return lines.map((line) =>
       line.replace(/[A-Z0-9]{50,}|[0-9a-fA-F]{12,}|\/tessera-[\w-]+/g, 'id'),

@@ -9,7 +9,7 @@ import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
-import { isSentAgain } from '../../host/sent-again.ts';
+import { fencingTokensOf, isSentAgain } from '../../host/sent-again.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders } from '../../http/route.ts';
 import type { QueryService } from '../../query/execute/api.ts';
@@ -21,7 +21,7 @@ import { type Noun, WriteReport } from './write-report.ts';
 
 /** The dependencies of a write, for the request's account. Available once the server is ready. */
 export interface EndpointDeps
-  extends Omit<BatchTarget, 'caller' | 'signal' | 'isSentAgain' | 'queue'> {
+  extends Omit<BatchTarget, 'caller' | 'signal' | 'isSentAgain' | 'fencingTokens' | 'queue'> {
   readonly queues: WriteQueues;
   readonly clock: Clock;
   readonly catalog: AccountCatalog;
@@ -33,6 +33,7 @@ export interface RequestDeps extends EndpointDeps {
   /** Returns a signal that is aborted when the client disconnects. */
   readonly signal: () => AbortSignal;
   readonly isSentAgain: boolean;
+  readonly fencingTokens: string;
   readonly queue: WriteQueue;
 }
 
@@ -128,7 +129,13 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       const account = deps.forAccount(caller.accountId);
       if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const queue = account.queues.forRequest(head);
-      const request = { caller, signal, queue, isSentAgain: isSentAgain(head.headers) };
+      const request = {
+        caller,
+        signal,
+        queue,
+        isSentAgain: isSentAgain(head.headers),
+        fencingTokens: fencingTokensOf(head.headers),
+      };
       const writing = endpoint.write(body, head, { ...account, ...request });
       const report = await writing.catch((error) => {
         account.tables.logDenied(error, caller);

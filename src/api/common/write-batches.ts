@@ -36,6 +36,7 @@ export interface BatchTarget {
   readonly signal: () => AbortSignal;
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain: boolean;
+  readonly fencingTokens: string;
 }
 
 /** Parses a request's body into batches. */
@@ -128,7 +129,7 @@ export function requireTable(
 async function writeBatch(
   batch: Batch,
   { creates, report }: WrittenRequest,
-  { ingest, catalog, tables, pool, caller, isSentAgain }: BatchTarget,
+  { ingest, catalog, tables, pool, caller, isSentAgain, fencingTokens }: BatchTarget,
 ): Promise<void> {
   const { decoded, position } = batch;
   const { records, databaseName: database, tableName: table } = decoded;
@@ -139,6 +140,7 @@ async function writeBatch(
     const made = tables.needTable({ database, table }, creates, caller);
     if (made !== undefined) await made;
     decoded.isSentAgain = isSentAgain;
+    decoded.fencingTokens = fencingTokens;
     const outcome = await ingest.write(decoded, catalog.accountId);
     const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
     for (const { recordIndex, reason } of rejected) reject(recordIndex, reason);

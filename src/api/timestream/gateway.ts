@@ -23,7 +23,7 @@ import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts
 import { QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX, REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { WRITE_RESPONSE_MS_MAX } from '../../base/limits/write.ts';
-import type { Member, MemberChoice } from '../../cluster/api.ts';
+import { type Member, type MemberChoice, newAttempt } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -113,6 +113,7 @@ export class Gateway implements RouteHandler {
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
+    let revoked = '';
     let earlier = this.#earlier(call);
     while (!call.signal.aborted) {
       let member = earlier ?? members.choose(tried, route);
@@ -126,7 +127,8 @@ export class Gateway implements RouteHandler {
         continue;
       }
       tried.add(member.url);
-      const outcome = await this.#send(member, call);
+      const attempt = newAttempt(revoked);
+      const outcome = await this.#send(member, call, attempt.tokens);
       if (call.signal.aborted) this.#remember(call, member);
       if (typeof outcome === 'object') {
         if (outcome.status === OK && table !== undefined) members.accepted(member, table);
@@ -136,6 +138,8 @@ export class Gateway implements RouteHandler {
         if (outcome === 'broken') breaks += 1;
         if (!isIdempotent(call.request, call.body) || breaks === GATEWAY_BREAKS_MAX) throw lost();
       }
+      // Even a member that has responded may have given up on rows that it forwarded.
+      if (outcome !== 'unreached') revoked = attempt.revoke(revoked);
       members.avoid(member);
     }
     throw new ServiceError('RequestAbortedException', 'The client has hung up.');
@@ -159,13 +163,18 @@ export class Gateway implements RouteHandler {
     }
   }
 
-  async #send(member: Member, { request, body, signal }: Call): Promise<Outcome | 'silent'> {
+  async #send(
+    member: Member,
+    { request, body, signal }: Call,
+    fencingTokens: string,
+  ): Promise<Outcome | 'silent'> {
     const { members, timers, outgoing, metrics } = this.#options;
     const isRetryable = isIdempotent(request, body);
     // The member may be closing a keep-alive connection right now, which would leave it unknown
     // whether the request was received.
     const use = isRetryable ? 'kept' : 'single';
-    const call = { body, outgoing, use, isStreamed: pathOf(request) === RESULTS_PATH } as const;
+    const isStreamed = pathOf(request) === RESULTS_PATH;
+    const call = { body, outgoing, use, isStreamed, fencingTokens } as const;
     const { outcome, hangUp } = proxyToMember(member.url, request, call);
     let isSilent = false;
     const giveUp = (): void => {

@@ -51,6 +51,10 @@ export const TABLE_SHARD_AGE_MS_MAX = 10_000;
 export const TABLE_SHARDS_CACHED_MAX = 100_000;
 /** Timeout for an owner to store a forwarded write, which usually takes milliseconds. */
 export const FORWARDED_WRITE_MS_MAX = 2000;
+/** Abandoned write attempts that a member remembers, at some 100 bytes each. */
+export const REVOKED_WRITES_MAX = 50_000;
+/** Fencing tokens of one write request, at 38 bytes each. */
+export const WRITE_TOKENS_MAX = 100;
 /**
  * Timeout for an owner's response, which usually takes less than a millisecond. The request is then
  * retried, at the same owner or its successor.

@@ -48,7 +48,7 @@ export class ColumnLoads {
     const onError = (reason: string, row: number) => request.reject(reason, row);
     const records = new ColumnRecords(reader, { series, version, writer, onError });
     const rowsPerTurn = Math.ceil(CELLS_PER_TURN / (ROW_CELLS + reader.columns.length));
-    const loaded = await request.run(async () => {
+    const loaded = await request.run(target, async () => {
       for (let row = 0; row < reader.rows; row++) {
         records.read(row);
         if (writer.isBusy) await writer.waitForCapacity();

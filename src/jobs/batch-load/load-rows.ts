@@ -62,7 +62,7 @@ export class RowLoads {
     const loader =
       this.#spare.take(key) ??
       new RowLoader({ ...given, plan }, { ...target, ingest: this.#ingest });
-    const loaded = await loader.load(rows, rejectedMax);
+    const loaded = await loader.load(target, rows, rejectedMax);
     // A loader whose write failed never gets here, so it is not reused.
     this.#spare.put(key, loader);
     return loaded;
@@ -97,13 +97,13 @@ class RowLoader {
     });
   }
 
-  load(rows: Uint8Array, rejectedMax: number): Promise<LoadedRows> {
+  load(target: LoadTarget, rows: Uint8Array, rejectedMax: number): Promise<LoadedRows> {
     const request = this.#request;
     const { writer } = request;
     const reader = new CsvReader(formatOf(this.#csv.columnSeparator ?? ',', this.#csv));
     reader.add(rows);
     reader.end();
-    return request.run(async () => {
+    return request.run(target, async () => {
       for (let row = 1; reader.next(); row++) {
         const read = this.#records.read(reader);
         if (typeof read !== 'number') await read;

@@ -52,6 +52,8 @@ export class RecordWriter {
   batch: RecordBatch;
   /** The file that records come from. */
   file = '';
+  /** The tokens of the request that records come from (cluster/write-fence.ts). */
+  fencingTokens = '';
   readonly #options: RecordWriterOptions;
   readonly #inFlight = new Set<Promise<void>>();
   readonly #spare: RecordBatch[] = [];
@@ -104,6 +106,7 @@ export class RecordWriter {
   #send(): void {
     const { batch } = this;
     batch.file = this.file;
+    batch.decoded.fencingTokens = this.fencingTokens;
     const writing = this.#write(batch).then(
       () => {
         this.#inFlight.delete(writing);

@@ -11,6 +11,7 @@ export interface LoadTarget {
   readonly accountId: string;
   readonly database: string;
   readonly table: TableEntry;
+  readonly fencingTokens: string;
 }
 
 export interface LoadedRows {
@@ -62,7 +63,8 @@ export class RequestWriter {
   }
 
   /** Resolves when all records that `addRecords` gives to the writer are stored or rejected. */
-  async run(addRecords: () => Promise<void>): Promise<LoadedRows> {
+  async run({ fencingTokens }: LoadTarget, addRecords: () => Promise<void>): Promise<LoadedRows> {
+    this.writer.fencingTokens = fencingTokens;
     try {
       await addRecords();
       await this.writer.settled();

@@ -69,7 +69,8 @@ export class InsertRun {
   }
 
   /** Settles when no write is in flight any more. */
-  async run(): Promise<void> {
+  async run(fencingTokens = ''): Promise<void> {
+    this.#writer.fencingTokens = fencingTokens;
     try {
       await this.#copyRows();
       await this.#writer.settled();

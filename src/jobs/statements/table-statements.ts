@@ -30,7 +30,7 @@ export function tableStatements(deps: DefinitionDeps & InsertDeps): TableStateme
       if (table === undefined) return 0;
       const run = new InsertRun(deps, table, request, signal);
       try {
-        await run.run();
+        await run.run(sender.sentBy?.fencingTokens);
         logRows(run, request, sender, deps);
         return run.rows;
       } catch (thrown) {

@@ -6,6 +6,7 @@
 import type { MemberHandlers } from '../../../src/api/api.ts';
 import type { RequestContext } from '../../../src/api/timestream/operation.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
+import { fencingTokensOf } from '../../../src/host/sent-again.ts';
 import type { BufferedRoute } from '../../../src/http/buffered-route.ts';
 import { errorResponse } from '../../../src/http/respond.ts';
 import type { ReplyBody } from '../../../src/http/send-reply.ts';
@@ -36,10 +37,14 @@ export function apiRoute(handlers: MemberHandlers & { thread?: SimRequestThread 
       if (operation === undefined) {
         throw new ServiceError('ServiceUnavailableException', 'The server is starting.');
       }
+      const fencingTokens = fencingTokensOf(headers);
       const inThread =
-        ++requests % 2 === 0 ? await handlers.thread?.(operation.name, body) : undefined;
+        ++requests % 2 === 0
+          ? await handlers.thread?.(operation.name, body, fencingTokens)
+          : undefined;
       const answer =
-        inThread ?? (await operation.run(body, { ...CONTEXT, signal } satisfies RequestContext));
+        inThread ??
+        (await operation.run(body, { ...CONTEXT, signal, fencingTokens } satisfies RequestContext));
       return { status: 200, contentType: '', body: bytesOf(answer) };
     },
     formatError: (thrown) => ({ contentType: '', ...errorResponse(thrown) }),

@@ -110,7 +110,7 @@ export class ArchivedTable {
   }
 
   async #execute(sql: string): Promise<void> {
-    this.#sdk.tell(`client: sends ${sql}`);
+    this.#sdk.trace(`client: sends ${sql}`);
     for (;;) {
       try {
         return void (await this.#sdk.execute(sql, this.#sdk.newToken()));

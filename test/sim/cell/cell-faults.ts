@@ -82,9 +82,9 @@ export class CellFaults {
       at -= weight;
       return at < 0;
     })!;
-    const told = act();
+    const traced = act();
     this.happened[name] = (this.happened[name] ?? 0) + 1;
-    return told ?? name;
+    return traced ?? name;
   }
 
   /** Ends all ongoing faults. SimCell.settle() restarts killed members. */
@@ -198,10 +198,10 @@ export class CellFaults {
   /** A member's disk holds only copies, any of which may be torn or lost. */
   #cutPower(): string | undefined {
     const zone = this.#anyZone;
-    const told = this.#kill(zone);
-    if (this.#cell.processOf(zone).isAlive) return told;
+    const traced = this.#kill(zone);
+    if (this.#cell.processOf(zone).isAlive) return traced;
     const damaged = tearFiles(`${this.#cell.ground.directory}/${nameOf(zone)}`, this.#random);
-    return `${told}, with ${damaged} files torn or lost`;
+    return `${traced}, with ${damaged} files torn or lost`;
   }
 
   #fill(): string {
@@ -238,7 +238,9 @@ export class CellFaults {
         cancel();
         for (const restore of restores) restore();
       };
-      this.#cell.tell(`${names.join(', ')}: no NATS for ${forMs} ms, after ${member} sent ${kind}`);
+      this.#cell.trace(
+        `${names.join(', ')}: no NATS for ${forMs} ms, after ${member} sent ${kind}`,
+      );
     };
     return `NATS will be lost when the next ${trigger || 'metadata'} record is ${moment}`;
   }

@@ -72,7 +72,7 @@ export interface CellRunOptions {
   /** Whether clients create tables, insert rows, and change types and dimensions with SQL. */
   readonly inserts?: boolean | undefined;
   /** Receives the event trace, line by line. */
-  readonly tell?: (line: string) => void;
+  readonly trace?: (line: string) => void;
 }
 
 /** Rejects with the first violations found. */
@@ -121,7 +121,7 @@ class CellRun {
     this.#options = options;
     this.#ground = ground;
     this.#random = seededRandom(options.seed);
-    this.#cell = new SimCell(ground, this.#tell, options.scales ? rolesOf(options.seed) : {});
+    this.#cell = new SimCell(ground, this.#trace, options.scales ? rolesOf(options.seed) : {});
     this.#auditor = new StoreAuditor(this.#cell);
     const sdk = this.#sdkOf(this.#cell);
     this.#table = new TableClients(sdk);
@@ -135,9 +135,9 @@ class CellRun {
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
 
-  readonly #tell = (line: string): void => {
+  readonly #trace = (line: string): void => {
     const atS = this.#ground.time.nowMs / 1000;
-    this.#options.tell?.(`${atS.toFixed(3).padStart(9)} s  ${line}`);
+    this.#options.trace?.(`${atS.toFixed(3).padStart(9)} s  ${line}`);
   };
 
   get #clients() {
@@ -149,7 +149,7 @@ class CellRun {
 
   onLog({ member, level, what, text = '' }: LogLine): void {
     const fields = typeof what === 'string' ? what : JSON.stringify(what, errorText);
-    this.#tell(`${member} ${level}: ${text} ${fields}`);
+    this.#trace(`${member} ${level}: ${text} ${fields}`);
     // A member that was cut off during an erasure finds the metadata log truncated, and restarts.
     const isBehind = Object.values(what ?? {}).some((value) => value instanceof LogTrimmed);
     if ((level === 'fatal' && !isBehind) || FORBIDDEN_ERRORS.test(text + fields)) {
@@ -176,14 +176,14 @@ class CellRun {
     for (let step = 1; step <= this.#options.steps; step++) {
       this.#startClients();
       if (this.#scaling) this.#inBackground(this.#scaling.act(step));
-      time.after(this.#random.integer(STEP_MS), () => this.#tell(faults.happen()));
+      time.after(this.#random.integer(STEP_MS), () => this.#trace(faults.happen()));
       await this.#within(time.sleep(STEP_MS));
       this.#auditor.checkPlacement();
       await this.#auditor.checkReferences();
       this.#check();
     }
     faults.end();
-    this.#tell('the faults end');
+    this.#trace('the faults end');
     await this.#cell.settle();
     if (this.#scaling) await this.#within(this.#scaling.finish(() => this.#table.write()));
     await this.#readAll();
@@ -243,8 +243,8 @@ class CellRun {
     this.#ground.time.leaptMs += JUMP_MINUTES_MAX * 60_000;
     const ground = besides(this.#ground, this.#options.seed + 4);
     const { rows, objects } = await this.#within(restoreInto(ground));
-    this.#tell(`another cell begins with a backup of ${rows} rows and ${objects} objects`);
-    const cell = new SimCell(ground, this.#tell);
+    this.#trace(`another cell begins with a backup of ${rows} rows and ${objects} objects`);
+    const cell = new SimCell(ground, this.#trace);
     try {
       await cell.settle();
       const sdk = this.#sdkOf(cell);
@@ -264,9 +264,8 @@ class CellRun {
 
   #sdkOf(cell: SimCell): SimSdk {
     const random = seededRandom(this.#options.seed + 3);
-    const door = () => cell.doorFor(random);
-    const { time, network } = this.#ground;
-    return new SimSdk({ time, network, random, door, tell: this.#tell });
+    const endpoint = () => cell.endpointFor(random);
+    return new SimSdk({ time: this.#ground.time, random, endpoint, trace: this.#trace });
   }
 
   #check(): void {

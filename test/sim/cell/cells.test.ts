@@ -19,7 +19,7 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
     seed: testSeed,
     steps,
     scales: true,
-    tell: (line) => {
+    trace: (line) => {
       lines.push(line);
       if (isVerbose) process.stderr.write(`${line}\n`);
     },

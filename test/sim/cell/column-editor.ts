@@ -83,11 +83,11 @@ export class ColumnEditor {
       const { sdk } = this.#table;
       try {
         const { isClean } = await sdk.execute(sql, sdk.newToken());
-        sdk.tell(`client: ${sql}: done`);
+        sdk.trace(`client: ${sql}: done`);
         if (!isClean) this.#hasDuplicates = true;
         return;
       } catch (error) {
-        sdk.tell(`client: ${sql} fails: ${(error as Error).message}`);
+        sdk.trace(`client: ${sql} fails: ${(error as Error).message}`);
         this.#hasDuplicates = true;
       }
       const columns = await this.#table.select(`DESCRIBE ${SHARED_TABLE}`);

@@ -42,7 +42,7 @@ export class DroppedTable {
     if (!this.#isNameFree) this.#name = `brief-${this.lives}`;
     this.#isNameFree = true;
     this.#note(await this.#sdk.call('CreateTable', { ...this.#table, RetentionProperties }));
-    this.#sdk.tell(`client: ${this.#name} is created, for its life ${this.lives}`);
+    this.#sdk.trace(`client: ${this.#name} is created, for its life ${this.lives}`);
     await this.#write();
   }
 
@@ -68,7 +68,7 @@ export class DroppedTable {
   }
 
   async #delete(): Promise<void> {
-    this.#sdk.tell(`client: deletes ${this.#name}`);
+    this.#sdk.trace(`client: deletes ${this.#name}`);
     try {
       this.#note(await this.#sdk.call('DeleteTable', this.#table));
     } catch (error) {

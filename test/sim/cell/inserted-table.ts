@@ -79,7 +79,7 @@ export class InsertedTable {
     } catch (error) {
       const { message } = error as Error;
       if (!LOST_PAGE.test(message) && !STOPPED.test(message)) throw error;
-      this.#sdk.tell(`client: a statement has an unknown outcome: ${message}`);
+      this.#sdk.trace(`client: a statement has an unknown outcome: ${message}`);
       return undefined;
     }
   }

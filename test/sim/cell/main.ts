@@ -61,18 +61,18 @@ if (options.bug !== undefined && bug === undefined) {
 const [first, steps] = [countOf('seed', options.seed), countOf('steps', options.steps)];
 const lives = countOf('lives', options.lives);
 for (let seed = first; seed < first + lives; seed++) {
-  const trace: string[] = [];
-  const tell = lives === 1 ? write : (line: string): void => void trace.push(line);
+  const lines: string[] = [];
+  const trace = lives === 1 ? write : (line: string): void => void lines.push(line);
   try {
     const startMs = process.cpuUsage().user / 1000;
     // Injected bugs are tuned to cells without roles, which also keep every fourth seed.
     const scales = bug === undefined && seed % 4 !== 0;
-    const report = await runCell({ seed, steps, bug, faults: options.fault, scales, tell });
+    const report = await runCell({ seed, steps, bug, faults: options.fault, scales, trace });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
     write(`seed ${seed}: no violation, in ${seconds} s of CPU time`);
     write(textOf(report));
   } catch (error) {
-    for (const line of trace) write(line);
+    for (const line of lines) write(line);
     write(`\nseed ${seed}, ${steps} steps: a violation\n${(error as Error).message}`);
     const named = bug === undefined ? '' : ` --bug ${bug}`;
     const faults = (options.fault ?? []).map((fault) => ` --fault '${fault}'`).join('');

@@ -79,7 +79,7 @@ export class RestoredTable {
   async #restore(name: string): Promise<void> {
     const { table, state } = this.#source!;
     const { backup, directory: stagingDir } = this.#ground;
-    this.#sdk.tell(`client: restores ${table.name} as ${name}`);
+    this.#sdk.trace(`client: restores ${table.name} as ${name}`);
     const uploaded = await uploadTable({
       table,
       tiles: await withAllResident(state.tiles, [table.id], copiesIn(backup)),

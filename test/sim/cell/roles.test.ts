@@ -26,7 +26,12 @@ beforeEach(async () => {
   cell = new SimCell(ground, () => {}, { a: 'query', b: 'ingest', c: 'ingest' });
   await cell.settle();
   const random = seededRandom(1);
-  sdk = new SimSdk({ time: ground.time, random, door: () => cell.gateways[1], tell: () => {} });
+  sdk = new SimSdk({
+    time: ground.time,
+    random,
+    endpoint: () => cell.gateways[1],
+    trace: () => {},
+  });
   clients = new TableClients(sdk);
   await within(clients.begin());
 }, 60_000);

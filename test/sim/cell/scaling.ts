@@ -49,7 +49,7 @@ export class Scaling {
       if (step !== Math.ceil(((at + 1) * this.#steps) / 8)) continue;
       this.#adding = this.#adding.then(async () => {
         await this.#sdk.call('UpdateShardCount', { ShardCount });
-        this.#sdk.tell(`the cell has ${ShardCount} shards`);
+        this.#sdk.trace(`the cell has ${ShardCount} shards`);
       });
     }
     await this.#adding;

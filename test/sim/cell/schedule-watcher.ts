@@ -15,7 +15,7 @@ const LATE_S_MAX = 100;
 export class ScheduleWatcher {
   readonly violations: string[] = [];
   /** Messages of successful runs, by the time of the schedule in seconds. */
-  readonly #told = new Map<number, string>();
+  readonly #traced = new Map<number, string>();
   #sdk: SimSdk;
   #createdMs = 0;
 
@@ -24,7 +24,7 @@ export class ScheduleWatcher {
   }
 
   get runs(): number {
-    return this.#told.size;
+    return this.#traced.size;
   }
 
   moveTo(sdk: SimSdk): void {
@@ -69,13 +69,13 @@ export class ScheduleWatcher {
     const run = JSON.parse(body).scheduledQueryRunSummary;
     const atS: number = run.invocationEpochSecond;
     if (type !== 'AUTO_TRIGGER_SUCCESS') {
-      this.#sdk.tell(`a run of the scheduled query fails at ${member}: ${run.failureReason}`);
+      this.#sdk.trace(`a run of the scheduled query fails at ${member}: ${run.failureReason}`);
       return;
     }
-    const other = this.#told.get(atS);
+    const other = this.#traced.get(atS);
     if (other !== undefined)
-      this.violations.push(`the run of ${atS} is told by ${other} and ${member}`);
-    this.#told.set(atS, member);
+      this.violations.push(`the run of ${atS} is traced by ${other} and ${member}`);
+    this.#traced.set(atS, member);
   }
 
   /** Waits for all due runs, and expects a row from each. */

@@ -97,7 +97,7 @@ export class SharedTable {
         }),
       })),
     });
-    this.sdk.tell(`client: writes ${JSON.stringify({ dimensions, measures, times, isClean })}`);
+    this.sdk.trace(`client: writes ${JSON.stringify({ dimensions, measures, times, isClean })}`);
     return isClean;
   }
 
@@ -129,7 +129,7 @@ export class SharedTable {
       const { answer, isClean } = await this.#call('LoadRows', body);
       const [outcome] = answer['Outcomes'] as { readonly Rejected?: readonly unknown[] }[];
       const text = JSON.stringify(outcome);
-      this.sdk.tell(`client: import ${id} of ${JSON.stringify({ dimensions, times })}: ${text}`);
+      this.sdk.trace(`client: import ${id} of ${JSON.stringify({ dimensions, times })}: ${text}`);
       if (outcome?.Rejected?.length === 0) return isClean && tries === 1;
       if (MISSING.test(text)) await this.#restore();
       else if (/Throttling|Unavailable/.test(text)) await this.sdk.sleep(500);
@@ -143,11 +143,11 @@ export class SharedTable {
     const token = sdk.newToken();
     const times = sdk.random.integer(4) === 0 ? 2 : 1;
     this.statements += 1;
-    sdk.tell(`client: sends ${sql}`);
+    sdk.trace(`client: sends ${sql}`);
     const attempts = Array.from({ length: times }, () => this.#attempt(sql, token));
     const outcomes = await Promise.all(attempts);
     const result = outcomes.find((outcome) => outcome.result !== undefined)?.result;
-    sdk.tell(`client: ${sql}: ${JSON.stringify(result) ?? 'the outcome is unknown'}`);
+    sdk.trace(`client: ${sql}: ${JSON.stringify(result) ?? 'the outcome is unknown'}`);
     return { result, isClean: outcomes.every(({ isClean }) => isClean) };
   }
 
@@ -158,7 +158,7 @@ export class SharedTable {
       const { message } = error as Error;
       if (NOTHING_TO_RESTORE.test(message)) return { result: { rows: '0' }, isClean: false };
       if (!INCONCLUSIVE.test(message)) throw error;
-      this.sdk.tell(`client: ${sql} fails: ${message}`);
+      this.sdk.trace(`client: ${sql} fails: ${message}`);
       return { result: undefined, isClean: false };
     }
   }
@@ -169,7 +169,7 @@ export class SharedTable {
   }
 
   async deleteAndRestore(): Promise<void> {
-    this.sdk.tell(`client: deletes ${SHARED_TABLE}`);
+    this.sdk.trace(`client: deletes ${SHARED_TABLE}`);
     await this.sdk.call('DeleteTable', TABLE).catch((error: Error) => {
       if (!MISSING.test(error.message)) throw error;
     });
@@ -203,6 +203,6 @@ export class SharedTable {
       () => 'done',
       (error: Error) => error.message,
     );
-    sdk.tell(`client: UNDELETE TABLE ${SHARED_TABLE}: ${outcome}`);
+    sdk.trace(`client: UNDELETE TABLE ${SHARED_TABLE}: ${outcome}`);
   }
 }

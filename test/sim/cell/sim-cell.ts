@@ -3,7 +3,7 @@
 import { isSkewed } from '../../../src/cluster/api.ts';
 import type { MemberRole } from '../../../src/host/config/config.ts';
 import type { Random } from '../../../src/host/random.ts';
-import { type ApiDoor, doorOf, SimGateway } from './sim-gateway.ts';
+import { type ApiEndpoint, endpointOf, SimGateway } from './sim-gateway.ts';
 import type { CellGround } from './sim-ground.ts';
 import { openMember, type SimMember } from './sim-member.ts';
 import { SimMachine, SimProcess } from './sim-process.ts';
@@ -20,7 +20,7 @@ const START_AGAIN_MS = 1000;
 export class SimCell {
   readonly ground: CellGround;
   readonly machines: ReadonlyMap<Zone, SimMachine>;
-  readonly tell: (line: string) => void;
+  readonly trace: (line: string) => void;
   readonly roles: Roles;
   readonly #processes = new Map<Zone, SimProcess>();
   readonly #members = new Map<Zone, SimMember>();
@@ -28,10 +28,10 @@ export class SimCell {
   #hasEnded = false;
   #startFailure = 'no start has failed';
 
-  constructor(ground: CellGround, tell: (line: string) => void, roles: Roles = {}) {
+  constructor(ground: CellGround, trace: (line: string) => void, roles: Roles = {}) {
     this.ground = ground;
     this.roles = roles;
-    this.tell = tell;
+    this.trace = trace;
     this.machines = new Map(ZONES.map((zone) => [zone, new SimMachine(ground.time)]));
     for (const zone of ZONES) {
       this.startGateway(zone);
@@ -49,10 +49,10 @@ export class SimCell {
   }
 
   /** Where a client sends a request: mostly to a gateway, else to a member. */
-  doorFor(random: Random): ApiDoor | undefined {
-    const members = this.members.map(({ name }) => doorOf(this.ground.network, name));
-    const doors = random.integer(3) === 0 ? members : this.gateways;
-    return doors[random.integer(Math.max(1, doors.length))];
+  endpointFor(random: Random): ApiEndpoint | undefined {
+    const members = this.members.map(({ name }) => endpointOf(this.ground.network, name));
+    const endpoints = random.integer(3) === 0 ? members : this.gateways;
+    return endpoints[random.integer(Math.max(1, endpoints.length))];
   }
 
   hasWrongClock(zone: Zone): boolean {
@@ -78,13 +78,13 @@ export class SimCell {
     openMember({ ground, name, zone, process, exit }, this.roles[zone]).then(
       (member) => {
         if (!process.isAlive) return;
-        this.tell(`${name} serves`);
+        this.trace(`${name} serves`);
         this.#members.set(zone, member);
       },
       (error: unknown) => {
         if (!process.isAlive) return;
         this.#startFailure = `${name} does not start: ${(error as Error).message}`;
-        this.tell(this.#startFailure);
+        this.trace(this.#startFailure);
         exit();
       },
     );

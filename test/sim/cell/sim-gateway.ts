@@ -32,13 +32,13 @@ export interface ApiAnswer {
 }
 
 /** Where clients send their requests. */
-export interface ApiDoor {
+export interface ApiEndpoint {
   readonly name: string;
   /** The promise may never settle if the process exits first. */
   ask(operation: string, body: Uint8Array, signal: AbortSignal): Promise<ApiAnswer>;
 }
 
-export class SimGateway implements ApiDoor {
+export class SimGateway implements ApiEndpoint {
   readonly name: string;
   readonly process: SimProcess;
   readonly #gateway: Gateway;
@@ -81,7 +81,7 @@ export class SimGateway implements ApiDoor {
 }
 
 /** The endpoint of a member, for clients that connect directly. */
-export function doorOf(network: SimNetwork, name: string): ApiDoor {
+export function endpointOf(network: SimNetwork, name: string): ApiEndpoint {
   return {
     name,
     async ask(operation, body, signal) {

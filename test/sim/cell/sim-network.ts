@@ -4,7 +4,6 @@
  * object store by `store`.
  */
 
-import { MEMBER_WRITE_PATH } from '../../../src/cluster/api.ts';
 import type { HttpPost } from '../../../src/host/http-post.ts';
 import type { Random } from '../../../src/host/random.ts';
 import type { BufferedRoute, HttpPage } from '../../../src/http/buffered-route.ts';
@@ -55,8 +54,6 @@ export class SimNetwork {
    * instead of groups, and do not learn its log positions or its role. Nor does it learn theirs.
    */
   older: string | undefined;
-  /** When the last API request or write was sent that its sender gave up, and that may still run. */
-  abandonedMs = Number.NEGATIVE_INFINITY;
   /** The maximum processing time of a request by node, as with a slow disk. */
   readonly #slowMs = new Map<string, number>();
 
@@ -187,7 +184,7 @@ export class SimNetwork {
   async post(from: string, request: SimRequest): Promise<HttpPage> {
     const { url, body, signal, headers = {}, onConnected } = request;
     const { hostname: to, pathname, searchParams: query } = new URL(url);
-    const { leaptMs, nowMs: sentMs } = this.#time;
+    const { leaptMs } = this.#time;
     const answered = async (): Promise<HttpPage> => {
       await this.reach(from, to);
       const place = this.#places.get(to);
@@ -215,13 +212,7 @@ export class SimNetwork {
       if (signal.aborted) end();
       signal.addEventListener('abort', end, { once: true });
     });
-    try {
-      return await Promise.race([answered(), given]);
-    } catch (error) {
-      const mayWrite = pathname === '/' || pathname === MEMBER_WRITE_PATH;
-      if (signal.aborted && mayWrite) this.abandonedMs = Math.max(this.abandonedMs, sentMs);
-      throw error;
-    }
+    return await Promise.race([answered(), given]);
   }
 
   /** When a process exits, its machine resets the connections to it. */

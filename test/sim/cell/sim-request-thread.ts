@@ -15,6 +15,7 @@ const MESSAGE_MS = 1;
 export type SimRequestThread = (
   operation: string,
   body: Uint8Array,
+  fencingTokens: string,
 ) => Promise<ReplyBody | undefined>;
 
 export function simRequestThread(
@@ -36,7 +37,7 @@ export function simRequestThread(
     deps,
     sendTo((message) => thread.receive(message)),
   );
-  return async (operation, body) => {
+  return async (operation, body, fencingTokens) => {
     const sender = {
       accessKeyId: undefined,
       keysVersion: thread.keysVersion,
@@ -48,7 +49,11 @@ export function simRequestThread(
     } as const;
     if (operation === 'Query') return await thread.query(body, sender);
     if (operation !== 'WriteRecords') return undefined;
-    const written = await thread.write(body, sender, { isSentAgain: false, countsRepeated: false });
+    const written = await thread.write(body, sender, {
+      fencingTokens,
+      isSentAgain: false,
+      countsRepeated: false,
+    });
     const error = written?.error;
     if (error !== undefined) throw new ServiceError(error.name, error.message, error);
     return written?.body;

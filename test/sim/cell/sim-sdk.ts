@@ -3,7 +3,7 @@
  * member, and is retried on another after a timeout or a retryable error.
  */
 import type { Random } from '../../../src/host/random.ts';
-import type { ApiDoor } from './sim-gateway.ts';
+import type { ApiEndpoint } from './sim-gateway.ts';
 import type { SimTime } from './sim-time.ts';
 
 /** The timeout after which a client retries a request. */
@@ -19,10 +19,8 @@ export interface SimSdkOptions {
   readonly time: SimTime;
   readonly random: Random;
   /** Chooses the endpoint for a request; undefined if no process is running. */
-  readonly door: () => ApiDoor | undefined;
-  readonly tell: (line: string) => void;
-  /** Shows that a request was sent twice although it was answered quickly, during a failover. */
-  readonly network?: { readonly abandonedMs: number };
+  readonly endpoint: () => ApiEndpoint | undefined;
+  readonly trace: (line: string) => void;
 }
 
 export interface Called {
@@ -80,19 +78,18 @@ export class SimSdk {
     return this.#options.time.sleep(ms);
   }
 
-  tell(line: string): void {
-    this.#options.tell(line);
+  trace(line: string): void {
+    this.#options.trace(line);
   }
 
   /** Retries a request until it gets a response, however long faults last. Throws SimError. */
   async call(name: string, request: object, mayRetry = () => true): Promise<Called> {
-    const { time, random, tell, network } = this.#options;
+    const { time, random, trace } = this.#options;
     const startMs = time.nowMs;
     for (let tries = 1; ; tries++) {
       try {
         const answer = await this.#send(name, request);
-        const isResent = tries > 1 || (network !== undefined && network.abandonedMs >= startMs);
-        return { answer, isClean: !isResent && time.nowMs - startMs < CLEAN_MS_MAX };
+        return { answer, isClean: tries === 1 && time.nowMs - startMs < CLEAN_MS_MAX };
       } catch (error) {
         const { message } = error as Error;
         // A retry may find the resource that the first attempt created.
@@ -101,7 +98,7 @@ export class SimSdk {
         const isLast = tries >= TRIES_MAX && 'NextToken' in request;
         if (isLast && /InternalServer/.test(message)) throw new Error(`${message} Run it again.`);
         if (!RETRIED.test(message) || LOST_PAGE.test(message)) throw error;
-        tell(`${name} fails, and is sent again: ${message}`);
+        trace(`${name} fails, and is sent again: ${message}`);
         await time.sleep(100 + random.integer(500));
         if (!mayRetry()) throw new Error(`${name} can no longer be repeated`);
       }
@@ -159,7 +156,7 @@ export class SimSdk {
         return await this.#pages({ QueryString: sql, MaxRows: rowsMax }, restMs);
       } catch (error) {
         if (!LOST_PAGE.test((error as Error).message)) throw error;
-        this.tell(`a query starts again: ${(error as Error).message}`);
+        this.trace(`a query starts again: ${(error as Error).message}`);
       }
     }
   }
@@ -178,15 +175,15 @@ export class SimSdk {
 
   async #send(name: string, request: object): Promise<Called['answer']> {
     const { time } = this.#options;
-    const door = this.#options.door();
-    if (door === undefined) throw new Error('ServiceUnavailable: nobody is there');
+    const endpoint = this.#options.endpoint();
+    if (endpoint === undefined) throw new Error('ServiceUnavailable: nobody is there');
     const gone = new AbortController();
     const late = time.sleep(PATIENCE_MS).then(() => {
       gone.abort();
-      throw new Error(`ServiceUnavailable: no answer by ${door.name}`);
+      throw new Error(`ServiceUnavailable: no answer by ${endpoint.name}`);
     });
     const bytes = request instanceof Buffer ? request : Buffer.from(JSON.stringify(request));
-    const asked = door.ask(name, bytes, gone.signal);
+    const asked = endpoint.ask(name, bytes, gone.signal);
     const { status, body } = await Promise.race([asked, late]);
     const answer = JSON.parse(body) as Called['answer'];
     if (status !== 200) throw new SimError(answer);

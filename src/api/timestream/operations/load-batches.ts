@@ -63,7 +63,7 @@ export function loadBatches<Header extends BatchHeader>(
   { catalog }: Needs<'catalog'>,
   encoding: BatchEncoding<Header>,
 ): Handler {
-  return async (body, { caller, accountId }) => {
+  return async (body, { caller, accountId, fencingTokens = '' }) => {
     const outcomes: string[] = [];
     let rejectedMax = LOAD_ROWS_REJECTED_MAX;
     for (let at = 0; at < body.length; ) {
@@ -83,7 +83,7 @@ export function loadBatches<Header extends BatchHeader>(
           rejectedMax,
           target: () => {
             const entry = writableTable(catalog.forAccount(accountId), { database, table });
-            return { accountId, database, table: entry };
+            return { accountId, database, table: entry, fencingTokens };
           },
         });
         rejectedMax -= loaded.rejected.length;

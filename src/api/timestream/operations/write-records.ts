@@ -39,10 +39,11 @@ async function write(
   ingest: Ingest,
   decoded: DecodedWrite,
   bodyBytes: number,
-  { accountId, reportRepeated, isSentAgain = false }: RequestContext,
+  { accountId, reportRepeated, isSentAgain = false, fencingTokens = '' }: RequestContext,
 ): Promise<string> {
   decoded.isReported = reportRepeated !== undefined;
   decoded.isSentAgain = isSentAgain;
+  decoded.fencingTokens = fencingTokens;
   const outcome = await ingest.write(decoded, accountId);
   const delay = ingest.delayResponse(bodyBytes);
   if (delay !== undefined) await delay;

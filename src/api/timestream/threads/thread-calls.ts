@@ -115,6 +115,7 @@ export class ThreadCalls {
         signal: () => NEVER_ABORTED,
         reportRepeated: input.countsRepeated ? reportRepeated : undefined,
         isSentAgain: input.isSentAgain,
+        fencingTokens: input.fencingTokens,
         decoded,
       });
       assert(typeof body === 'string', 'the response to a write is a string');

@@ -11,8 +11,12 @@ import type { ResultRow } from '../run/encoding/typed-values.ts';
 
 export interface RowsChange extends Mutation {
   readonly caller: Pick<Caller, 'accountId' | 'accessKeyId'>;
-  /** Where the statement came from, for the log. */
-  readonly sentBy?: { readonly address: string; readonly requestId?: string };
+  /** Where the statement came from, for the log and to fence its writes. */
+  readonly sentBy?: {
+    readonly address: string;
+    readonly requestId?: string;
+    readonly fencingTokens?: string;
+  };
   /**
    * Runs SQL over local files and resolves with its rows. `types` are those of its
    * columns. Rejects with RunFailure.

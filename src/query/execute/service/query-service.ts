@@ -33,7 +33,7 @@ import {
 import { type PageEncoding, pageBytesMax } from '../run/encoding/encodings.ts';
 import type { FixedResult } from '../run/fixed-pages.ts';
 import { SnapshotLender } from '../threads/snapshot-lender.ts';
-import type { ChangeRows, ChangeTable } from './change-rows.ts';
+import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
 import { isLong } from './long-statements.ts';
@@ -55,7 +55,7 @@ import type { TableStatements } from './table-statements.ts';
  */
 export interface QueryRequest extends StatementRequest {
   /** Request details that are logged for a mutation, in addition to the caller. */
-  readonly sentBy?: { readonly address: string; readonly requestId?: string };
+  readonly sentBy?: NonNullable<RowsChange['sentBy']>;
   readonly maxRows: number | undefined;
   readonly nextToken: string | undefined;
   readonly clientToken: string | undefined;
