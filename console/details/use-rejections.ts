@@ -1,4 +1,4 @@
-/** Polls the number of records that a table has rejected. */
+/** Polls the number of records that a table has rejected, or that all tables have. */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../server/request.ts';
@@ -6,6 +6,9 @@ import type { TableName } from './address.ts';
 
 /** The rejections counted by one server process. */
 export interface RejectionRow {
+  /** Present in the list for all tables. Records without a known table name only a database. */
+  readonly DatabaseName?: string;
+  readonly TableName?: string;
   readonly Records: number;
   readonly Reason?: string;
   /** Unix time in seconds. */
@@ -14,7 +17,10 @@ export interface RejectionRow {
 
 const EVERY_MS = 10_000;
 
-export function useRejections({ database, table }: TableName): readonly RejectionRow[] {
+export function useRejections({
+  database,
+  table,
+}: Partial<TableName> = {}): readonly RejectionRow[] {
   const found = useSignal<readonly RejectionRow[]>([]);
   useEffect(() => {
     const input = { DatabaseName: database, TableName: table };

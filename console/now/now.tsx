@@ -9,6 +9,7 @@ import { bytesText, countText, msText } from '../texts.ts';
 import { serverTimeText } from '../times.ts';
 import { Memory } from './memory.tsx';
 import { meanMsOf, type Reading, rateOf, readMetrics, valueAt } from './metrics.ts';
+import { Rejections } from './rejections.tsx';
 
 const EVERY_MS = 2000;
 const FINDINGS_EVERY_MS = 10_000;
@@ -107,6 +108,7 @@ export function Now() {
       <div class="cards">
         {now && FIGURES.map((figure) => <Card key={figure.label} figure={figure} now={now} />)}
       </div>
+      <Rejections />
       <Members />
       <Backup />
       <RunningQueries />

@@ -9,6 +9,7 @@
  * Several values of a line at the same time become their mean, with a band around it.
  */
 import { distinctNames } from '../../src/formats/api.ts';
+import { zone } from '../times.ts';
 import type { ResultRows } from './rows.ts';
 import { segmentsOf, type Trace } from './trace.ts';
 
@@ -117,11 +118,13 @@ function linesOfRows(rows: ResultRows): readonly Found[] {
   if (time === undefined) return [];
   const numbers = valueColumnsOf(rows);
   const lines = new Lines(rows);
+  // Zoned times are placed so that the axis shows them as they are.
+  const isLocal = rows.columns[time]?.isZoned === true && zone.value === 'local';
   // Cache parsed timestamps: parsing is slow, and the lines share them.
   const known = new Map<string | null, number | undefined>();
   for (let row = 0; row < rows.length; row++) {
     const text = rows.text(row, time);
-    if (!known.has(text)) known.set(text, secondsOf(text));
+    if (!known.has(text)) known.set(text, secondsOf(text, isLocal));
     const at = known.get(text);
     if (at === undefined) continue;
     for (const { column, band } of numbers) {
@@ -187,11 +190,11 @@ class Lines {
   }
 }
 
-/** Parses a UTC timestamp such as `2026-01-31 09:30:00.123456789` to Unix time in seconds. */
-export function secondsOf(text: string | null): number | undefined {
+/** Parses a timestamp such as `2026-01-31 09:30:00.123456789` to Unix time in seconds. */
+export function secondsOf(text: string | null, isLocal = false): number | undefined {
   if (text === null) return undefined;
   const [day, time = '00:00:00'] = text.split(' ');
   const [whole, fraction = '0'] = time.split('.');
-  const ms = Date.parse(`${day}T${whole}Z`);
+  const ms = Date.parse(`${day}T${whole}${isLocal ? '' : 'Z'}`);
   return Number.isNaN(ms) ? undefined : ms / 1000 + Number(`0.${fraction}`);
 }

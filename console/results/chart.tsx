@@ -55,6 +55,7 @@ export function Chart(props: ChartProps) {
   const picked = useSignal<ReadonlySet<string>>(new Set());
   const panelsMax = useSignal(PANELS_STEP);
   const comments = commentsOf(run);
+  const axisWidth = useSignal(AXIS_WIDTH_MIN);
   const panels = useMemo(
     () => panelsOf(lines, options, new Map(comments)),
     [lines, options.isStacked, options.isCombined, JSON.stringify(comments)],
@@ -89,6 +90,7 @@ export function Chart(props: ChartProps) {
           <Plot
             key={panel.title}
             {...{ panel, shown, span, picked }}
+            axisWidth={axisWidth}
             hasTimeLabels={isGrid || at === found.length - 1}
             chart={props}
           />
@@ -144,16 +146,19 @@ function spanOf(lines: readonly Line[], { text, expanded: { values } }: Run): Dr
   return [from, to];
 }
 
+const AXIS_WIDTH_MIN = 76;
+
 interface PlotProps {
   readonly chart: ChartProps;
   readonly panel: ChartPanel;
   readonly shown: ShownLines;
   readonly span: Drawing['span'];
   readonly hasTimeLabels: boolean;
+  readonly axisWidth: Signal<number>;
   readonly picked: Signal<ReadonlySet<string>>;
 }
 
-function Plot({ chart, panel, shown, span, hasTimeLabels, picked }: PlotProps) {
+function Plot({ chart, panel, shown, span, hasTimeLabels, axisWidth, picked }: PlotProps) {
   const { title, unit, lines } = panel;
   const container = useRef<HTMLDivElement>(null);
   const tip = useRef<HTMLDivElement>(null);
@@ -165,15 +170,38 @@ function Plot({ chart, panel, shown, span, hasTimeLabels, picked }: PlotProps) {
       if (isShifted && onMark) onMark({ fromMs, toMs, lines: drawnLines(shown) });
       else onZoom(fromMs, toMs);
     };
+    const fitAxis = (width: number): number => {
+      axisWidth.value = Math.max(axisWidth.peek(), width);
+      return axisWidth.peek();
+    };
     const elements = { parent, tip: tip.current as HTMLDivElement };
-    const drawn = draw({ ...elements, shown, unit, span, isStacked, hasTimeLabels, onDrag });
+    const drawn = draw({
+      ...elements,
+      shown,
+      unit,
+      span,
+      isStacked,
+      hasTimeLabels,
+      fitAxis,
+      onDrag,
+    });
     const resizing = new ResizeObserver(() => drawn.setSize(sizeOf(parent)));
     resizing.observe(parent);
     return () => {
       resizing.disconnect();
       drawn.destroy();
     };
-  }, [shown, span, isStacked, hasTimeLabels, onZoom, onMark, zone.value, isDark.value]);
+  }, [
+    shown,
+    span,
+    isStacked,
+    hasTimeLabels,
+    onZoom,
+    onMark,
+    axisWidth.value,
+    zone.value,
+    isDark.value,
+  ]);
   const pick = (label: string) => {
     const next = new Set(picked.value);
     if (!next.delete(label)) next.add(label);

@@ -22,6 +22,8 @@ export interface Drawing {
   readonly isStacked: boolean;
   /** False if a panel below has the labels of the time axis. */
   readonly hasTimeLabels: boolean;
+  /** Returns the width of the value axis, given what its labels need. Panels share that width. */
+  readonly fitAxis: (width: number) => number;
   /** Called with the time range that the user drags over, and whether Shift was held. */
   readonly onDrag: (fromMs: number, toMs: number, isShifted: boolean) => void;
 }
@@ -120,7 +122,7 @@ function optionsOf(drawing: Drawing, layers: readonly Layer[]): uPlot.Options {
       },
       {
         ...axis,
-        size: 76,
+        size: (_, labels) => drawing.fitAxis(labelsWidth(labels ?? [], axis.font)),
         space: (_, _axis, _min, _max, height) => Math.min(30, height / 4.5),
         values: (_, marks) => marks.map((mark) => valueText(mark, unit)),
       },
@@ -128,6 +130,13 @@ function optionsOf(drawing: Drawing, layers: readonly Layer[]): uPlot.Options {
     series: [{}, { paths: () => null, points: { show: false } }],
     hooks: hooksOf(drawing, layers),
   };
+}
+
+/** Includes the tick and the gap beside a label. */
+function labelsWidth(labels: readonly string[], font: string): number {
+  const context = document.createElement('canvas').getContext('2d') as CanvasRenderingContext2D;
+  context.font = font;
+  return Math.ceil(Math.max(0, ...labels.map((label) => context.measureText(label).width))) + 12;
 }
 
 function hooksOf(drawing: Drawing, layers: readonly Layer[]): uPlot.Hooks.Arrays {

@@ -223,7 +223,7 @@ function Head({ columns, sorting }: HeadProps) {
   const time = timeColumn(columns);
   return (
     <div class="grid-head" role="row">
-      {columns.map(({ name, type, isNumber }, column) => {
+      {columns.map(({ name, type, isNumber, isZoned }, column) => {
         const by = sorting.value?.column === column ? sorting.value : undefined;
         const direction = by && (by.isDescending ? 'descending' : 'ascending');
         return (
@@ -234,7 +234,7 @@ function Head({ columns, sorting }: HeadProps) {
           >
             <button type="button" onClick={() => sortBy(column)} title="Sort by this column">
               <span class="name">{name}</span>
-              <span class="type">{typeText(type)}</span>
+              <span class="type">{isZoned ? 'zoned time' : typeText(type)}</span>
               {by && <span aria-hidden="true">{by.isDescending ? ' ▼' : ' ▲'}</span>}
             </button>
           </div>
@@ -281,9 +281,10 @@ function Row({ index, row, rows, layouts, drawn, active, isMarked, onMark }: Row
       onMouseDown={(event) => onMark(event, index)}
     >
       {drawn.map((column) => {
-        const { type = '', isNumber = false } = rows.columns[column] ?? {};
+        const { type = '', isNumber = false, isZoned } = rows.columns[column] ?? {};
         const text = rows.text(row, column, CELL_CHARACTERS_MAX);
-        const whole = text !== null && type === 'timestamp' ? serverTimeText(text) : text;
+        const whole =
+          text !== null && type === 'timestamp' && !isZoned ? serverTimeText(text) : text;
         const displayed = displayText(whole, type, layouts[column]?.digits ?? 0);
         const isActive = index === active.value.row && column === active.value.column;
         return (

@@ -15,6 +15,7 @@ import { withTimeBetween } from '../query/zoom.ts';
 import { isQuery } from '../server/query.ts';
 import { timeColumnOf, viewKindOf } from '../server/schema.ts';
 import { countText, msText, rowsText } from '../texts.ts';
+import { zone } from '../times.ts';
 import { barsOf } from './bar-data.ts';
 import type { Stretch } from './chart.tsx';
 import { linesOf } from './chart-data.ts';
@@ -74,7 +75,7 @@ function Result({ run }: { run: Run }) {
   const isRunning = state === 'running';
   // While rows arrive, work that scans all of them is redone only when the row count doubles.
   const doublings = isRunning ? Math.floor(Math.log2(run.rows.length + 1)) : -1;
-  const lines = useMemo(() => linesOf(run.rows), [run, doublings]);
+  const lines = useMemo(() => linesOf(run.rows), [run, doublings, zone.value]);
   const bars = useMemo(
     () => (lines === undefined && isQuery(run.text) ? barsOf(run.rows) : undefined),
     [run, doublings],

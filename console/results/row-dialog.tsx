@@ -25,9 +25,10 @@ export function RowDialog({ rows, row, number, close }: RowDialogProps) {
       </form>
       <table class="facts">
         <tbody>
-          {rows.columns.map(({ name, type }, column) => {
+          {rows.columns.map(({ name, type, isZoned }, column) => {
             const text = rows.text(row, column);
-            const displayed = text !== null && type === 'timestamp' ? serverTimeText(text) : text;
+            const displayed =
+              text !== null && type === 'timestamp' && !isZoned ? serverTimeText(text) : text;
             return (
               <tr key={column}>
                 <th scope="row">

@@ -15,6 +15,8 @@ export interface ResultColumn {
   readonly name: string;
   readonly type: string;
   readonly isNumber: boolean;
+  /** Present if the query has converted the times to a zone already. */
+  readonly isZoned?: true;
 }
 
 type Cell = string | null | Datum;
@@ -70,9 +72,14 @@ export class ResultRows {
   }
 
   #begin(info: readonly ColumnInfo[]): void {
-    this.columns = info.map(({ Name = '', Type }) => {
+    this.columns = info.map(({ Name = '', Type, IsLocalTime }) => {
       const type = typeText(Type);
-      return { name: Name, type, isNumber: isNumberType(type) };
+      return {
+        name: Name,
+        type,
+        isNumber: isNumberType(type),
+        ...(IsLocalTime && { isZoned: true }),
+      };
     });
     this.#cells = info.map(() => []);
     this.#shared = info.map(() => new Map());

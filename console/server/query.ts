@@ -19,6 +19,8 @@ export interface ColumnType {
 export interface ColumnInfo {
   readonly Name?: string;
   readonly Type: ColumnType;
+  /** Present for the result of AT TIME ZONE, which is not in UTC. */
+  readonly IsLocalTime?: true;
 }
 
 export interface QueryPage {

@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "A materialized view on {{ $labels.instance }} has not been refreshed for 10 minutes, so its source's rows may not expire"
           runbook: docs/guides/runbooks.md#background-work-behind
+      - alert: TesseraViewFailing
+        expr: tessera_views_failing > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The refresh of a materialized view fails on {{ $labels.instance }}"
+          runbook: docs/guides/runbooks.md#view-failing
       - alert: TesseraDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(tessera_wal_fsync_duration_seconds_bucket[5m]))) > 0.05
         for: 10m

@@ -2,6 +2,9 @@
 
 export type MsRange = readonly [from: number, until: number];
 
+/** A time in 1681: before every row, and still a valid timestamp when it is rounded to a bin. */
+export const EARLIEST_MS = -9.1e12;
+
 /** Returns the smallest range that contains these times, which are in nanoseconds. */
 export function msRangeOf(first: bigint, last: bigint): MsRange {
   return [floorMs(first), floorMs(last) + 1];
@@ -57,4 +60,15 @@ export function covers(outer: readonly MsRange[], inner: readonly MsRange[]): bo
   return inner.every(([from, until]) =>
     outer.some(([start, end]) => start <= from && until <= end),
   );
+}
+
+export function withoutAll(
+  set: readonly MsRange[],
+  others: readonly MsRange[],
+): readonly MsRange[] {
+  return others.reduce(without, unionOf(set));
+}
+
+export function overlaps(set: readonly MsRange[], [from, until]: MsRange): boolean {
+  return set.some(([start, end]) => Math.max(start, from) < Math.min(end, until));
 }

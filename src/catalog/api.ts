@@ -50,6 +50,7 @@ export type {
 export { catalogModel, namedFilesCodec } from './catalog-model.ts';
 export {
   type AccountState,
+  accountState,
   type CatalogState,
   onlyTables,
   stateWithTable,
@@ -78,7 +79,8 @@ export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export {
-  dependencyError,
+  allViewsOf,
+  finalBins,
   isMaterialized,
   isNeededByView,
   liveBins,
@@ -86,6 +88,7 @@ export {
   pendingBins,
   sealedSpans,
   storedRetention,
+  timesOf,
   viewsOf,
 } from './materialized-views.ts';
 export { missingTable } from './missing.ts';
@@ -94,7 +97,7 @@ export type { ReadSet } from './read-set.ts';
 export {
   type CatalogRecord,
   COMMIT_PROTOCOL_FORMAT,
-  MANIFEST_DROP_FORMAT,
+  EXPIRY_FORMAT,
   MUTATIONS_FORMAT,
   RECORDS_FORMAT,
   type RestoredDefinition,
@@ -103,7 +106,12 @@ export {
   type TileRecord,
   VIEWS_FORMAT,
 } from './records.ts';
-export { memoryHorizon, retentionHorizon } from './retention.ts';
+export {
+  expiryGraceNanos,
+  memoryHorizon,
+  retentionHorizon,
+  retentionHorizonMs,
+} from './retention.ts';
 export type { SavedView } from './saved-view.ts';
 export type {
   AttributeMapping,
@@ -147,3 +155,4 @@ export {
   VIEW_MEASURE_NAME,
   type ViewColumn,
 } from './view.ts';
+export { dependencyError } from './view-dependencies.ts';

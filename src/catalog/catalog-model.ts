@@ -116,7 +116,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'generation-opened': 1,
     'generation-frozen': 1,
     'tile-cut': 1,
-    'tile-sealed': 1,
+    'tile-sealed': 2,
     'rows-changed': 1,
     'tile-divided': 1,
     'tiles-merged': 1,

@@ -3,17 +3,18 @@ import { assertNever } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { COMMENT_CHARS_MAX, FORMER_NAMES_MAX } from '../base/limits/catalog.ts';
 import type { AlterTable } from './catalog.ts';
-import { type AccountState, findTable } from './catalog-state.ts';
+import { type AccountState, findTable, tableOf } from './catalog-state.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
 import { checkName } from './decide-database.ts';
 import { decideUndeleteTable, existingTable, requireTable } from './decide-table.ts';
 import { decideCreateView, decideDropView, kindOfTable } from './decide-view.ts';
 import type { Decision } from './decision.ts';
 import type { TableEntry } from './entries.ts';
-import { dependencyError, viewsOf } from './materialized-views.ts';
+import { changedAccount } from './fold-account.ts';
 import { missingDatabase } from './missing.ts';
 import type { TableChange } from './records.ts';
 import type { SchemaColumn } from './table-schema.ts';
+import { dependencyError } from './view-dependencies.ts';
 
 /** With `keepsTables`, a dropped view is soft-deleted. */
 export function decideAlterTable(
@@ -31,18 +32,13 @@ export function decideAlterTable(
   if (table instanceof ServiceError) return table;
   const change = checkedChange(state, table, requested);
   if (change === undefined || change instanceof ServiceError) return change;
-  const error = viewError(state, table, change);
-  return error ?? { v: 1, kind: 'table-altered', id: table.id, change, atMs };
-}
-
-/** Returns an error if the change would break a materialized view of the table. */
-function viewError(state: AccountState, table: TableEntry, change: TableChange) {
-  const views = viewsOf(state, table);
-  if (change.kind === 'rename') return dependencyError(views, 'The table cannot be renamed');
-  if (change.kind !== 'rename-column' && change.kind !== 'drop-column') return undefined;
-  const { column } = change;
-  const readers = views.filter((view) => view.materialization.sourceColumns.includes(column));
-  return dependencyError(readers, `Column '${column}' cannot be renamed or dropped`);
+  const record = { v: 1, kind: 'table-altered', id: table.id, change, atMs } as const;
+  const after = tableOf(changedAccount(state, record), table.id);
+  const refused =
+    'column' in change
+      ? `Column '${change.column}' cannot be renamed or dropped`
+      : 'The table cannot be renamed';
+  return dependencyError(state, { before: table, after }, refused) ?? record;
 }
 
 /** Returns the change with canonical column names, or undefined if it is a no-op. */

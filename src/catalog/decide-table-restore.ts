@@ -30,11 +30,18 @@ export function decideStartRestore(
   const created = decideCreateTable(state, request, nowMs);
   if (created instanceof Error || created?.kind !== 'table-created') return created;
   if (!isDefinition(definition)) return validation('The definition of the table is malformed.');
-  const { createdMs, updatedMs, comment, schema, cuts } = definition;
+  const { createdMs, updatedMs, comment, schema, cuts, isNew } = definition;
   const record: TableRestoreStarted = {
     ...created,
     kind: 'table-restore-started',
-    definition: { createdMs, updatedMs, comment, schema: { ...schema, measures: [] }, cuts },
+    definition: {
+      createdMs,
+      updatedMs,
+      comment,
+      schema: { ...schema, measures: [] },
+      cuts,
+      ...(isNew === true && { isNew }),
+    },
     expiresMs: nowMs + RESTORE_MS_MAX,
   };
   if (utf8Length(JSON.stringify(record)) > RESTORE_DEFINITION_BYTES_MAX) {
@@ -102,6 +109,8 @@ function isDefinition(value: unknown): value is RestoredDefinition {
     pairsOf(isString, oneOf(STORED_TYPES))(attributes) &&
     isUnique([...dimensions, ...attributes.map(([name]: readonly string[]) => name)]) &&
     pairsOf(isString, isString)(comments) &&
+    listOf(isString)(rest.declared ?? []) &&
+    pairsOf(indexInto(attributes), indexInto(attributes))(rest.positions ?? []) &&
     pairsOf(indexInto(dimensions), isString)(seriesKeys) &&
     pairsOf(isString, indexInto(dimensions))(formerDimensions) &&
     pairsOf(isString, indexInto(attributes))(formerAttributes) &&

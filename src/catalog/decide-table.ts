@@ -6,14 +6,17 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   TABLES_MAX,
 } from '../base/limits/catalog.ts';
+import { type MsRange, wholeBins, withoutAll } from '../base/ms-ranges.ts';
 import type { CreateTable, PartitionKeyRequest, TableName, UpdateTable } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { checkName } from './decide-database.ts';
 import type { Decision } from './decision.ts';
-import type { DatabaseEntry, PartitionKey, TableEntry } from './entries.ts';
-import { dependencyError, viewsOf } from './materialized-views.ts';
+import type { DatabaseEntry, PartitionKey, Retention, TableEntry } from './entries.ts';
+import { finalBins } from './materialized-views.ts';
 import { missingDatabase, missingTable } from './missing.ts';
+import { retentionHorizonMs } from './retention.ts';
 import { checkTags } from './tags.ts';
+import { dependencyError, restoredViewError } from './view-dependencies.ts';
 
 export function decideCreateTable(
   state: AccountState,
@@ -81,10 +84,25 @@ export function decideUpdateTable(
     v: 1,
     kind: 'table-updated',
     id: table.id,
-    ...(retention && { retention }),
+    ...(retention && retentionChange(table, retention, atMs)),
     ...(magneticWrites && { magneticWrites }),
     ...(partitionKey && { partitionKey }),
     atMs,
+  };
+}
+
+/** With a longer retention, a materialized view gets back the bins whose source rows remain. */
+export function retentionChange(
+  { materialization, expired = [] }: TableEntry,
+  retention: Retention,
+  atMs: number,
+) {
+  if (materialization === undefined) return { retention };
+  const bins = (range: MsRange) => wholeBins(range, materialization.binMs);
+  const hidden = bins([-Infinity, retentionHorizonMs(retention, atMs)]);
+  return {
+    retention,
+    revived: withoutAll(expired.map(bins), [hidden, ...finalBins(materialization)]),
   };
 }
 
@@ -98,7 +116,7 @@ export function decideDeleteTable(
   if (table instanceof ServiceError) return table;
   const { id } = table;
   const refused = `Table ${name.database}.${name.table} cannot be deleted`;
-  const error = dependencyError(viewsOf(state, table), refused);
+  const error = dependencyError(state, { before: table }, refused);
   if (error !== undefined) return error;
   if (keptMs === undefined || isPlainView(table)) return { v: 1, kind: 'table-deleted', id };
   return { v: 1, kind: 'table-dropped', id, atMs: keptMs };
@@ -128,11 +146,11 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
 /** A view whose source is gone for good can be restored, and then has only its stored bins. */
 function lostSourceError(state: AccountState, { materialization }: TableEntry) {
   const source = materialization && state.tables.get(materialization.source);
-  if (source === undefined) return undefined;
+  if (materialization === undefined || source === undefined) return undefined;
   if (source.account !== state.account) {
     return validation("The view's source now belongs to another account.");
   }
-  if (source.droppedMs === undefined) return undefined;
+  if (source.droppedMs === undefined) return restoredViewError(materialization, source);
   return validation(`Restore the view's source ${source.database}.${source.name} first.`);
 }
 

@@ -11,15 +11,27 @@ import {
   VIEW_COLUMNS_MAX,
 } from '../base/limits/views.ts';
 import { DIMENSIONS_PER_TABLE_MAX } from '../base/limits/write.ts';
-import { floorMs, unionOf, wholeBins, without } from '../base/ms-ranges.ts';
+import {
+  EARLIEST_MS,
+  type MsRange,
+  unionOf,
+  wholeBins,
+  without,
+  withoutAll,
+} from '../base/ms-ranges.ts';
 import type { TableName } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
-import { decideCreateTable, decideDeleteTable, requireTable } from './decide-table.ts';
+import {
+  decideCreateTable,
+  decideDeleteTable,
+  requireTable,
+  retentionChange,
+} from './decide-table.ts';
 import type { Decision } from './decision.ts';
 import type { Retention, TableEntry } from './entries.ts';
-import { isMaterialized, sealedSpans, viewsOf } from './materialized-views.ts';
-import { retentionHorizon } from './retention.ts';
+import { finalityOf, isMaterialized, sealedSpans, viewsOf } from './materialized-views.ts';
+import { retentionHorizonMs } from './retention.ts';
 import type { CreateView, DropView, Materialization, ViewColumn, ViewDefinition } from './view.ts';
 
 export function decideCreateView(
@@ -43,8 +55,8 @@ export function decideCreateView(
   assert(table?.kind === 'table-created', 'a table is created');
   const record = { ...table, kind: 'view-created', view, comment } as const;
   if (materialized === undefined) return record;
-  const materialization = newMaterialization(state, materialized, table.retention, atMs);
-  return materialization instanceof Error ? materialization : { ...record, materialization };
+  const bins = newMaterialization(state, materialized, table.retention, atMs);
+  return bins instanceof Error ? bins : { ...record, ...bins };
 }
 
 /** A result may have names that a table's schema reserves, such as measure_name. */
@@ -87,7 +99,14 @@ function replaced(
   }
   const { retention = existing.retention } = materialized;
   const isSame = existing.view?.sql === view.sql && existing.view.schema === view.schema;
-  if (isSame) return { v: 1, kind: 'table-updated', id: existing.id, retention, atMs };
+  if (isSame)
+    return {
+      v: 1,
+      kind: 'table-updated',
+      id: existing.id,
+      ...retentionChange(existing, retention, atMs),
+      atMs,
+    };
   return validation(
     `Materialized view ${nameOf(existing)} has another query, and may have bins that cannot be ` +
       'computed again. Drop it first, or use another name.',
@@ -96,26 +115,54 @@ function replaced(
 
 function newMaterialization(
   state: AccountState,
-  { source: name, sourceColumns, binMs }: NonNullable<CreateView['materialized']>,
+  { source: name, binMs, ...reads }: NonNullable<CreateView['materialized']>,
   retention: Retention,
   atMs: number,
-): Materialization | ServiceError {
+):
+  | { readonly materialization: Materialization; readonly expired: readonly MsRange[] }
+  | ServiceError {
   const source = requireTable(state, name);
   if (source instanceof ServiceError) return source;
   const error = sourceError(state, source);
   if (error !== undefined) return error;
-  const horizonOf = (kept: Retention): number =>
-    floorMs(retentionHorizon(kept, BigInt(Math.floor(atMs)) * 1_000_000n));
-  const completeMs = Math.max(
-    horizonOf(source.retention),
-    source.materialization?.sinceMs ?? -Infinity,
+  const bins = (range: MsRange) => wholeBins(range, binMs);
+  // A bin that still receives rows must show them, even if it has lost others.
+  const lost = without(expiredTimesOf(source, atMs).map(bins), bins([atMs, Infinity]));
+  const sealed = unionOf(
+    sealedSpans(state, source.id).map(({ range }) => bins(range)),
+    1,
   );
-  const [visibleMs, wholeMs] = wholeBins([horizonOf(retention), completeMs], binMs);
-  const sinceMs = Math.max(visibleMs, wholeMs);
-  const sealed = sealedSpans(state, source.id).map(({ range }) => wholeBins(range, binMs));
-  const stale = unionOf(without(sealed, [-Infinity, sinceMs]), 1);
-  const times = { binMs, sinceMs, finalBeforeMs: sinceMs };
-  return { source: source.id, sourceColumns, ...times, stale, refreshes: 0 };
+  const stale = withoutAll(sealed, [
+    ...lost,
+    bins([-Infinity, retentionHorizonMs(retention, atMs)]),
+  ]);
+  const finality = finalityOf(lost, binMs);
+  const { sourceColumns, sourceMeasures } = reads;
+  return {
+    materialization: {
+      source: source.id,
+      sourceColumns,
+      sourceMeasures,
+      binMs,
+      sinceMs: finality.finalBeforeMs,
+      ...finality,
+      stale,
+      refreshes: 0,
+    },
+    expired: unionOf([...lost, ...withoutAll(sealed, stale)]),
+  };
+}
+
+/** Without a record of them, any time beyond the retention may have lost rows. */
+function expiredTimesOf(
+  { expired, retention, materialization }: TableEntry,
+  nowMs: number,
+): readonly MsRange[] {
+  const untilMs = Math.max(
+    retentionHorizonMs(retention, nowMs),
+    materialization?.sinceMs ?? -Infinity,
+  );
+  return expired ?? [[EARLIEST_MS, untilMs]];
 }
 
 function sourceError(state: AccountState, source: TableEntry): ServiceError | undefined {

@@ -3,6 +3,7 @@
  * the epoch. api/timestream/shapes converts them to the API's structures.
  */
 import type { DatabaseId, TableId } from '../base/brand.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';
 import type { TableSchema } from './table-schema.ts';
 import type { Materialization, ViewDefinition } from './view.ts';
@@ -36,6 +37,10 @@ export interface DatabaseEntry {
 export interface Retention {
   readonly memoryHours: number;
   readonly magneticDays: number;
+  /** The total that a statement has declared, from which `magneticDays` is derived. */
+  readonly totalHours?: number;
+  /** Present if a statement has declared `magneticDays` instead. */
+  readonly isMagneticDeclared?: true;
 }
 
 /** Where reports of rejected late records are written. Every field is optional, as in the API. */
@@ -83,4 +88,13 @@ export interface TableEntry {
   readonly materialization?: Materialization;
   /** The materialized views whose source is this table. */
   readonly dependents?: readonly TableId[];
+  /**
+   * The times from which expiry has deleted rows. For a materialized view, they include the bins
+   * that it never stored. Absent if they are unknown, as after an upgrade or a restore.
+   */
+  readonly expired?: readonly MsRange[] | undefined;
+  /** The latest imports that have replaced rows, each with the time when it first did. */
+  readonly replacingLoads?: readonly (readonly [load: string, atMs: number])[];
+  /** Present if the latest mutation undid an import, which may have left columns without values. */
+  readonly hasUndoneImport?: true;
 }

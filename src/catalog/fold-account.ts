@@ -1,12 +1,14 @@
 /** Applies records to the state of one account: databases, tables, tags and so on. */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
+import { withoutAll } from '../base/ms-ranges.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import { emptyTree } from '../tiles/api.ts';
 import { type AccountState, databaseOf, tableOf, withTable } from './catalog-state.ts';
 import type { DatabaseEntry, TableEntry } from './entries.ts';
 import { foldBatchLoads } from './fold-batch-loads.ts';
 import { foldScheduledQueries, scheduledQueryOf } from './fold-scheduled-queries.ts';
+import { withStale } from './fold-views.ts';
 import type {
   AccountRecord,
   DatabaseCreated,
@@ -20,6 +22,7 @@ import type {
 import { TableSchema } from './table-schema.ts';
 import { tagsOf, withTags } from './tags.ts';
 import { storedSchema } from './view.ts';
+import { dependenciesOf } from './view-dependencies.ts';
 
 export function changedAccount(state: AccountState, record: AccountRecord): AccountState {
   switch (record.kind) {
@@ -44,7 +47,10 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
     case 'table-deleted':
       return deleteTable(state, record.id);
     case 'table-dropped': {
-      const table = { ...tableOf(state, record.id), droppedMs: record.atMs };
+      const table = {
+        ...withDependencies(state, tableOf(state, record.id)),
+        droppedMs: record.atMs,
+      };
       return withTable(withoutTableName(state, table), table);
     }
     case 'table-restored': {
@@ -124,6 +130,7 @@ function createTable(state: AccountState, record: TableCreated): AccountState {
     updatedMs: atMs,
     tags: tagsOf(record.tags),
     schema: TableSchema.empty,
+    expired: [],
   };
   return {
     ...withDatabase(state, { ...database, tables: database.tables.with(name, id) }),
@@ -142,7 +149,7 @@ function createView(state: AccountState, record: ViewCreated): AccountState {
   const source = tableOf(state, materialization.source);
   const dependents = [...(source.dependents ?? []), id];
   const linked = withTable({ ...created, tiles }, { ...source, dependents });
-  return withTable(linked, { ...entry, materialization });
+  return withTable(linked, { ...entry, materialization, expired: record.expired });
 }
 
 function startRestore(state: AccountState, record: TableRestoreStarted): AccountState {
@@ -155,6 +162,7 @@ function startRestore(state: AccountState, record: TableRestoreStarted): Account
     updatedMs,
     ...(comment && { comment }),
     schema: TableSchema.fromJson(definition.schema),
+    expired: definition.isNew && [],
     droppedMs: expiresMs,
     isRestoring: true,
   };
@@ -163,9 +171,23 @@ function startRestore(state: AccountState, record: TableRestoreStarted): Account
   return withTable({ ...state, tiles, next }, table);
 }
 
+function withDependencies({ tables }: AccountState, table: TableEntry): TableEntry {
+  const { materialization: view } = table;
+  const source = view && tables.get(view.source);
+  if (view === undefined || source === undefined) return table;
+  return { ...table, materialization: { ...view, droppedWith: dependenciesOf(view, source) } };
+}
+
 function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {
+  const { materialization, expired } = table;
+  const { revived } = record;
   return {
     ...table,
+    ...(revived &&
+      materialization && {
+        materialization: withStale(materialization, revived),
+        expired: expired && withoutAll(expired, revived),
+      }),
     retention: record.retention ?? table.retention,
     magneticWrites: record.magneticWrites ?? table.magneticWrites,
     partitionKey: record.partitionKey ?? table.partitionKey,

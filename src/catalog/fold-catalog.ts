@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../base/assert.ts';
-import { CHANGES_REMEMBERED_MAX } from '../base/limits/write.ts';
+import { CHANGES_REMEMBERED_MAX, REPLACING_LOADS_MAX } from '../base/limits/write.ts';
 import { generationsOf } from '../tiles/api.ts';
 import {
   type AccountState,
@@ -21,10 +21,17 @@ import {
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './entries.ts';
 import { withProgress, withRequest } from './erasures.ts';
 import { changedAccount } from './fold-account.ts';
+import { foldExpiry } from './fold-expiry.ts';
 import { foldTiles } from './fold-tiles.ts';
 import { foldViews } from './fold-views.ts';
 import type { EpochKey } from './read-set.ts';
-import type { AccountRecord, CatalogRecord, DatabaseGiven, RowsChanged } from './records.ts';
+import type {
+  AccountRecord,
+  CatalogRecord,
+  DatabaseGiven,
+  RowsChanged,
+  TileSealedRecord,
+} from './records.ts';
 import { checkReadSet } from './tile-commit.ts';
 
 export function foldCatalog(state: CatalogState, record: CatalogRecord): CatalogState {
@@ -54,13 +61,15 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
       checkReadSet(state, record);
       return foldTiles(state, record);
     case 'manifest-dropped':
+      checkReadSet(state, record);
+      return foldExpiry(foldTiles(state, record), record);
     case 'tile-sealed':
       checkReadSet(state, record);
-      return foldViews(foldTiles(state, record), record);
+      return withImports(foldExpiry(foldViews(foldTiles(state, record), record), record), record);
     case 'rows-changed': {
       checkReadSet(state, record);
       const changed = foldViews(foldTiles(state, record), record);
-      return withBookkeeping(withSchemaChange(changed, record), record);
+      return withBookkeeping(withSchemaChange(withImports(changed, record), record), record);
     }
     case 'of-account':
       return foldAccount(state, record.account, record.record);
@@ -71,6 +80,24 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     default:
       return foldAccount(state, OWN_ACCOUNT, record);
   }
+}
+
+/** Notes in the table's entry that imports have replaced rows, or that one has been undone. */
+function withImports(state: CatalogState, record: TileSealedRecord | RowsChanged): CatalogState {
+  const table = record.read && state.tables.get(record.read.table);
+  if (table === undefined) return state;
+  if (record.kind === 'rows-changed') {
+    if (record.restoredRows !== undefined)
+      return withTable(state, { ...table, hasUndoneImport: true });
+    // After a DELETE, a column without values may have some that UNDELETE has to restore.
+    const { hasUndoneImport, ...rest } = table;
+    return hasUndoneImport ? withTable(state, rest) : state;
+  }
+  if (record.replacing === undefined) return state;
+  const loads = new Map(table.replacingLoads);
+  for (const load of record.replacing.loads)
+    loads.set(load, loads.get(load) ?? record.replacing.atMs);
+  return withTable(state, { ...table, replacingLoads: [...loads].slice(-REPLACING_LOADS_MAX) });
 }
 
 function withSchemaChange(

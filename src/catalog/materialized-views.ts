@@ -8,9 +8,17 @@
  * Writes never touch a view. A row is in a generation until the record that seals it marks its bin
  * as stale (fold-views.ts), so its bin is live from before the write until a refresh has read it.
  */
-import { type ServiceError, validation } from '../base/errors.ts';
 import { PAST_SLACK_MS } from '../base/limits/write.ts';
-import { floorMs, type MsRange, unionOf, wholeBins, without } from '../base/ms-ranges.ts';
+import {
+  EARLIEST_MS,
+  floorMs,
+  type MsRange,
+  msRangeOf,
+  overlaps,
+  unionOf,
+  wholeBins,
+  withoutAll,
+} from '../base/ms-ranges.ts';
 import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Retention, TableEntry } from './entries.ts';
@@ -41,6 +49,23 @@ export function viewsOf(
   return allViewsOf(state, table).filter(({ droppedMs }) => droppedMs === undefined);
 }
 
+/** Returns the bins that keep their stored rows, whatever happens to the source. */
+export function finalBins({
+  finalBeforeMs,
+  open = [],
+}: Pick<Materialization, 'finalBeforeMs' | 'open'>): readonly MsRange[] {
+  return withoutAll([[-Infinity, finalBeforeMs]], open);
+}
+
+/** The inverse of finalBins(). Bins before any row count as final, so that all bounds are finite. */
+export function finalityOf(times: readonly MsRange[], binMs: number) {
+  const bins = unionOf(
+    [[-Infinity, EARLIEST_MS] as const, ...times].map((range) => wholeBins(range, binMs)),
+  );
+  const [, finalBeforeMs] = bins.at(-1)!;
+  return { finalBeforeMs, open: withoutAll([[-Infinity, finalBeforeMs]], bins) };
+}
+
 /** Returns the bins that await a refresh. */
 export function pendingBins({ stale, refreshing }: Materialization): readonly MsRange[] {
   return refreshing === undefined ? stale : unionOf([...stale, refreshing]);
@@ -48,12 +73,12 @@ export function pendingBins({ stale, refreshing }: Materialization): readonly Ms
 
 /** Returns the bins that a query has to compute from the source. The last may end at infinity. */
 export function liveBins(state: State, { materialization }: MaterializedView): readonly MsRange[] {
-  const { binMs, finalBeforeMs } = materialization;
+  const { binMs } = materialization;
   const source = state.tables.get(materialization.source);
   if (source === undefined) return [];
   const unsealed = isMaterialized(source) ? liveBins(state, source) : hotRanges(state, source);
   const all = [...pendingBins(materialization), ...unsealed.map((one) => wholeBins(one, binMs))];
-  return without(all, [-Infinity, finalBeforeMs]);
+  return withoutAll(all, finalBins(materialization));
 }
 
 /** Cached by a table's tree of tiles, which is immutable. */
@@ -82,19 +107,32 @@ export function timesOf({ rectangle: { timeLo, timeHi } }: Tile): MsRange {
  */
 export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry): Retention {
   const { retention } = table;
-  const bins = viewsOf(state, table).map(({ materialization }) => materialization.binMs);
+  const bins = allViewsOf(state, table).map(({ materialization }) => materialization.binMs);
   if (bins.length === 0) return retention;
   const days = Math.ceil((Math.max(...bins) + PAST_SLACK_MS) / DAY_MS);
   return { ...retention, magneticDays: retention.magneticDays + days };
 }
 
-/** Whether a materialized view still needs the tile's rows, so that it must not expire yet. */
-export function isNeededByView(state: State, tile: Tile): boolean {
-  const table = state.tables.get(tile.table);
-  const [, until] = timesOf(tile);
-  return (table === undefined ? [] : viewsOf(state, table)).some((view) =>
-    liveBins(state, view).some(([from]) => from < until),
-  );
+/**
+ * Whether rows of these times must not expire yet, because that would make bins final that are not
+ * stored, or that an UNDELETE may still change. Views that can be restored count too.
+ */
+export function isNeededByView(state: State, table: TableEntry, times: MsRange): boolean {
+  return allViewsOf(state, table).some((view) => {
+    const unsettled = [...liveBins(state, view), ...restorableTimes(state, table)];
+    return overlaps(unsettled, wholeBins(times, view.materialization.binMs));
+  });
+}
+
+function restorableTimes(state: State, { id, materialization }: TableEntry): readonly MsRange[] {
+  const deleted = state.tiles.resident(id).flatMap((tile) => tile.deleted ?? []);
+  const own = deleted.map(({ object }) => msRangeOf(object.minTime, object.maxTime));
+  const source = materialization && state.tables.get(materialization.source);
+  if (materialization === undefined || source === undefined) return own;
+  return [
+    ...own,
+    ...restorableTimes(state, source).map((range) => wholeBins(range, materialization.binMs)),
+  ];
 }
 
 /** Returns the time ranges of the table's sealed rows within a range, with their row counts. */
@@ -116,14 +154,4 @@ export function sealedSpans(
       return { range: [floorMs(minTime), floorMs(maxTime) + 1] as const, rows };
     })
     .filter(({ range }) => range[0] < until && from < range[1]);
-}
-
-/** Returns an error if a change of the table would break one of these views of it. */
-export function dependencyError(
-  views: readonly TableEntry[],
-  refused: string,
-): ServiceError | undefined {
-  if (views.length === 0) return undefined;
-  const names = views.map(({ database, name }) => `${database}.${name}`).join(', ');
-  return validation(`${refused}, because materialized views depend on it: ${names}.`);
 }

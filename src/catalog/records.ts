@@ -24,7 +24,13 @@ import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.t
 import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
 import type { TypeChange } from './type-change.ts';
 import type { UserEntry } from './user.ts';
-import type { Materialization, RefreshCommitted, RefreshStarted, ViewDefinition } from './view.ts';
+import type {
+  Materialization,
+  RefreshCommitted,
+  RefreshFailure,
+  RefreshStarted,
+  ViewDefinition,
+} from './view.ts';
 
 /**
  * Incremented for each new record kind, or schemaless row column, that all members of a cluster
@@ -44,8 +50,8 @@ export const SNAPSHOT_10_FORMAT = 8;
  * changed times.
  */
 export const VIEWS_FORMAT = 9;
-/** The first format that supports the `manifest-dropped` record. */
-export const MANIFEST_DROP_FORMAT = 10;
+/** The first format that supports `manifest-dropped`, and records that list the expired times. */
+export const EXPIRY_FORMAT = 10;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -90,6 +96,8 @@ export interface ViewCreated extends RecordOf<'view-created'>, Omit<TableCreated
   readonly view: ViewDefinition;
   readonly comment?: string | undefined;
   readonly materialization?: Materialization;
+  /** The bins that the view lacks from the start. Absent in records of 0.4.0. */
+  readonly expired?: readonly MsRange[];
 }
 
 /** The properties of a backed-up table that CreateTable does not cover. */
@@ -100,6 +108,8 @@ export interface RestoredDefinition {
   /** Without its measure names, which follow in `schema-extended` records. */
   readonly schema: SchemaJson;
   readonly cuts: TileCuts;
+  /** Present for CREATE TABLE, whose table has no history. */
+  readonly isNew?: true;
 }
 
 /**
@@ -120,6 +130,8 @@ export interface TableUpdated extends RecordOf<'table-updated'> {
   readonly retention?: Retention;
   readonly magneticWrites?: MagneticWrites;
   readonly partitionKey?: PartitionKey;
+  /** Expired bins that a materialized view computes again, because it keeps them longer now. */
+  readonly revived?: readonly MsRange[];
   readonly atMs: number;
 }
 
@@ -280,7 +292,9 @@ export interface TileCutRecord extends TileCommit<'tile-cut'> {
 }
 
 /** Objects replace generations and other objects of the tile. */
-export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
+export interface TileSealedRecord extends Omit<TileCommit<'tile-sealed'>, 'v'> {
+  /** Version 2 marks an expiry that makes bins final, which 0.4.0 would apply differently. */
+  readonly v: 1 | 2;
   readonly tile: TileId;
   readonly generations: readonly GenerationId[];
   readonly removed: readonly string[];
@@ -291,7 +305,12 @@ export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
   readonly remainderOf?: Readonly<Record<string, string>>;
   /** The times at which the objects have got other rows. Absent for a compaction or an expiry. */
   readonly changed?: readonly MsRange[];
+  /** The times of the rows that this record deletes because they have expired. */
+  readonly expired?: readonly MsRange[];
+  /** What 0.4.0 wrote instead. It stands for all times up to the end of the tile. */
   readonly isExpiry?: true;
+  /** The imports whose rows have replaced others. */
+  readonly replacing?: { readonly loads: readonly string[]; readonly atMs: number };
 }
 
 /**
@@ -316,6 +335,8 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
   readonly refreshStarted?: RefreshStarted;
   /** Present if the record replaces the stored rows of these bins. */
   readonly refreshCommitted?: RefreshCommitted;
+  /** Publishes why a refresh has failed. Such a record changes no tile. */
+  readonly refreshFailed?: RefreshFailure & { readonly view: TableId };
   readonly mutationId?: string;
   /** The number of rows that UNDO IMPORT has restored. */
   readonly restoredRows?: number;

@@ -12,3 +12,15 @@ export function memoryHorizon({ memoryHours }: Retention, nowNanos: bigint): big
 export function retentionHorizon(retention: Retention, nowNanos: bigint): bigint {
   return memoryHorizon(retention, nowNanos) - BigInt(retention.magneticDays) * 24n * HOUR_NANOS;
 }
+
+/**
+ * How long expired rows may wait for the rest of their tile to expire. After that their objects are
+ * rewritten without them, which happens to a row at most eight times.
+ */
+export function expiryGraceNanos({ memoryHours, magneticDays }: Retention): bigint {
+  return BigInt(Math.max(48, Math.ceil(memoryHours / 8) + 3 * magneticDays)) * HOUR_NANOS;
+}
+
+export function retentionHorizonMs(retention: Retention, nowMs: number): number {
+  return Math.floor(nowMs) + Number(retentionHorizon(retention, 0n) / 1_000_000n);
+}

@@ -93,6 +93,8 @@ interface SchemaFields {
   readonly scalarTypes: ReadonlySet<ScalarType>;
   /** Column comments, keyed by column name. */
   readonly comments: ReadonlyMap<string, string>;
+  readonly declared?: SchemaJson['declared'];
+  readonly positions?: SchemaJson['positions'];
 }
 
 /** A schema as stored in snapshots. A measure is [name, type, dimension ids]. */
@@ -108,6 +110,10 @@ export interface SchemaJson {
   readonly formerAttributes?: readonly (readonly [string, number])[];
   /** Types that have a measure_value column although all their measures have been dropped. */
   readonly unusedScalarTypes?: readonly ScalarType[];
+  /** The columns of CREATE TABLE in their order, followed by those that were added since. */
+  readonly declared?: readonly string[] | undefined;
+  /** The index of each converted attribute, and that of the attribute whose position it has. */
+  readonly positions?: readonly (readonly [number, number])[] | undefined;
 }
 
 export class TableSchema {
@@ -172,8 +178,13 @@ export class TableSchema {
 
   /** The columns in the order of DESCRIBE and `SELECT *`. */
   get columns(): readonly SchemaColumn[] {
-    this.#columns ??= columnsOf(this);
+    this.#columns ??= columnsOf(this, new Map(this.#fields.positions));
     return this.#columns;
+  }
+
+  /** The columns in the order of CREATE TABLE; undefined if the table was not created that way. */
+  get declaredColumns(): readonly SchemaColumn[] | undefined {
+    return this.#fields.declared?.flatMap((name) => this.column(name) ?? []);
   }
 
   column(name: string): SchemaColumn | undefined {
@@ -193,7 +204,15 @@ export class TableSchema {
       changed.set(name, { type, dimensionIds: [...ids] });
       if (type !== 'multi') scalarTypes.add(type);
     }
+    const added = [
+      ...dimensions.slice(this.dimensions.length),
+      ...[...scalarTypes].map((type) => `measure_value::${type}`),
+      ...attributes.slice(this.attributes.length).map(nameOf),
+    ];
+    const { declared } = this.#fields;
     return new TableSchema({
+      ...this.#fields,
+      declared: declared && [...new Set([...declared, ...added])],
       dimensions,
       dimensionIds,
       seriesKeys,
@@ -201,7 +220,6 @@ export class TableSchema {
       attributes,
       attributeIndexes,
       scalarTypes,
-      comments: this.#fields.comments,
     });
   }
 
@@ -215,7 +233,8 @@ export class TableSchema {
 
   /** Returns the schema with a dimension or attribute renamed. No column may be named `to`. */
   renamed(name: string, to: string): TableSchema {
-    const fields = withoutFormer(this.#fields, to);
+    const declared = this.#fields.declared?.map((each) => (each === name ? to : each));
+    const fields = { ...withoutFormer(this.#fields, to), declared };
     const { dimensions, attributes } = fields;
     const comments = new Map(
       [...fields.comments].map(([of, text]) => [of === name ? to : of, text]),
@@ -256,6 +275,7 @@ export class TableSchema {
     return new TableSchema({
       ...this.#fields,
       comments,
+      declared: this.#fields.declared?.filter((each) => each !== name),
       attributes: attributes.with(index, { ...attribute, name: placeholder }),
       attributeIndexes: new Map(others).set(placeholder, index),
     });
@@ -269,11 +289,11 @@ export class TableSchema {
     return new TableSchema({ ...this.#fields, measures: this.#fields.measures.without(name) });
   }
 
-  /** A column is dropped and added again with a new id. It keeps its comment and former names. */
-  retyped({ kind, name, type }: TypeChange): TableSchema {
+  /** A column is dropped and added again with a new id. It keeps everything else. */
+  retyped({ kind, name, type, keepsPosition }: TypeChange): TableSchema {
     if (kind === 'measure')
       return this.extended({ measures: [{ name, type, dimensions: [] }], attributes: [] });
-    const index = this.attributeIndex(name);
+    const index = assertDefined(this.attributeIndex(name), `column ${name}`);
     const aliases = [...this.#fields.attributeIndexes].filter(([, at]) => at === index);
     const fields = this.dropped(name).extended({
       measures: [],
@@ -281,7 +301,16 @@ export class TableSchema {
     }).#fields;
     const attributeIndexes = new Map(fields.attributeIndexes);
     for (const [alias] of aliases) attributeIndexes.set(alias, this.attributes.length);
-    return new TableSchema({ ...fields, attributeIndexes, comments: this.#fields.comments });
+    const { comments, declared } = this.#fields;
+    const positions = new Map(fields.positions);
+    if (keepsPosition) positions.set(this.attributes.length, positions.get(index) ?? index);
+    return new TableSchema({
+      ...fields,
+      attributeIndexes,
+      comments,
+      declared,
+      positions: [...positions],
+    });
   }
 
   /** How many attributes have been dropped. */
@@ -300,6 +329,7 @@ export class TableSchema {
   }
 
   toJson(): SchemaJson {
+    const { declared, positions } = this.#fields;
     const used = new Set([...this.measures.values()].map(({ type }) => type));
     const unused = SCALAR_TYPES.filter((type) => this.scalarTypes.has(type) && !used.has(type));
     return {
@@ -315,6 +345,8 @@ export class TableSchema {
       formerDimensions: formerIn(this.#fields.dimensionIds, this.dimensions),
       formerAttributes: formerIn(this.#fields.attributeIndexes, this.attributes.map(nameOf)),
       ...(unused.length > 0 && { unusedScalarTypes: unused }),
+      ...(declared && { declared }),
+      ...(positions && { positions }),
     };
   }
 
@@ -334,6 +366,8 @@ export class TableSchema {
       ...schema.#fields,
       scalarTypes: new Set([...schema.scalarTypes, ...(json.unusedScalarTypes ?? [])]),
       comments: new Map(json.comments),
+      declared: json.declared,
+      positions: json.positions,
       seriesKeys: new Map(json.seriesKeys),
       dimensionIds: new Map([...dimensionIds, ...(json.formerDimensions ?? [])]),
       attributeIndexes: new Map([...attributeIndexes, ...(json.formerAttributes ?? [])]),
@@ -415,7 +449,10 @@ function extendAttributes(fields: SchemaFields, additions: SchemaAdditions) {
   };
 }
 
-function columnsOf(schema: TableSchema): readonly SchemaColumn[] {
+function columnsOf(
+  schema: TableSchema,
+  positions: ReadonlyMap<number, number>,
+): readonly SchemaColumn[] {
   const dimensions = schema.dimensions.map(
     (name, dimensionId): SchemaColumn => ({
       kind: 'dimension',
@@ -432,7 +469,11 @@ function columnsOf(schema: TableSchema): readonly SchemaColumn[] {
       columnId: scalarColumnId(type),
     }),
   );
-  const attributes = schema.attributes.flatMap((attribute, i): readonly SchemaColumn[] => {
+  const positionOf = (index: number) => positions.get(index) ?? index;
+  const ordered = [...schema.attributes.entries()].sort(
+    ([a], [b]) => positionOf(a) - positionOf(b),
+  );
+  const attributes = ordered.flatMap(([i, attribute]): readonly SchemaColumn[] => {
     const { name, type } = attribute;
     const columnId = ATTRIBUTE_COLUMN_FIRST + i;
     return isDropped(attribute) ? [] : [{ kind: 'multi', name, type, columnId }];

@@ -61,11 +61,15 @@ export interface Materialization {
    * The only columns of the source that the query sees, so that new ones cannot change its meaning.
    */
   readonly sourceColumns: readonly string[];
+  /** The only measure names that the query reads, if its condition says so. */
+  readonly sourceMeasures?: readonly string[] | undefined;
   readonly binMs: number;
-  /** The first bin that was complete in the source when the view was created. */
+  /** `finalBeforeMs` at the creation, which 0.4.0 needs to stack another view on this one. */
   readonly sinceMs: number;
-  /** Earlier bins are never computed again, because the source may have lost rows of them. */
+  /** Earlier bins are never computed again, because rows of them have expired from the source. */
   readonly finalBeforeMs: number;
+  /** The exceptions: earlier bins that have lost no rows. */
+  readonly open?: readonly MsRange[];
   /** Bins in which the source's objects have changed since they were stored. */
   readonly stale: readonly MsRange[];
   /** The bins of the latest refresh, until it commits. Changes meanwhile make them stale again. */
@@ -74,6 +78,15 @@ export interface Materialization {
   readonly refreshes: number;
   /** Whether any stored row uses NON_FINITE_COLUMN. */
   readonly hasNonFinite?: true;
+  /** The latest failure of a refresh, until none of its bins is pending. */
+  readonly failure?: RefreshFailure | undefined;
+  /** What the source provided when the view was last dropped (view-dependencies.ts). */
+  readonly droppedWith?: readonly (readonly [what: string, identity: string])[] | undefined;
+}
+
+export interface RefreshFailure {
+  readonly bins: MsRange;
+  readonly reason: string;
 }
 
 export interface RefreshStarted {
@@ -91,7 +104,7 @@ export interface CreateView extends ViewDefinition {
   readonly ifExists: 'fail' | 'keep' | 'replace';
   readonly comment: string | undefined;
   /** Present for a materialized view. Without a retention, it gets the default of a table. */
-  readonly materialized?: Pick<Materialization, 'sourceColumns' | 'binMs'> & {
+  readonly materialized?: Pick<Materialization, 'sourceColumns' | 'sourceMeasures' | 'binMs'> & {
     readonly source: { readonly database: string; readonly table: string };
     readonly retention?: { readonly memoryHours: number; readonly magneticDays: number };
   };

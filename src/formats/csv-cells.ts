@@ -43,6 +43,14 @@ export function isUnits({ cells }: SampleRow): boolean {
   return filled.filter((cell) => UNIT.test(cell)).length >= filled.length / 2;
 }
 
+const TYPE_NAME =
+  /^(?:(?:Nullable|LowCardinality)\()*(?:u?int(?:eger)?|(?:tiny|small|big|large)int|long|float|double(?: precision)?|real|decimal|numeric|number|(?:fixed)?string|(?:var)?char|text|object|bool(?:ean)?|date(?:time)?|timestamp(?:tz| with(?:out)? time zone)?|uuid|enum|ipv|jsonb?|array|map|tuple)(?:v?\d+)?(?:[(<[].*|\)*)$/i;
+
+/** Whether the row names the types of the columns, as ClickHouse and Doris write below the header. */
+export function isTypes({ cells }: SampleRow): boolean {
+  return cells.filter((cell) => TYPE_NAME.test(cell)).length > 0.75 * cells.length;
+}
+
 export function isWidths({ cells }: SampleRow): boolean {
   return cells.every((cell) => WIDTH.test(cell)) && cells.some((cell) => cell.length > 1);
 }

@@ -13,6 +13,7 @@
 import {
   type CellKind,
   isTimeName,
+  isTypes,
   isUnits,
   isValue,
   isWidths,
@@ -104,7 +105,11 @@ function namesIn(
   let header: SampleRow | undefined;
   for (const row of all) {
     const isMore = nameCount(row.cells) >= nameCount(header?.cells ?? []);
-    if (header === undefined || (isMore && !isUnits(row) && !hasNumbers(row, kinds))) header = row;
+    if (
+      header === undefined ||
+      (isMore && !isUnits(row) && !isTypes(row) && !hasNumbers(row, kinds))
+    )
+      header = row;
   }
   return header;
 }

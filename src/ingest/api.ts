@@ -20,6 +20,7 @@ export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
 export { MeasureShape, measuresError, NO_MEASURES } from './measures.ts';
 export { invalidValue, readValue } from './read-value.ts';
+export { RecordChecker } from './record-checker.ts';
 export type {
   IngestOutcome,
   PartialOutcomes,
@@ -27,6 +28,7 @@ export type {
   RejectedRecord,
 } from './record-outcomes.ts';
 export { isValidVarcharSize, VALUE_LENGTH, valueCountError } from './record-rules.ts';
+export type { Rejections } from './rejection-log.ts';
 export { type RowGroup, storedRowsError } from './stored-rows.ts';
 export {
   ABSENT,

@@ -78,6 +78,7 @@ interface RowTarget {
 
 function addRow(decoded: DecodedWrite, rows: MergedRows, row: number, into: RowTarget): void {
   const { batch } = into;
+  batch.schema = into.target.table.schema;
   const added = batch.addRow(into.series.seriesId, row);
   copyCell(rows.time, row, batch.time, added);
   copyCell(rows.version, row, batch.version, added);

@@ -730,8 +730,7 @@ describe('WriteRecords, tables that change', () => {
 test('a table tracks its number of rejected records and the last reason', async () => {
   const world = await newIngest();
   await world.write([record(), record({ Time: '1' }), record({ Time: '2' })]);
-  expect(world.ingest.rejectionsOf(world.table().id)).toEqual({
-    records: 2,
-    latest: { reason: expect.stringContaining('outside the time range'), atMs: START_MS },
-  });
+  expect(world.ingest.rejections.ofAccount(world.catalog.own.accountId)).toMatchObject([
+    { records: 2, reason: expect.stringContaining('outside the time range'), atMs: START_MS },
+  ]);
 });

@@ -31,6 +31,7 @@ import {
 import { Shares } from '../base/shares.ts';
 import { type Catalog, missingTable, type TableEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
+import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
@@ -50,8 +51,9 @@ import {
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
+import { RejectionLog } from './rejection-log.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
-import { NO_REJECTIONS, type Rejections, TableWrites } from './table-writes.ts';
+import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
 import { writeDelayMs } from './write-delay.ts';
@@ -61,6 +63,7 @@ export interface IngestOptions {
   readonly memory: MemoryStore;
   readonly clock: Clock;
   readonly registry?: Registry;
+  readonly logger?: Pick<Logger, 'warn'>;
   /** Without timers, responses are not delayed when memory is short. */
   readonly timers?: Pick<Timers, 'sleep'>;
   /**
@@ -93,7 +96,11 @@ const IN_MEMORY: RecordOutcome = { kind: 'memory' };
 const IN_MAGNETIC: RecordOutcome = { kind: 'magnetic' };
 const REPEATED: RecordOutcome = { kind: 'repeated' };
 
+/** Errors of a whole request that clients do not retry. */
+const LASTING_ERRORS: readonly string[] = ['ValidationException', 'ResourceNotFoundException'];
+
 export class Ingest {
+  readonly rejections: RejectionLog;
   readonly #catalog: Catalog;
   readonly #memory: MemoryStore;
   readonly #clock: Clock;
@@ -111,6 +118,7 @@ export class Ingest {
   readonly #inFlight = new Shares(WRITES_IN_FLIGHT_MAX);
 
   constructor(options: IngestOptions) {
+    this.rejections = new RejectionLog(options.clock, options.logger);
     this.#catalog = options.catalog;
     this.#memory = options.memory;
     this.#clock = options.clock;
@@ -138,18 +146,33 @@ export class Ingest {
   write(decoded: DecodedWrite, accountId: string): Promise<IngestOutcome> {
     decoded.takenMs = this.#clock.nowMs();
     return this.#withBackpressure(accountId, async () => {
-      let outcomes = await this.#take(decoded, this.#tableOf(decoded, accountId), undefined);
-      for (let attempt = 1; ; attempt++) {
-        const records = recordsLeft(outcomes);
-        if (records.size === 0) return ingestOutcome(outcomes);
-        if (this.#others === undefined || attempt > ROUTING_ATTEMPTS_MAX) throw ownersBusy();
-        this.#others.checkFence(decoded);
-        const { id: table } = this.#tableOf(decoded, accountId);
-        for (const others of await this.#others.write(decoded, { table, records })) {
-          outcomes = combineOutcomes(outcomes, others);
-        }
+      const destination = { accountId, database: decoded.databaseName, table: decoded.tableName };
+      try {
+        const outcome = await this.#route(decoded, accountId);
+        const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
+        if (rejected.length > 0)
+          this.rejections.add(destination, rejected.length, rejected.at(-1)!.reason);
+        return outcome;
+      } catch (error) {
+        if (error instanceof ServiceError && LASTING_ERRORS.includes(error.name))
+          this.rejections.add(destination, decoded.records, error.message);
+        throw error;
       }
     });
+  }
+
+  async #route(decoded: DecodedWrite, accountId: string): Promise<IngestOutcome> {
+    let outcomes = await this.#take(decoded, this.#tableOf(decoded, accountId), undefined);
+    for (let attempt = 1; ; attempt++) {
+      const records = recordsLeft(outcomes);
+      if (records.size === 0) return ingestOutcome(outcomes);
+      if (this.#others === undefined || attempt > ROUTING_ATTEMPTS_MAX) throw ownersBusy();
+      this.#others.checkFence(decoded);
+      const { id: table } = this.#tableOf(decoded, accountId);
+      for (const others of await this.#others.write(decoded, { table, records })) {
+        outcomes = combineOutcomes(outcomes, others);
+      }
+    }
   }
 
   /**
@@ -218,11 +241,6 @@ export class Ingest {
    */
   holding<T>(tile: TileId, change: () => Promise<T>): Promise<T> {
     return this.#holds.during(tile, change);
-  }
-
-  /** Records that this process has rejected since it has started. */
-  rejectionsOf(table: TableId): Rejections {
-    return this.#tables.get(table)?.rejections ?? NO_REJECTIONS;
   }
 
   /** Invalidates the table's caches, which are keyed by the old column names. */
@@ -313,7 +331,7 @@ export class Ingest {
     const lost = losers.filter(({ recordIndex }) => rows.isLate[recordIndex] === 1);
     if (lost.length > 0) this.#losses?.add(lateLossesOf({ decoded, rows, table, lost }));
     const reporting = { lateDropped: lost.length, isReported: decoded.isReported };
-    return this.#outcomes({ rows, writes }, losers, reporting);
+    return this.#outcomes(rows, losers, reporting);
   }
 
   #tableOf(
@@ -341,7 +359,7 @@ export class Ingest {
   }
 
   #outcomes(
-    { rows, writes }: { readonly rows: MergedRows; readonly writes: TableWrites },
+    rows: MergedRows,
     losers: readonly RejectedRow[],
     { lateDropped, isReported }: { readonly lateDropped: number; readonly isReported: boolean },
   ): readonly RecordOutcome[] {
@@ -355,7 +373,7 @@ export class Ingest {
     for (let row = 0; row < rows.count; row++) {
       const rejection = rows.rejection[row];
       const shard = rows.remoteShard[row];
-      if (rejection !== undefined) outcomes.push(this.#rejected(rejection, writes));
+      if (rejection !== undefined) outcomes.push(this.#rejected(rejection));
       else if (shard !== undefined) outcomes.push({ kind: 'elsewhere', shard });
       else if (rows.isLate[row] === 1) {
         outcomes.push(isReported && rows.isRepeat[row] === 1 ? REPEATED : IN_MAGNETIC);
@@ -372,9 +390,8 @@ export class Ingest {
     return outcomes;
   }
 
-  #rejected(rejection: Rejection, writes: TableWrites): RecordOutcome {
+  #rejected(rejection: Rejection): RecordOutcome {
     const { kind, reason, existingVersion } = rejection;
-    writes.reject(reason, this.#clock.nowMs());
     this.#metrics?.records.inc({ outcome: `rejected_${kind.replace('-', '_')}` });
     return { kind: 'rejected', reason, ...(existingVersion !== undefined && { existingVersion }) };
   }

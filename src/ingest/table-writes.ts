@@ -18,18 +18,8 @@ interface DimensionIds {
   readonly ids: readonly number[];
 }
 
-/** Records that the table has rejected since this process started writing to it. */
-export interface Rejections {
-  readonly records: number;
-  /** Why the last one was rejected, and when. */
-  readonly latest?: { readonly reason: string; readonly atMs: number };
-}
-
-export const NO_REJECTIONS: Rejections = { records: 0 };
-
 export class TableWrites {
   readonly table: TableId;
-  #rejections = NO_REJECTIONS;
   #isOutdated = false;
   #schema: TableSchema | undefined;
   #columnTypes: ColumnTypes | undefined;
@@ -49,18 +39,8 @@ export class TableWrites {
 
   /** Returns a replacement with empty caches, and marks this object as outdated. */
   renewed(): TableWrites {
-    const next = new TableWrites(this.table);
-    next.#rejections = this.#rejections;
     this.#isOutdated = true;
-    return next;
-  }
-
-  get rejections(): Rejections {
-    return this.#rejections;
-  }
-
-  reject(reason: string, atMs: number): void {
-    this.#rejections = { records: this.#rejections.records + 1, latest: { reason, atMs } };
+    return new TableWrites(this.table);
   }
 
   columnTypes(schema: TableSchema): ColumnTypes {

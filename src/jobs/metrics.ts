@@ -64,7 +64,7 @@ export interface ViewMetrics {
 
 export function viewMetrics(
   registry: Registry,
-  backlog: () => { readonly views: number; readonly waitedMs: number },
+  backlog: () => { readonly views: number; readonly failing: number; readonly waitedMs: number },
 ): ViewMetrics {
   const registers = [registry];
   new Gauge({
@@ -73,6 +73,14 @@ export function viewMetrics(
     registers,
     collect() {
       this.set(backlog().views);
+    },
+  });
+  new Gauge({
+    name: 'tessera_views_failing',
+    help: 'Materialized views that have bins whose refresh has failed',
+    registers,
+    collect() {
+      this.set(backlog().failing);
     },
   });
   new Gauge({

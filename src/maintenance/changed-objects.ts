@@ -23,8 +23,9 @@
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
-import type { MagneticStore, RowSelector } from '../magnetic/api.ts';
+import { type MagneticStore, objectsRelation, type RowSelector } from '../magnetic/api.ts';
 import {
   type FileOfRows,
   keyCollision,
@@ -113,10 +114,11 @@ export class ChangedObjects {
       };
       const change = { ...input, step, rows, write, written };
       if (kind === 'undelete') outcome = await this.#restored(change, returning);
-      else if (kind === 'delete') outcome = await this.#deleted(change, positionsPath);
-      else if (step.changedDimensions.length > 0)
-        outcome = await this.#moved(change, positionsPath);
-      else outcome = await this.#updated(change, positionsPath);
+      else {
+        // They are counted first, because the file may become a deletion list.
+        const counted = await this.#unexpired(change, positionsPath, rows);
+        outcome = { ...(await this.#changed(change, positionsPath)), rows: counted };
+      }
       return outcome;
     } catch (error) {
       if (error instanceof ObjectReplaced) return undefined;
@@ -125,6 +127,32 @@ export class ChangedObjects {
       if (outcome === undefined) this.#options.scheduler.retire(written);
       for (const staged of [positionsPath, returning]) await magnetic.discard(staged);
     }
+  }
+
+  #changed(change: ObjectChange, path: string): Promise<StepOutcome> {
+    const { kind, changedDimensions } = change.step;
+    if (kind === 'delete') return this.#deleted(change, path);
+    return changedDimensions.length > 0 ? this.#moved(change, path) : this.#updated(change, path);
+  }
+
+  /** Counts how many of the `rows` whose positions the file lists have not expired. */
+  async #unexpired(
+    { step, object }: Pick<ObjectChange, 'step' | 'object'>,
+    path: string,
+    rows: number,
+  ): Promise<number> {
+    const { countedFrom: fromTime } = step;
+    if (rows === 0 || object.minTime >= fromTime) return rows;
+    const relation = objectsRelation({
+      objects: [this.#fileOf(object)],
+      columns: [{ kind: 'time' }],
+      where: { ...ALL_TIMES, fromTime },
+      named: { path, selection: 'these' },
+    });
+    const [[count] = []] = await this.#change.execute(`SELECT count(*) FROM (${relation})`, [
+      'bigint',
+    ]);
+    return Number(count);
   }
 
   /** Writes the positions of the step's rows to a file, and resolves with their number. */
@@ -169,7 +197,8 @@ export class ChangedObjects {
     const added = rows === 0 ? [] : isWhole ? [object] : await write('these', returning);
     const isEmptied = (keepsBlocked ? rows : matched) === object.rows;
     const deleted = isEmptied ? [] : await write('others', keepsBlocked ? returning : undefined);
-    return { isChanged: true, rows, added, deleted, written };
+    const counted = await this.#unexpired({ step, object }, returning, rows);
+    return { isChanged: true, rows: counted, added, deleted, written };
   }
 
   async #updated(change: ObjectChange, path: string): Promise<StepOutcome> {
@@ -230,8 +259,11 @@ export class ChangedObjects {
 }
 
 /** An UPDATE also clears the load id of its rows, so that undoing the load leaves them alone. */
-function changedIn({ columns }: TileObject, { kind, changed }: SelectedRows): readonly number[] {
-  const clearsLoad = kind === 'update' && columns.includes(LOAD_COLUMN_ID);
+function changedIn(
+  { columns }: TileObject,
+  { kind, changed, isConversion }: SelectedRows,
+): readonly number[] {
+  const clearsLoad = kind === 'update' && !isConversion && columns.includes(LOAD_COLUMN_ID);
   return clearsLoad ? [...changed, LOAD_COLUMN_ID] : changed;
 }
 

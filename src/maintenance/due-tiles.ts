@@ -12,14 +12,15 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import { PriorityQueue } from '../base/priority-queue.ts';
 import {
+  allViewsOf,
   type Catalog,
   type CatalogChange,
   isNeededByView,
   storedRetention,
   type TableEntry,
-  viewsOf,
 } from '../catalog/api.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
 import type { MemoryStore } from '../memory/api.ts';
@@ -71,7 +72,7 @@ export class DueTiles {
   readonly #foreign = new Map<ShardId, Set<TileId>>();
   /** Tiles that have hot rows, deleted rows or a task. */
   readonly #watched = new Set<TileId>();
-  /** Expired tiles that a materialized view still needs. A seal or a refresh may release them. */
+  /** Expired tiles that a materialized view still needs. Any change of rows may release them. */
   readonly #held = new Set<TileId>();
 
   constructor(options: DueTilesOptions) {
@@ -184,7 +185,11 @@ export class DueTiles {
     const source = 'table' in change ? change.table.materialization?.source : undefined;
     if (source !== undefined) this.#reset(source);
     if (!('tiles' in change)) return;
-    if (change.tiles.dropped.length > 0 || 'refreshed' in change) {
+    if (
+      change.tiles.dropped.length + change.tiles.retired.length > 0 ||
+      'mutated' in change ||
+      'refreshed' in change
+    ) {
       for (const id of this.#held) this.#unexamined.add(id);
       this.#held.clear();
     }
@@ -298,9 +303,9 @@ export class DueTiles {
       expiryNow,
       retention: storedRetention(catalog.state, table),
       views:
-        viewsOf(catalog.state, table).length === 0
+        allViewsOf(catalog.state, table).length === 0
           ? undefined
-          : { needs: (tile) => this.#isHeld(tile) },
+          : { needs: (tile, times) => this.#isHeld(table, tile, times) },
       settings,
       usageOf: (generation) =>
         assertDefined(memory.usageOf(generation), `generation ${generation}`),
@@ -314,8 +319,8 @@ export class DueTiles {
     };
   }
 
-  #isHeld(tile: Tile): boolean {
-    const isHeld = isNeededByView(this.#options.catalog.state, tile);
+  #isHeld(table: TableEntry, tile: Tile, times: MsRange): boolean {
+    const isHeld = isNeededByView(this.#options.catalog.state, table, times);
     if (isHeld) this.#held.add(tile.id);
     return isHeld;
   }

@@ -179,7 +179,7 @@ function candidatesOf(
     }
     return deleted.filter(({ object }) => hasReplacedRows(object)).map(against(objects));
   }
-  if (step.isPermanent || step.includesDeleted) return [...current, ...deleted.map(against([]))];
+  if (step.isPermanent || step.isConversion) return [...current, ...deleted.map(against([]))];
   if (step.kind !== 'undelete') return current;
   if (step.deletedBy !== undefined) {
     return deleted.filter(({ mutationId }) => mutationId === step.deletedBy).map(against(objects));

@@ -45,6 +45,7 @@ import {
 } from '../query/execute/api.ts';
 import { RunFailure, TableSnapshot } from '../scan/api.ts';
 import {
+  generationsOf,
   type LoadedManifests,
   type Manifest,
   type TileObject,
@@ -149,7 +150,7 @@ class Mutation {
       }
       this.#options.reached('change: recorded');
       await this.#options.catalogBarrier();
-      if (decision.result.rows === 0) this.#checkErased();
+      if (decision.result.rows === 0 && decision.record === undefined) this.#checkErased();
       return decision.result;
     } finally {
       if (!this.#isCommitting)
@@ -194,8 +195,13 @@ class Mutation {
         `Column '${name}' was dropped while the statement ran. Nothing was changed.`,
       );
     }
-    if (reverts === undefined) return;
     const { clock, keepDeletedMs = Number.POSITIVE_INFINITY } = this.#options;
+    const replacing = state.tables
+      .get(table.id)
+      ?.replacingLoads?.find(([load]) => load === this.#change.undoneLoad);
+    if (replacing && replacing[1] <= clock.nowMs() - keepDeletedMs)
+      throw replacedRowsGone(replacing[0]);
+    if (reverts === undefined) return;
     // Expired rows are removed tile by tile, so those that are left may be only a part.
     const isKept = deletedRowsOf(state, this.#change).some(
       ({ mutationId, atMs }) => mutationId === reverts && atMs > clock.nowMs() - keepDeletedMs,
@@ -286,6 +292,8 @@ class Mutation {
     if (this.#pending(state).length > 0) return undefined;
     const { droppedMeasure, request, typeChange } = this.#change;
     if (typeChange !== undefined && hasGenerations(state, typeChange)) return undefined;
+    const isWritten = () => residentTiles(state, this.#change).flatMap(generationsOf).length > 0;
+    if (this.#change.excludesWriters && isWritten()) throw keptWritingError();
     if (droppedMeasure !== undefined) {
       const snapshot = new TableSnapshot(this.#options);
       const owned = residentTiles(state, this.#change).filter(({ id }) =>
@@ -375,6 +383,13 @@ function decide(
     }),
   };
   return { result, record: replacement ? withReplacement(record, state, replacement) : record };
+}
+
+function replacedRowsGone(load: string): ServiceError {
+  return validation(
+    `Import ${load} cannot be undone, because the rows that it replaced are no longer kept. To ` +
+      `remove its rows all the same, DELETE them WHERE ts_load = '${load}'. Nothing was changed.`,
+  );
 }
 
 function tooLargeError(): ServiceError {

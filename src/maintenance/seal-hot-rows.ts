@@ -35,7 +35,7 @@ export async function sealHotRows(
   checkpoint: () => void,
 ): Promise<void> {
   const { catalog, scheduler, isOwned, timers } = deps;
-  const endsAll = change.typeChange !== undefined;
+  const endsAll = change.typeChange !== undefined || change.excludesWriters;
   const onlyRestores = change.steps.every(({ kind }) => kind === 'undelete');
   const hot = new Set<GenerationId>();
   const snapshot = new TableSnapshot(deps);

@@ -33,6 +33,8 @@ export interface SealJob {
   readonly objects: readonly SealedObject[];
   /** Selects the rows to write from the single input object. */
   readonly named?: RowSelector;
+  /** Earlier rows of the objects have expired, and are left out. */
+  readonly keptFrom?: bigint | undefined;
   /** Snapshots of the generations, the oldest first. */
   readonly generations: readonly SnapshotDescriptor[];
   readonly sortFirst: SortKey;
@@ -68,6 +70,8 @@ export interface SealResult {
   readonly written: readonly WrittenFile[];
   /** Files of rows that loads overwrote, in the order in which they were overwritten. */
   readonly displaced: readonly WrittenFile[];
+  /** The ids of the loads that overwrote rows, whether or not those are retained. */
+  readonly replacingLoads: readonly string[];
   /**
    * Rows rejected by version conflicts, for the report: the layout's columns, then
    * existing_version.

@@ -3,17 +3,16 @@
  * of the account's scheduled queries or batch loads, whose failure could go unnoticed for a long
  * time.
  */
-import { ServiceError, validation } from '../base/errors.ts';
+import { validation } from '../base/errors.ts';
 import {
-  type AccountState,
   type AlterTable,
   type Catalog,
   type ChangeVeto,
-  type ScheduledQueryEntry,
+  EXPIRY_FORMAT,
   VIEWS_FORMAT,
 } from '../catalog/api.ts';
-import { type ChangeTable, validateStatement } from '../query/execute/api.ts';
-import { bindParameter } from '../query/parse/api.ts';
+import type { ChangeTable } from '../query/execute/api.ts';
+import { scheduledQueriesError } from './dependent-queries.ts';
 
 export interface TableChangesOptions {
   readonly catalog: Catalog;
@@ -26,7 +25,7 @@ export interface TableChangesOptions {
 export function tableChanges(options: TableChangesOptions): ChangeTable {
   const { catalog, olderMembers, catalogBarrier } = options;
   return async (request, { caller: { accountId } }) => {
-    const older = olderMembers(request.change.kind === 'create-view' ? VIEWS_FORMAT : undefined);
+    const older = olderMembers(formatOf(request));
     if (older.length > 0) {
       const names = older.join(', ');
       throw validation(`Tables can be changed when all members run this version. Older: ${names}.`);
@@ -34,6 +33,11 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
     await catalog.forAccount(accountId).alterTable(request, rejectIfJobsBreak(request));
     await catalogBarrier();
   };
+}
+
+function formatOf({ change }: AlterTable): number | undefined {
+  if (change.kind !== 'create-view') return undefined;
+  return change.materialized ? EXPIRY_FORMAT : VIEWS_FORMAT;
 }
 
 const NAME_CHANGES: ReadonlySet<AlterTable['change']['kind']> = new Set([
@@ -55,44 +59,6 @@ function rejectIfJobsBreak({ database, table, change }: AlterTable): ChangeVeto 
     if (change.kind === 'rename' && isLoading) {
       return validation('A batch load into the table has not ended. Rename the table afterwards.');
     }
-    const failing = [...before.scheduledQueries.values()].filter(
-      (query) =>
-        query.isEnabled &&
-        isQueryValid(query, { state: before, table }) &&
-        !isQueryValid(query, { state: after, table }),
-    );
-    if (failing.length === 0) return undefined;
-    const names = failing.map(({ definition }) => definition.name).join(', ');
-    return validation(
-      `Scheduled queries would fail that use the old name: ${names}. ` +
-        'Disable or delete them first, and recreate them afterwards.',
-    );
+    return scheduledQueriesError({ before, after, table }, 'name');
   };
-}
-
-interface ValidationContext {
-  readonly state: AccountState;
-  /** A query whose SQL does not contain this name cannot read the table. */
-  readonly table: string;
-}
-
-const UNRESTRICTED_CALLER = { require: () => {} };
-
-function isQueryValid(
-  { definition }: ScheduledQueryEntry,
-  { state, table }: ValidationContext,
-): boolean {
-  const target = definition.targetConfiguration?.timestreamConfiguration;
-  if (target && !state.databases.get(target.databaseName)?.tables.has(target.tableName)) {
-    return false;
-  }
-  if (!definition.queryString.includes(table)) return true;
-  try {
-    const sql = bindParameter(definition.queryString, 'scheduled_runtime', 'now()');
-    validateStatement(sql, { catalog: { state }, caller: UNRESTRICTED_CALLER });
-    return true;
-  } catch (error) {
-    if (error instanceof ServiceError) return false;
-    throw error;
-  }
 }

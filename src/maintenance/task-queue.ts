@@ -11,7 +11,16 @@ import type { TileTask } from './tile-policy.ts';
 type Kind = TileTask['kind'];
 
 /** Task kinds, most urgent first. */
-const URGENCY: readonly Kind[] = ['expire', 'forget', 'seal', 'cut', 'divide', 'merge', 'compact'];
+const URGENCY: readonly Kind[] = [
+  'expire',
+  'forget',
+  'seal',
+  'cut',
+  'trim',
+  'divide',
+  'merge',
+  'compact',
+];
 /** One of this many turns disregards urgency. */
 const FAIR_TURN_EVERY = 8;
 

@@ -23,6 +23,7 @@ import {
   type Catalog,
   type CatalogChange,
   type CatalogState,
+  expiryGraceNanos,
   offloadRecord,
   readSetOf,
   retentionHorizon,
@@ -170,8 +171,12 @@ export class TileOffloader {
       // The chunks of a restore name their tiles.
       if (table.isRestoring) continue;
       const kept = this.#horizonOf(table);
-      const isCold = ({ id, rectangle: { timeHi } }: Tile): boolean =>
-        kept < timeHi && timeHi < WHOLE_PLANE.timeHi && !this.#recent.has(id);
+      const overdue = kept - expiryGraceNanos(table.retention);
+      const isCold = ({ id, objects, rectangle: { timeHi } }: Tile): boolean =>
+        kept < timeHi &&
+        objects.every(({ minTime }) => minTime > overdue) &&
+        timeHi < WHOLE_PLANE.timeHi &&
+        !this.#recent.has(id);
       const tree = assertDefined(tiles.trees.get(table.id), 'the tiles of a table');
       const rules = { isCold, tilesMax: MANIFEST_TILES_MAX, charsMax: MANIFEST_CHARS_MAX };
       for (const span of yield* offloadableSpans(tree, rules)) all.push(span);
@@ -282,7 +287,9 @@ export class TileOffloader {
       }
       for (const manifest of old.manifests) {
         const firstEnd = manifest.totals.times?.firstEnd ?? manifest.rectangle.timeHi;
-        if (firstEnd <= timeHi) due.push(manifest);
+        const oldest = manifest.totals.times?.oldest ?? firstEnd;
+        if (firstEnd <= timeHi || oldest <= timeHi - expiryGraceNanos(table.retention))
+          due.push(manifest);
       }
     }
     return { due, waiting };

@@ -15,7 +15,14 @@
 
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
-import { memoryHorizon, type Retention, retentionHorizon } from '../catalog/api.ts';
+import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
+import {
+  expiryGraceNanos,
+  memoryHorizon,
+  type Retention,
+  retentionHorizon,
+  timesOf,
+} from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject, WHOLE_PLANE } from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
@@ -25,6 +32,8 @@ import type { TileSettings } from './tile-settings.ts';
 export type TileTask =
   /** All rows are past the table's retention. */
   | { readonly kind: 'expire' }
+  /** The object's rows before this time are past it, and cannot wait for the rest of the tile. */
+  | { readonly kind: 'trim'; readonly key: string; readonly before: Nanos }
   /** These objects hold deleted rows whose UNDELETE window has passed. */
   | { readonly kind: 'forget'; readonly keys: readonly string[] }
   | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' | 'misplaced' }
@@ -44,7 +53,7 @@ export interface TileFacts extends Times {
   /** The retention of stored rows, which materialized views extend. */
   readonly retention: Retention;
   /** Present if the table has materialized views. */
-  readonly views?: { needs(tile: Tile): boolean } | undefined;
+  readonly views?: { needs(tile: Tile, times: MsRange): boolean } | undefined;
   readonly settings: TileSettings;
   usageOf(generation: GenerationId): GenerationUsage;
   extentOf(generation: GenerationId): TimeExtent | undefined;
@@ -91,10 +100,13 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
   const { rectangle, objects, frozen } = tile;
   const { memory, kept } = horizons(facts);
   const isEmpty = generationsOf(tile).length === 0 && storedIn(tile).length === 0;
-  if (rectangle.timeHi <= kept && !isEmpty && !facts.views?.needs(tile)) return { kind: 'expire' };
+  if (rectangle.timeHi <= kept && !isEmpty && !facts.views?.needs(tile, timesOf(tile)))
+    return { kind: 'expire' };
   const expired = expiredDeletions(tile, facts);
   if (expired.length > 0) return { kind: 'forget', keys: expired };
   if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
+  const overdue = overdueTask(tile, facts);
+  if (overdue !== undefined) return overdue;
   const { active } = tile;
   if (active !== undefined) {
     if (hasMisplacedRows(tile, facts.extentOf(active))) return { kind: 'seal', why: 'misplaced' };
@@ -108,13 +120,31 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
   return deletionListTask(tile) ?? coldTask(tile, facts);
 }
 
+/** Removes expired rows from a tile that ends much later, or never. */
+function overdueTask(tile: Tile, facts: TileFacts): TileTask | undefined {
+  const before = horizons(facts).kept as Nanos;
+  const overdue = before - expiryGraceNanos(facts.retention);
+  const hot = tile.active === undefined ? undefined : facts.extentOf(tile.active);
+  const objects = tile.objects.filter(({ minTime }) => minTime <= overdue);
+  if (hot !== undefined && hot.oldest <= overdue) return { kind: 'seal', why: 'late' };
+  const object = objects.find((each) => !facts.views?.needs(tile, timesBefore(each, before)));
+  if (object !== undefined) return { kind: 'trim', key: object.key, before };
+  // A generation keeps all bins of its tile live.
+  const isBlocking = objects.length > 0 && tile.active !== undefined && isOld(tile.active, facts);
+  return isBlocking ? { kind: 'seal', why: 'late' } : undefined;
+}
+
+export function timesBefore({ minTime, maxTime }: TileObject, before: bigint): MsRange {
+  return msRangeOf(minTime, smaller(maxTime, before - 1n));
+}
+
 /** The times at which a tile without a task may get one, although it has not changed. */
 export interface TileDeadlines {
   /** The next time of the wall clock at which some of its rows leave the memory retention. */
   readonly retention: bigint | undefined;
   /** Nanoseconds until its active generation has buffered late rows for long enough. */
   readonly lateAge: bigint | undefined;
-  /** The trusted time at which its oldest deleted rows can no longer be restored. */
+  /** The trusted time at which deleted or expired rows have to leave its objects. */
   readonly deletion: bigint | undefined;
 }
 
@@ -123,14 +153,23 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const { active, deleted = [], rectangle } = tile;
   const { now, settings } = facts;
   const earliest = (times: readonly bigint[]) => (times.length ? times.reduce(smaller) : undefined);
-  const deletion = earliest(deleted.map(({ atMs }) => nanosOf(atMs + settings.keepDeletedMs)));
+  const extent = active === undefined ? undefined : facts.extentOf(active);
+  const overdueAge = facts.expiryNow - horizons(facts).kept + expiryGraceNanos(facts.retention);
+  const oldest = [
+    ...tile.objects.map(({ minTime }) => minTime),
+    ...(extent ? [extent.oldest] : []),
+  ];
+  const deletion = earliest([
+    ...deleted.map(({ atMs }) => nanosOf(atMs + settings.keepDeletedMs)),
+    ...oldest.map((time) => time + overdueAge).filter((time) => time > facts.expiryNow),
+  ]);
   if (active === undefined) return { retention: undefined, lateAge: undefined, deletion };
   const { memory } = horizons(facts);
-  const extent = facts.extentOf(active);
   const rowTimes = extent ? [extent.oldest, newestOf(storedIn(tile), extent.newest)] : [];
   const times = extent === undefined && facts.views ? [rectangle.timeLo] : rowTimes;
   const ends = [rectangle.timeHi, ...times.map((time) => time + 1n)];
-  const waitsForAge = ends.some((end) => end <= memory) && !isOld(active, facts);
+  const isOverdue = oldest.some((time) => time + overdueAge <= facts.expiryNow);
+  const waitsForAge = (isOverdue || ends.some((end) => end <= memory)) && !isOld(active, facts);
   return {
     retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
     lateAge: waitsForAge ? nanosOf(settings.lateAgeMs) - facts.ageOf(active) : undefined,

@@ -19,7 +19,13 @@ async function newWorld(settings: Partial<TileSettings> = {}) {
   const world = await newIngest();
   const { catalog, clock, post } = world;
   const [registry, isOwned] = [new Registry(), vi.fn(() => true)];
-  const seal = vi.fn(async () => ({ written: [], displaced: [], replaced: [], rejected: [] }));
+  const seal = vi.fn(async () => ({
+    written: [],
+    displaced: [],
+    replaced: [],
+    replacingLoads: [],
+    rejected: [],
+  }));
   const chosen = { ...tileSettings({ hotRowsMax: 1000, shards: 1 }), ...settings };
   const scheduler = new TileScheduler({
     ...world,

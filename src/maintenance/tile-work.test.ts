@@ -165,7 +165,7 @@ describe('a replay of more rows than fit in memory', () => {
     const errors: unknown[] = [];
     const seal: Sealer['seal'] = async ({ generations }) => {
       sealedRows.push(generations.map(({ statistics }) => statistics.rows));
-      return { written: [], displaced: [], replaced: [], rejected: [] };
+      return { written: [], displaced: [], replaced: [], replacingLoads: [], rejected: [] };
     };
     const scheduler = new TileScheduler({
       ...(await partsOf(world)),
@@ -231,7 +231,7 @@ describe.each(['before', 'after'])(
       const seal = async () => {
         await catalog.ownShard(SHARD, 'test');
         await memory.own(SHARD, log);
-        return { written: [], displaced: [], replaced: [], rejected: [] };
+        return { written: [], displaced: [], replaced: [], replacingLoads: [], rejected: [] };
       };
       const work = new TileWork({
         ...(await partsOf(world)),

@@ -4,6 +4,7 @@
  *   cut      hold writes ─► commit
  *   seal     commit freeze ─► drain ─► staging files ─► objects ─► commit ─► truncate WAL
  *   expire   like seal, but writes no objects
+ *   trim     like compact, but leaves out the expired rows
  *   forget   commit: objects of deleted rows leave the tile
  *   compact  staging files ─► objects ─► commit
  *   rewrite  staging files ─► objects; row-changes.ts commits the whole statement at once
@@ -16,9 +17,11 @@
  * task again, so it is redone from the new state.
  */
 
-import { larger } from '../base/arithmetic.ts';
+import { larger, smaller } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { REPLACING_LOADS_MAX } from '../base/limits/write.ts';
+import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import {
   type Catalog,
@@ -26,6 +29,8 @@ import {
   isNeededByView,
   type ReadSet,
   readSetOf,
+  retentionHorizonMs,
+  storedRetention,
   type TableEntry,
   type TileRecord,
 } from '../catalog/api.ts';
@@ -54,7 +59,7 @@ import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
 import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
-import type { TileTask } from './tile-policy.ts';
+import { type TileTask, timesBefore } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
 import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
 
@@ -71,6 +76,8 @@ export interface TileWorkOptions extends WritingDeps {
    * no other process has owned the shard between reading and committing.
    */
   readonly isOwned?: (tile: TileId) => boolean;
+  /** Whether there are members that do not support EXPIRY_FORMAT; never by default. */
+  readonly hasOlderMembers?: () => boolean;
   readonly metrics: TileTaskMetrics | undefined;
 }
 
@@ -83,7 +90,13 @@ interface TileRead {
   readonly owned?: TileId;
 }
 
-type SealSources = TileRead & { readonly snapshots: readonly TileSnapshot[] };
+type SealRecord = Extract<TileRecord, { kind: 'tile-sealed' }>;
+
+type SealSources = TileRead & {
+  readonly snapshots: readonly TileSnapshot[];
+  /** Earlier rows have expired, and are left out. */
+  readonly keptFrom?: Nanos;
+};
 
 export class TileWork {
   readonly #options: TileWorkOptions;
@@ -100,6 +113,8 @@ export class TileWork {
         return await this.seal(id);
       case 'expire':
         return await this.#expire(id);
+      case 'trim':
+        return await this.#trim(id, task);
       case 'forget':
         return await this.#forget(id, task.keys);
       case 'compact':
@@ -244,22 +259,67 @@ export class TileWork {
     await this.#freeze(id, false);
     await this.#commit(id, (state) => {
       const tile = state.tiles.tile(id);
-      if (tile === undefined || isNeededByView(state, tile)) return undefined;
+      if (tile === undefined) return undefined;
       const removed = storedIn(tile).map(({ key }) => key);
       const generations = tile.frozen;
       if (removed.length + generations.length === 0) return undefined;
-      return {
-        v: 1,
-        kind: 'tile-sealed',
-        tile: id,
-        generations,
-        removed,
-        added: [],
-        isExpiry: true,
-      };
+      const hot = generations.flatMap((generation) => memory.extentOf(generation) ?? []);
+      const times = [
+        ...hot.map(({ oldest, newest }) =>
+          msRangeOf(oldest, smaller(newest, tile.rectangle.timeHi - 1n)),
+        ),
+        ...tile.objects.map(({ minTime, maxTime }) => msRangeOf(minTime, maxTime)),
+      ];
+      return this.#asExpiry(
+        state,
+        { v: 1, kind: 'tile-sealed', tile: id, generations, removed, added: [] },
+        times,
+      );
     });
     reached('expire: recorded');
     await memory.trimLogs();
+  }
+
+  async #trim(id: TileId, { key, before }: Extract<TileTask, { kind: 'trim' }>): Promise<void> {
+    const found = this.#read(id);
+    const object = found?.tile.objects.find((each) => each.key === key);
+    if (found === undefined || object === undefined || this.#awaitsUpgrade(found.table)) return;
+    if (object.maxTime >= before) return await this.#compact(id, [key], { keptFrom: before });
+    const record: SealRecord = {
+      v: 1,
+      kind: 'tile-sealed',
+      read: found.read,
+      tile: id,
+      generations: [],
+      removed: [key],
+      added: [],
+    };
+    await this.#commit(id, (state) => this.#asExpiry(state, record, [timesBefore(object, before)]));
+  }
+
+  /**
+   * Adds to a record the times from which it deletes rows. Returns undefined if they must stay
+   * after all, because the retention or a view has changed since the task was picked.
+   */
+  #asExpiry(
+    state: CatalogState,
+    record: SealRecord,
+    times: readonly MsRange[],
+  ): SealRecord | undefined {
+    const table = this.#read(record.tile, state)?.table;
+    if (table === undefined || this.#awaitsUpgrade(table)) return undefined;
+    const expired = unionOf(times);
+    const horizonMs = retentionHorizonMs(
+      storedRetention(state, table),
+      this.#options.clock.nowMs(),
+    );
+    const mustStay = (range: MsRange) =>
+      range[1] > horizonMs + 1 || isNeededByView(state, table, range);
+    return expired.some(mustStay) ? undefined : { ...record, v: table.dependents ? 2 : 1, expired };
+  }
+
+  #awaitsUpgrade({ dependents }: TableEntry): boolean {
+    return dependents !== undefined && this.#options.hasOlderMembers?.() === true;
   }
 
   async #forget(id: TileId, keys: readonly string[]): Promise<void> {
@@ -274,14 +334,21 @@ export class TileWork {
   /**
    * Rewrites these objects. The tile's hot rows are unaffected, because they were written later.
    */
-  async #compact(id: TileId, keys: readonly string[]): Promise<void> {
+  async #compact(
+    id: TileId,
+    keys: readonly string[],
+    expiry?: { readonly keptFrom: Nanos },
+  ): Promise<void> {
     const found = this.#read(id);
     if (found === undefined) return;
     const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
     if (objects.length < keys.length) return;
     const tile = { ...found.tile, objects, frozen: [] };
     try {
-      await this.#replace({ ...found, tile, snapshots: [] }, ['compact: written', 'compact: put']);
+      await this.#replace({ ...found, ...expiry, tile, snapshots: [] }, [
+        'compact: written',
+        'compact: put',
+      ]);
     } catch (error) {
       // The policy picks the compaction again after the flush.
       if (error instanceof SealAbandoned) return;
@@ -328,12 +395,12 @@ export class TileWork {
       {
         table,
         objects: plan.objects,
-        job: job && { ...job, isDeferrable: snapshots.length === 0 },
+        job: job && { ...job, keptFrom: sources.keptFrom, isDeferrable: snapshots.length === 0 },
       },
       points,
       async (put, result) => {
         const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-        isCommitted = await this.#commitObjects(sources, replaced, put);
+        isCommitted = await this.#commitObjects(sources, replaced, put, result?.replacingLoads);
         if (!isCommitted) return;
         metrics?.sealed({ hotRows, replaced, added: put.added });
         if (job && result) await this.#report(table, job, result);
@@ -395,13 +462,14 @@ export class TileWork {
    * Commits the new objects to the tile. After a conflict, retires them and resolves with false.
    */
   async #commitObjects(
-    { tile, read, snapshots, owned = tile.id }: SealSources,
+    { tile, read, snapshots, keptFrom, owned = tile.id }: SealSources,
     replaced: readonly TileObject[],
     { added, displaced }: PutObjects,
+    loads: readonly string[] = [],
   ): Promise<boolean> {
     const atMs = this.#options.clock.nowMs();
     const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
-    const record: TileRecord = {
+    const record: SealRecord = {
       v: 1,
       kind: 'tile-sealed',
       read,
@@ -410,9 +478,18 @@ export class TileWork {
       removed: replaced.map(({ key }) => key),
       added: added.map(tileObjectToJson),
       ...(deleted.length > 0 && { deleted }),
+      ...(loads.length > 0 && { replacing: { loads: loads.slice(-REPLACING_LOADS_MAX), atMs } }),
       ...(snapshots.length > 0 && { changed: changedTimes(this.#options, read.table, snapshots) }),
     };
-    const isCommitted = await this.#commit(owned, () => record);
+    const isCommitted = await this.#commit(owned, (state) =>
+      keptFrom === undefined
+        ? record
+        : this.#asExpiry(
+            state,
+            record,
+            replaced.map((each) => timesBefore(each, keptFrom)),
+          ),
+    );
     if (!isCommitted) this.retire([...added, ...displaced]);
     return isCommitted;
   }

@@ -4,11 +4,17 @@
  * has seen the new schema.
  */
 import { ServiceError, validation } from '../base/errors.ts';
-import { type CatalogState, dependencyError, type TypeChange, viewsOf } from '../catalog/api.ts';
+import {
+  accountState,
+  type CatalogState,
+  dependencyError,
+  type TypeChange,
+} from '../catalog/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import { generationsOf } from '../tiles/api.ts';
+import { scheduledQueriesError } from './dependent-queries.ts';
 
-/** Throws if the statement's plan no longer fits the table, or if a view needs the old type. */
+/** Throws if the plan no longer fits the table, or if a view or a job needs the old type. */
 export function checkTypeChange(
   state: CatalogState,
   { table: planned }: RowsChange,
@@ -25,10 +31,22 @@ export function checkTypeChange(
       : now.attributes === before.attributes;
   if (!isSame)
     throw validation('Columns of the table changed while the statement ran. Nothing was changed.');
-  const readers = viewsOf(state, table).filter(
-    ({ materialization }) => kind === 'column' && materialization.sourceColumns.includes(name),
-  );
-  const error = dependencyError(readers, `Column '${name}' cannot change its type`);
+  const after = { ...table, schema: now.retyped(change) };
+  const account = accountState(state, table.account);
+  const misreadBy =
+    kind === 'measure' ? [table.name, `'${name}'`, `::${now.measures.get(name)?.type}`] : undefined;
+  const refused = `${kind === 'column' ? 'Column' : 'Measure'} '${name}' cannot change its type`;
+  const error =
+    dependencyError(state, { before: table, after }, refused) ??
+    scheduledQueriesError(
+      {
+        before: account,
+        after: { ...account, tables: state.tables.with(table.id, after) },
+        table: table.name,
+        misreadBy,
+      },
+      'type',
+    );
   if (error !== undefined) throw error;
 }
 

@@ -1,6 +1,5 @@
 /** Builds what executes CREATE, DROP and INSERT. */
 import { AuditLog } from '../access/api.ts';
-import type { Ingest } from '../ingest/api.ts';
 import { tableStatements } from '../jobs/api.ts';
 import type { TableStatements } from '../query/execute/api.ts';
 import type { ServerDeps } from './deps.ts';
@@ -9,7 +8,10 @@ import type { Stores } from './stores.ts';
 export function newTableStatements(
   context: ServerDeps,
   { catalog, rows: { catalogBarrier, olderMembers } }: Stores,
-  writes: { readonly ingest: Ingest; readonly hasCapacity: () => boolean },
+  writes: Pick<
+    Parameters<typeof tableStatements>[0],
+    'ingest' | 'hasCapacity' | 'queries' | 'creatorOf'
+  >,
 ): TableStatements {
   const { clock, config, platform } = context;
   const auditLog = new AuditLog({ ...context, clock: platform.clock });

@@ -7,7 +7,7 @@ import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
 import type { AlterTable } from '../catalog/api.ts';
-import { MANIFEST_DROP_FORMAT } from '../catalog/api.ts';
+import { EXPIRY_FORMAT } from '../catalog/api.ts';
 import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
 import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from '../jobs/api.ts';
@@ -108,7 +108,7 @@ export function startWriting(
     residentTilesMax: context.config.residentTilesMax,
     isOurs: () => isOurs() && rows.allReadVersion10(),
     dropsAt: () =>
-      rows.olderMembers(MANIFEST_DROP_FORMAT).length === 0 ? scheduler.trustedNow() : undefined,
+      rows.olderMembers(EXPIRY_FORMAT).length === 0 ? scheduler.trustedNow() : undefined,
   });
   const loads = new BatchLoadScheduler({
     ...deps,
@@ -124,7 +124,12 @@ export function startWriting(
     notifications,
     changeRows: newRowChanges(context, stores, scheduler),
     changeTable: newTableChanges(context, stores),
-    tableStatements: newTableStatements(context, stores, { ingest, hasCapacity }),
+    tableStatements: newTableStatements(context, stores, {
+      ingest,
+      hasCapacity,
+      queries: stores.queries,
+      creatorOf: deps.creatorOf,
+    }),
     tableRestores: newTableRestores(context, storage, stores),
     makeSpace: () => scheduler.makeSpace(),
     async begin() {
@@ -204,6 +209,7 @@ function newIngest(
     clock,
     timers: platform.timers,
     registry,
+    logger,
     losses,
     earlier,
     inlineManifest: (manifest) => inlineManifest(stores, manifest),
@@ -289,6 +295,7 @@ function newTileScheduler(
     ...stores,
     ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
+    hasOlderMembers: () => stores.rows.olderMembers(EXPIRY_FORMAT).length > 0,
     settings: tileSettingsOf(context, stores),
     reached: crashingAt(context),
     clock,

@@ -43,6 +43,7 @@ const SQL = {
   changeRows: recipe('change-rows', 'EXPLAIN DELETE'),
   prometheus: recipe('prometheus', 'node_load1'),
   staleViews: recipe('runbooks', 'stale_bins'),
+  failingViews: recipe('runbooks', 'refresh_error'),
   unload: recipe('unload', 'UNLOAD (SELECT'),
 };
 /** This block is for DuckDB, which would have to download its Iceberg extension. */
@@ -168,6 +169,7 @@ test('runbooks.md lists no view that is up to date', async () => {
   const everyView = SQL.staleViews.replace('> 0', '>= 0');
   expect((await rows(everyView)).map(([, name]) => name)).toEqual(['hourly']);
   await expect.poll(() => rows(SQL.staleViews)).toEqual([]);
+  expect(await rows(SQL.failingViews)).toEqual([]);
   await rows('DROP MATERIALIZED VIEW plant.hourly');
 });
 
@@ -175,7 +177,7 @@ test('retention.md sets both periods in SQL', async () => {
   await createTable('weather.stations', [single({ host: 'a' }, 'celsius', Date.now(), 21)]);
   await rows(SQL.retention);
   const [[statement] = []] = await rows('SHOW CREATE TABLE weather.stations');
-  expect(statement).toMatch(/memory_retention = '12h',\s+magnetic_retention = '30d'/);
+  expect(statement).toMatch(/memory_retention = '12h',\s+retention = '30d'/);
 });
 
 describe('alter-tables.md', () => {

@@ -9,7 +9,7 @@ const PUMPS = ['north', 'south', 'west'];
 const ALL = 'SELECT * FROM plant.pumps ORDER BY time, pump';
 
 const nowMs = Date.now();
-const { open } = serveConsole(
+const { open, server } = serveConsole(
   Array.from({ length: 60 }, (_, at) => ({
     Time: String(nowMs - Math.floor(at / 3) * 5000),
     Dimensions: [
@@ -243,3 +243,36 @@ async function pasteInto(page: ConsolePage, copy: () => Promise<void>): Promise<
 async function textOf(page: ConsolePage): Promise<string> {
   return await page.getByRole('searchbox').inputValue();
 }
+
+test('a time with a zone is not converted again', async () => {
+  const page = await open({ timezoneId: 'Asia/Tokyo' });
+  await page.getByRole('button', { name: /^last hour/ }).click();
+  await page.getByRole('combobox', { name: 'Time zone' }).selectOption('local');
+  await page.keyboard.press('Escape');
+  await run(
+    page,
+    "SELECT t, t AT TIME ZONE '+02:00' FROM (VALUES TIMESTAMP '2024-06-01 03:00') AS v (t)",
+  );
+  expect(await page.getByRole('gridcell').allTextContents()).toEqual([
+    '2024-06-01 12:00:00',
+    '2024-06-01 05:00:00',
+  ]);
+});
+
+test('the value axes of all panels make room for the longest label', async () => {
+  const page = await open();
+  await run(page, 'SELECT time, 1.0 AS "a [V]", 9e5 + second(time) AS "b [kWh]" FROM plant.pumps');
+  const lefts = () =>
+    page.evaluate<number[]>("[...document.querySelectorAll('.u-over')].map((e) => e.offsetLeft)");
+  await expect.poll(lefts).toSatisfy(([first, second]) => first > 80 && first === second);
+});
+
+test('a line that cannot be parsed is logged, and listed with its reason', async () => {
+  const { url, accessKeyId, secretAccessKey, log } = server();
+  const headers = { authorization: `Token ${accessKeyId}:${secretAccessKey}` };
+  await fetch(`${url}/write?db=plant`, { method: 'POST', headers, body: 'pumps,pump=north' });
+  await expect.poll(log).toContain('records were rejected');
+  const page = await open();
+  await page.getByRole('link', { name: 'Now' }).click();
+  await page.getByRole('row', { name: /^plant 1 .*field/ }).waitFor();
+});

@@ -243,3 +243,36 @@ describe('tessera export', () => {
     expect((await exported('SELECT 1', 'arrow', url)).stderr).toContain('cannot return Arrow');
   });
 });
+
+describe('times', () => {
+  const parquet = async (sql: string, more = {}) =>
+    (await get({ sql, format: 'parquet', ...more })).arrayBuffer();
+
+  test('with a zone keep their instants when summer time ends', async () => {
+    const file =
+      await parquet(`SELECT DISTINCT (TIMESTAMP '2025-10-26 00:30' + n * 1h) AT TIME ZONE 'Europe/Berlin' AS t
+      FROM UNNEST(ARRAY[0, 1]) AS hours (n) ORDER BY 1`);
+    const rows = await parquetReadObjects({ file, compressors });
+    expect(rows.map(({ t }) => t)).toEqual([
+      new Date('2025-10-26T00:30Z'),
+      new Date('2025-10-26T01:30Z'),
+    ]);
+    expect(parquetMetadata(file).schema[1]?.logical_type).toMatchObject({ isAdjustedToUTC: true });
+  });
+
+  test.each([
+    [{}, false],
+    [{ timestamps: 'utc' }, true],
+  ])('with %o are marked as UTC: %s', async (more, isAdjustedToUTC) => {
+    const sql = 'SELECT max(time), create_time_series(time, line) FROM plant.climate';
+    const { schema } = parquetMetadata(await parquet(sql, more));
+    const types = schema.flatMap(({ logical_type: type }) => type ?? []);
+    expect(types).toMatchObject([
+      { isAdjustedToUTC },
+      { type: 'LIST' },
+      { isAdjustedToUTC },
+      { type: 'STRING' },
+    ]);
+    expect((await (await get({ sql, ...more })).text()).includes('UTC')).toBe(isAdjustedToUTC);
+  });
+});

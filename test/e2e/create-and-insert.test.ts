@@ -217,7 +217,7 @@ describe('INSERT', () => {
     ]);
   });
 
-  test('matches columns by name, or in the order of DESCRIBE', async () => {
+  test('matches columns by name, or in the order of CREATE TABLE or DESCRIBE', async () => {
     const name = await newTable();
     for (const source of [
       `VALUES ('a', 'm', ${T2}, 1)`,
@@ -231,8 +231,8 @@ describe('INSERT', () => {
       ['a', 'b', 'c', 'd'].map((host, at) => [host, 'm', `${at + 1}.0`]),
     );
     await expect(rows(`INSERT INTO ${name} VALUES (1.5, 'e', ${T2})`)).rejects.toThrow(
-      "Cannot insert double into column 'host' of type varchar. The values are for the columns " +
-        '(host, time, v)',
+      "Cannot insert double into column 'time' of type timestamp. The values are for the columns " +
+        '(time, host, v)',
     );
   });
 
@@ -304,16 +304,12 @@ describe('INSERT', () => {
     }
   });
 
-  test('says how many rows were stored before a rejected one, and how to undo them', async () => {
+  test('removes the rows that it stored before a rejected one', async () => {
     const name = await newTable();
     await rows(`INSERT INTO ${name} VALUES (${T1} + 500s, 'h1', -1)`);
     const { message } = await errorOf(`INSERT INTO ${name} ${generated(1)} ORDER BY 1`);
-    const [, stored, undo = ''] =
-      /^Row 500 was rejected: .* (\d+) rows were stored\. To remove them, run: (.*)$/.exec(
-        message,
-      ) ?? [];
-    expect(await count(name), message).toBe(`${Number(stored) + 1}`);
-    await rows(undo);
+    expect(message).toMatch(/^Row 500 was rejected: .* No rows were stored\.$/);
+    await rows(`UNDELETE FROM ${name} WHERE true`);
     expect(await rows(`SELECT v FROM ${name}`)).toEqual([['-1.0']]);
   });
 
@@ -383,6 +379,7 @@ test('views can be read by INSERT, but are not changed like tables', async () =>
   await rows(`CREATE MATERIALIZED VIEW plant.stored AS ${query}`);
   await rows(`INSERT INTO ${source} ${generated(2)}`);
   for (const view of ['plant.plain', 'plant.stored']) {
+    await rows(`DELETE FROM ${target} WHERE true`);
     expect(await rows(`INSERT INTO ${target} SELECT * FROM ${view}`)).toEqual([['2']]);
     for (const sql of [
       `INSERT INTO ${view} SELECT * FROM ${source}`,

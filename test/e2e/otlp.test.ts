@@ -68,6 +68,37 @@ describe('a request', () => {
     expect(await rows(`${sql} FROM plant.many`)).toEqual([['3000', '3000']]);
   });
 
+  test('keeps an empty attribute apart from a missing one', async () => {
+    const empty = { ...point(7), attributes: attributesOf({ host: 'a', user: '' }) };
+    expect(await postOtlp(server, exportOf(gauge('up', point(7), empty)), into('users'))).toEqual(
+      STORED,
+    );
+    expect(await rows('SELECT __empty__ FROM plant.users ORDER BY 1')).toEqual([
+      ['["point.user"]'],
+      [null],
+    ]);
+  });
+
+  test('stores no row of a rejected point', async () => {
+    const histogram = (name: string, sum: number | string, bound: number) => {
+      const buckets = { count: 3, sum, explicitBounds: [bound], bucketCounts: [1, 2] };
+      return { name, histogram: { dataPoints: [{ timeUnixNano: nanos(0), ...buckets }] } };
+    };
+    const request = exportOf(
+      histogram('first', 5, 1),
+      histogram('first', 6, 2),
+      histogram('nan', 'NaN', 1),
+    );
+    const { body } = await postOtlp(server, request, into('whole'));
+    expect(body.partialSuccess.rejectedDataPoints).toBe('2');
+    expect(await rows('SELECT count(*) FROM plant.whole')).toEqual([['4']]);
+  });
+
+  test('with another method is refused as such', async () => {
+    const { status, headers } = await fetch(`${server.url}/v1/metrics`);
+    expect([status, headers.get('allow')]).toEqual([405, 'POST']);
+  });
+
   test('reports rejected points, not rows, and stores the others', async () => {
     const tomorrow = { timeUnixNano: nanos(24 * 60), count: 150 };
     const explicitBounds = Array.from({ length: 149 }, (_, at) => at);

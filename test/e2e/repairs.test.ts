@@ -82,7 +82,7 @@ describe('SET DATA TYPE', () => {
     ]);
   });
 
-  test('converts one measure of single-measure records, and its views follow', async () => {
+  test('converts one measure of single-measure records, unless a view reads it', async () => {
     await life.createTable('single');
     const nowMs = await life.now();
     await life.write('single', [
@@ -90,7 +90,11 @@ describe('SET DATA TYPE', () => {
       { ...point('a', nowMs, 2), MeasureName: 'kept' },
     ]);
     await life.rows(`CREATE MATERIALIZED VIEW life.single_sums AS
-      SELECT bin(time, 1h), sum(measure_value::bigint) AS total FROM life.single GROUP BY 1`);
+      SELECT bin(time, 1h), sum(measure_value::bigint) AS total FROM life.single
+      WHERE measure_name = 'kept' GROUP BY 1`);
+    await expect(
+      life.rows('ALTER TABLE life.single ALTER COLUMN kept SET DATA TYPE double'),
+    ).rejects.toThrow('depend on it: life.single_sums');
     await life.rows('ALTER TABLE life.single ALTER COLUMN load SET DATA TYPE double');
     await life.write('single', [{ ...point('b', nowMs, 3), MeasureValueType: 'DOUBLE' }]);
     await expect(life.write('single', [point('c', nowMs, 4)])).rejects.toThrow('rejected');

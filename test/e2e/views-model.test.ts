@@ -125,7 +125,7 @@ class Run {
     for (const [key, row] of rows) this.#rows.set(key, row);
   }
 
-  /** Statements change only rows that have not expired, even within a bin that has begun to. */
+  /** Statements also change rows that have just expired, but do not count them. */
   async #mutate(): Promise<void> {
     if (this.#rows.size === 0) return;
     const host = HOSTS[this.#random.integer(HOSTS.length)]!;
@@ -134,7 +134,7 @@ class Run {
     const where = `WHERE host = '${host}' AND time >= from_milliseconds(${fromMs}) AND time < from_milliseconds(${untilMs})`;
     const visibleMs = Math.max(fromMs, this.#nowMs - RETENTION_MS);
     const matched = [...this.#rows].filter(
-      ([, row]) => row.host === host && row.timeMs >= visibleMs && row.timeMs < untilMs,
+      ([, row]) => row.host === host && row.timeMs >= fromMs && row.timeMs < untilMs,
     );
     if (this.#random.integer(3) === 0) {
       await this.#life.rows(`UPDATE life.raw SET ${VALUE} = ${VALUE} + 7 ${where}`);
@@ -144,7 +144,7 @@ class Run {
     const [[count, id] = []] = await this.#life.rows(
       `DELETE FROM life.raw ${where} RETURNING mutation_id`,
     );
-    expect(Number(count)).toBe(matched.length);
+    expect(Number(count)).toBe(matched.filter(([, row]) => row.timeMs >= visibleMs).length);
     for (const [key] of matched) this.#rows.delete(key);
     if (matched.length === 0 || this.#random.integer(2) === 0) return;
     await this.#check(0);

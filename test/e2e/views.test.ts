@@ -237,7 +237,7 @@ test('a bin that cannot be stored stays right, and keeps its source rows from ex
   expect(life.server.log()).toContain('a string of more than 2048 bytes');
   expect(await life.rows('SELECT * FROM life.too_long ORDER BY 1')).toEqual(expected);
   await life.rows('DROP MATERIALIZED VIEW life.too_long');
-  await life.advance('1s');
+  for (const by of ['25h', '1s']) await life.advance(by);
   expect(await storedRows('long')).toBe(0);
 });
 

@@ -28,7 +28,8 @@ const ROUTES: Readonly<Record<string, readonly string[]>> = {
   '/api/v1/read': ['POST'],
   '/api/v1/prom/write': ['POST'],
   '/api/v1/prom/read': ['POST'],
-  '/v1/metrics': ['POST'],
+  // The other two are answered with 405.
+  '/v1/metrics': ['POST', 'GET', 'DELETE'],
   '/v1/info': ['GET'],
   '/v1/statement': ['GET', 'POST', 'DELETE'],
   '/v1/config': ['GET'],

@@ -66,6 +66,17 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'view-failing',
+    runbook: 'view-failing',
+    isShared: true,
+    find(values) {
+      if (!(values.of('tessera_views_failing') > 0)) return NOTHING;
+      const advice =
+        'The column refresh_error of system.metadata.materialized_views has the reason.';
+      return [['The refresh of a materialized view fails.', advice]];
+    },
+  },
+  {
     name: 'disk-slow',
     runbook: 'memory-short',
     find(values) {

@@ -9,7 +9,7 @@ import type { Ingest } from '../../ingest/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import { influxEndpoints } from '../influx/endpoints.ts';
 import { pingAndQueryRoutes } from '../influx/ping-and-query.ts';
-import { otherSignalRoutes, otlpEndpoint } from '../otlp/endpoints.ts';
+import { otherMethodRoutes, otherSignalRoutes, otlpEndpoint } from '../otlp/endpoints.ts';
 import { prometheusEndpoints } from '../prometheus/endpoints.ts';
 import { resultRoutes } from '../results/endpoint.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
@@ -42,6 +42,7 @@ export class ProtocolEndpoints {
     this.routes = [
       ...endpoints.map((endpoint) => endpointRoute(endpoint, deps)),
       ...otherSignalRoutes(),
+      ...otherMethodRoutes(),
       ...pingAndQueryRoutes(deps),
       ...trinoRoutes(deps),
     ];

@@ -53,6 +53,9 @@ export interface BatchReader {
 export interface WrittenRequest {
   /** The size of its body. */
   readonly bytes: number;
+  readonly database: string;
+  /** Undefined if each line names its table. */
+  readonly table: string | undefined;
   readonly creates: Creates;
   readonly report: WriteReport;
 }
@@ -112,6 +115,11 @@ export async function writeBatches(
     begun.leave();
   }
   if (failures.length > 0) throw failures[0];
+  const { database, table, report } = request;
+  const { accountId } = target.catalog;
+  const early = report.takeUnlogged();
+  if (early)
+    target.ingest.rejections.add({ accountId, database, table }, early.count, early.reason);
 }
 
 /**
@@ -134,13 +142,15 @@ async function writeBatch(
   const { decoded, position } = batch;
   const { records, databaseName: database, tableName: table } = decoded;
   const reject = (row: number, reason: string): void =>
-    report.reject(position[row]!, () => `${recordText(decoded, row)}: ${reason}`);
+    report.reject(position[row]!, () => `${recordText(decoded, row)}: ${reason}`, true);
+  let isPassedOn = false;
   try {
     caller.require('timestream:WriteRecords', tableResource({ database, table }));
     const made = tables.needTable({ database, table }, creates, caller);
     if (made !== undefined) await made;
     decoded.isSentAgain = isSentAgain;
     decoded.fencingTokens = fencingTokens;
+    isPassedOn = true;
     const outcome = await ingest.write(decoded, catalog.accountId);
     const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
     for (const { recordIndex, reason } of rejected) reject(recordIndex, reason);
@@ -148,6 +158,12 @@ async function writeBatch(
   } catch (error) {
     if (!(error instanceof ServiceError) || PASSING.includes(error.name)) throw error;
     tables.logDenied(error, caller);
+    if (!isPassedOn)
+      ingest.rejections.add(
+        { accountId: catalog.accountId, database, table },
+        records,
+        error.message,
+      );
     for (let row = 0; row < records; row++) reject(row, error.message);
   } finally {
     pool.giveBack(batch);

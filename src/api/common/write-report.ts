@@ -24,16 +24,33 @@ export class WriteReport {
   rejected = 0;
   /** Lines or samples that are silently skipped, because they have no use here. */
   skipped = 0;
+  /** The failures that ingest has not seen, and the reason for the first of them. */
+  #early: { count: number; readonly reason: string } | undefined;
   readonly #errors: WriteError[] = [];
 
-  malform(position: number, reason: Reason): void {
+  /** `summary` is the reason without the user's data, for the log. */
+  malform(position: number, reason: Reason, summary: string): void {
+    this.#countEarly(summary);
     this.malformed++;
     this.#list(position, reason);
   }
 
-  reject(position: number, reason: Reason): void {
+  reject(position: number, reason: Reason, isLogged = false): void {
+    if (!isLogged) this.#countEarly(reason);
     this.rejected++;
     this.#list(position, reason);
+  }
+
+  /** Returns the failures that are not in the rejection log yet. */
+  takeUnlogged(): { readonly count: number; readonly reason: string } | undefined {
+    const early = this.#early;
+    this.#early = undefined;
+    return early;
+  }
+
+  #countEarly(reason: Reason): void {
+    this.#early ??= { count: 0, reason: typeof reason === 'string' ? reason : reason() };
+    this.#early.count++;
   }
 
   get failed(): number {

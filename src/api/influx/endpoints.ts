@@ -72,7 +72,7 @@ async function write(
   const now = fromBigInt(cutTo(precision, nowNanos(deps.clock)));
   const lines = await plainLines(body);
   const reader = new LineReader({ body: lines, precision, table, now, batches, report }, memory);
-  await writeBatches(reader, { bytes: lines.length, creates, report }, deps);
+  await writeBatches(reader, { bytes: lines.length, database, table, creates, report }, deps);
   return report;
 }
 

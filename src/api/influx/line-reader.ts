@@ -308,7 +308,7 @@ export class LineReader extends ValueReader {
   /** Advances to the next line, and reports this one if it has an error. */
   #endLine(start: number): void {
     if (this.error !== '') {
-      this.#request.report.malform(this.#line, () => this.#errorMessage(start));
+      this.#request.report.malform(this.#line, () => this.#errorMessage(start), this.error);
       this.error = '';
     }
     this.#line += this.breaks;

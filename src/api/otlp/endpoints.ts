@@ -71,6 +71,22 @@ export function otherSignalRoutes(): readonly BufferedRoute[] {
   });
 }
 
+export function otherMethodRoutes(): readonly BufferedRoute[] {
+  const reject = (head: RequestHead): HttpPage => ({
+    ...statusPage(
+      { status: 405, code: UNIMPLEMENTED, message: 'Metrics are sent with POST.' },
+      head,
+    ),
+    headers: { Allow: 'POST' },
+  });
+  return (['GET', 'DELETE'] as const).map((method) => ({
+    method,
+    path: METRICS_PATH,
+    admit: reject,
+    handle: (_, head) => reject(head),
+  }));
+}
+
 /** Makes a gateway report its own failures as OTLP clients expect them. */
 export function otlpGatewayRoute(proxy: RouteHandler): Route {
   const handler: RouteHandler = {
@@ -97,8 +113,16 @@ async function write(
   await deps.tables.needDatabase(destination, deps.caller);
   const report = new PointReport();
   const batches = new BatchSet(deps.pool, database);
-  const reader = new MetricsReader({ body: content, table, batches, report }, cache);
-  await writeBatches(reader, { bytes: content.length, creates, report }, deps);
+  const schema = deps.catalog.findTable({ database, table })?.schema;
+  const pass = async (): Promise<MetricsReader> => {
+    const reader = new MetricsReader({ body: content, table, schema, batches, report }, cache);
+    await writeBatches(reader, { bytes: content.length, database, table, creates, report }, deps);
+    return reader;
+  };
+  const { hasMore, damage } = await pass();
+  report.hasStoredTotals = true;
+  if (hasMore) await pass();
+  if (damage !== undefined) throw damage;
   report.finish();
   return report;
 }

@@ -21,15 +21,19 @@ const cache = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
 function readProtobuf(body: Buffer, sliceBytes = BODY_BYTES_PER_TURN) {
   const report = new PointReport();
   const batches = new BatchSet(pool, 'db');
-  const reader = new MetricsReader({ body, table: 'metrics', batches, report }, cache);
+  const newReader = () => new MetricsReader({ body, table: 'metrics', batches, report }, cache);
+  let reader = newReader();
+  const positions: number[] = [];
   const rows: [name: string, labels: Record<string, string>, value: number | bigint][] = [];
   const times: bigint[] = [];
   let pauses = 0;
   for (;;) {
     const batch = reader.next(reader.position + sliceBytes);
     if (batch === undefined) {
-      if (reader.position >= body.length) break;
-      pauses++;
+      if (reader.position < body.length) pauses++;
+      else if (reader.damage) throw reader.damage;
+      else if (!reader.hasMore) break;
+      else [report.hasStoredTotals, reader] = [true, newReader()];
       continue;
     }
     const { decoded } = batch;
@@ -37,7 +41,9 @@ function readProtobuf(body: Buffer, sliceBytes = BODY_BYTES_PER_TURN) {
       const { names, values } = decoded.dimensions[row]!;
       const cells = decoded.measureType[row] === DOUBLE ? decoded.cells.f64 : decoded.cells.i64;
       const labels = Object.fromEntries(names.map((name, at) => [name, values[at]!]));
-      rows.push([decoded.measureName[row]!, labels, cells[decoded.cellStart[row]!]!]);
+      const at = positions.findLastIndex((each) => each <= batch.position[row]!) + 1;
+      positions.splice(at, 0, batch.position[row]!);
+      rows.splice(at, 0, [decoded.measureName[row]!, labels, cells[decoded.cellStart[row]!]!]);
       times.push(decoded.time.i64[row]!);
     }
     pool.giveBack(batch);
@@ -167,7 +173,7 @@ describe('data points', () => {
 
   test('count once, however many of their records are rejected', async () => {
     const { rows, report } = await read(exportOf(histogram({ sum: 'Infinity', max: 'Infinity' })));
-    expect(rows).toEqual([['h_count', HOST, 0]]);
+    expect(rows).toEqual([]);
     expect(report).toMatchObject({ rejected: 1, stored: 0 });
   });
 });
@@ -195,6 +201,7 @@ describe('attributes', () => {
     const attributes = Object.entries(values).map(([key, value]) => ({ key, value }));
     expect(await labelsOf(one({ attributes }))).toEqual([
       {
+        __empty__: '["point.absent","point.empty"]',
         bool: 'false',
         int: '-9223372036854775808',
         double: '0.1',

@@ -17,6 +17,8 @@ import { PointError, stringOf } from './fields.ts';
 /** Prometheus uses the same names when it receives OTLP. */
 const UNIT_LABEL = '__unit__';
 const TEMPORALITY_LABEL = '__temporality__';
+/** Lists the attributes with an empty value, which a dimension cannot have, as a JSON array. */
+const EMPTY_LABEL = '__empty__';
 /** The label for the bound of a sample. */
 export const BOUND_LABELS: Partial<Record<MetricType, string>> = {
   histogram: 'le',
@@ -29,7 +31,7 @@ const SCOPE_VERSION = 2 * 8 + BYTES;
 const SCOPE_ATTRIBUTE = 3 * 8 + BYTES;
 const NAME_QUOTED_CHARS_MAX = 100;
 
-/** The labels of each level, without empty values. */
+/** The labels of each level. */
 export type Levels = Readonly<Record<'point' | 'scope' | 'resource', readonly Label[]>>;
 
 /** This function and all others here throw PointError. */
@@ -42,8 +44,9 @@ export function scopeLabels(scope: Buffer): readonly Label[] {
   const own = (name: string, tag: number): readonly Label[] =>
     repeatedField(scope, tag)
       .slice(-1)
-      .map((value) => ({ name, value: stringOf(value, name) }));
-  return checked([
+      .map((value) => ({ name, value: stringOf(value, name) }))
+      .filter(hasValue);
+  return checkSize([
     ...own('otel.scope.name', SCOPE_NAME),
     ...own('otel.scope.version', SCOPE_VERSION),
     ...repeatedField(scope, SCOPE_ATTRIBUTE).map(labelOf),
@@ -51,20 +54,30 @@ export function scopeLabels(scope: Buffer): readonly Label[] {
 }
 
 export function attributeLabels(attributes: readonly Buffer[]): readonly Label[] {
-  return checked(attributes.map(labelOf));
+  return checkSize(attributes.map(labelOf));
 }
 
 /** The labels that all samples of a point share. Their order does not depend on the sender's. */
 export function pointLabels(metric: Metric, levels: Levels): readonly Label[] {
+  const empty = Object.entries(levels).flatMap(([level, labels]) =>
+    labels.flatMap((label) => (hasValue(label) ? [] : `${level}.${label.name}`)),
+  );
   const own = [
+    { name: EMPTY_LABEL, value: empty.length === 0 ? '' : JSON.stringify(empty.sort()) },
     { name: TEMPORALITY_LABEL, value: metric.temporality },
     { name: UNIT_LABEL, value: stringOf(limited(metric.unit, 'unit'), 'the unit') },
   ];
-  const reserved = [NAME_LABEL, TEMPORALITY_LABEL, UNIT_LABEL, BOUND_LABELS[metric.type]];
+  const reserved = [
+    NAME_LABEL,
+    EMPTY_LABEL,
+    TEMPORALITY_LABEL,
+    UNIT_LABEL,
+    BOUND_LABELS[metric.type],
+  ];
   const values = new Map<string, string>();
   let prefixBytes = 0;
   for (const level of ['point', 'scope', 'resource'] as const) {
-    for (let { name, value } of levels[level]) {
+    for (let { name, value } of levels[level].filter(hasValue)) {
       while (reserved.includes(name) || (values.get(name) ?? value) !== value) {
         name = `${level}.${name}`;
         // This bounds the work for a list that repeats one name many times.
@@ -75,7 +88,7 @@ export function pointLabels(metric: Metric, levels: Levels): readonly Label[] {
     }
   }
   const attributes = Array.from(values, ([name, value]) => ({ name, value }));
-  return checked([...own, ...attributes.sort(byName)]);
+  return checkSize([...own.filter(hasValue), ...attributes.sort(byName)]);
 }
 
 function limited(message: Buffer, what: string): Buffer {
@@ -83,11 +96,15 @@ function limited(message: Buffer, what: string): Buffer {
   throw new PointError(`the ${what} takes more than ${OTLP_MESSAGE_BYTES_MAX} bytes`);
 }
 
-/** Omits empty values, which a dimension cannot have, and checks that the rest fits a series. */
-function checked(labels: readonly Label[]): readonly Label[] {
-  const kept = labels.filter(({ value }) => value !== '');
-  if (kept.reduce((sum, label) => sum + bytesOf(label), 0) > SERIES_BYTES_MAX) throw tooLarge(kept);
-  return kept;
+function hasValue({ value }: Label): boolean {
+  return value !== '';
+}
+
+/** Checks that the labels fit a series. */
+export function checkSize(labels: readonly Label[]): readonly Label[] {
+  if (labels.reduce((sum, label) => sum + bytesOf(label), 0) > SERIES_BYTES_MAX)
+    throw tooLarge(labels);
+  return labels;
 }
 
 function tooLarge(labels: readonly Label[]): PointError {

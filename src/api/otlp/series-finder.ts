@@ -15,6 +15,7 @@ import { PointError, stringOf } from './fields.ts';
 import {
   attributeLabels,
   BOUND_LABELS,
+  checkSize,
   pointLabels,
   resourceLabels,
   scopeLabels,
@@ -84,6 +85,8 @@ function seriesOf(metric: Metric, { suffix, bound }: Sample, labels: readonly La
   const own = name === undefined || bound === undefined ? [] : [{ name, value: String(bound) }];
   const series = metricSeries(stringOf(metric.name, 'the name') + suffix, [...own, ...labels]);
   if (series.error !== undefined) throw new PointError(series.error);
+  const { names, values } = series.dimensions;
+  checkSize(names.map((each, at) => ({ name: each, value: values[at]! })));
   return series;
 }
 

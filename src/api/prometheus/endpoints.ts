@@ -67,7 +67,7 @@ async function write(
   const report = new WriteReport();
   const batches = new BatchSet(deps.pool, database);
   const reader = new RemoteWriteReader({ body: content, table, batches, report }, known);
-  await writeBatches(reader, { bytes: content.length, creates, report }, deps);
+  await writeBatches(reader, { bytes: content.length, database, table, creates, report }, deps);
   return report;
 }
 

@@ -27,6 +27,8 @@ export interface ResultRequest {
   readonly format: ResultFormat;
   /** The default database for unqualified table names. */
   readonly database: string | undefined;
+  /** Whether all timestamps are marked as UTC instants. */
+  readonly marksUtc: boolean;
 }
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -41,7 +43,16 @@ export function resultRequestOf(head: RequestHead, body: Uint8Array): ResultRequ
   if (sql.trim() === '') {
     throw validation('Send the statement as the parameter sql, or as the body of a POST request.');
   }
-  return { sql, format: formatOf(head), database: head.query.get('database') || undefined };
+  const timestamps = head.query.get('timestamps') ?? 'naive';
+  if (timestamps !== 'naive' && timestamps !== 'utc') {
+    throw validation('The parameter timestamps must be utc or naive.');
+  }
+  return {
+    sql,
+    marksUtc: timestamps === 'utc',
+    format: formatOf(head),
+    database: head.query.get('database') || undefined,
+  };
 }
 
 function textOf(body: Uint8Array): string {

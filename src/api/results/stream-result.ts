@@ -13,8 +13,9 @@ import { ServiceError } from '../../base/errors.ts';
 import { distinctNames } from '../../formats/api.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import { errorResponse } from '../../http/respond.ts';
+import type { SqlType } from '../../query/analyse/api.ts';
 import type { QueryResult, QueryService, ResultFraming } from '../../query/execute/api.ts';
-import type { ResultFormat, ResultRequest } from './result-request.ts';
+import type { ResultRequest } from './result-request.ts';
 import { finish, send } from './streamed-response.ts';
 
 export interface StreamDeps {
@@ -28,9 +29,10 @@ const NESTED: ReadonlySet<string> = new Set(['array', 'row', 'timeseries']);
 
 export async function streamResult(
   exchange: Exchange,
-  { sql, format, database }: ResultRequest,
+  request: ResultRequest,
   { queries, caller, currentCaller }: StreamDeps,
 ): Promise<void> {
+  const { sql, format, database } = request;
   const cancellation = exchange.newCancellation();
   const { signal } = cancellation;
   let page: QueryResult | undefined;
@@ -43,6 +45,7 @@ export async function streamResult(
         caller: page === undefined ? caller : await currentCaller(),
         nextToken: page?.nextToken,
         schema: database,
+        session: 'instants',
         encoding: format.encoding,
         isReadOnly: true,
         signal: () => signal,
@@ -56,7 +59,7 @@ export async function streamResult(
       if (rows.length === 0 && nextToken !== undefined) continue;
       const pieces: Uint8Array[] = [];
       if (framing === undefined) {
-        framing = begin(exchange, format, page);
+        framing = begin(exchange, request, page);
         pieces.push(...framing.begin());
       }
       if (rows.length > 0) pieces.push(...framing.page(rows));
@@ -75,11 +78,17 @@ export async function streamResult(
   }
 }
 
-function begin(exchange: Exchange, format: ResultFormat, page: QueryResult): ResultFraming {
+function begin(
+  exchange: Exchange,
+  { format, marksUtc }: ResultRequest,
+  page: QueryResult,
+): ResultFraming {
   const { columns, queryId } = page;
   // Most readers reject duplicate column names.
   const names = distinctNames(columns.map(({ name }) => name));
-  const framing = format.framing(columns.map(({ type }, at) => ({ name: names[at] ?? '', type })));
+  const framing = format.framing(
+    columns.map(({ type }, at) => ({ name: names[at] ?? '', type: marksUtc ? inUtc(type) : type })),
+  );
   exchange.closeIfDraining();
   exchange.response.writeHead(200, {
     'Content-Type': format.contentType,
@@ -91,6 +100,29 @@ function begin(exchange: Exchange, format: ResultFormat, page: QueryResult): Res
     'x-tessera-nested-columns': columns.filter(({ type }) => NESTED.has(type.kind)).length,
   });
   return framing;
+}
+
+function inUtc(type: SqlType): SqlType {
+  switch (type.kind) {
+    case 'timestamp':
+      return { ...type, clock: 'utc' };
+    case 'array':
+      return { ...type, element: inUtc(type.element) };
+    case 'row':
+      return {
+        ...type,
+        fields: type.fields.map((field) => ({ ...field, type: inUtc(field.type) })),
+      };
+    case 'timeseries': {
+      const fields = [
+        { name: 'time', type: { kind: 'timestamp' } },
+        { name: 'value', type: type.value },
+      ] as const;
+      return inUtc({ kind: 'array', element: { kind: 'row', fields } });
+    }
+    default:
+      return type;
+  }
 }
 
 function cancel(queries: QueryService, queryId: string, caller: Caller): void {

@@ -68,5 +68,12 @@ export const COLUMN_BATCH_NAME_BYTES_MAX = 1024;
 export const INSERT_PAGE_BYTES_MAX = 256 * 1024;
 /** Time for which an INSERT retries writes that are throttled or fail, before it stops. @public */
 export const INSERT_RETRY_MS_MAX = 60_000;
+/** New measure names that a failed INSERT removes again. Further ones stay, without rows. */
+export const INSERT_UNDONE_MEASURES_MAX = 100;
 /** Memory in which an INSERT keeps its most recent series, so that each is validated once. */
 export const INSERT_SERIES_BYTES_MAX = 8 * 1024 * 1024;
+
+/** Rows among which `tessera import --dry-run` finds conflicts. They take up to 100 MB. */
+export const DRY_RUN_ROWS_MAX = 6_000_000;
+/** Stored rows that it downloads for that. If there are more, it says so. */
+export const DRY_RUN_STORED_ROWS_MAX = 1_000_000;

@@ -42,3 +42,12 @@ export const REFRESH_ROWS_MAX = 4_000_000;
 
 /** Bytes of a string that a materialized view can store. A bin with a longer one stays stale. */
 export const VIEW_STRING_BYTES_MAX = 2048;
+
+/**
+ * Separate ranges of expired times that are tracked for a table or a view. Beyond this, ranges
+ * without rows between them are joined.
+ */
+export const EXPIRED_RANGES_MAX = 8;
+
+/** Failing bins that the refreshes of a view leave out, so that its other bins are stored. */
+export const FAILING_BINS_MAX = 16;

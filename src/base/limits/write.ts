@@ -49,6 +49,12 @@ export const CHANGE_TRIES_MAX = 20;
  * for how long. Clients retry within minutes.
  */
 export const CHANGES_REMEMBERED_MAX = 1000;
+/** Imports of one table of which it is remembered that they have replaced rows. */
+export const REPLACING_LOADS_MAX = 1000;
+/** Tables and databases whose rejected records a process counts. The least recent is forgotten. */
+export const REJECTION_DESTINATIONS_MAX = 1000;
+/** Log lines about rejected records in one minute. Each table has at most one of them. */
+export const REJECTION_LINES_PER_MINUTE_MAX = 20;
 export const CHANGE_REPEATED_MS_MAX = 3_600_000;
 
 /** Polling interval of a waiting erasure, and its retry delay after an error. */

@@ -49,7 +49,7 @@ export function urlParameter(text: string, name: string): string | null {
   if (FORBIDDEN.test(text)) return null;
   const query = PARTS.exec(text)?.[4];
   if (query === undefined) return null;
-  for (const pair of query.split('&')) {
+  for (const pair of query.replaceAll('+', ' ').split('&')) {
     const at = pair.indexOf('=');
     const key = at < 0 ? pair : pair.slice(0, at);
     if (percentDecoded(key) === name) return at < 0 ? '' : percentDecoded(pair.slice(at + 1));

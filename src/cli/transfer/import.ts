@@ -23,6 +23,7 @@ import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
 import { printIgnored } from './describe-layout.ts';
+import type { DryRunTarget } from './dry-run-target.ts';
 import { findExported, type ImportableManifest, isDirectory } from './export-manifest.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import {
@@ -31,17 +32,18 @@ import {
   progressFileOf,
   readImportState,
 } from './import-state.ts';
+import { retypeLeftovers, withLeftovers } from './leftover-columns.ts';
 import { openFile, openPlain } from './local-files.ts';
 import { openDirectory, withInput } from './named-files.ts';
 import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
-import { showRecords } from './show-records.ts';
 import {
   checkNames,
   findTable,
-  formerColumnNames,
   makeTable,
+  rowsOf,
   type TableShape,
+  tableHistory,
   tableShape,
   viewShape,
 } from './target-table.ts';
@@ -70,8 +72,13 @@ export async function storeFiles(
   const target = targetOf(flags, manifest);
   const opened = await openAll(found, flags, manifest);
   if (flags.dryRun) {
-    const shape = await shapeOf(flags, target).catch(() => undefined);
-    return await showRecords(await planOf(opened, { flags, target, manifest, shape }));
+    // It loads the write path of the server, which an import does not need.
+    const { dryRun } = await import('./dry-run.ts');
+    const found = await dryRunTarget(flags, target, manifest);
+    return await dryRun(
+      await planOf(opened, { flags, target, manifest, shape: found.shape }),
+      found,
+    );
   }
   const own = `${target.database}.${target.table}`;
   const { progress: progressFile = progressFileOf(target) } = flags;
@@ -117,6 +124,8 @@ export async function storeFiles(
     const plan = await planOf(opened, { flags, target, manifest, shape });
     // The real service knows no order of columns.
     const mapping = server.url === 'aws' ? undefined : plan.mapping;
+    if (shape && mapping)
+      await retypeLeftovers(queryClient(findServer(flags, 'QUERY')), target, shape, mapping);
     const settings = manifest?.table;
     const created = existing ?? (await create(client, target, { settings, mapping }));
     return {
@@ -185,6 +194,41 @@ function versionOf({ recordVersion, replace }: ImportFlags): number | undefined 
   return wholeNumber('--record-version', recordVersion, Number.MAX_SAFE_INTEGER);
 }
 
+/** A dry run needs no server, and says what it could not check without one. */
+async function dryRunTarget(
+  flags: ImportFlags,
+  target: TableName,
+  manifest: ImportableManifest | undefined,
+): Promise<DryRunTarget> {
+  const client = queryClient(findServer(flags, 'QUERY'));
+  const unknown = (what: string) => (error: Error) => {
+    if (error instanceof CommandError) throw error;
+    if (!/does not exist/.test(error.message))
+      process.stderr.write(`The ${what} cannot be read, so those of a new table are assumed.\n`);
+    return undefined;
+  };
+  const shape = await shapeOf(flags, target).catch(unknown("table's columns and rows"));
+  if (shape === undefined) checkNames(target);
+  const existing =
+    shape &&
+    (await findTable(writeClient(findServer(flags, 'WRITE')), target).catch(
+      unknown("table's settings"),
+    ));
+  const now =
+    shape && (await rowsOf(client, 'SELECT to_milliseconds(now())').catch(() => undefined));
+  return {
+    ...target,
+    client,
+    shape,
+    settings: existing ?? {
+      RetentionProperties: manifest?.table?.retention,
+      Schema: manifest?.table?.schema,
+    },
+    replaces: (versionOf(flags) ?? 1) > 1,
+    nowMs: Number(now?.[0]?.[0] ?? Date.now()),
+  };
+}
+
 async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShape> {
   const client = queryClient(findServer(flags, 'QUERY'));
   if (await viewShape(client, target)) {
@@ -194,11 +238,12 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
   const server = findServer(flags, 'WRITE');
   if (server.url === 'aws') return shape;
   // A dry run also works for a user who may only query.
-  const renamed = await formerColumnNames(writeClient(server), target).catch((error) => {
+  const history = await tableHistory(writeClient(server), target).catch((error) => {
     if (!flags.dryRun) throw error;
     return undefined;
   });
-  return { ...shape, columns: withFormerNames(shape.columns, renamed) };
+  const named = { ...shape, columns: withFormerNames(shape.columns, history?.FormerColumnNames) };
+  return history?.HasUndoneImport ? await withLeftovers(client, target, named) : named;
 }
 
 /** Opens the UNLOAD results in a directory, or else all its data files. */

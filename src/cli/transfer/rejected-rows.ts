@@ -6,6 +6,8 @@
 import { appendFileSync, existsSync, rmSync, truncateSync } from 'node:fs';
 import { csvLine, escapeFormula, startsLikeFormula } from '../../formats/api.ts';
 import type { RejectedRow } from '../../formats/import/api.ts';
+import { printable } from '../inspect/text.ts';
+import { rowsText } from './progress.ts';
 
 const HEADER = csvLine(['file', 'line', 'reason', 'row']);
 
@@ -31,4 +33,15 @@ export class RejectedRows {
     appendFileSync(this.path, text);
     this.bytes += Buffer.byteLength(text);
   }
+}
+
+/** Prints the first rows that were not stored, with their reasons. */
+export function printErrors(errors: readonly RejectedRow[], count: number, path?: string): void {
+  if (count === 0) return;
+  const where = path === undefined ? '' : `; see ${path}`;
+  process.stderr.write(`${rowsText(count)} rejected${where}:\n`);
+  for (const { source, reason } of errors) {
+    process.stderr.write(`  ${printable(`${source.path} line ${source.line}: ${reason}`)}\n`);
+  }
+  if (count > errors.length) process.stderr.write('  …\n');
 }

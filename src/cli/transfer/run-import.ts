@@ -24,8 +24,7 @@ import { localFiles } from './local-files.ts';
 import { openSender } from './open-sender.ts';
 import { ParseThreads } from './parse-threads.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
-import { RejectedRows } from './rejected-rows.ts';
-import { printErrors } from './show-records.ts';
+import { printErrors, RejectedRows } from './rejected-rows.ts';
 import { finishTable } from './target-table.ts';
 
 const SAVE_EVERY_MS = 1000;
@@ -96,7 +95,10 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   if (done.errors.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
   explainTypeConflict(done.errors, target);
   if (done.errors.some(({ reason }) => LOST.test(reason))) {
-    process.stderr.write(files.some(({ kind }) => kind === 'lines') ? LOST_POINTS : LOST_ROWS);
+    const hasLines = files.some(({ kind }) => kind === 'lines');
+    process.stderr.write(hasLines ? LOST_POINTS : LOST_ROWS);
+    // Otherwise the rows conflict with others of this import, which no version resolves.
+    if (!begun.isNewTable && options.version === undefined) process.stderr.write(REPLACE_HINT);
   }
   return rejected === 0 ? EXIT.ok : EXIT.failed;
 }
@@ -227,15 +229,16 @@ function explainTypeConflict(
 }
 
 const LOST_ROWS =
-  'A series has one row per timestamp, and conflicting rows already exist. If the rows belong to\n' +
-  'different series, distinguish them with --dimensions or --file-dimension. If they are\n' +
-  'corrections, use --replace to overwrite the stored rows.\n';
+  'A series has one row per timestamp, and some rows conflict with others. If they belong to\n' +
+  'different series, distinguish them with --dimensions or --file-dimension.\n';
 
-/** Replacing a point that has other fields would drop those fields. */
+const REPLACE_HINT =
+  'If they correct rows that were stored before, use --replace to overwrite those as a whole.\n';
+
 const LOST_POINTS =
   'Each point is one row, and conflicting rows already exist. If the fields of a point are on lines that\n' +
   "are far apart, or in several files, send them to the server's line protocol endpoint, which\n" +
-  'merges them. Use --replace only to overwrite whole points.\n';
+  'merges them.\n';
 
 function printLateRowsHint({ database, table }: TableName): void {
   process.stderr.write(

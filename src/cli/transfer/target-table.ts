@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
-import type { StoredType } from '../../base/types.ts';
+import type { MeasureType, StoredType } from '../../base/types.ts';
 import type { Mapping, TableColumn } from '../../formats/api.ts';
 import { callOperation } from '../call-operation.ts';
 import { datumText } from '../datum.ts';
@@ -103,12 +103,15 @@ export async function finishTable(
 }
 
 /** Measures of records that have a single one are columns of their own kind. */
-const SINGLE_MEASURE = 'measure_value::';
+export const SINGLE_MEASURE = 'measure_value::';
 
 export interface TableShape {
   readonly columns: readonly TableColumn[];
   /** The measure name of all records, if they have the same one. */
   readonly measureName: string | undefined;
+  readonly measures: readonly { readonly name: string; readonly type: MeasureType }[];
+  /** The columns that an undone import has left without values. They are not in `columns`. */
+  readonly leftovers?: readonly TableColumn[];
 }
 
 export async function tableShape(
@@ -126,7 +129,14 @@ export async function tableShape(
       type: type as StoredType,
     }));
   const only = measures.length === 1 ? measures[0]?.[0] : undefined;
-  return { columns, measureName: only };
+  return {
+    columns,
+    measureName: only,
+    measures: measures.map(([measure = '', type]) => ({
+      name: measure,
+      type: type as MeasureType,
+    })),
+  };
 }
 
 export interface ViewShape {
@@ -145,14 +155,20 @@ export async function viewShape(
   return isView ? { time: nameOf('TIMESTAMP') } : undefined;
 }
 
-/** Returns the current name of each renamed column by its former name. Only Tessera has any. */
-export async function formerColumnNames(
+/** What Tessera adds to the response of DescribeTable. */
+export interface TableHistory {
+  /** The current name of each renamed column by its former name. */
+  readonly FormerColumnNames?: Readonly<Record<string, string>>;
+  readonly HasUndoneImport?: true;
+}
+
+export async function tableHistory(
   client: TimestreamWriteClient,
   { database, table }: TableName,
-): Promise<Readonly<Record<string, string>> | undefined> {
+): Promise<TableHistory> {
   const request = Buffer.from(JSON.stringify({ DatabaseName: database, TableName: table }));
   const response = await callOperation(client, 'DescribeTable', request);
-  return (response as { FormerColumnNames?: Record<string, string> }).FormerColumnNames;
+  return response as TableHistory;
 }
 
 /** The rows of a small result, as text. */

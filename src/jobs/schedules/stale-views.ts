@@ -4,10 +4,17 @@
  */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
-import type { CatalogChange } from '../../catalog/api.ts';
+import { type MsRange, overlaps } from '../../base/ms-ranges.ts';
+import {
+  type CatalogChange,
+  type CatalogState,
+  type MaterializedView,
+  pendingBins,
+} from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics.ts';
 import { type ViewMetrics, viewMetrics } from '../metrics.ts';
+import { FailingBins } from './failing-bins.ts';
 import { needsRefresh, refreshView, type ViewRefreshDeps } from './view-refresh.ts';
 
 export interface StaleViewsOptions extends ViewRefreshDeps {
@@ -18,6 +25,7 @@ export interface StaleViewsOptions extends ViewRefreshDeps {
 /** The pause after a failed refresh. It doubles with each further failure. */
 const RETRY_MS_MIN = 1000;
 const RETRY_MS_MAX = 60_000;
+const REASON_CHARS_MAX = 500;
 /** Number of rounds without a commit after which settle() gives up on refreshes that conflict. */
 const SETTLE_ROUNDS_MAX = 5;
 
@@ -35,6 +43,7 @@ export class StaleViews {
   readonly #metrics: ViewMetrics;
   /** In the order of their turns. Every member keeps the list, so that any can take over. */
   readonly #waiting = new Map<TableId, Waiting>();
+  readonly #failing = new Map<TableId, FailingBins>();
   #commits = 0;
 
   constructor(options: StaleViewsOptions) {
@@ -45,7 +54,10 @@ export class StaleViews {
         (first, each) => Math.min(first, each.sinceMs),
         nowMs,
       );
-      return { views: this.#waiting.size, waitedMs: nowMs - sinceMs };
+      const failing = [...this.#waiting.keys()].filter(
+        (id) => options.catalog.tableById(id)?.materialization?.failure,
+      );
+      return { failing: failing.length, views: this.#waiting.size, waitedMs: nowMs - sinceMs };
     });
   }
 
@@ -74,6 +86,8 @@ export class StaleViews {
    */
   async settle(maintain: () => Promise<void>, refreshDue: () => Promise<void>): Promise<void> {
     const throttled = () => [...this.#waiting].filter(([, { wasThrottled }]) => wasThrottled);
+    // The cause of a failure may have been removed, and pauses follow the real time.
+    for (const [id, waiting] of this.#waiting) this.#waiting.set(id, { ...waiting, dueMs: 0 });
     for (let rounds = 0; rounds < SETTLE_ROUNDS_MAX; ) {
       const commits = this.#commits;
       await maintain();
@@ -87,25 +101,58 @@ export class StaleViews {
 
   /** Runs one refresh. Never throws: a failure is logged, and the view waits for a retry. */
   async refresh(id: TableId, signal: AbortSignal): Promise<void> {
-    const { catalog, logger } = this.#options;
+    const { catalog } = this.#options;
+    const before = catalog.tableById(id)?.materialization;
+    if (before === undefined) return;
+    const failing = this.#failing.get(id) ?? new FailingBins();
+    const wanted = failing.next(pendingBins(before), before.binMs);
+    if (wanted === undefined) {
+      this.#failing.delete(id);
+      return this.#postpone(id, false);
+    }
     try {
-      const bins = await refreshView(id, signal, this.#options);
+      const bins = await refreshView(id, signal, this.#options, wanted);
       this.#metrics.bins.inc(bins);
       if (bins === 0) this.#postpone(id, true);
-    } catch (err) {
+    } catch (error) {
       const view = catalog.tableById(id);
       if (signal.aborted || !needsRefresh(catalog.state, view)) return;
+      const name = error instanceof ServiceError ? error.name : undefined;
       // A conflict with other changes, or a lack of free workers, passes by itself. If it does not,
       // the view falls behind, which has a metric of its own.
-      const wasThrottled = err instanceof ServiceError && err.name === 'ThrottlingException';
-      this.#postpone(id, wasThrottled);
-      if (wasThrottled) return;
-      this.#metrics.failures.inc();
-      const fields = { view: `${view.database}.${view.name}` };
-      const message = 'a refresh of a materialized view failed; queries compute its bins meanwhile';
-      if (err instanceof ServiceError) logger.warn({ ...fields, reason: err.message }, message);
-      else logger.error({ ...fields, err }, message);
+      if (name === 'ThrottlingException') return this.#postpone(id, true);
+      if (name === 'ValidationException') {
+        this.#failing.set(id, failing);
+        if (!failing.add(wanted, before.binMs)) return;
+      } else this.#postpone(id, false);
+      await this.#report(view, wanted, error);
     }
+  }
+
+  /** Logs a failure, and records it in the view's entry unless an earlier one is still there. */
+  async #report(view: MaterializedView, bins: MsRange, err: unknown): Promise<void> {
+    const { catalog, clock, logger } = this.#options;
+    this.#metrics.failures.inc();
+    const fields = { view: `${view.database}.${view.name}` };
+    const message = 'a refresh of a materialized view failed; queries compute its bins meanwhile';
+    const isKnown = err instanceof ServiceError;
+    const reason = isKnown ? err.message.slice(0, REASON_CHARS_MAX) : 'See the log of the server.';
+    if (isKnown) logger.warn({ ...fields, reason }, message);
+    else logger.error({ ...fields, err }, message);
+    const record = {
+      v: 1,
+      kind: 'rows-changed',
+      rows: 0,
+      atMs: clock.nowMs(),
+      tiles: [],
+      refreshFailed: { view: view.id, bins, reason },
+    } as const;
+    const decide = ({ tables }: CatalogState) => {
+      const now = tables.get(view.id)?.materialization;
+      return now && !now.failure && overlaps(pendingBins(now), bins) ? record : undefined;
+    };
+    // If the metadata log is down, the next failure records it.
+    await catalog.changeTiles(decide, { leavesUnknown: true }).catch(() => {});
   }
 
   #postpone(id: TableId, wasThrottled: boolean): void {
@@ -136,8 +183,10 @@ export class StaleViews {
 
   #check(id: TableId): void {
     const { catalog, clock } = this.#options;
-    if (!needsRefresh(catalog.state, catalog.tableById(id))) this.#waiting.delete(id);
-    else if (!this.#waiting.has(id))
+    if (!needsRefresh(catalog.state, catalog.tableById(id))) {
+      this.#waiting.delete(id);
+      this.#failing.delete(id);
+    } else if (!this.#waiting.has(id))
       this.#waiting.set(id, { sinceMs: clock.elapsedMs(), failures: 0, dueMs: 0 });
   }
 }

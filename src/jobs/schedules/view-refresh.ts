@@ -8,7 +8,7 @@
  * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
  * is overtaken at any step therefore changes nothing.
  */
-import type { Caller, CreatorOf } from '../../base/caller.ts';
+import type { CreatorOf } from '../../base/caller.ts';
 import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';
 import { type MsRange, wholeBins } from '../../base/ms-ranges.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
@@ -31,9 +31,9 @@ import {
   type ResultRow,
   timeColumnOf,
   type ViewObjects,
-  valuesOf,
 } from '../../query/execute/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
+import { pagesOf } from '../server-step.ts';
 
 export interface ViewRefreshDeps {
   readonly catalog: Catalog;
@@ -46,13 +46,17 @@ export interface ViewRefreshDeps {
 /** Values that are collected in the heap before they are written. */
 const VALUES_PER_OBJECT = 400_000;
 
-/** Resolves with the number of bins that were recomputed. Throws ServiceError. */
+/**
+ * Resolves with the number of bins that were recomputed. Throws ServiceError. `wanted` replaces the
+ * pending bins from which the first are taken.
+ */
 export async function refreshView(
   id: MaterializedView['id'],
   signal: AbortSignal,
   deps: ViewRefreshDeps,
+  wanted?: MsRange,
 ): Promise<number> {
-  const claim = await claimBins(id, deps);
+  const claim = await claimBins(id, deps, wanted);
   if (claim === undefined) return 0;
   const { view, started, epochs } = claim;
   const { accountId } = deps.catalog.forAccount(view.account);
@@ -61,15 +65,15 @@ export async function refreshView(
     undefined,
     `materialized view ${view.database}.${view.name}`,
   );
-  const run = (sql: string, refresh: NonNullable<QueryRequest['refresh']>) =>
-    pagesOf(deps.queries, { sql, caller, refresh, signal });
+  const run = (sql: string, serverStep: NonNullable<QueryRequest['serverStep']>) =>
+    pagesOf(deps.queries, { sql, caller, serverStep, signal });
   const [name, time] = [qualifiedName(view), quotedName(timeColumnOf(view))];
   const select = `SELECT * FROM ${name} WHERE ${inRange(time, started.bins)} ORDER BY ${time}`;
-  const { objects, hasNonFinite } = await written(view, run(select, { view: id }), deps);
+  const { objects, hasNonFinite } = await written(view, run(select, { table: id }), deps);
   const refresh = hasNonFinite ? { ...started, hasNonFinite } : started;
   const replacement = { refresh, objects, epochs };
   const remove = `DELETE FROM ${name} WHERE ${inRange('time', started.bins)}`;
-  for await (const _ of run(remove, { view: id, replacement }));
+  for await (const _ of run(remove, { table: id, replacement }));
   return (started.bins[1] - started.bins[0]) / view.materialization.binMs;
 }
 
@@ -82,12 +86,13 @@ interface Claim {
 async function claimBins(
   id: MaterializedView['id'],
   { catalog, clock }: ViewRefreshDeps,
+  wanted: MsRange | undefined,
 ): Promise<Claim | undefined> {
   let claim: Claim | undefined;
   const isClaimed = await catalog.changeTiles(
     (state) => {
       const view = state.tables.get(id);
-      const bins = needsRefresh(state, view) ? nextBins(state, view) : undefined;
+      const bins = needsRefresh(state, view) ? nextBins(state, view, wanted) : undefined;
       if (bins === undefined || !isMaterialized(view)) return undefined;
       const started = { view: id, number: view.materialization.refreshes + 1, bins };
       claim = { view, started, epochs: readSetOf(state, { table: id, tiles: [] }).epochs };
@@ -108,8 +113,12 @@ export function needsRefresh(
 }
 
 /** Returns the first pending bins, as far as their source has about REFRESH_ROWS_MAX rows. */
-function nextBins(state: CatalogState, { materialization }: MaterializedView): MsRange | undefined {
-  const [first] = pendingBins(materialization);
+function nextBins(
+  state: CatalogState,
+  { materialization }: MaterializedView,
+  wanted?: MsRange,
+): MsRange | undefined {
+  const first = wanted ?? pendingBins(materialization)[0];
   if (first === undefined) return undefined;
   const spans = sealedSpans(state, materialization.source, first);
   let rows = 0;
@@ -147,46 +156,5 @@ async function written(
   } catch (error) {
     viewObjects.retire(objects);
     throw error;
-  }
-}
-
-interface Statement extends Pick<QueryRequest, 'sql' | 'refresh'> {
-  readonly caller: Caller;
-  readonly signal: AbortSignal;
-}
-
-async function* pagesOf(
-  queries: QueryService,
-  { signal, ...statement }: Statement,
-): AsyncGenerator<readonly ResultRow[]> {
-  const options = {
-    encoding: 'values',
-    insights: false,
-    maxRows: undefined,
-    clientToken: undefined,
-  } as const;
-  let open: { readonly queryId: string; readonly nextToken: string | undefined } | undefined;
-  try {
-    do {
-      signal.throwIfAborted();
-      const { nextToken } = open ?? {};
-      open = undefined;
-      const result = await queries.query({
-        ...statement,
-        ...options,
-        nextToken,
-        signal: () => signal,
-      });
-      const rows = valuesOf(result.rows);
-      result.release?.();
-      open = result;
-      yield rows;
-    } while (open.nextToken !== undefined);
-  } finally {
-    try {
-      if (open?.nextToken !== undefined) queries.cancel(open.queryId, statement.caller);
-    } catch {
-      // The query has ended by itself, which is just as good.
-    }
   }
 }

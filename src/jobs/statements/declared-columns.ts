@@ -28,11 +28,19 @@ export function definitionOf({ columns, comment }: NewTable, nowMs: number): Res
   const schema = {
     ...TableSchema.empty.extended(additions).toJson(),
     comments: columns.flatMap(({ name, comment: text }) => (text ? [[name, text] as const] : [])),
+    declared: columns.map(({ name }) => name),
     unusedScalarTypes: SCALAR_TYPES.filter((scalar) =>
       columns.some(({ kind, type }) => kind === 'measure_value' && type === scalar),
     ),
   };
-  const definition = { createdMs: nowMs, updatedMs: nowMs, comment, schema, cuts: [null] };
+  const definition: RestoredDefinition = {
+    createdMs: nowMs,
+    updatedMs: nowMs,
+    comment,
+    schema,
+    cuts: [null],
+    isNew: true,
+  };
   const bytesMax = RESTORE_DEFINITION_BYTES_MAX - SETTINGS_BYTES;
   if (utf8Length(JSON.stringify(definition)) <= bytesMax) return definition;
   throw validation(`The names and comments of a new table can have at most ${bytesMax} bytes.`);

@@ -11,15 +11,21 @@ const VERSION = { kind: 'version' } as const;
 /** Approximate heap size of a value in a row, without its characters. */
 const VALUE_BYTES = 32;
 
-/** Returns the upserts by which an import or batch load has replaced rows that were not its own. */
-export async function replacedByLoads(context: SealContext, upserts: RowPairs): Promise<RowPairs> {
+/**
+ * Returns the upserts by which an import or batch load has replaced rows that were not its own, and
+ * adds the ids of those loads to the set.
+ */
+export async function replacedByLoads(
+  context: SealContext,
+  upserts: RowPairs,
+  loads: Set<string>,
+): Promise<RowPairs> {
   const flags = new Uint8Array(upserts.later.rows);
-  await flagPairs(
-    context,
-    upserts,
-    { column: LOAD_COLUMN, flags },
-    (earlier, later) => later !== null && later !== earlier,
-  );
+  await flagPairs(context, upserts, { column: LOAD_COLUMN, flags }, (earlier, later) => {
+    const isReplaced = later !== null && later !== earlier;
+    if (isReplaced) loads.add(String(later));
+    return isReplaced;
+  });
   return filtered(upserts, flags);
 }
 

@@ -25,6 +25,7 @@ export interface ObjectInput {
   /** All key columns that the object may have. */
   readonly keys: readonly KeyColumn[];
   readonly named?: RowSelector | undefined;
+  readonly keptFrom?: bigint | undefined;
 }
 
 export class ObjectSource implements RowSource {
@@ -47,7 +48,7 @@ export class ObjectSource implements RowSource {
 
   /** The caller must close the source. */
   static async open(engine: Engine, input: ObjectInput): Promise<ObjectSource> {
-    const { object, keys, named } = input;
+    const { object, keys, named, keptFrom } = input;
     const { path, rows } = object.base ?? object;
     const file = await ObjectColumns.open(nodeDisk, path);
     try {
@@ -56,6 +57,7 @@ export class ObjectSource implements RowSource {
       source.runStarts = await seriesStarts(file, keys);
       if (object.base !== undefined) source.#exclude(await source.#rowsIn(object.path));
       if (named !== undefined) source.#apply(named, await source.#rowsIn(named.path));
+      if (keptFrom !== undefined) source.#exclude(await source.#rowsBefore(keptFrom));
       return source;
     } catch (error) {
       await file.close();
@@ -126,6 +128,15 @@ export class ObjectSource implements RowSource {
 
   #exclude(flags: Uint8Array): void {
     this.isExcluded = this.isExcluded?.map((flag, row) => flag | flags[row]!) ?? flags;
+  }
+
+  async #rowsBefore(time: bigint): Promise<Uint8Array> {
+    const flags = new Uint8Array(this.#file.rows);
+    await this.read({ kind: 'time' }, (from, values) => {
+      const { bigints: times } = viewOf(values, 'bigint');
+      for (let row = 0; row < values.rows; row++) flags[from + row] = times[row]! < time ? 1 : 0;
+    });
+    return flags;
   }
 
   /** Returns a flag for each row, which is 1 if the position file lists it. */

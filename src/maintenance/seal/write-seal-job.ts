@@ -79,6 +79,7 @@ class SealRun {
   readonly #objects = new Map<string, ObjectSource>();
   readonly #written: WrittenFile[] = [];
   readonly #displaced: WrittenFile[] = [];
+  readonly #replacingLoads = new Set<string>();
   readonly #rejected: RejectedRows;
   #decodedBytes = 0;
 
@@ -112,6 +113,7 @@ class SealRun {
       replaced: replaced.map(({ key }) => key),
       written: this.#written,
       displaced: this.#displaced,
+      replacingLoads: [...this.#replacingLoads],
       rejected: this.#rejected.rows,
     };
   }
@@ -122,7 +124,7 @@ class SealRun {
 
   /** Opens the objects that share a key with the generations, or all if there are no generations. */
   async #openObjects(): Promise<void> {
-    const { objects, named } = this.#job;
+    const { objects, named, keptFrom } = this.#job;
     const isSeal = this.#generations.length > 0 && objects.length > 0;
     const hotKeys = isSeal ? await RowKeys.of(this.#generations, this.#keys) : undefined;
     for (const object of objects) {
@@ -131,6 +133,7 @@ class SealRun {
         object,
         keys: this.#keys,
         named,
+        keptFrom,
       });
       this.#objects.set(object.key, source);
       if (hotKeys === undefined || (await hotKeys.sharesKeyWith(source))) continue;
@@ -222,8 +225,9 @@ class SealRun {
    */
   async #writeDisplaced({ upserts }: Conflicts, path: string | undefined): Promise<void> {
     const layout: ObjectLayout | undefined = this.#job.displaced?.layout;
-    if (layout === undefined || path === undefined || upserts.later.rows === 0) return;
-    const { earlier, later } = await replacedByLoads(this.#context, upserts);
+    if (upserts.later.rows === 0) return;
+    const { earlier, later } = await replacedByLoads(this.#context, upserts, this.#replacingLoads);
+    if (layout === undefined || path === undefined) return;
     const read: ReadSlice = (column, slice) =>
       column.kind === 'measure' && column.columnId === REPLACED_COLUMN_ID
         ? this.#readerOf(later)(LOAD_COLUMN, slice)

@@ -41,7 +41,8 @@ export function isStoredValue(
   const { layout } = block;
   let filled = 0;
   for (let slot = 0; slot < layout.width; slot++) {
-    if (layout.idAt(slot) === LOAD_COLUMN_ID) continue;
+    const id = layout.idAt(slot);
+    if (id === LOAD_COLUMN_ID || batch.schema?.isDropped(id)) continue;
     if (!isNull(chunks.arena.slabs, block, slot, stored.row)) filled += 1;
   }
   let cells = batch.cellStart[row + 1]! - batch.cellStart[row]!;

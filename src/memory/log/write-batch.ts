@@ -67,6 +67,8 @@ export class WriteBatch {
   readonly texts: string[] = [];
   /** The index in `texts` of the id of the load that the rows belong to. */
   loadText: number | undefined = undefined;
+  /** Stored rows may still have values of dropped columns, which comparisons must ignore. */
+  schema: { isDropped(columnId: number): boolean } | undefined = undefined;
 
   constructor(rowsHint = 128, cellsHint = 2048) {
     this.seriesId = new Int32Array(rowsHint);
@@ -83,6 +85,7 @@ export class WriteBatch {
     this.cellCount = 0;
     if (this.texts.length > 0) this.texts.length = 0;
     this.loadText = undefined;
+    this.schema = undefined;
     this.cellStart[0] = 0;
   }
 

@@ -1,6 +1,6 @@
 /** State shared by the whole analysis of one statement: the catalog, column ids and parameters. */
 import { Repetitions } from './complexity.ts';
-import type { SchemaLookup } from './schema-lookup.ts';
+import type { SchemaLookup, TrinoSession } from './schema-lookup.ts';
 import type { ArgumentId, Column, ColumnId, CteId, ScanId } from './typed.ts';
 import type { SqlType } from './types.ts';
 
@@ -25,6 +25,16 @@ export class Analysis {
 
   /** A plan that depends on this is not cached, so it is only asked where it matters. */
   get hasTimeZones(): boolean {
+    return this.trinoSession !== undefined;
+  }
+
+  get trinoSession(): TrinoSession | undefined {
+    const session = this.lookup.session?.();
+    return session === 'instants' ? undefined : session;
+  }
+
+  /** Whether the reader gets the instant of a time with a zone, and not just its local time. */
+  get seesInstants(): boolean {
     return this.lookup.session?.() !== undefined;
   }
 

@@ -200,7 +200,13 @@ function databaseStatement(
 }
 
 function unload(statement: ast.Unload, lookup: SchemaLookup): AnalysedStatement {
-  const unloaded = query(statement.query, lookup, 'file');
+  const isParquet = statement.options.some(
+    ({ name, value }) =>
+      /^format$/i.test(name.name) &&
+      value.kind === 'string-literal' &&
+      /^parquet$/i.test(value.value),
+  );
+  const unloaded = query(statement.query, lookup, isParquet ? 'parquet' : 'csv');
   return { kind: 'unload', query: unloaded, unload: analyseUnload(statement, unloaded.columns) };
 }
 

@@ -12,7 +12,6 @@ import { type AnalysedRelation, columnExpression } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { operation } from './operators.ts';
 import { isCorrelated } from './outer-columns.ts';
-import { resolveField, type Scope } from './scope.ts';
 import { usesAny } from './tree.ts';
 import type { Comparison, ComputedColumn, Expression, Relation } from './typed.ts';
 import { displayType, innerTypes } from './types.ts';
@@ -23,42 +22,6 @@ interface Sides {
   readonly right: AnalysedRelation;
   readonly lateral: boolean;
   readonly analysis: Analysis;
-  readonly outer?: Scope;
-}
-
-/**
- * Returns the left side if the join is an ASOF join, and undefined if it is an ordinary one.
- *
- * In `t ASOF JOIN u`, Timestream reads the word as the alias of `t`, and such statements keep their
- * meaning. It is a keyword only if ON compares a column such as `t.x`, which the alias would hide.
- */
-export function asofLeftSide({ node, left, right, outer }: Sides): AnalysedRelation | undefined {
-  if (node.asof !== 'ambiguous') return node.asof && left;
-  const table = node.left.kind === 'aliased' ? node.left.relation : undefined;
-  if (table?.kind !== 'table' || node.criteria?.kind !== 'on') return undefined;
-  const qualifier = table.name.parts.map(({ name }) => name);
-  const fields = left.fields.map((field) => ({ ...field, qualifier }));
-  const withAlias = { fields: [...left.fields, ...right.fields], ...(outer && { parent: outer }) };
-  const isHidden = (parts: readonly string[]): boolean =>
-    resolveField({ fields }, parts, node.at) !== undefined &&
-    parts.every((_, at) => !resolveField(withAlias, parts.slice(0, at + 1), node.at));
-  return namesIn(node.criteria.condition).some(isHidden) ? { ...left, fields } : undefined;
-}
-
-/** The dotted names that are operands of a condition's operators. */
-function namesIn(node: ast.Expression): readonly (readonly string[])[] {
-  switch (node.kind) {
-    case 'logical':
-      return node.operands.flatMap(namesIn);
-    case 'binary':
-      return [...namesIn(node.left), ...namesIn(node.right)];
-    case 'identifier':
-      return [[node.name]];
-    case 'dereference':
-      return namesIn(node.base).map((parts) => [...parts, node.field.name]);
-    default:
-      return [];
-  }
 }
 
 export function asofJoin(sides: Sides, condition: Expression): AnalysedRelation {

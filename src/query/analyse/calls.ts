@@ -45,8 +45,8 @@ export function callExpression(node: ast.Call, env: Environment, analyse: Analys
 }
 
 function sessionValue(name: string, { analysis }: Environment): string | undefined {
-  if (name === 'current_user') return analysis.lookup.session?.()?.user;
-  return name === 'version' ? analysis.lookup.session?.()?.version : undefined;
+  if (name === 'current_user') return analysis.trinoSession?.user;
+  return name === 'version' ? analysis.trinoSession?.version : undefined;
 }
 
 function rejectAggregateClauses(node: ast.Call, name: string): void {

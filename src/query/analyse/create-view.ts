@@ -35,7 +35,7 @@ export function createdView(
   lookup: SchemaLookup,
 ): CreateView {
   const { sql, ifExists, comment } = statement;
-  const { at } = statement.query;
+  const { at, body } = statement.query;
   if (query.parameters.length > 0) throw analysisError(at, 'A view cannot have parameters');
   const schema = lookup.schema?.();
   const common = {
@@ -62,6 +62,7 @@ export function createdView(
   const materialized = {
     source: { database, table },
     sourceColumns,
+    sourceMeasures: measuresIn(body.kind === 'select' ? body.where : undefined),
     binMs: bin.widthMs,
     ...retention,
   };
@@ -208,4 +209,21 @@ function usedColumns(root: Relation, scan: Scan, { keys }: Shape['aggregate']): 
   const used = new Set(keys.map(({ id }) => id));
   walk(root, { expression: (each) => each.kind === 'column' && used.add(each.column) });
   return scan.columns.flatMap(({ column, source }) => (used.has(column.id) ? source.name : []));
+}
+
+/** Returns the measure names to which a condition limits the rows, if it plainly does. */
+function measuresIn(condition: ast.Expression | undefined): readonly string[] | undefined {
+  if (condition?.kind === 'logical' && condition.operator === 'and') {
+    return condition.operands.map(measuresIn).find((names) => names !== undefined);
+  }
+  const [column, ...values] = comparedIn(condition);
+  if (column?.kind !== 'identifier' || column.name !== 'measure_name') return undefined;
+  const names = values.flatMap((each) => (each.kind === 'string-literal' ? each.value : []));
+  return names.length === values.length ? names : undefined;
+}
+
+function comparedIn(condition: ast.Expression | undefined): readonly ast.Expression[] {
+  if (condition?.kind === 'binary' && condition.operator === '=')
+    return [condition.left, condition.right];
+  return condition?.kind === 'in-list' ? [condition.operand, ...condition.items] : [];
 }

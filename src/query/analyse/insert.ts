@@ -2,12 +2,11 @@
  * INSERT and CREATE TABLE … AS: assigns each column of a query to a column of the table, and
  * converts its values to the stored type.
  *
- * A table does not keep the order in which its columns were declared. Without a column list, the
- * query's columns are therefore matched by name if possible, and otherwise in the order of
- * DESCRIBE.
+ * Without a column list, the query's columns are matched by name if the table has all of them, and
+ * otherwise by position, in the order of CREATE TABLE.
  */
 import { ServiceError } from '../../base/errors.ts';
-import type { StoredType } from '../../base/types.ts';
+import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import type * as ast from '../parse/api.ts';
 import { canCoerce } from './coercion.ts';
 import { existingTable, type NewTable, newTable } from './definitions.ts';
@@ -51,7 +50,9 @@ export function analyseInsert<Query extends Source>(
   );
   const { names, query } = sourceOf(statement, analyseQuery);
   const { at, returnsId } = statement;
-  const columns = names?.map((name) => listedColumn(name, stored)) ?? impliedColumns(query, stored);
+  const columns =
+    names?.map((name) => listedColumn(name, stored)) ??
+    impliedColumns(query, stored, schema.declaredNames?.());
   if (columns.length !== query.columns.length) {
     const counts = `${columns.length} columns (${namesOf(columns)}), but the query has`;
     throw analysisError(at, `INSERT expects ${counts} ${query.columns.length}`);
@@ -132,10 +133,31 @@ function listedColumn({ name, at }: ast.Identifier, stored: readonly TableColumn
   throw analysisError(at, `Column '${name}' does not exist: add it with ALTER TABLE … ADD COLUMN`);
 }
 
-/** By position, measure_name may be left out and time may come first, as people declare it. */
-function impliedColumns(query: Source, stored: readonly TableColumn[]): readonly TableColumn[] {
+function impliedColumns(
+  query: Source,
+  stored: readonly TableColumn[],
+  declaredNames: readonly string[] | undefined,
+): readonly TableColumn[] {
   const named = query.columns.flatMap(({ name }) => columnNamed(name, stored) ?? []);
   if (named.length === query.columns.length) return named;
+  const described = inDescribedOrder(query, stored);
+  const declared = declaredNames?.flatMap((name) => columnNamed(name, stored) ?? []);
+  if (declared === undefined) return described;
+  const fits = (columns: readonly TableColumn[]): boolean =>
+    columns.length === query.columns.length &&
+    columns.every(({ type }, at) => canCoerce(query.columns[at]!.type, { kind: type }));
+  const unnamed = declared.filter(({ kind }) => kind !== 'measure_name');
+  // Release 0.4.0 knew only the order of DESCRIBE, which is accepted where it can swap nothing.
+  const isSafe = STORED_TYPES.every((type) => {
+    const isOfType = (column: TableColumn) =>
+      column.type === type && column.kind !== 'measure_name';
+    return namesOf(described.filter(isOfType)) === namesOf(declared.filter(isOfType));
+  });
+  return [declared, unnamed, ...(isSafe ? [described] : [])].find(fits) ?? declared;
+}
+
+/** In this order, measure_name may be left out and time may come first. */
+function inDescribedOrder(query: Source, stored: readonly TableColumn[]): readonly TableColumn[] {
   const hasMeasureName = query.columns.length >= stored.length;
   const columns = stored.filter(({ kind }) => hasMeasureName || kind !== 'measure_name');
   const first = query.columns[0]?.type.kind;

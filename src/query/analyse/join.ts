@@ -9,7 +9,7 @@
 import { assertNever } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
-import { asofJoin, asofLeftSide } from './asof-join.ts';
+import { asofJoin } from './asof-join.ts';
 import { coerce, conjunction, literal } from './build.ts';
 import { commonSuperType } from './coercion.ts';
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
@@ -48,9 +48,8 @@ export function join(
   switch (criteria.kind) {
     case 'on': {
       const conditionOf: ConditionOf = (...sides) => analyse(criteria.condition, ...sides);
-      const asofLeft = asofLeftSide(options);
-      if (asofLeft) return asofJoin({ ...options, left: asofLeft }, conditionOf(asofLeft, right));
       const condition = conditionOf(left, right);
+      if (node.asof) return asofJoin(options, condition);
       if (node.type === 'inner' || options.lateral) return plain(options, condition);
       return outerJoin(options, condition, conditionOf);
     }
@@ -113,7 +112,7 @@ function plain(options: JoinOptions, condition?: Expression): AnalysedRelation {
 function using(options: JoinOptions, criteria: ast.JoinUsing): AnalysedRelation {
   const { analysis, node } = options;
   checkRepeats(criteria);
-  const isAsof = node.asof === 'keyword';
+  const isAsof = node.asof === true;
   const pairsOf = (left: AnalysedRelation, right: AnalysedRelation) =>
     criteria.columns.map(({ name, at }, index) => {
       const [a, b] = [side(left, name, at, 'left'), side(right, name, at, 'right')];

@@ -18,10 +18,14 @@ export interface OutputColumn extends ResultColumn {
 }
 
 /**
- * What becomes of a time with a zone: a table stores its instant, a view keeps it, and a file shows
- * its local time. So does a client, unless it has the type.
+ * What becomes of a time with a zone: a view and a Trino client keep it, a table and Arrow or
+ * Parquet get its instant, and CSV and the Timestream API show its local time.
  */
-export type Destination = 'client' | 'file' | 'table' | 'view';
+export type Destination = 'client' | 'csv' | 'parquet' | 'table' | 'view';
+
+const NESTED_ZONE =
+  'Arrow and Parquet cannot have a time with a zone in an array or a row. ' +
+  'Leave out AT TIME ZONE for its instant, or CAST it to timestamp for its local time';
 
 export function resultColumns(
   { relation, fields }: AnalysedRelation,
@@ -30,12 +34,16 @@ export function resultColumns(
   at: ast.Position,
 ): { readonly relation: Relation; readonly columns: readonly OutputColumn[] } {
   const additions: ComputedColumn[] = [];
+  const isInstant = () =>
+    destination === 'client' ? analysis.seesInstants : destination !== 'csv';
   const converted = (column: Column): Column => {
     if (!containsZone(column.type) || destination === 'view') return column;
     if (destination === 'client' && analysis.hasTimeZones) return column;
+    if (isInstant() && column.type.kind !== 'timestamptz' && destination !== 'table')
+      throw analysisError(at, NESTED_ZONE);
     const zoned = columnExpression(column);
     const type = withoutZones(column.type);
-    const expression = coerce(destination === 'table' ? instantOf(zoned) : zoned, type);
+    const expression = coerce(isInstant() ? instantOf(zoned) : zoned, type);
     const plain = analysis.column(expression.type);
     additions.push({ column: plain, expression });
     return plain;
@@ -47,7 +55,12 @@ export function resultColumns(
       throw analysisError(at, text);
     }
     const column = converted(field.column);
-    return { name, type: column.type, column, aliased, ...(origin && { origin }) };
+    const isMarked = destination === 'client' && column !== field.column;
+    const type =
+      isMarked && column.type.kind === 'timestamp'
+        ? ({ ...column.type, clock: isInstant() ? 'utc' : 'local' } as const)
+        : column.type;
+    return { name, type, column, aliased, ...(origin && { origin }) };
   });
   if (additions.length === 0) return { relation, columns };
   const outputs = columns.map(({ column }) => column);

@@ -29,6 +29,8 @@ export interface TableSchema {
   readonly ref: TableRef;
   /** The columns in the order of `SELECT *`. */
   readonly columns: readonly ColumnRef[];
+  /** Returns the names in the order of CREATE TABLE, if the table was created that way. */
+  readonly declaredNames?: () => readonly string[] | undefined;
 }
 
 export interface ExpandedView {
@@ -41,11 +43,14 @@ export interface ExpandedView {
  * The session of a Trino client. Only such a client has the type `timestamp with time zone`; for
  * others, a time that is written with a zone is converted to UTC, as in Timestream.
  */
-export interface ClientSession {
+export interface TrinoSession {
   /** The values of `current_user` and `version()`. */
   readonly user: string;
   readonly version: string;
 }
+
+/** `instants` stands for a client of Arrow or Parquet, whose timestamps have no zone of their own. */
+export type ClientSession = TrinoSession | 'instants';
 
 export interface SchemaLookup {
   database(name: string): object | undefined;
@@ -57,7 +62,7 @@ export interface SchemaLookup {
   view?(database: string, table: string, where?: Expression): ExpandedView | undefined;
   /** The default database for unqualified table names, or undefined if the client has set none. */
   schema?(): string | undefined;
-  /** Undefined for clients of the Timestream API, and in the query of a view. */
+  /** Undefined for clients of the Timestream API, and `instants` in the query of a view. */
   session?(): ClientSession | undefined;
   /** Names of all databases, or of the tables of one, as far as they are known without waiting. */
   names?(database?: string): readonly string[];

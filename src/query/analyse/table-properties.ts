@@ -15,6 +15,7 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   MEMORY_RETENTION_HOURS_MAX,
 } from '../../base/limits/catalog.ts';
+import type { Retention } from '../../catalog/api.ts';
 import { type Expression, type Property, parseExpression } from '../parse/api.ts';
 import { analysisError } from './errors.ts';
 import { intervalLiteral, shortInterval } from './literals.ts';
@@ -28,11 +29,6 @@ export interface TableProperties {
   readonly partitionKey?: string;
   readonly isPartitionKeyRequired?: boolean;
   readonly dimensions?: readonly string[];
-}
-
-interface Retention {
-  readonly memoryHours: number;
-  readonly magneticDays: number;
 }
 
 const DEFAULT_RETENTION: Retention = {
@@ -98,11 +94,22 @@ export function tableProperties(
  * up, so that no row expires earlier than requested. Throws ValidationException.
  */
 export function retentionOf(properties: TableProperties, current = DEFAULT_RETENTION): Retention {
-  const { memoryHours = current.memoryHours, magneticDays = current.magneticDays } = properties;
-  const { totalHours } = properties;
-  if (totalHours === undefined) return { memoryHours, magneticDays };
+  const {
+    memoryHours = current.memoryHours,
+    totalHours = current.totalHours,
+    magneticDays,
+  } = properties;
+  if (magneticDays !== undefined) return { memoryHours, magneticDays, isMagneticDeclared: true };
+  if (totalHours === undefined) {
+    // A total may have been meant although none is recorded, so it must not shrink.
+    const lostHours = current.isMagneticDeclared
+      ? 0
+      : Math.max(0, current.memoryHours - memoryHours);
+    const days = current.magneticDays + Math.ceil(lostHours / 24);
+    return { ...current, memoryHours, magneticDays: Math.min(days, MAGNETIC_RETENTION_DAYS_MAX) };
+  }
   if (totalHours > memoryHours) {
-    return { memoryHours, magneticDays: Math.ceil((totalHours - memoryHours) / 24) };
+    return { memoryHours, magneticDays: Math.ceil((totalHours - memoryHours) / 24), totalHours };
   }
   throw validation(
     `retention must be longer than memory_retention, which is ${memoryHours}h. Set both.`,

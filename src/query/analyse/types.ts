@@ -56,7 +56,12 @@ export type SqlType =
    * A precision below nine is the number of digits of a second to which a cast to time or timestamp
    * rounds.
    */
-  | { readonly kind: ScalarKind; readonly precision?: number }
+  | {
+      readonly kind: ScalarKind;
+      readonly precision?: number;
+      /** Only for a timestamp of a result: whether it is marked as a UTC instant, or is a local time. */
+      readonly clock?: 'utc' | 'local';
+    }
   | { readonly kind: 'varchar'; readonly length?: number }
   | { readonly kind: 'array'; readonly element: SqlType }
   | { readonly kind: 'row'; readonly fields: readonly RowField[] }

@@ -25,12 +25,12 @@ export function isZoned({ type }: Column | Expression): boolean {
 }
 
 /**
- * The key by which a value is grouped. For a time with a zone, it is the instant. A client without
- * that type sees only the local time, and so groups by it: one day of several zones is one group.
+ * The key by which a value is grouped. For a time with a zone, it is the instant. A Timestream
+ * client sees only the local time, and so groups by it: one day of several zones is one group.
  */
 export function keyOf(value: Expression, analysis: Analysis): Expression {
   if (!isZoned(value)) return value;
-  return analysis.hasTimeZones ? instantOf(value) : coerce(value, TIMESTAMP);
+  return analysis.seesInstants ? instantOf(value) : coerce(value, TIMESTAMP);
 }
 
 /** The aggregate that picks the time with a zone which stands for its group. */

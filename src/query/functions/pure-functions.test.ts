@@ -99,7 +99,7 @@ describe('URL functions', () => {
   });
 
   it('parameters are found by name; an invalid URL has no components', () => {
-    expect(call('fn_url_extract_parameter', url, 'r')).toBe('x+y&');
+    expect(call('fn_url_extract_parameter', url, 'r')).toBe('x y&');
     expect(call('fn_url_extract_parameter', url, 'e')).toBe('');
     expect(call('fn_url_extract_parameter', url, 'z')).toBeNull();
     expect(call('fn_url_extract_host', 'not a url')).toBeNull();

@@ -123,13 +123,12 @@ test.each<[string, unknown[]]>([
     [0, null, null],
   ],
   ['SELECT v FROM a l ASOF LEFT JOIN (SELECT NULL AS t, 1 AS v) r ON l.t >= r.t', [null, null]],
-  // Directly after a table, the word is an alias unless ON uses the name that an alias would hide.
+  // Directly after a table, the word is an alias only if the statement uses it as one.
   ['SELECT v FROM a ASOF JOIN b ON a.t >= b.t ORDER BY a.t', [10, 40]],
   ['SELECT v FROM a ASOF LEFT JOIN b ON a.k = b.k AND a.t > b.t ORDER BY a.t', [null, 40]],
   ['SELECT v FROM a asof JOIN b ON asof.t >= b.t ORDER BY v', [10, 10, 40]],
-  ['SELECT v FROM a asof JOIN b USING (k, t)', [10]],
-  ['SELECT count(*) FROM a asof JOIN a ON a.t >= 1', [4n]],
-  ['SELECT (SELECT count(*) FROM a asof JOIN b ON a.t >= b.t) FROM a ORDER BY t', [2n, 4n]],
+  ['SELECT v FROM a asof JOIN b USING (k, t) ORDER BY v', [10, 40]],
+  ['SELECT v FROM a AS asof JOIN b USING (k, t)', [10]],
   ['SELECT v FROM a asof ASOF JOIN b ON asof.t >= b.t ORDER BY v', [10, 40]],
 ])('%s', async (select, expected) => {
   expect((await run(select)).flat()).toEqual(expected);

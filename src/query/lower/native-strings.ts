@@ -184,7 +184,7 @@ const urlPort: NativeLowering = (subject) => ({
 const urlParameter: NativeLowering = (subject, [name]) => {
   if (!/^[\w-]{1,100}$/.test(String(name))) return undefined;
   return {
-    text: extractedOrNull(subject, `[?&]${name}(?:=([^&#]*)|[&#]|$)`),
+    text: `replace(${extractedOrNull(subject, `[?&]${name}(?:=([^&#]*)|[&#]|$)`)}, '+', ' ')`,
     guards: [isPlainUrl(subject, 'query')],
   };
 };

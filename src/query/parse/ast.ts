@@ -233,11 +233,8 @@ export interface Join extends Node<'join'> {
   readonly right: Relation;
   /** Undefined for a cross join, and only there. */
   readonly criteria: JoinCriteria | undefined;
-  /**
-   * An extension: ASOF before an inner or left join. It is `ambiguous` in `t ASOF JOIN u`, where
-   * the word has been read as the alias of `left` (analyse/asof-join.ts).
-   */
-  readonly asof?: 'keyword' | 'ambiguous';
+  /** An extension: ASOF before an inner or left join. */
+  readonly asof?: true;
 }
 
 export type JoinCriteria = JoinOn | JoinUsing | JoinNatural;

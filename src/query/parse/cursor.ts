@@ -26,6 +26,7 @@ export class Cursor {
   readonly #grammar: Grammar;
   /** For each token that is an opening parenthesis, the index of its partner. */
   #closings: Int32Array | undefined;
+  #qualifiers: ReadonlySet<string> | undefined;
   #index = 0;
   #depth = 0;
 
@@ -54,6 +55,15 @@ export class Cursor {
     const query = this.#grammar.query(this);
     this.leave();
     return query;
+  }
+
+  /** Whether the word, in upper case, stands before a dot anywhere in the statement. */
+  hasQualifier(word: string): boolean {
+    const tokens = this.#tokens;
+    this.#qualifiers ??= new Set(
+      tokens.flatMap(({ text }, at) => (tokens[at + 1]?.text === '.' ? text.toUpperCase() : [])),
+    );
+    return this.#qualifiers.has(word);
   }
 
   /** Records the source text of an expression that begins with the token and ends here. */

@@ -42,7 +42,6 @@ function parseJoin(cursor: Cursor, left: Relation): Join | undefined {
     return { kind: 'join', type: 'cross', left, right, criteria: undefined, at };
   }
   if (cursor.isWord('ASOF') && cursor.isAnyWord(JOIN_WORDS, 1)) return parseAsofJoin(cursor, left);
-  const isAmbiguous = left.kind === 'aliased' && followsBareAsof(cursor);
   const natural = cursor.isWord('NATURAL') ? cursor.next() : undefined;
   const type = parseJoinType(cursor);
   if (type === undefined) {
@@ -54,15 +53,12 @@ function parseJoin(cursor: Cursor, left: Relation): Join | undefined {
     return { kind: 'join', type, left, right: parseSampled(cursor), criteria, at };
   }
   const right = parseRelation(cursor);
-  const join: Join = { kind: 'join', type, left, right, criteria: parseCriteria(cursor), at };
-  return isAmbiguous && (type === 'inner' || type === 'left')
-    ? { ...join, asof: 'ambiguous' }
-    : join;
+  return { kind: 'join', type, left, right, criteria: parseCriteria(cursor), at };
 }
 
-/** Whether the previous token is ASOF, without quotes and without AS before it. */
-function followsBareAsof(cursor: Cursor): boolean {
-  return cursor.isWord('ASOF', -1) && !cursor.isWord('AS', -2);
+/** The word is not reserved. It is an alias in a statement with a name such as `asof.x`. */
+function isAsofKeyword(cursor: Cursor): boolean {
+  return cursor.isWord('ASOF') && cursor.isAnyWord(JOIN_WORDS, 1) && !cursor.hasQualifier('ASOF');
 }
 
 function parseAsofJoin(cursor: Cursor, left: Relation): Join {
@@ -72,7 +68,7 @@ function parseAsofJoin(cursor: Cursor, left: Relation): Join {
   if (type === undefined) throw cursor.error('JOIN or LEFT JOIN');
   const right = parseRelation(cursor);
   const criteria = parseCriteria(cursor);
-  return { kind: 'join', type, left, right, criteria, asof: 'keyword', at: left.at };
+  return { kind: 'join', type, left, right, criteria, asof: true, at: left.at };
 }
 
 const OUTER = { LEFT: 'left', RIGHT: 'right', FULL: 'full' } as const;
@@ -120,7 +116,7 @@ function parseSample(cursor: Cursor, relation: Relation): Sample | undefined {
 
 function parseAliased(cursor: Cursor): Relation {
   const relation = parsePrimary(cursor);
-  const alias = parseAlias(cursor);
+  const alias = isAsofKeyword(cursor) ? undefined : parseAlias(cursor);
   if (alias === undefined) return relation;
   const columns = cursor.isSymbol('(') ? cursor.enclosedList(parseIdentifier) : [];
   return { kind: 'aliased', relation, alias, columns, at: relation.at };

@@ -174,8 +174,16 @@ function expireByWrongClock({ member, parts }: StartedMember): void {
     const { tables, tiles } = catalog.state;
     for (const { id, objects } of [...tables.keys()].flatMap((table) => tiles.within(table))) {
       if (!objects.some(({ maxTime }) => maxTime < horizon)) continue;
-      member.writing.tileScheduler
-        .between((work) => work.run(id, { kind: 'expire' }))
+      const removed = objects.map(({ key }) => key);
+      catalog
+        .changeTiles(() => ({
+          v: 1,
+          kind: 'tile-sealed',
+          tile: id,
+          generations: [],
+          removed,
+          added: [],
+        }))
         .catch(() => {});
     }
   });

@@ -1,7 +1,7 @@
 /**
  * Tables of a simulated cell that are created and filled with SQL. A table is never visible without
  * its columns, the rows of an acknowledged INSERT are there exactly once however often it was sent,
- * and its id undoes all of them.
+ * and its id undoes all of them. One with an invalid row leaves none.
  */
 import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
 
@@ -41,8 +41,9 @@ export class InsertedTable {
   /** Performs an action once the previous one has finished. */
   act(): Promise<void> {
     this.#working = this.#working.then(async () => {
-      if (this.#tables.at(-1)?.length === BATCHES_PER_TABLE) await this.begin();
+      if (this.#tables.at(-1)!.length >= BATCHES_PER_TABLE) await this.begin();
       await this.#insert();
+      if (this.#sdk.random.integer(3) === 0) await this.#insertInvalid();
       await this.#checkTable(this.#tables.length - 1);
     });
     return this.#working;
@@ -59,7 +60,7 @@ export class InsertedTable {
     const batches = this.#tables.at(-1)!;
     const batch: Batch = { rows: 1 + random.integer(250), state: 'in doubt' };
     const number = batches.push(batch) - 1;
-    const outcome = await this.#execute(`INSERT INTO ${name} (time, host, batch)
+    const outcome = await this.#execute(`INSERT INTO ${name}
       SELECT from_milliseconds(${Math.floor(nowMs)} - n), concat('${number}-', CAST(n % 5 AS varchar)), ${number}
       FROM UNNEST(sequence(1, ${batch.rows})) AS t(n) RETURNING mutation_id`);
     if (outcome === undefined) return;
@@ -70,6 +71,25 @@ export class InsertedTable {
     if (!outcome.isClean || random.integer(3) > 0) return;
     const undone = await this.#execute(`UNDO IMPORT '${id}' FROM ${name}`);
     batch.state = undone === undefined ? 'in doubt' : 'undone';
+  }
+
+  async #insertInvalid(): Promise<void> {
+    const batch: Batch = { rows: 200, state: 'in doubt' };
+    const number = this.#tables.at(-1)!.push(batch) - 1;
+    const sql = `INSERT INTO ${nameOf(this.#tables.length - 1)}
+      SELECT from_milliseconds(${Math.floor(this.#sdk.nowMs)} - n), IF(n <= 200, '${number}'), ${number}
+      FROM UNNEST(sequence(1, 201)) AS t(n)`;
+    // After a retry by the client, its first attempt might still store rows.
+    const sent = this.#sdk.call(
+      'Query',
+      { QueryString: sql, ClientToken: this.#sdk.newToken() },
+      () => false,
+    );
+    const message = await sent.then(
+      () => '',
+      (error: Error) => error.message,
+    );
+    if (/was rejected.*No rows were stored/.test(message)) batch.state = 'undone';
   }
 
   /** Resolves with undefined if the outcome is unknown. */

@@ -170,7 +170,7 @@ function printPrimary(relation: Relation): string {
 }
 
 function printJoin({ type, left, right, criteria, asof }: Join): string {
-  const prefix = criteria?.kind === 'natural' ? 'NATURAL ' : asof === 'keyword' ? 'ASOF ' : '';
+  const prefix = criteria?.kind === 'natural' ? 'NATURAL ' : asof ? 'ASOF ' : '';
   const side = right.kind === 'join' ? printPrimary(right) : printRelation(right);
   return `${printRelation(left)} ${prefix}${type.toUpperCase()} JOIN ${side}${printCriteria(criteria)}`;
 }

@@ -18,6 +18,8 @@ export function describeTable({ catalog }: Needs<'catalog'>): Handler {
       Table: renderTable(entry, context),
       // An extension for imports, which must know the names that writes still accept.
       ...(formerNames.size > 0 && { FormerColumnNames: Object.fromEntries(formerNames) }),
+      // Imports may then retype columns without values, unless a statement has declared them.
+      ...(entry.hasUndoneImport && !entry.schema.declaredColumns && { HasUndoneImport: true }),
     });
   };
 }

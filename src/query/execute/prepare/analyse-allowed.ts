@@ -37,13 +37,13 @@ interface AnalysisContext {
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
   readonly session?: ClientSession | undefined;
-  readonly refreshed?: TableId | undefined;
+  readonly stepOn?: TableId | undefined;
 }
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
   tree: AnyStatement,
-  { state, caller, action, schema, session, refreshed }: AnalysisContext,
+  { state, caller, action, schema, session, stepOn }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
@@ -54,7 +54,7 @@ export function analysed(
     session: inner.kind === 'create-view' ? undefined : session,
     hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
     viewsAs: viewModeOf(inner),
-    refreshed,
+    stepOn,
   });
   if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
   if (inner.kind === 'show-tables') {

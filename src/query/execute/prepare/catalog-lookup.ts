@@ -46,8 +46,8 @@ export class CatalogLookup implements SchemaLookup {
   readonly #viewsAs: ViewMode;
   readonly #uses: Use[] = [];
   readonly views: ViewExpansions;
-  /** Set if the statement is a step of this materialized view's refresh. */
-  readonly refreshed: TableId | undefined;
+  /** Set if the statement is a step that the server itself runs on this table or view. */
+  readonly stepOn: TableId | undefined;
 
   /** Whether the analysis has depended on the client: on its default database, or on its types. */
   usesSession = false;
@@ -64,7 +64,7 @@ export class CatalogLookup implements SchemaLookup {
       /** Whether the statement may refer to the hidden batch load columns (base/load-column.ts). */
       readonly hasLoads?: boolean;
       readonly viewsAs?: ViewMode;
-      readonly refreshed?: TableId | undefined;
+      readonly stepOn?: TableId | undefined;
     } = {},
   ) {
     this.state = state;
@@ -74,7 +74,7 @@ export class CatalogLookup implements SchemaLookup {
     this.#session = options.session;
     this.#hasLoads = options.hasLoads ?? false;
     this.#viewsAs = options.viewsAs ?? 'query';
-    this.refreshed = options.refreshed;
+    this.stepOn = options.stepOn;
     this.views = new ViewExpansions(state);
   }
 
@@ -115,7 +115,7 @@ export class CatalogLookup implements SchemaLookup {
     }
     const view = this.entry({ database, table })?.view && this.#authorized({ database, table });
     if (view === undefined) return undefined;
-    if (isMaterialized(view)) return this.views.materialized(view, this.refreshed !== undefined);
+    if (isMaterialized(view)) return this.views.materialized(view, this.stepOn !== undefined);
     const tables: SchemaLookup = {
       database: (name) => this.database(name),
       table: (...name) => this.table(...name),
@@ -143,8 +143,8 @@ export class CatalogLookup implements SchemaLookup {
   #authorized(ref: TableRef): TableEntry | undefined {
     for (const action of this.#actions) this.use(action, tableResource(ref));
     const entry = this.entry(ref);
-    if (this.refreshed === undefined || entry?.id === this.refreshed) return entry;
-    throw validation('The view has been renamed or dropped.');
+    if (this.stepOn === undefined || entry?.id === this.stepOn) return entry;
+    throw validation('The table or view has been renamed or dropped.');
   }
 
   entry({ database, table }: TableRef): TableEntry | undefined {

@@ -14,7 +14,12 @@ import { ServiceError, validation } from '../../../base/errors.ts';
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import { SYSTEM_VIEW_CHARS_MAX } from '../../../base/limits/query.ts';
 import { quotedText } from '../../../base/sql-quotes.ts';
-import { type AccountState, isMaterialized, kindOfTable } from '../../../catalog/api.ts';
+import {
+  type AccountState,
+  isMaterialized,
+  kindOfTable,
+  type MaterializedView,
+} from '../../../catalog/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
 import { EMPTY_JDBC_VIEWS } from './empty-jdbc-views.ts';
@@ -40,7 +45,16 @@ const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
   schemas: ['schema'],
   tables: ['schema', 'table', 'comment', 'kind'],
   views: ['schema', 'table', 'sql'],
-  materialized: ['schema', 'table', 'sql', 'comment', 'stale_bins', 'progress', 'final_before'],
+  materialized: [
+    'schema',
+    'table',
+    'sql',
+    'comment',
+    'stale_bins',
+    'progress',
+    'final_before',
+    'error',
+  ],
   deleted: ['schema', 'table', 'kind', 'deleted_at'],
   columns: ['schema', 'table', 'column', 'type', 'position', 'comment'],
   types: ['type'],
@@ -130,6 +144,7 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       stale_bins: 'CAST("stale_bins" AS bigint)',
       progress: 'CAST("progress" AS double)',
       final_before: 'from_milliseconds(CAST("final_before" AS bigint))',
+      refresh_error: `NULLIF("error", '')`,
     },
   ],
   'system.metadata.deleted_tables': [
@@ -338,7 +353,14 @@ function rowsOf(
     return tables.filter(isMaterialized).map((view) => {
       const { staleBins, progress } = progressOf(state, view);
       const numbers = [staleBins, progress, view.materialization.finalBeforeMs].map(String);
-      return [view.database, view.name, view.view?.sql ?? '', view.comment ?? '', ...numbers];
+      return [
+        view.database,
+        view.name,
+        view.view?.sql ?? '',
+        view.comment ?? '',
+        ...numbers,
+        refreshErrorOf(view, { state, reader }),
+      ];
     });
   }
   let chars = 0;
@@ -384,5 +406,25 @@ function may(reader: Reader, action: Action, resource: string): boolean {
   } catch (error) {
     if (error instanceof ServiceError) return false;
     throw error;
+  }
+}
+
+/** The reason may quote a value of the source, so it needs the permission to read that table. */
+function refreshErrorOf(
+  { materialization }: MaterializedView,
+  { state, reader }: Pick<ViewContext, 'state' | 'reader'>,
+): string {
+  const { failure } = materialization;
+  const source = state.tables.get(materialization.source);
+  if (failure === undefined || source === undefined) return '';
+  const text = `The refresh from ${new Date(failure.bins[0]).toISOString()} failed`;
+  try {
+    reader.require(
+      'timestream:Select',
+      tableResource({ database: source.database, table: source.name }),
+    );
+    return `${text}: ${failure.reason}`;
+  } catch {
+    return `${text}.`;
   }
 }

@@ -29,6 +29,7 @@ import {
   textLiterals,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
+import { withinRetention } from '../../../scan/api.ts';
 import {
   type AnalysedChange,
   analyse,
@@ -41,6 +42,7 @@ import { parseStatement } from '../../parse/api.ts';
 import type { PlanContext } from '../../plan/api.ts';
 import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
 import { CatalogLookup } from './catalog-lookup.ts';
+import { requireFinalBins } from './final-bins.ts';
 import { planTypeChange } from './plan-type-change.ts';
 import { type FileOfRows, rowKeyOf, type SelectedRows, selectedRows } from './selected-rows.ts';
 
@@ -56,7 +58,10 @@ export interface Mutation {
   readonly isPermanent: boolean;
   /** The mutation that an UNDELETE … MUTATION reverts. */
   readonly reverts?: string;
+  readonly undoneLoad?: string;
   readonly droppedMeasure?: string;
+  /** Whether it fails if a write may be in flight, because nobody has paused the clients for it. */
+  readonly excludesWriters?: boolean;
   readonly typeChange?: TypeChange;
 }
 
@@ -106,16 +111,16 @@ export function planMutation(
   const table = assertDefined(lookup.entry(name), 'the table of a mutation');
   if (!('target' in change)) {
     const { isPermanent } = change;
-    const isRefresh = lookup.refreshed !== undefined;
-    const selected = selectedRows(change, lookup, context, isPermanent || isRefresh);
-    if (!isRefresh && kind !== 'undelete') requireFinalBins(table, selected.request);
+    const isServerStep = lookup.stepOn !== undefined;
+    const selected = selectedRows(change, lookup, context);
+    if (!isServerStep && kind !== 'undelete')
+      requireFinalBins(lookup.state, table, selected.request, context.nowNanos);
     if (selected.changedDimensions.length > 0) {
       // Rows of any series may have one of the new keys.
       const { dimensions: _, ...request } = selected.request;
       return { kind, name, table, isPermanent, request, steps: [selected, hasUniqueKeys(request)] };
     }
-    // A refresh keeps no copy of the rows that it replaces.
-    const step = isRefresh ? { ...selected, isPermanent: true } : selected;
+    const step = isServerStep ? { ...selected, isPermanent: true } : selected;
     return { kind, name, table, isPermanent, request: step.request, steps: [step] };
   }
   if (table.view !== undefined && kind !== 'undelete-mutation') {
@@ -135,25 +140,28 @@ export function planMutation(
     const remove = plan('DELETE', `${LOAD_COLUMN_NAME} = ${quotedText(target)}`);
     const restore = plan('UNDELETE', `${REPLACED_COLUMN_NAME} = ${quotedText(target)}`);
     const { request } = remove;
-    return { ...common, request, steps: [notReplacedSince(target, request), remove, restore] };
+    return {
+      ...common,
+      undoneLoad: target,
+      request,
+      steps: [notReplacedSince(target, request), remove, restore],
+    };
   }
   if (!table.schema.measures.has(target)) throw validation(`Measure '${target}' does not exist`);
   const condition = `measure_name = ${quotedText(target)}`;
   const discard = { ...plan('DELETE', condition), isPermanent: true };
-  const visible = plan('DELETE', condition, { includesExpired: false }).request;
+  // Materialized views would change if expired rows were discarded.
+  const visible = table.dependents
+    ? discard.request
+    : withinRetention(discard.request, table, context.nowNanos);
   const steps = [hasNoRows(target, visible), discard];
-  return { ...common, request: discard.request, steps, droppedMeasure: target };
-}
-
-/** The other bins of a materialized view would be computed again, which would undo the change. */
-function requireFinalBins({ materialization }: TableEntry, { untilTime }: SnapshotRequest): void {
-  if (materialization === undefined) return;
-  const finalBefore = BigInt(materialization.finalBeforeMs) * 1_000_000n;
-  if (untilTime <= finalBefore) return;
-  throw validation(
-    "A materialized view follows its source, so change the source's rows instead. Only bins whose " +
-      `source rows have expired can be changed: add AND time < '${formatTimestamp(finalBefore)}'.`,
-  );
+  return {
+    ...common,
+    request: discard.request,
+    steps,
+    droppedMeasure: target,
+    excludesWriters: lookup.stepOn !== undefined,
+  };
 }
 
 function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanContext) {
@@ -163,10 +171,10 @@ function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanCont
     { hasLoads: true, viewsAs: 'stored' },
   );
   const table = `${quotedName(name.database)}.${quotedName(name.table)}`;
-  return (verb: 'DELETE' | 'UNDELETE', condition: string, { includesExpired = true } = {}) => {
+  return (verb: 'DELETE' | 'UNDELETE', condition: string) => {
     const statement = analyse(parseStatement(`${verb} FROM ${table} WHERE ${condition}`), lookup);
     assert(statement.kind === 'change', 'a step changes rows');
-    return selectedRows(statement.change, lookup, context, includesExpired);
+    return selectedRows(statement.change, lookup, context);
   };
 }
 

@@ -57,8 +57,8 @@ export interface PlanningDeps {
   readonly forms?: PlanCache;
   /** Provides the hot row counts for SHOW TILES. */
   readonly memory?: HotTiles;
-  /** Set if the statement is a step of this materialized view's refresh. */
-  readonly refreshed?: TableId | undefined;
+  /** Set if the statement is a step that the server itself runs on this table or view. */
+  readonly stepOn?: TableId | undefined;
 }
 
 export type PlannedStatement =
@@ -132,17 +132,17 @@ export function planStatement(sql: string, deps: PlanningDeps, now: bigint): Pla
 /** The result is based on the state of the catalog at the first step. */
 export function* planInSteps(
   sql: string,
-  { catalog, caller, schema, session, clock, forms, memory, plans, refreshed }: PlanningDeps,
+  { catalog, caller, schema, session, clock, forms, memory, plans, stepOn }: PlanningDeps,
   now: bigint,
 ): Steps<PlannedStatement> {
   plans?.inc();
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
-  const deps = { state: catalog.state, caller, schema, session, refreshed };
+  const deps = { state: catalog.state, caller, schema, session, stepOn };
   const cacheLookup = new CatalogLookup(deps.state, caller);
   const cached =
-    fastPaths.allows('plan_cache') && refreshed === undefined
+    fastPaths.allows('plan_cache') && stepOn === undefined
       ? forms?.find(sql, cacheLookup, context)
       : undefined;
   if (cached?.known) return reused(cached.known, cacheLookup, context);

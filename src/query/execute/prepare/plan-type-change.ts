@@ -12,7 +12,7 @@ import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { StoredType } from '../../../base/types.ts';
 import type { TableEntry, TableSchema, TypeChange } from '../../../catalog/api.ts';
 import { analyse, type NamedChange } from '../../analyse/api.ts';
-import { type Change, parseStatement } from '../../parse/api.ts';
+import { type Change, type Expression, parseStatement } from '../../parse/api.ts';
 import type { PlanContext } from '../../plan/api.ts';
 import { CatalogLookup } from './catalog-lookup.ts';
 import { type SelectedRows, selectedRows } from './selected-rows.ts';
@@ -50,7 +50,11 @@ export function planTypeChange(
   assert(parsed.kind === 'update', 'an UPDATE');
   const [first, ...others] = parsed.assignments;
   const update: Change = using
-    ? { ...parsed, assignments: [{ ...first!, value: using }, ...others] }
+    ? {
+        ...parsed,
+        assignments: [{ ...first!, value: using }, ...others],
+        where: typeChange.kind === 'column' ? orNotNull(parsed.where, using) : parsed.where,
+      }
     : parsed;
   const tables = state.tables.with(table.id, { ...table, schema });
   const lookup = new CatalogLookup(
@@ -61,8 +65,15 @@ export function planTypeChange(
   const analysed = analyse(update, lookup);
   assert(analysed.kind === 'change', 'an UPDATE changes rows');
   if (analysed.query.parameters.length > 0) throw validation('USING cannot have parameters');
-  const step = selectedRows(analysed.change, lookup, context, true);
-  return { steps: [{ ...step, includesDeleted: true }], typeChange };
+  const step = selectedRows(analysed.change, lookup, context);
+  return { steps: [{ ...step, isConversion: true }], typeChange };
+}
+
+/** USING may give a value to a row that has none. */
+function orNotNull(condition: Expression, value: Expression): Expression {
+  const { at } = value;
+  const hasValue = { kind: 'not', operand: { kind: 'is-null', operand: value, at }, at } as const;
+  return { kind: 'logical', operator: 'or', operands: [condition, hasValue], at };
 }
 
 function conversionOf(
@@ -103,7 +114,7 @@ function conversionOf(
     );
   }
   return {
-    typeChange: { table, kind: 'column', name, type },
+    typeChange: { table, kind: 'column', name, type, keepsPosition: true },
     schema: schema.extended({ measures: [], attributes: [{ name: NEW_COLUMN, type }] }),
     assignments: `${NEW_COLUMN} = CAST(${quotedName(name)} AS ${type})`,
     where: `${quotedName(name)} IS NOT NULL`,

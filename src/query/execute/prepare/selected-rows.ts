@@ -9,10 +9,12 @@
  */
 
 import { assertDefined } from '../../../base/assert.ts';
+import type { Nanos } from '../../../base/brand.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
 import { renderSql } from '../../../base/sql-template.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
+import { retentionHorizon } from '../../../catalog/api.ts';
 import {
   type ColumnContent,
   objectColumn,
@@ -41,6 +43,8 @@ export interface SelectedRows {
   readonly isPermanent: boolean;
   /** All rows that the statement is about satisfy this. */
   readonly request: SnapshotRequest;
+  /** Earlier rows have expired, and do not count in the statement's result. */
+  readonly countedFrom: Nanos;
   /** Whether the statement is about rows that loads have replaced, which its condition says. */
   readonly namesReplaced: boolean;
   /** If present, an UNDELETE considers only the rows that this mutation has deleted. */
@@ -51,8 +55,8 @@ export interface SelectedRows {
   readonly changed: readonly number[];
   /** Ids of the dimensions that it changes. It then changes no measure. */
   readonly changedDimensions: readonly number[];
-  /** Whether an UPDATE also changes the rows that UNDELETE could restore. */
-  readonly includesDeleted?: true;
+  /** A conversion also changes the rows that UNDELETE could restore, and keeps their load ids. */
+  readonly isConversion?: true;
   /**
    * Returns SQL that writes the positions of the selected rows to a file and returns their count.
    * Rows that also exist in one of `others` are excluded. For a DELETE, the file also includes the
@@ -63,12 +67,14 @@ export interface SelectedRows {
 
 const BIGINT = { kind: 'bigint' } as const;
 
-/** With `includesExpired`, rows past the table's retention are selected if they are still stored. */
+/**
+ * Expired rows are selected too as long as they are stored, because materialized views read them,
+ * and a longer retention shows them again.
+ */
 export function selectedRows(
   change: AnalysedChange,
   lookup: CatalogLookup,
   { nowNanos, fastPaths }: PlanContext,
-  includesExpired: boolean,
 ): SelectedRows {
   const { kind, values, isPermanent } = change;
   const position = { id: change.lastColumn + 1, type: BIGINT };
@@ -84,8 +90,12 @@ export function selectedRows(
   const plan = planQuery({ kind: 'query', ...query }, context);
   const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, context);
   // At the earliest possible time, no row has expired yet.
-  const retentionNow = includesExpired ? ALL_TIMES.fromTime : nowNanos;
-  const scanned = new ScannedTable(assertDefined(plan.scans[0], 'a scan'), lookup, retentionNow);
+  const scanned = new ScannedTable(
+    assertDefined(plan.scans[0], 'a scan'),
+    lookup,
+    ALL_TIMES.fromTime,
+  );
+  const { retention } = assertDefined(lookup.entry(change.table), 'the table');
   const { request } = scanned;
   const held = scanned.columns.map(({ source }) => heldBy(source));
   const items = scanned.columns.map((column, at) => {
@@ -100,6 +110,9 @@ export function selectedRows(
   return {
     kind,
     request,
+    countedFrom: isPermanent
+      ? ALL_TIMES.fromTime
+      : (retentionHorizon(retention, nowNanos) as Nanos),
     changed,
     changedDimensions,
     isPermanent,

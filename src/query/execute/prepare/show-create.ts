@@ -23,7 +23,7 @@ export function showCreateTable(table: TableEntry): FixedResult {
   const properties = propertiesOf(table);
   if (table.view !== undefined) {
     const kind = table.materialization ? 'Materialized View' : 'View';
-    const retention = properties.filter((property) => /^\w+_retention/.test(property));
+    const retention = properties.filter((property) => /^\w*retention/.test(property));
     const text = [
       `CREATE ${kind.toUpperCase()} ${name}`,
       ...commentOf(table),
@@ -33,11 +33,25 @@ export function showCreateTable(table: TableEntry): FixedResult {
     return { columns: columnsOf({ [`Create ${kind}`]: 'varchar' }), rows: [[text]] };
   }
   const lines = [
-    `CREATE TABLE ${name} ${listOf(table.schema.columns.map(definitionOf))}`,
+    `CREATE TABLE ${name} ${listOf(definitionsOf(table))}`,
     ...commentOf(table),
     ...(properties.length === 0 ? [] : [`WITH ${listOf(properties)}`]),
   ];
   return { columns: columnsOf({ 'Create Table': 'varchar' }), rows: [[lines.join('\n')]] };
+}
+
+function definitionsOf({ schema }: TableEntry): readonly string[] {
+  const { columns, declaredColumns: declared } = schema;
+  if (declared === undefined) return columns.map(definitionOf);
+  const commented = columns.filter(({ comment }) => comment);
+  const measureNameAt = declared.findIndex(({ kind }) => kind === 'measure_name');
+  return [...new Set([...declared, ...commented])].map((column, at) => {
+    // After measure_name and time, a varchar column is a measure by default.
+    const isLateDimension = column.kind === 'dimension' && measureNameAt > 0 && at > measureNameAt;
+    const isText = column.kind === 'multi' && column.type === 'varchar';
+    const role = isText || isLateDimension ? ` WITH (dimension = ${isLateDimension})` : '';
+    return definitionOf(column) + role;
+  });
 }
 
 function definitionOf(column: SchemaColumn): string {
@@ -51,7 +65,7 @@ function commentOf({ comment }: { readonly comment?: string | undefined }): read
 /** Lists the properties that differ from the defaults of CREATE TABLE. */
 function propertiesOf(table: TableEntry): readonly string[] {
   const { retention, magneticWrites, partitionKey: key, schema } = table;
-  const { memoryHours, magneticDays } = retention;
+  const { memoryHours, magneticDays, totalHours } = retention;
   const hasTextMeasure = schema.columns.some(
     ({ kind, type }) => kind === 'multi' && type === 'varchar',
   );
@@ -60,7 +74,10 @@ function propertiesOf(table: TableEntry): readonly string[] {
     // Otherwise the order of the columns shows which are dimensions.
     hasTextMeasure && schema.dimensions.length === 0 && 'dimensions = ARRAY[]',
     memoryHours !== MEMORY_RETENTION_HOURS_DEFAULT && `memory_retention = '${memoryHours}h'`,
-    magneticDays !== MAGNETIC_RETENTION_DAYS_DEFAULT && `magnetic_retention = '${magneticDays}d'`,
+    totalHours !== undefined
+      ? `retention = '${totalHours / 24}d'`
+      : magneticDays !== MAGNETIC_RETENTION_DAYS_DEFAULT &&
+        `magnetic_retention = '${magneticDays}d'`,
     !magneticWrites.enabled && 'magnetic_writes = false',
     isDimensionKey && `partition_key = ${quotedText(key.name)}`,
     isDimensionKey && key.enforcement === 'OPTIONAL' && 'partition_key_required = false',

@@ -45,7 +45,8 @@ export function targetLookup(
       const schema = targets.table(database, table);
       const entry = targets.entry({ database, table });
       if (entry?.view !== undefined) checkView(entry, statement);
-      return schema;
+      const declaredNames = () => entry?.schema.declaredColumns?.map(({ name }) => name);
+      return schema && { ...schema, declaredNames };
     },
   };
 }

@@ -7,10 +7,11 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { validation } from '../../../base/errors.ts';
 import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../../base/limits/views.ts';
-import { unionOf } from '../../../base/ms-ranges.ts';
+import { unionOf, withoutAll } from '../../../base/ms-ranges.ts';
 import {
   type AccountState,
   type CatalogState,
+  finalBins,
   isMaterialized,
   liveBins,
   type MaterializedView,
@@ -49,12 +50,16 @@ export class ViewExpansions {
     if (depth > VIEW_DEPTH_MAX) {
       throw validation(`Views are nested more than ${VIEW_DEPTH_MAX} deep, or read one another.`);
     }
-    return { query: plainViewQuery(view), lookup: { ...tables, schema: () => view.view?.schema } };
+    return {
+      query: plainViewQuery(view),
+      lookup: { ...tables, schema: () => view.view?.schema, session: () => 'instants' },
+    };
   }
 
   materialized(view: MaterializedView, includesExpired: boolean): ExpandedView {
     this.#count(view);
-    const planned = { view, live: unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX) };
+    const scans = unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX);
+    const planned = { view, scans, live: withoutAll(scans, finalBins(view.materialization)) };
     this.#planned.push(planned);
     const { source: id, sourceColumns } = view.materialization;
     const source = this.#state.tables.get(id);
@@ -62,6 +67,7 @@ export class ViewExpansions {
       database === view.database && table === view.name;
     const lookup: SchemaLookup = {
       database: () => view,
+      session: () => 'instants',
       view: (database, table) =>
         !isOwn(database, table) && isMaterialized(source)
           ? this.materialized(source, true)

@@ -9,10 +9,11 @@
  * to be checked against the state in which its snapshot is taken.
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { covers, type MsRange } from '../../../base/ms-ranges.ts';
+import { covers, type MsRange, overlaps, withoutAll } from '../../../base/ms-ranges.ts';
 import { quotedName } from '../../../base/sql-quotes.ts';
 import {
   type CatalogState,
+  finalBins,
   isMaterialized,
   liveBins,
   type MaterializedView,
@@ -35,6 +36,8 @@ export interface PlannedView {
   readonly view: MaterializedView;
   /** The bins that the plan computes from the source. */
   readonly live: readonly MsRange[];
+  /** The few ranges in which it reads them. They may have final bins in between. */
+  readonly scans: readonly MsRange[];
 }
 
 /** Whether the plan gives the view's current rows in this state. */
@@ -44,10 +47,10 @@ export function isStillValid(
 ): boolean {
   const view = state.tables.get(planned.id);
   if (!isMaterialized(view)) return false;
-  const { finalBeforeMs, hasNonFinite } = view.materialization;
+  const { hasNonFinite } = view.materialization;
   return (
     hasNonFinite === planned.materialization.hasNonFinite &&
-    live.every(([from]) => from >= finalBeforeMs) &&
+    !finalBins(view.materialization).some((bins) => overlaps(live, bins)) &&
     covers(live, liveBins(state, view))
   );
 }
@@ -60,7 +63,7 @@ export function plainViewQuery({ view }: TableEntry): Query {
 
 /** With `includesExpired`, the result has the bins that are past the view's own retention. */
 export function materializedViewQuery(
-  { view, live }: PlannedView,
+  { view, live, scans }: PlannedView,
   source: TableEntry | undefined,
   includesExpired: boolean,
 ): Query {
@@ -68,20 +71,17 @@ export function materializedViewQuery(
   const items = columns.map(
     (column, at) => `${storedValue(view, column, at)} AS ${quotedName(column.name)}`,
   );
-  const outside = live.map(([from, until]) =>
-    until === Infinity
-      ? `time < ${instant(from)}`
-      : `(time < ${instant(from)} OR time >= ${instant(until)})`,
-  );
+  const outside = live.map((bins) => outsideRange('time', bins));
   const where = outside.length === 0 ? '' : ` WHERE ${outside.join(' AND ')}`;
   const stored = queryOf(`SELECT ${items.join(', ')} FROM ${qualifiedName(view)}${where}`);
   if (source === undefined || live.length === 0) return stored;
   const computed = sourceSelect(view, source, includesExpired);
   const time = quotedName(timeColumnOf(source));
-  const body = live.reduce<QueryBody>((left, range) => {
+  const body = scans.reduce<QueryBody>((left, range) => {
+    const final = withoutAll([range], live).map((bins) => outsideRange(time, bins));
     const right = {
       ...computed,
-      where: and(computed.where, parseExpression(inRange(time, range))),
+      where: and(computed.where, parseExpression([inRange(time, range), ...final].join(' AND '))),
     };
     return {
       kind: 'set-operation',
@@ -109,6 +109,11 @@ export function qualifiedName({ database, name }: TableEntry): string {
 export function inRange(time: string, [from, until]: MsRange): string {
   const start = `${time} >= ${instant(from)}`;
   return until === Infinity ? start : `${start} AND ${time} < ${instant(until)}`;
+}
+
+function outsideRange(time: string, [from, until]: MsRange): string {
+  const before = `${time} < ${instant(from)}`;
+  return until === Infinity ? before : `(${before} OR ${time} >= ${instant(until)})`;
 }
 
 function instant(ms: number): string {

@@ -178,7 +178,7 @@ export class StatementPages {
           signal,
         );
       };
-      const replacement = request.refresh?.replacement;
+      const replacement = request.serverStep?.replacement;
       const change = {
         ...mutation,
         execute,

@@ -96,9 +96,10 @@ export interface StatementRequest {
   /** Rejects statements that change rows, tables or buckets. */
   readonly isReadOnly?: true;
   /**
-   * Set by the server for a step of a materialized view's refresh (jobs/schedules/view-refresh.ts).
+   * Set by the server for a step of a view's refresh or of an INSERT (jobs/server-step.ts). It can
+   * name only this table, and keeps no copy of the rows that it deletes.
    */
-  readonly refresh?: { readonly view: TableId; readonly replacement?: ViewReplacement };
+  readonly serverStep?: { readonly table: TableId; readonly replacement?: ViewReplacement };
 }
 
 export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;
@@ -127,7 +128,7 @@ export class StatementPreparer {
       caller: undefined,
       schema: undefined,
       session: undefined,
-      refreshed: undefined,
+      stepOn: undefined,
       forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
@@ -205,7 +206,7 @@ export class StatementPreparer {
   }
 
   #depsFor(request: StatementRequest, isBusy: boolean): StatementDeps {
-    const { caller, schema, session, refresh } = request;
+    const { caller, schema, session, serverStep } = request;
     const catalog = this.#options.catalog.forAccount(caller.accountId);
     return {
       ...this.#deps,
@@ -213,7 +214,7 @@ export class StatementPreparer {
       caller,
       schema,
       session,
-      refreshed: refresh?.view,
+      stepOn: serverStep?.table,
       readers: isBusy ? undefined : this.#deps.readers,
     };
   }

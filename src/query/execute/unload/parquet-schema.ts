@@ -63,7 +63,7 @@ interface SchemaPosition {
 
 type TimestampType = 'INT96' | 'INT64';
 
-const NANOSECONDS = { type: 'TIMESTAMP', isAdjustedToUTC: false, unit: 'NANOS' } as const;
+const NANOSECONDS = { type: 'TIMESTAMP', unit: 'NANOS' } as const;
 
 export function parquetSchema(
   columns: readonly ResultColumn[],
@@ -112,8 +112,14 @@ class SchemaBuilder {
       name: path.at(-1) ?? '',
       type: physical,
       repetition_type: 'OPTIONAL',
-      ...(converted && { converted_type: converted }),
-      ...(type.kind === 'timestamp' && physical === 'INT64' && { logical_type: NANOSECONDS }),
+      ...(converted && {
+        converted_type: converted,
+        logical_type: { type: converted === 'UTF8' ? 'STRING' : 'DATE' },
+      }),
+      ...(type.kind === 'timestamp' &&
+        physical === 'INT64' && {
+          logical_type: { ...NANOSECONDS, isAdjustedToUTC: type.clock === 'utc' },
+        }),
     });
     const levels = { definitionMax: definition, repetitionMax: repetition };
     this.leaves.push({ path, type, physical, ...levels });
@@ -128,6 +134,7 @@ class SchemaBuilder {
         repetition_type: 'OPTIONAL',
         num_children: 1,
         converted_type: 'LIST',
+        logical_type: { type: 'LIST' },
       },
       { name: 'list', repetition_type: 'REPEATED', num_children: 1 },
     );
@@ -170,7 +177,7 @@ function leafType(
   timestamps: TimestampType,
 ): {
   readonly physical: ParquetType;
-  readonly converted?: SchemaElement['converted_type'];
+  readonly converted?: 'UTF8' | 'DATE';
 } {
   switch (kind) {
     case 'boolean':

@@ -16,7 +16,12 @@ export function columnInfoJson(columns: readonly ResultColumn[]): string {
   const cached = texts.get(columns);
   if (cached !== undefined) return cached;
   const text = JSON.stringify(
-    columns.map(({ name, type }) => ({ Name: name, Type: wireType(type) })),
+    columns.map(({ name, type }) => ({
+      Name: name,
+      Type: wireType(type),
+      // An extension for the console, which must not convert such a time again.
+      ...(type.kind === 'timestamp' && type.clock === 'local' && { IsLocalTime: true }),
+    })),
   );
   texts.set(columns, text);
   return text;

@@ -96,7 +96,9 @@ export function lengthField(length: number): Uint8Array {
 }
 
 function fieldOf(name: string, type: SqlType): Table {
-  const [id, table] = assertDefined(TYPES[type.kind], `an Arrow type for ${type.kind}`);
+  const [id, plain] = assertDefined(TYPES[type.kind], `an Arrow type for ${type.kind}`);
+  const table =
+    type.kind === 'timestamp' && type.clock === 'utc' ? [...plain, { text: 'UTC' }] : plain;
   const typeId = { bytes: 1, value: TYPE_IDS[id] } as const;
   return [{ text: name }, TRUE, typeId, { table }, undefined, { tables: childrenOf(type) }];
 }

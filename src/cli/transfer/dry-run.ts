@@ -1,0 +1,122 @@
+/**
+ * `tessera import --dry-run`: builds all records without sending them, prints the first few as JSON
+ * on stdout, and reports the rows that would be rejected.
+ *
+ *   batch ─► the server's own decoder and rules ─► conflicts with stored and earlier rows
+ */
+import { larger, smaller } from '../../base/arithmetic.ts';
+import { ServiceError } from '../../base/errors.ts';
+import { ColumnReader, recordsOf } from '../../formats/api.ts';
+import { importBatches, type RejectedRow } from '../../formats/import/api.ts';
+import { RecordChecker } from '../../ingest/api.ts';
+import { ColumnLoads } from '../../jobs/api.ts';
+import { EXIT } from '../exit.ts';
+import { writeOut } from '../write-out.ts';
+import { type DryRunTarget, entryOf, readStoredRows } from './dry-run-target.ts';
+import type { ImportPlan } from './import-state.ts';
+import { localFiles } from './local-files.ts';
+import { rowsText } from './progress.ts';
+import { printErrors } from './rejected-rows.ts';
+import { type ComparedRow, SeenRows } from './seen-rows.ts';
+import { SINGLE_MEASURE } from './target-table.ts';
+
+type BuiltRecord = Awaited<ReturnType<typeof recordsOf>>[number];
+
+const PRINTED_MAX = 5;
+const CONFLICT = 'Another row has the same time, dimensions and measure name, but other values.';
+
+export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<number> {
+  const seen = new SeenRows();
+  const times = target.shape?.measures.length && !target.replaces && (await timeRangeOf(plan));
+  const hasAllStored = !times || (await readStoredRows(target, times, (row) => seen.add(row)));
+  const check = ruleCheckOf(target);
+  const errors: RejectedRow[] = [];
+  const counts = { new: 0, equal: 0, conflict: 0, invalid: 0, empty: 0 };
+  for await (const batch of importBatches(localFiles, plan)) {
+    errors.push(...batch.faults.slice(0, PRINTED_MAX - errors.length));
+    counts.invalid += batch.faults.length;
+    counts.empty += batch.empty;
+    for (const { bytes, ids } of batch.columns) {
+      const reasonOf = await check(bytes);
+      for (const [row, record] of (await recordsOf(bytes)).entries()) {
+        const reason = reasonOf(row);
+        const outcome = reason === undefined ? seen.add(comparedRowOf(record)) : 'invalid';
+        counts[outcome] += 1;
+        if (outcome === 'new' || outcome === 'equal') {
+          if (counts.new + counts.equal <= PRINTED_MAX)
+            await writeOut(`${JSON.stringify(record)}\n`);
+        } else if (errors.length < PRINTED_MAX) {
+          errors.push({ source: batch.sourceOf(ids[row] ?? 0), reason: reason ?? CONFLICT });
+        }
+      }
+    }
+  }
+  const notes = [
+    `${rowsText(counts.new + counts.equal)} would be sent; nothing was written.`,
+    counts.equal > 0 && `${rowsText(counts.equal)} of them would repeat others, and add nothing.`,
+    counts.empty > 0 && `${rowsText(counts.empty)} without values left out.`,
+    (seen.isIncomplete || !hasAllStored) &&
+      'There are too many rows to compare them all, so the import may find further conflicts.',
+  ];
+  for (const note of notes) if (note) process.stderr.write(`${note}\n`);
+  printErrors(errors, counts.conflict + counts.invalid);
+  return errors.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+/** Returns a function that finds out why the table would reject each row of a column batch. */
+function ruleCheckOf(target: DryRunTarget) {
+  const table = entryOf(target);
+  const loads = new ColumnLoads(new RecordChecker(table, target.nowMs));
+  const destination = { accountId: '', database: table.database, table, fencingTokens: '' };
+  return async (bytes: Uint8Array): Promise<(row: number) => string | undefined> => {
+    try {
+      const { rejected } = await loads.load(
+        { bytes, version: 1n, load: '', rejectedMax: Infinity },
+        destination,
+      );
+      const reasons = new Map(rejected.map(({ position, reason }) => [position, reason]));
+      return (row) => reasons.get(row);
+    } catch (error) {
+      if (error instanceof ServiceError) return () => error.message;
+      throw error;
+    }
+  };
+}
+
+async function timeRangeOf(plan: ImportPlan): Promise<readonly [bigint, bigint] | undefined> {
+  let range: readonly [bigint, bigint] | undefined;
+  for await (const { columns } of importBatches(localFiles, plan)) {
+    for (const { bytes } of columns) {
+      const { view, timesAt, rows } = await ColumnReader.open(bytes);
+      for (let row = 0; row < rows; row++) {
+        const time = view.getBigInt64(timesAt + 8 * row, true);
+        range = range ? [smaller(range[0], time), larger(range[1], time)] : [time, time];
+      }
+    }
+  }
+  return range;
+}
+
+function comparedRowOf(record: BuiltRecord): ComparedRow {
+  const {
+    Dimensions,
+    MeasureName,
+    Time,
+    MeasureValue: Value = '',
+    MeasureValueType: Type,
+  } = record;
+  const values = record.MeasureValues ?? [
+    { Name: SINGLE_MEASURE + Type.toLowerCase(), Value, Type },
+  ];
+  return {
+    key: [
+      ['measure_name', MeasureName],
+      ['time', Time],
+      ...Dimensions.map((each) => [each.Name, each.Value] as const),
+    ],
+    values: values.map((each) => [
+      each.Name,
+      each.Type === 'DOUBLE' ? String(Number(each.Value)) : each.Value,
+    ]),
+  };
+}

@@ -1,0 +1,68 @@
+/** A dry run predicts which rows an import stores, and an undone import leaves no types behind. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Life, startLife } from '../support/life.ts';
+import { runCommand } from '../support/tessera.ts';
+
+let life: Life;
+let nowMs: number;
+beforeAll(async () => {
+  life = await startLife({});
+  nowMs = await life.now();
+});
+afterAll(() => life?.server.dispose());
+
+const ago = (hours: number) => new Date(nowMs - hours * 3_600_000).toISOString();
+const undo = (table: string, output: string) =>
+  life.rows(`UNDO IMPORT '${/--undo (\w+)/.exec(output)?.[1]}' FROM life.${table}`);
+
+async function imported(table: string, lines: readonly string[], ...flags: readonly string[]) {
+  const { dataDir } = life.server;
+  const path = join(dataDir, 'rows.csv');
+  writeFileSync(path, ['time,host,site,load', ...lines].join('\n'));
+  const files = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
+  const target = ['--data', dataDir, '--table', `life.${table}`, '--create'];
+  return (
+    await runCommand(['import', path, '--dimensions', 'host,site', ...target, ...files, ...flags])
+  ).stderr;
+}
+
+test('a dry run rejects the lines that the import rejects', async () => {
+  await life.rows(`CREATE TABLE life.rules (time timestamp, host varchar, site varchar, load double)
+    WITH (retention = 2d, partition_key = 'host')`);
+  await imported('rules', [`${ago(1)},a,x,1`, `${ago(2)},a,x,1e21`]);
+  const lines = [
+    `${ago(1)},a,x,2`,
+    `${ago(2)},a,x,1e21`,
+    `${ago(3)},a,x,3`,
+    `${ago(3)},a,x,4`,
+    `${ago(99)},a,x,5`,
+    `${ago(-9)},a,x,6`,
+    `${ago(4)},,x,7`,
+  ];
+  const rejected = (output: string) => output.match(/(?<=rows.csv line )\d+/g);
+  const dry = await imported('rules', lines, '--dry-run');
+  expect(dry).toContain('2 rows would be sent');
+  expect(rejected(dry)).toEqual(['2', '5', '6', '7', '8']);
+  expect(rejected(await imported('rules', lines))).toEqual(rejected(dry));
+});
+
+test('an import after an undo has its own types, also below a row of type names', async () => {
+  await undo('types', await imported('types', [`${ago(1)},a,x,high`]));
+  await imported('types', [
+    'DateTime64(3),String,LowCardinality(String),Float64',
+    `${ago(1)},a,x,1.5`,
+    `${ago(2)},a,x,2.5`,
+  ]);
+  expect(await life.rows('SELECT sum(load) FROM life.types')).toEqual([['4.0']]);
+});
+
+test('an undo is refused once the rows that the import replaced are gone', async () => {
+  await imported('replaced', [`${ago(1)},a,x,1`]);
+  const output = await imported('replaced', [`${ago(1)},a,x,2`, `${ago(1)},a,x,3`], '--replace');
+  expect(output).not.toContain('use --replace');
+  for (const by of ['1d', '2d']) await life.advance(by);
+  await expect(undo('replaced', output)).rejects.toThrow(/no longer kept/);
+  expect(await life.rows('SELECT load FROM life.replaced')).toEqual([['2']]);
+});

@@ -1,0 +1,112 @@
+/** Queries, mutations, materialized views and storage agree on which rows have expired. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Life, startLife } from '../support/life.ts';
+import { runCommand } from '../support/tessera.ts';
+
+let life: Life;
+beforeAll(async () => {
+  life = await startLife({ tileRows: 10_000 });
+});
+afterAll(() => life?.server.dispose());
+
+const one = async (sql: string) => (await life.rows(sql))[0]?.[0];
+const keep = (table: string, period: string) =>
+  one(`ALTER TABLE life.${table} SET PROPERTIES retention = ${period}`);
+const stateOf = (view: string, column: string) =>
+  one(`SELECT ${column} FROM system.metadata.materialized_views WHERE name = '${view}'`);
+const fill = (table: string, fromDay: number, toDay: number) =>
+  one(
+    `INSERT INTO life.${table} SELECT ago(n * 1d), 'a', 1 FROM UNNEST(sequence(${fromDay}, ${toDay})) AS days (n)`,
+  );
+
+/** Creates a table, and with a total its view `<table>_days`. */
+async function create(table: string, retention: string, total?: string): Promise<void> {
+  await one(
+    `CREATE TABLE life.${table} (time timestamp, host varchar, v bigint) WITH (retention = ${retention})`,
+  );
+  if (total === undefined) return;
+  await one(`CREATE MATERIALIZED VIEW life.${table}_days AS
+    SELECT bin(time, 1d) AS time, ${total} AS total FROM life.${table} GROUP BY 1`);
+}
+
+async function pass(time: string): Promise<void> {
+  for (const by of [time, '11m', '11m']) await life.advance(by);
+}
+
+test('a backfill in one object loses its expired rows long before its newest ones', async () => {
+  await create('long', '100d');
+  await fill('long', 0, 99);
+  await pass('20d');
+  await keep('long', '200d');
+  expect(await one('SELECT count(*) FROM life.long')).toBe('81');
+});
+
+test('deleted rows do not come back with a longer retention', async () => {
+  await create('hidden', '10d');
+  await fill('hidden', 0, 9);
+  await keep('hidden', '8d');
+  expect(await one('DELETE FROM life.hidden WHERE true')).toBe('9');
+  await keep('hidden', '10d');
+  expect(await one('SELECT count(*) FROM life.hidden')).toBe('0');
+});
+
+test('a correction of the source and of the final bins reaches every bin once', async () => {
+  await create('fixed', '3d', 'sum(v)');
+  for (let day = 0; day < 12; day++) await fill('fixed', 0, 0).then(() => pass('1d'));
+  await one('UPDATE life.fixed SET v = v * 10 WHERE true');
+  const final = `time < '${await stateOf('fixed_days', 'final_before')}'`;
+  expect(await one(`UPDATE life.fixed_days SET total = total * 10 WHERE ${final}`)).not.toBe('0');
+  expect(await one('SELECT sum(total) FROM life.fixed_days')).toBe('120');
+});
+
+test('a view follows a backfill below its final bins', async () => {
+  await create('older', '3d', 'sum(v)');
+  await fill('older', 0, 2);
+  await pass('10d');
+  await keep('older', '100d');
+  await fill('older', 50, 59);
+  expect(await one('SELECT sum(total) FROM life.older_days')).toBe('13');
+  await pass('1h');
+  await one('DELETE FROM life.older WHERE time < ago(55d)');
+  expect(await one('SELECT sum(total) FROM life.older_days')).toBe('8');
+  const final = `time < '${await stateOf('older_days', 'final_before')}'`;
+  await expect(one(`DELETE FROM life.older_days WHERE ${final}`)).rejects.toThrow(/AND time >=/);
+});
+
+test('a view with a longer retention gets back the bins that its source has', async () => {
+  await create('short', '100d', 'sum(v)');
+  await keep('short_days', '2d');
+  await fill('short', 0, 29);
+  await pass('10d');
+  const tiles = await life.rows('SHOW TILES FROM life.short_days');
+  expect(tiles.filter((tile) => tile[10] !== '0')).toEqual([]);
+  await keep('short_days', '100d');
+  expect(await one('SELECT sum(total) FROM life.short_days')).toBe('30');
+});
+
+test('a bin that fails is reported, holds up no other, and can be repaired', async () => {
+  await create('bad', '30d', 'sum(10 / v)');
+  await fill('bad', 1, 20);
+  await one("INSERT INTO life.bad VALUES (ago(15d), 'b', 0)");
+  await pass('20d');
+  expect(await stateOf('bad_days', 'stale_bins')).toBe('1');
+  expect(await stateOf('bad_days', 'refresh_error')).toMatch(/failed: Division by zero/);
+  expect(await life.metric('tessera_views_failing')).toBe(1);
+  const doctor = async () => (await runCommand(['doctor', '--data', life.server.dataDir])).stdout;
+  await expect.poll(doctor, { timeout: 60_000 }).toContain('runbooks.md#view-failing');
+  await one('DELETE FROM life.bad WHERE v = 0');
+  await pass('1h');
+  expect(await stateOf('bad_days', 'refresh_error')).toBeNull();
+  expect(await one('SELECT sum(total) FROM life.bad_days')).toBe('200');
+});
+
+test('a dropped view is restored only while its source has the same columns', async () => {
+  await create('moved', '3d', 'sum(v)');
+  await fill('moved', 0, 2);
+  await one('DROP MATERIALIZED VIEW life.moved_days');
+  await one('ALTER TABLE life.moved RENAME COLUMN v TO w');
+  await expect(one('UNDELETE TABLE life.moved_days')).rejects.toThrow(/column 'v' of its source/);
+  await one('ALTER TABLE life.moved RENAME COLUMN w TO v');
+  await one('UNDELETE TABLE life.moved_days');
+  expect(await one('SELECT sum(total) FROM life.moved_days')).toBe('3');
+});
