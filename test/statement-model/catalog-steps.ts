@@ -1,0 +1,224 @@
+/** The steps that create, rename, drop and restore databases and tables. */
+import { expect } from 'vitest';
+import { check, checkDefinition, checkNames } from './checks.ts';
+import { type Context, nameList, type Step } from './context.ts';
+import {
+  allColumns,
+  anyOf,
+  type Column,
+  columnsOf,
+  DAY_MS,
+  databaseOf,
+  insertedRows,
+  isLive,
+  type Relation,
+  store,
+  type Table,
+  type Type,
+  valueColumn,
+} from './model.ts';
+import { insertValues } from './row-steps.ts';
+import { drawRetention, keywordOf } from './time-steps.ts';
+
+export const TYPES: readonly Type[] = ['bigint', 'double', 'varchar', 'boolean', 'timestamp'];
+
+export const createDatabase: Step = async (context) => {
+  const { databases } = context.model;
+  const name = context.prefer(['north', 'south', 'east', 'west'], (each) => !databases.has(each));
+  const guard = context.pick(['', 'IF NOT EXISTS ']);
+  const sql = `CREATE ${context.pick(['SCHEMA', 'DATABASE'])} ${guard}${name}`;
+  await context.server.execute(sql, databases.has(name) && !guard);
+  databases.add(name);
+  await checkNames(context);
+};
+
+export const dropDatabase: Step = async (context) => {
+  const { model, server } = context;
+  const isEmpty = (name: string) => !model.names().map(databaseOf).includes(name);
+  if (![...model.databases].some(isEmpty)) await createDatabase(context);
+  const name = context.prefer([...model.databases], isEmpty);
+  if (await server.execute(`DROP SCHEMA ${name}`, !isEmpty(name))) {
+    model.databases.delete(name);
+    for (const relation of model.dropped) {
+      if (databaseOf(relation.name) === name) relation.undeleteRefusal ||= 'may';
+    }
+  }
+  await checkNames(context);
+};
+
+function newTable(context: Context, kind: Table['kind'], columns: readonly Column[]): Table {
+  return {
+    kind,
+    name: context.relationName('table'),
+    columns: columns.map(({ name, type, role }) => ({ name, type, role })),
+    rows: [],
+    retention: drawRetention(context),
+    expired: { fromMs: Infinity, untilMs: 0 },
+    graceFromMs: 0,
+    measures: new Map(),
+    deleted: [],
+    insertIds: [],
+    deleteIds: [],
+    droppedColumns: [],
+  };
+}
+
+function propertiesOf(table: Table, listsDimensions: boolean): string {
+  const names = columnsOf(table, 'dimension').map(({ name }) => `'${name}'`);
+  const dimensions = listsDimensions ? `, dimensions = ARRAY[${names.join(', ')}]` : '';
+  return `WITH (retention = ${table.retention.days}d${dimensions})`;
+}
+
+export function declaration({ name, type, role }: Column): string {
+  const isMarked = role === 'measure' && type === 'varchar' && name !== valueColumn(type);
+  return `"${name}" ${type}${isMarked ? ' WITH (dimension = false)' : ''}`;
+}
+
+export async function createTable(
+  context: Context,
+  kind: Table['kind'] = context.pick(['multi', 'single']),
+): Promise<void> {
+  const { model, server } = context;
+  const columns: Column[] = [{ name: 'time', type: 'timestamp', role: 'time' }];
+  // The random initials keep the alphabetical order apart from the order of creation.
+  const newName = () => context.newName(context.pick(['c', 'p', 'x']));
+  for (let left = 1 + context.integer(2); left > 0; left--) {
+    columns.push({ name: newName(), type: 'varchar', role: 'dimension' });
+  }
+  const hasNames = kind === 'single' || context.oneIn(3);
+  if (hasNames) columns.push({ name: 'measure_name', type: 'varchar', role: 'measure-name' });
+  const numeric = context.pick(['bigint', 'double']);
+  const types =
+    kind === 'single'
+      ? TYPES.slice(0, 3)
+      : [numeric, numeric, context.pick(TYPES), context.pick(TYPES)];
+  for (const type of types) {
+    columns.push({
+      name: kind === 'single' ? valueColumn(type) : newName(),
+      type,
+      role: 'measure',
+    });
+  }
+  const table = newTable(context, kind, context.shuffled(columns));
+  const guard = context.pick(['', 'IF NOT EXISTS ']);
+  const list = table.columns.map(declaration).join(', ');
+  const sql = `CREATE TABLE ${guard}${table.name} (${list}) ${propertiesOf(table, hasNames)}`;
+  const isFree = model.isFree(table.name);
+  await server.execute(sql, !isFree && !(guard && model.names().includes(table.name)));
+  if (!isFree) return await check(context);
+  model.relations.push(table);
+  await checkDefinition(context, table);
+  await insertValues(context, table);
+}
+
+export const createTableAs: Step = async (context) => {
+  const { model, server } = context;
+  const source = context.table();
+  const isStar = context.oneIn(2);
+  const { types } = await server.query(`SELECT * FROM ${source.name} LIMIT 0`);
+  const star = Object.keys(types).flatMap((name) =>
+    allColumns(source).filter((column) => column.name === name),
+  );
+  const table = newTable(context, source.kind, isStar ? star : context.shuffled(source.columns));
+  if (!context.oneIn(5)) table.retention = { ...table.retention, days: source.retention.days + 2 };
+  const visible = model.visible(source, source.rows);
+  const conditions = Array.from({ length: context.oneIn(4) ? 2 : 1 }, () =>
+    context.condition(source, visible),
+  );
+  const select = `SELECT ${isStar ? '*' : nameList(table.columns)} FROM ${source.name}`;
+  const query = conditions.map(({ sql }) => `${select} WHERE ${sql}`).join(' UNION ALL ');
+  const rows = conditions.flatMap(({ matches }) => visible.filter(matches));
+  const isValid = insertedRows(model, table, rows)?.length === rows.length;
+  const sql = `CREATE TABLE ${table.name} ${propertiesOf(table, !isStar)} AS ${query}`;
+  const result = await server.execute(sql, !isValid || !model.isFree(table.name));
+  if (result) {
+    expect(result['rows']).toBe(rows.length);
+    store(table, rows, undefined);
+    model.relations.push(table);
+    await checkDefinition(context, table);
+  }
+  await checkNames(context);
+  await check(context, result && table);
+};
+
+export function hasViews({ model }: Context, relation: Relation): boolean {
+  return model.viewsOf(relation).some(isLive);
+}
+
+export async function rename(context: Context, relation: Relation): Promise<void> {
+  const { model, server } = context;
+  const name = context.relationName('renamed');
+  if (name === relation.name) return await rename(context, relation);
+  const sql = `ALTER ${keywordOf(relation)} ${relation.name} RENAME TO ${name}`;
+  if (await server.execute(sql, !model.isFree(name) || hasViews(context, relation))) {
+    relation.name = name;
+    for (const view of model.viewsOf(relation)) view.undeleteRefusal = true;
+  }
+  await checkNames(context);
+  await check(context, relation);
+}
+
+export const renameTable: Step = async (context) => {
+  const { model, server } = context;
+  const view = context.pick(model.plainViews);
+  if (!view || !context.oneIn(4)) {
+    return await rename(
+      context,
+      context.prefer(model.live(), (each) => !hasViews(context, each)),
+    );
+  }
+  const name = `${databaseOf(view.name)}.${context.newName('plain')}`;
+  await server.execute(`ALTER VIEW ${view.name} RENAME TO ${name}`);
+  view.name = name;
+  await checkNames(context);
+};
+
+export async function drop(context: Context, relation: Relation): Promise<void> {
+  const { model, server } = context;
+  const sql = `DROP ${keywordOf(relation)} ${context.pick(['', 'IF EXISTS '])}${relation.name}`;
+  if (await server.execute(sql, hasViews(context, relation))) {
+    relation.droppedMs = model.nowMs;
+    model.dropped.push(relation);
+    // The guides leave open whether a view can be restored after its source was.
+    for (const view of model.viewsOf(relation)) view.undeleteRefusal ||= 'may';
+    if (relation.kind === 'view') relation.source.graceFromMs = model.nowMs + DAY_MS;
+  }
+  await checkNames(context);
+  await check(context, relation);
+}
+
+export const dropTable: Step = async (context) => {
+  await drop(
+    context,
+    context.prefer(context.model.tables(), (table) => !hasViews(context, table)),
+  );
+};
+
+export async function undeleteNamed(context: Context, name: string): Promise<void> {
+  const { model, server } = context;
+  const relation = model.dropped.findLast((each) => each.name === name)!;
+  const refusal = anyOf(
+    !model.isFree(name) || !model.isUndoable(relation.droppedMs!),
+    relation.kind === 'view' && !isLive(relation.source),
+    relation.undeleteRefusal ?? false,
+  );
+  if (await server.execute(`UNDELETE TABLE ${name}`, refusal)) {
+    relation.droppedMs = undefined;
+    relation.undeleteRefusal = false;
+    relation.graceFromMs = Math.max(relation.graceFromMs, model.nowMs);
+    model.dropped = model.dropped.filter((each) => each !== relation);
+    await context.advance();
+    if (relation.kind !== 'view') await checkDefinition(context, relation);
+  }
+  await checkNames(context);
+  await check(context, relation);
+}
+
+export const undeleteTable: Step = async (context) => {
+  const { model } = context;
+  const isKept = (relation: Relation) => model.isUndoable(relation.droppedMs!);
+  if (!model.dropped.some(isKept)) await dropTable(context);
+  const relation = context.prefer(model.dropped, isKept);
+  if (relation) await undeleteNamed(context, relation.name);
+  else await context.server.execute(`UNDELETE TABLE ${context.table().name}`, true);
+};

@@ -1,0 +1,54 @@
+/**
+ * The bounds that the guides put on the deletion of expired rows. A row must be stored until it
+ * has expired, along with its bin in every view. It may then be gone, and must be gone at the
+ * deadline. Between these bounds, the model adopts what the server shows.
+ */
+import {
+  binOf,
+  DAY_MS,
+  isLive,
+  type Model,
+  type Relation,
+  type Row,
+  retentionMs,
+  timeOf,
+  type View,
+} from './model.ts';
+
+/** Marks the rows that the server is now free to discard. */
+export function markExpired(model: Model, relation: Relation): void {
+  const horizonMs = model.nowMs - retentionMs(relation);
+  const views = model.viewsOf(relation).filter(isLive);
+  const keptFromMs = Math.min(horizonMs, ...views.map((view) => binOf(horizonMs, view.widthMs)));
+  const deleted = relation.kind === 'view' ? [] : relation.deleted;
+  for (const row of [...relation.rows, ...deleted]) {
+    if (timeOf(row) >= keptFromMs) continue;
+    row.mayBeGone = true;
+    relation.expired.fromMs = Math.min(relation.expired.fromMs, timeOf(row));
+    relation.expired.untilMs = Math.max(relation.expired.untilMs, keptFromMs);
+  }
+  for (const row of deleted) if (!model.isUndoable(row.deletedMs)) row.mayBeGone = true;
+}
+
+/** The rows whose deadline for deletion has passed. */
+export function overdueRows(model: Model, relation: Relation): Row[] {
+  const keptMs = retentionMs(relation);
+  const viewsMs = Math.max(0, ...model.viewsOf(relation).map((view) => view.widthMs + DAY_MS));
+  const graceMs = Math.max(keptMs / 8, 2 * DAY_MS) + viewsMs;
+  // The open bins of a view can always be computed again.
+  const rows = relation.rows.filter(
+    (row) => relation.kind !== 'view' || relation.finalBins.has(timeOf(row)),
+  );
+  return rows.filter(
+    (row) => Math.max(timeOf(row) + keptMs, relation.graceFromMs) + graceMs < model.nowMs,
+  );
+}
+
+export function mayBeFinal({ source, widthMs, finalBeforeMs }: View, binMs: number): boolean {
+  return binMs < finalBeforeMs && binMs + widthMs > source.expired.fromMs;
+}
+
+/** The end of the last bin that overlaps a period which expiry may have deleted. */
+export function finalBeforeMsMax({ source, widthMs }: View): number {
+  return Math.ceil(source.expired.untilMs / widthMs) * widthMs;
+}

@@ -1,0 +1,112 @@
+/** Draws the steps of a run. A new kind of statement does not compile until it is listed here. */
+import type { AnyStatement } from '../../src/query/parse/api.ts';
+import {
+  createDatabase,
+  createTable,
+  createTableAs,
+  dropDatabase,
+  dropTable,
+  renameTable,
+  undeleteTable,
+} from './catalog-steps.ts';
+import {
+  addColumn,
+  commentOn,
+  dropColumn,
+  dropMeasure,
+  renameColumn,
+  setDataType,
+} from './column-steps.ts';
+import type { Context, Step } from './context.ts';
+import { binOf, DAY_MS, MINUTE_MS } from './model.ts';
+import { deleteRows, insert, undelete, undeleteMutation, undoImport, update } from './row-steps.ts';
+import { jump, restart, reveal, setProperties } from './time-steps.ts';
+import {
+  changeSourceOfDroppedView,
+  correctAllBins,
+  createMaterializedView,
+  createView,
+  dropView,
+} from './view-steps.ts';
+
+/** These change no database, table or view. UNLOAD only writes files to a bucket. */
+type ReadOnlyKind =
+  | 'query-statement'
+  | 'explain'
+  | 'unload'
+  | 'describe'
+  | 'show-backups'
+  | 'show-columns'
+  | 'show-create-database'
+  | 'show-create-table'
+  | 'show-databases'
+  | 'show-functions'
+  | 'show-measures'
+  | 'show-members'
+  | 'show-mutations'
+  | 'show-queries'
+  | 'show-tables'
+  | 'show-tiles';
+
+export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Step> = {
+  'create-database': createDatabase,
+  'drop-database': dropDatabase,
+  'create-table': createTable,
+  'create-table-as': createTableAs,
+  'rename-table': renameTable,
+  'drop-table': dropTable,
+  'undelete-table': undeleteTable,
+  'set-properties': setProperties,
+  'add-column': addColumn,
+  'rename-column': renameColumn,
+  'set-data-type': setDataType,
+  'drop-column': dropColumn,
+  'drop-measure': dropMeasure,
+  'comment-on': commentOn,
+  'create-view': createView,
+  'drop-view': dropView,
+  insert,
+  update,
+  delete: deleteRows,
+  undelete,
+  'undelete-mutation': undeleteMutation,
+  'undo-import': undoImport,
+};
+
+/** The steps that a run has in addition to one of each kind, and how many of them. */
+const EXTRA_STEPS: readonly (readonly [Step, number])[] = [
+  [jump, 5],
+  [restart, 1],
+  [insert, 2],
+  [setProperties, 3],
+  [update, 1],
+  [createView, 2],
+  [deleteRows, 1],
+  [setDataType, 1],
+  [correctAllBins, 2],
+  [changeSourceOfDroppedView, 1],
+];
+
+/** The steps rely on a table of each kind. */
+async function ensureTables(context: Context): Promise<void> {
+  for (const kind of ['multi', 'single'] as const) {
+    while (!context.model.tables().some((table) => table.kind === kind))
+      await createTable(context, kind);
+  }
+}
+
+/** Runs all steps in a random order, and then looks for rows that should have been deleted. */
+export async function runSteps(context: Context): Promise<void> {
+  // The start is aligned with the widest bin, so that a seed gives the same bins on any day.
+  const weekMs = 7 * DAY_MS;
+  const offsetMs = context.integer(weekMs / MINUTE_MS) * MINUTE_MS + 1000;
+  await context.advance(binOf(Date.now(), weekMs) + 2 * weekMs + offsetMs);
+  await createDatabase(context);
+  const extras = EXTRA_STEPS.flatMap(([step, count]) => Array<Step>(count).fill(step));
+  const steps = context.shuffled([...Object.values(STATEMENTS), ...extras]);
+  for (const step of [createMaterializedView, ...steps]) {
+    await ensureTables(context);
+    await step(context);
+  }
+  for (const relation of context.model.live()) await reveal(context, relation);
+}

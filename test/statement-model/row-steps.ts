@@ -1,0 +1,312 @@
+/** The steps that insert, update and delete rows, and those that undo such changes. */
+import { expect } from 'vitest';
+import { check } from './checks.ts';
+import {
+  both,
+  type Condition,
+  type Context,
+  DIMENSION_VALUES,
+  equals,
+  literal,
+  nameList,
+  type Step,
+} from './context.ts';
+import {
+  anyOf,
+  binOf,
+  type Cells,
+  type Column,
+  cell,
+  columnsOf,
+  DAY_MS,
+  type DeletedRow,
+  hasEqualKeys,
+  hasValue,
+  insertedRows,
+  keyOf,
+  MINUTE_MS,
+  type Refusal,
+  type Relation,
+  type Row,
+  refusalBy,
+  retentionMs,
+  store,
+  type Table,
+  timeOf,
+  type Value,
+  valueColumn,
+} from './model.ts';
+
+const RETURNING = 'RETURNING mutation_id';
+const UNKNOWN_ID = '0'.repeat(20);
+
+/** Expired rows are changed, but not counted. */
+function expectCount({ model }: Context, relation: Relation, result: Cells, rows: readonly Row[]) {
+  expect(result['rows'], 'the count').toBe(model.visible(relation, rows).length);
+}
+
+function drawRows(context: Context, table: Table): Row[] {
+  const measures = columnsOf(table, 'measure');
+  const hasNames = columnsOf(table, 'measure-name').length > 0;
+  const names = ['m1', 'm2', 'm3'].map((name) => ({
+    name,
+    type: table.measures.get(name) ?? context.pick(measures).type,
+  }));
+  const rows = new Map<string, Row>();
+  for (let left = context.pick([3, 8, 16]); left > 0; left--) {
+    const measure = context.pick(names);
+    const cells: Record<string, Value> = {
+      time: context.time(table),
+      measure_name: hasNames ? measure.name : 'metrics',
+    };
+    for (const [at, { name }] of columnsOf(table, 'dimension').entries()) {
+      if (at === 0 || !context.oneIn(4)) cells[name] = context.pick(DIMENSION_VALUES);
+    }
+    const required =
+      table.kind === 'single' ? valueColumn(measure.type) : context.pick(measures).name;
+    for (const { name, type } of measures) {
+      if (name === required || (table.kind === 'multi' && !context.oneIn(3)))
+        cells[name] = context.value(type);
+    }
+    rows.set(keyOf(table, { cells }), { cells });
+  }
+  // The key of a deleted row is free, and taking it obstructs a later UNDELETE.
+  const deleted = context.pick(context.model.visible(table, table.deleted));
+  if (deleted) rows.set(keyOf(table, deleted), withOtherValues(context, table, deleted));
+  for (const row of table.rows) rows.delete(keyOf(table, row));
+  return [...rows.values()];
+}
+
+function withOtherValues(context: Context, table: Table, row: Row): Row {
+  const cells = { ...row.cells };
+  for (const { name, type } of columnsOf(table, 'measure')) {
+    if (cell(row, name) !== null) cells[name] = context.value(type);
+  }
+  return { cells };
+}
+
+export async function insertValues(context: Context, table: Table): Promise<void> {
+  const { model } = context;
+  const rows = drawRows(context, table);
+  const other = context.pick([...rows, ...model.visible(table, table.rows)]);
+  const expiredMs = binOf(model.nowMs - retentionMs(table) - DAY_MS, MINUTE_MS);
+  if (rows.length === 0 || context.oneIn(3)) rows.push(other);
+  if (context.oneIn(8)) rows.push(withOtherValues(context, table, other));
+  if (context.oneIn(20)) rows.push({ cells: { ...other.cells, time: expiredMs } });
+  const isPositional = context.oneIn(2);
+  const used = table.columns.filter(({ name }) => rows.some((row) => cell(row, name) !== null));
+  const columns = isPositional ? table.columns : context.shuffled(used);
+  const tuples = context
+    .shuffled(rows)
+    .map((row) => columns.map(({ name, type }) => literal(cell(row, name), type)).join(', '));
+  const list = isPositional ? '' : `(${nameList(columns)}) `;
+  await insertQuery(context, table, `${list}VALUES (${tuples.join('), (')})`, rows);
+}
+
+async function insertQuery(context: Context, table: Table, query: string, rows: readonly Row[]) {
+  const added = insertedRows(context.model, table, rows);
+  const sql = `INSERT INTO ${table.name} ${query} ${RETURNING}`;
+  const result = await context.server.execute(sql, !added);
+  if (result && added) {
+    expectCount(context, table, result, added);
+    store(table, added, String(result['mutation_id']));
+  }
+  await check(context, table);
+}
+
+export const insert: Step = async (context) => {
+  const table = context.pick(context.model.tables());
+  if (!context.oneIn(5)) return await insertValues(context, table);
+  const visible = context.model.visible(table, table.rows);
+  const where = context.condition(table, visible);
+  const items = context
+    .shuffled(table.columns)
+    .map(({ name }) => (name === 'time' ? 'time - 10m AS time' : name));
+  const rows = visible
+    .filter(where.matches)
+    .map((row) => ({ cells: { ...row.cells, time: timeOf(row) - 10 * MINUTE_MS } }));
+  const query = `SELECT ${items.join(', ')} FROM ${table.name} WHERE ${where.sql}`;
+  await insertQuery(context, table, query, rows);
+};
+
+/**
+ * A view refuses a change whose time range has open bins. There can be some before `final_before`,
+ * for example after a backfill.
+ */
+function refusalByOpenBins(relation: Relation): Refusal {
+  if (relation.kind !== 'view') return false;
+  const { source, widthMs, finalBeforeMs, finalBins } = relation;
+  const rows = [...source.rows, ...(source.kind === 'view' ? [] : source.deleted)];
+  const bins = rows.map((row) => binOf(timeOf(row), widthMs));
+  return bins.some((binMs) => binMs < finalBeforeMs && !finalBins.has(binMs)) && 'may';
+}
+
+async function remove(context: Context, relation: Relation, sql: string, rows: readonly Row[]) {
+  const result = await context.server.execute(`${sql} ${RETURNING}`, refusalByOpenBins(relation));
+  if (!result) return await check(context, relation);
+  expectCount(context, relation, result, rows);
+  expect(result['restored_rows'] ?? 0).toBe(0);
+  relation.rows = relation.rows.filter((row) => !rows.includes(row));
+  if (relation.kind === 'view') {
+    for (const row of rows) relation.finalBins.add(timeOf(row));
+  } else {
+    const [deleteId, deletedMs] = [String(result['mutation_id']), context.model.nowMs];
+    relation.deleted.push(...rows.map((row) => ({ ...row, deleteId, deletedMs })));
+    relation.deleteIds.push(deleteId);
+  }
+  await check(context, relation);
+}
+
+export async function deleteWhere(context: Context, relation: Relation, where: Condition) {
+  const sql = `DELETE FROM ${relation.name} WHERE ${where.sql}`;
+  await remove(context, relation, sql, relation.rows.filter(where.matches));
+}
+
+export const deleteRows: Step = async (context) => {
+  const table = context.table();
+  const where = context.condition(table, table.rows);
+  if (!context.oneIn(4)) return await deleteWhere(context, table, where);
+  const sql = `DELETE FROM ${table.name} WHERE ${where.sql} PERMANENTLY`;
+  const count = (await context.server.execute(sql))!['rows'];
+  table.hasErased = true;
+  const erased = [...table.rows, ...table.deleted].filter(where.matches);
+  expect(count).toBeGreaterThanOrEqual(erased.filter((row) => !row.mayBeGone).length);
+  expect(count).toBeLessThanOrEqual(erased.length);
+  table.rows = table.rows.filter((row) => !where.matches(row));
+  table.deleted = table.deleted.filter((row) => !where.matches(row));
+  await check(context, table);
+};
+
+export const undoImport: Step = async (context) => {
+  const table = context.table();
+  const rowsOf = (id: string) => table.rows.filter((row) => row.insertId === id);
+  const id = context.prefer(table.insertIds, (each) => rowsOf(each).length > 0) ?? UNKNOWN_ID;
+  await remove(context, table, `UNDO IMPORT '${id}' FROM ${table.name}`, rowsOf(id));
+};
+
+function restorable({ model }: Context, table: Table): DeletedRow[] {
+  return table.deleted.filter((row) => model.isUndoable(row.deletedMs));
+}
+
+async function tableWithDeletedRows(context: Context): Promise<Table> {
+  const table = context.prefer(
+    context.model.tables(),
+    (each) => restorable(context, each).length > 0,
+  );
+  if (restorable(context, table).length === 0 && !context.oneIn(4)) {
+    await deleteWhere(context, table, context.condition(table, table.rows));
+  }
+  return table;
+}
+
+/** Restores the most recently deleted row of each key that is free. */
+function restore(table: Table, rows: readonly DeletedRow[]): DeletedRow[] {
+  const newest = new Map(rows.map((row) => [keyOf(table, row), row]));
+  for (const row of table.rows) newest.delete(keyOf(table, row));
+  const restored = [...newest.values()];
+  table.rows.push(...restored);
+  table.deleted = table.deleted.filter((row) => !restored.includes(row));
+  return restored;
+}
+
+export const undelete: Step = async (context) => {
+  const table = await tableWithDeletedRows(context);
+  const where = context.condition(table, restorable(context, table));
+  const rows = restorable(context, table).filter(where.matches);
+  // If nothing matches after a permanent DELETE, an error may say so in place of a count of zero.
+  const refusal = !!table.hasErased && rows.every((row) => row.mayBeGone) && 'may';
+  const sql = `UNDELETE FROM ${table.name} WHERE ${where.sql}`;
+  const result = await context.server.execute(sql, refusal);
+  if (!result) return await check(context, table);
+  const restored = restore(table, rows);
+  table.deleted = table.deleted.filter((row) => !rows.includes(row));
+  await checkRestored(context, table, result, restored);
+};
+
+export const undeleteMutation: Step = async (context) => {
+  const table = await tableWithDeletedRows(context);
+  const rowsOf = (id: string) => restorable(context, table).filter((row) => row.deleteId === id);
+  const id = context.prefer(table.deleteIds, (each) => rowsOf(each).length > 0) ?? UNKNOWN_ID;
+  const rows = rowsOf(id);
+  const refusal = rows.length === 0 || (rows.every((row) => row.mayBeGone) && 'may');
+  const sql = `UNDELETE FROM ${table.name} MUTATION '${id}'`;
+  const result = await context.server.execute(sql, refusal);
+  if (result) await checkRestored(context, table, result, restore(table, rows));
+  else await check(context, table);
+};
+
+/** The count is checked last, because the comparison tells which rows expiry had deleted. */
+async function checkRestored(context: Context, table: Table, result: Cells, rows: readonly Row[]) {
+  await check(context, table);
+  const present = rows.filter((row) => table.rows.includes(row));
+  expectCount(context, table, result, present);
+}
+
+export interface Assignment {
+  readonly column: Column;
+  readonly sql: string;
+  readonly evaluate: (row: Row) => Value;
+}
+
+export function constant(column: Column, value: Value): Assignment {
+  return { column, sql: literal(value, column.type), evaluate: () => value };
+}
+
+export function increment(column: Column): Assignment {
+  const { name } = column;
+  const evaluate = (row: Row) => (cell(row, name) === null ? null : Number(cell(row, name)) + 1);
+  return { column, sql: `${name} + 1`, evaluate };
+}
+
+function copy(column: Column, from: Column): Assignment {
+  return { column, sql: from.name, evaluate: (row) => cell(row, from.name) };
+}
+
+export async function updateWhere(
+  context: Context,
+  relation: Relation,
+  assignments: readonly Assignment[],
+  where: Condition,
+): Promise<void> {
+  const changed: Row[] = [];
+  const after = relation.rows.map((row) => {
+    if (!where.matches(row)) return row;
+    const cells = { ...row.cells };
+    for (const { column, evaluate } of assignments) cells[column.name] = evaluate(row);
+    changed.push({ ...row, cells, insertId: undefined });
+    return changed.at(-1)!;
+  });
+  const { role } = assignments[0]!.column;
+  const isEmptied = (row: Row) => changed.includes(row) && !hasValue(relation, row, role);
+  const refusal = refusalBy(after, (rows) => hasEqualKeys(relation, rows) || rows.some(isEmptied));
+  const list = assignments.map(({ column, sql }) => `${column.name} = ${sql}`).join(', ');
+  const sql = `UPDATE ${relation.name} SET ${list} WHERE ${where.sql}`;
+  const result = await context.server.execute(sql, anyOf(refusal, refusalByOpenBins(relation)));
+  if (result) {
+    if (relation.kind === 'view') for (const row of changed) relation.finalBins.add(timeOf(row));
+    expectCount(context, relation, result, changed);
+    relation.rows = after;
+  }
+  await check(context, relation);
+}
+
+export const update: Step = async (context) => {
+  const table = context.table();
+  const role = context.pick(['dimension', 'measure', 'measure']);
+  const columns = columnsOf(table, role);
+  const column = context.prefer(columns, ({ name }) =>
+    table.rows.some((row) => cell(row, name) !== null),
+  );
+  let where = context.condition(table, table.rows);
+  if (table.kind === 'single' && role === 'measure') {
+    const [measure = 'none'] = [...table.measures].find(([, type]) => type === column.type) ?? [];
+    const named = equals('measure_name', 'varchar', measure);
+    where = both(named, context.condition(table, table.rows.filter(named.matches)));
+  }
+  const value = role === 'measure' ? context.value(column.type) : context.pick(DIMENSION_VALUES);
+  const choices = [[constant(column, context.oneIn(5) ? null : value)]];
+  if (['bigint', 'double'].includes(column.type)) choices.push([increment(column)]);
+  const twin = columns.find((other) => other !== column && other.type === column.type);
+  if (twin) choices.push([copy(column, twin), copy(twin, column)]);
+  await updateWhere(context, table, context.pick(choices), where);
+};

@@ -1,0 +1,175 @@
+/** The steps that create, drop and correct plain and materialized views. */
+import { drop, hasViews, rename, undeleteNamed } from './catalog-steps.ts';
+import { adoptFinalBins, check, checkNames } from './checks.ts';
+import { dropColumn, dropMeasure, renameColumn, setDataType } from './column-steps.ts';
+import {
+  both,
+  type Condition,
+  type Context,
+  DIMENSION_VALUES,
+  equals,
+  literal,
+  nameList,
+  type Step,
+} from './context.ts';
+import {
+  allColumns,
+  binOf,
+  columnsOf,
+  databaseOf,
+  HOUR_MS,
+  isLive,
+  type Relation,
+  timeOf,
+  type View,
+} from './model.ts';
+import { constant, deleteWhere, increment, insertValues, updateWhere } from './row-steps.ts';
+import { DEFAULT_RETENTION, drawRetention, jump, reveal, setRetention } from './time-steps.ts';
+
+const LEVELS_MAX = 4;
+
+function levelOf(relation: Relation): number {
+  return relation.kind === 'view' ? 1 + levelOf(relation.source) : 0;
+}
+
+function drawView(context: Context, source: Relation): View {
+  const { name, type } = context.pick(columnsOf(source, 'measure'));
+  const isNumeric = type === 'bigint' || type === 'double';
+  const measures = source.kind === 'single' && context.oneIn(2) ? [...source.measures] : [];
+  return {
+    kind: 'view',
+    name: context.relationName('view'),
+    source,
+    widthMs: context.pick([1, 6, 24, 7 * 24]) * HOUR_MS,
+    key: context.pick(columnsOf(source, 'dimension')).name,
+    aggregate: isNumeric ? context.pick(['sum', 'sum', 'max']) : 'count',
+    argument: name,
+    measure: measures.find((measure) => measure[1] === type)?.[0],
+    columns: [
+      { name: 'time', type: 'timestamp', role: 'time' },
+      { name: 'k', type: 'varchar', role: 'dimension' },
+      { name: 'total', type: isNumeric ? type : 'bigint', role: 'measure' },
+      { name: 'n', type: 'bigint', role: 'measure' },
+    ],
+    rows: [],
+    retention: context.oneIn(4) ? drawRetention(context) : DEFAULT_RETENTION,
+    expired: { fromMs: Infinity, untilMs: 0 },
+    graceFromMs: 0,
+    finalBeforeMs: 0,
+    finalBins: new Set(),
+  };
+}
+
+export const createMaterializedView: Step = async (context) => {
+  const { model, server } = context;
+  const source = context.prefer(model.live(), ({ rows }) => rows.length > 0);
+  const view = drawView(context, source);
+  // The view gets its current bin even if that has lost rows, so the model must learn which.
+  const currentMs = binOf(model.nowMs, view.widthMs);
+  const isUncertain = source.rows.some((row) => row.mayBeGone && timeOf(row) >= currentMs);
+  const { retention } = source;
+  if (isUncertain) await reveal(context, source);
+  const sql = [
+    `CREATE MATERIALIZED VIEW ${view.name}`,
+    view.retention !== DEFAULT_RETENTION && `WITH (retention = ${view.retention.days}d)`,
+    `AS SELECT bin(time, ${view.widthMs / HOUR_MS}h) AS time, ${view.key} AS k,`,
+    `${view.aggregate}(${view.argument}) AS total, count(*) AS n FROM ${source.name}`,
+    view.measure && `WHERE measure_name = '${view.measure}'`,
+    'GROUP BY 1, 2',
+  ];
+  const refusal = !model.isFree(view.name) || levelOf(view) > LEVELS_MAX;
+  if (await server.execute(sql.filter(Boolean).join(' '), refusal)) {
+    model.relations.push(view);
+    await adoptFinalBins(context);
+    // To a stacked view, the bins that this one could not compute are like expired rows.
+    if (view.finalBeforeMs > 0)
+      view.expired = {
+        fromMs: binOf(source.expired.fromMs, view.widthMs),
+        untilMs: view.finalBeforeMs,
+      };
+  }
+  if (isUncertain) await setRetention(context, source, retention);
+  else await check(context, source);
+};
+
+export const createView: Step = async (context) => {
+  if (!context.oneIn(3)) return await createMaterializedView(context);
+  const { model, server } = context;
+  const source = context.pick(model.live());
+  const old = context.oneIn(2) ? context.pick(model.plainViews) : undefined;
+  const name = old?.name ?? `${databaseOf(source.name)}.${context.newName('plain')}`;
+  const isStar = context.oneIn(2);
+  const columns = structuredClone(
+    isStar ? allColumns(source) : context.shuffled(source.columns).slice(0, 3),
+  );
+  const replace = context.oneIn(3) ? '' : 'OR REPLACE ';
+  const query = `SELECT ${isStar ? '*' : nameList(columns)} FROM ${source.name}`;
+  if (await server.execute(`CREATE ${replace}VIEW ${name} AS ${query}`, !!old && !replace)) {
+    model.plainViews = model.plainViews.filter((view) => view !== old);
+    model.plainViews.push({ name, sourceName: source.name, columns });
+  }
+  await check(context, source);
+};
+
+export const dropView: Step = async (context) => {
+  const { model, server } = context;
+  const view = context.pick([...model.views(), ...model.plainViews]);
+  if (!view) return void (await server.execute(`DROP VIEW ${context.table().name}`, true));
+  if ('kind' in view) return await drop(context, view);
+  await server.execute(`DROP VIEW ${view.name}`);
+  model.plainViews = model.plainViews.filter((other) => other !== view);
+  await checkNames(context);
+};
+
+export const changeSourceOfDroppedView: Step = async (context) => {
+  const view = context.pick(context.model.views().filter((each) => !hasViews(context, each)));
+  if (!view) return;
+  const { source } = view;
+  await drop(context, view);
+  if (source.kind === 'view') {
+    await context.pick([rename, reveal])(context, source);
+  } else {
+    const dropPart = source.kind === 'multi' ? dropColumn : dropMeasure;
+    await context.pick([rename, renameColumn, setDataType, dropPart, insertValues])(
+      context,
+      source,
+    );
+  }
+  if (context.oneIn(4)) await jump(context);
+  await undeleteNamed(context, view.name);
+};
+
+function finalBins({ finalBeforeMs }: View): Condition {
+  return {
+    sql: `time < ${literal(finalBeforeMs, 'timestamp')}`,
+    matches: (row) => timeOf(row) < finalBeforeMs,
+  };
+}
+
+/** Deletes, renames or adjusts one key in a table, and then in the final bins of its views. */
+export const correctAllBins: Step = async (context) => {
+  const { model, server } = context;
+  const views = model.views().filter((view) => levelOf(view) === 1);
+  const first = context.prefer(views, (view) => view.rows.some(finalBins(view).matches));
+  if (!first) return;
+  const [from, to] = [context.pick(DIMENSION_VALUES), context.newName('key')];
+  const action = context.pick(['delete', 'delete', 'rename', 'adjust']);
+  const correct = async (relation: Relation, key: string): Promise<void> => {
+    const keyed = equals(key, 'varchar', from);
+    const where = relation.kind === 'view' ? both(keyed, finalBins(relation)) : keyed;
+    const column = (name: string) => relation.columns.find((each) => each.name === name)!;
+    if (relation.kind === 'view' && relation.finalBeforeMs === 0) {
+      await server.execute(`DELETE FROM ${relation.name} WHERE ${keyed.sql}`, true);
+    } else if (action === 'delete') {
+      await deleteWhere(context, relation, where);
+    } else if (action === 'rename') {
+      await updateWhere(context, relation, [constant(column(key), to)], where);
+    } else if (relation.kind === 'view') {
+      await updateWhere(context, relation, [increment(column('total'))], where);
+    }
+    for (const view of model.viewsOf(relation).filter(isLive)) {
+      if (view.key === key) await correct(view, 'k');
+    }
+  };
+  await correct(first.source, first.key);
+};
