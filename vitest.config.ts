@@ -59,7 +59,7 @@ export default defineConfig({
       ...['2', '3'].map((seed) =>
         project(`seed-${seed}`, {
           include: [
-            'test/*/{differential,backup-model,views-model}.test.ts',
+            'test/*/{differential,backup-model,views-model,statement-model}.test.ts',
             'test/sim/lifecycle.test.ts',
           ],
           env: { TESSERA_TEST_SEED: seed },

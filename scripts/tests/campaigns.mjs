@@ -58,6 +58,7 @@ export const CAMPAIGNS = [
     jobs: () => [
       job('test/slow/backup-model', { TESSERA_BACKUP_RUNS: '3' }),
       job('e2e/views-model'),
+      job('e2e/statement-model'),
       job('operations/backup.test operations/restore-table'),
     ],
   },
