@@ -23,6 +23,11 @@ import type { Result } from './server.ts';
 /** Checks a relation and the views that read it, or everything if no relation is given. */
 export async function check(context: Context, relation?: Relation): Promise<void> {
   const { model } = context;
+  // A statement can release expired rows that a view has held back. The model must see them go
+  // before the next statement, which reaches their bins only while they are stored.
+  if (model.views().some(({ source }) => source.rows.some((row) => row.mayBeGone))) {
+    await context.advance();
+  }
   for (const each of model.relations) {
     if (each.kind === 'view') await refresh(context, each);
     markExpired(model, each);

@@ -120,6 +120,8 @@ export async function dropMeasure(context: Context, table = context.table('singl
     breaks: (view) => (view.measure ?? name) === name && 'may',
     apply() {
       table.measures.delete(name);
+      // It may be this measure whose new type has kept a view from being restored.
+      for (const view of views) view.undeleteRefusal &&= 'may';
       table.rows = table.rows.filter((row) => !where.matches(row));
       table.deleted = table.deleted.filter((row) => !where.matches(row));
     },

@@ -4,6 +4,7 @@
  */
 import { validation } from '../../../base/errors.ts';
 import {
+  EARLIEST_MS,
   floorMs,
   type MsRange,
   msRangeOf,
@@ -55,8 +56,10 @@ export function requireFinalBins(
     ([from, until]) =>
       `${from === -Infinity ? '' : `AND time >= ${at(from)} `}AND time < ${at(until)}`,
   );
+  const hasFinalBins = finalBeforeMs > EARLIEST_MS + binMs;
+  const advice = hasFinalBins ? `: add ${conditions.join(', or ')}` : ', and it has none';
   throw validation(
     "A materialized view follows its source, so change the source's rows instead. Only bins whose " +
-      `source rows have expired can be changed: add ${conditions.join(', or ')}.`,
+      `source rows have expired can be changed${advice}.`,
   );
 }
