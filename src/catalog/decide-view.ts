@@ -149,7 +149,11 @@ function newMaterialization(
       stale,
       refreshes: 0,
     },
-    expired: unionOf([...lost, ...withoutAll(sealed, stale)]),
+    // A row of a view has the time at which its bin begins.
+    expired: unionOf([...lost, ...withoutAll(sealed, stale)]).map(([from, until]) => [
+      from,
+      until - binMs + 1,
+    ]),
   };
 }
 

@@ -23,17 +23,14 @@ import type { Result } from './server.ts';
 /** Checks a relation and the views that read it, or everything if no relation is given. */
 export async function check(context: Context, relation?: Relation): Promise<void> {
   const { model } = context;
-  // A statement can release expired rows that a view has held back. The model must see them go
-  // before the next statement, which reaches their bins only while they are stored.
-  if (model.views().some(({ source }) => source.rows.some((row) => row.mayBeGone))) {
-    await context.advance();
-  }
+  const affected = relation ? model.family(relation).filter(isLive) : model.live();
+  // A bin that became final during the last statement may have done so before or after its effect.
+  for (const each of model.relations) markExpired(model, each);
+  if (affected.some(({ kind }) => kind === 'view')) await adoptFinalBins(context);
   for (const each of model.relations) {
     if (each.kind === 'view') await refresh(context, each);
     markExpired(model, each);
   }
-  const affected = relation ? model.family(relation).filter(isLive) : model.live();
-  if (affected.some(({ kind }) => kind === 'view')) await adoptFinalBins(context);
   for (const each of affected) {
     discard(context, each, overdueRows(model, each));
     await checkRows(context, each);

@@ -133,16 +133,21 @@ export const insert: Step = async (context) => {
  * A view refuses a change whose time range has open bins. There can be some before `final_before`,
  * for example after a backfill.
  */
-function refusalByOpenBins(relation: Relation): Refusal {
+function refusalByOpenBins({ model }: Context, relation: Relation): Refusal {
   if (relation.kind !== 'view') return false;
   const { source, widthMs, finalBeforeMs, finalBins } = relation;
+  // A longer retention has made a backfill possible.
+  if (model.nowMs - retentionMs(source) < finalBeforeMs) return 'may';
   const rows = [...source.rows, ...(source.kind === 'view' ? [] : source.deleted)];
   const bins = rows.map((row) => binOf(timeOf(row), widthMs));
   return bins.some((binMs) => binMs < finalBeforeMs && !finalBins.has(binMs)) && 'may';
 }
 
 async function remove(context: Context, relation: Relation, sql: string, rows: readonly Row[]) {
-  const result = await context.server.execute(`${sql} ${RETURNING}`, refusalByOpenBins(relation));
+  const result = await context.server.execute(
+    `${sql} ${RETURNING}`,
+    refusalByOpenBins(context, relation),
+  );
   if (!result) return await check(context, relation);
   expectCount(context, relation, result, rows);
   expect(result['restored_rows'] ?? 0).toBe(0);
@@ -281,7 +286,10 @@ export async function updateWhere(
   const refusal = refusalBy(after, (rows) => hasEqualKeys(relation, rows) || rows.some(isEmptied));
   const list = assignments.map(({ column, sql }) => `${column.name} = ${sql}`).join(', ');
   const sql = `UPDATE ${relation.name} SET ${list} WHERE ${where.sql}`;
-  const result = await context.server.execute(sql, anyOf(refusal, refusalByOpenBins(relation)));
+  const result = await context.server.execute(
+    sql,
+    anyOf(refusal, refusalByOpenBins(context, relation)),
+  );
   if (result) {
     if (relation.kind === 'view') for (const row of changed) relation.finalBins.add(timeOf(row));
     expectCount(context, relation, result, changed);

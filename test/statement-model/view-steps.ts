@@ -12,6 +12,7 @@ import {
   nameList,
   type Step,
 } from './context.ts';
+import type { Row } from './model.ts';
 import {
   allColumns,
   binOf,
@@ -66,7 +67,10 @@ export const createMaterializedView: Step = async (context) => {
   const view = drawView(context, source);
   // The view gets its current bin even if that has lost rows, so the model must learn which.
   const currentMs = binOf(model.nowMs, view.widthMs);
-  const isUncertain = source.rows.some((row) => row.mayBeGone && timeOf(row) >= currentMs);
+  const mayBeLost = (row: Row) => row.mayBeGone && timeOf(row) >= currentMs;
+  // Deleted rows cannot be revealed.
+  if (source.kind !== 'view' && source.deleted.some(mayBeLost)) return;
+  const isUncertain = source.rows.some(mayBeLost);
   const { retention } = source;
   if (isUncertain) await reveal(context, source);
   const sql = [
