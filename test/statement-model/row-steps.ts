@@ -138,7 +138,9 @@ function refusalByOpenBins({ model }: Context, relation: Relation): Refusal {
   const { source, widthMs, finalBeforeMs, finalBins } = relation;
   // A longer retention has made a backfill possible.
   if (model.nowMs - retentionMs(source) < finalBeforeMs) return 'may';
-  const rows = [...source.rows, ...(source.kind === 'view' ? [] : source.deleted)];
+  // A change of another view's final bins leaves open bins between them to be refreshed.
+  if (source.kind === 'view') return 'may';
+  const rows = [...source.rows, ...source.deleted];
   const bins = rows.map((row) => binOf(timeOf(row), widthMs));
   return bins.some((binMs) => binMs < finalBeforeMs && !finalBins.has(binMs)) && 'may';
 }
