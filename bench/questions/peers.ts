@@ -82,7 +82,7 @@ export async function warmClickHouse(
   }
 }
 
-async function disableResultCaches(chdb: EmbeddedPeer): Promise<void> {
+export async function disableResultCaches(chdb: EmbeddedPeer): Promise<void> {
   for (const name of ['use_query_cache', 'use_query_condition_cache']) {
     await chdb.executeSql(`SET ${name} = 0`);
     const { rows } = await chdb.executeSql(`SELECT getSetting('${name}')`);

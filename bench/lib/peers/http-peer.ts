@@ -35,11 +35,15 @@ export abstract class HttpPeer implements System {
   }
 
   load(rows: Iterable<CpuRow>): Promise<number> {
-    return sendInBatches(this.#port, this.#writes(rows), CONNECTIONS);
+    return sendInBatches(this.#port, this.#writes(rows, lineOf), CONNECTIONS);
   }
 
-  *#writes(rows: Iterable<CpuRow>): Generator<PreparedRequest> {
-    for (const lines of batches(rows, { count: LINES, write: lineOf, separator: '' })) {
+  loadLines(lines: Iterable<string>): Promise<number> {
+    return sendInBatches(this.#port, this.#writes(lines, String), CONNECTIONS);
+  }
+
+  *#writes<Row>(rows: Iterable<Row>, write: (row: Row) => string): Generator<PreparedRequest> {
+    for (const lines of batches(rows, { count: LINES, write, separator: '' })) {
       const body = Buffer.from(lines);
       const head = `POST ${this.writePath} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${body.length}\r\n\r\n`;
       yield { head: Buffer.from(head), body };
@@ -51,13 +55,17 @@ export abstract class HttpPeer implements System {
   }
 
   async execute(query: Query): Promise<TimedDigest> {
-    const request = get(this.pathOf(query));
+    const { ms, body } = await this.timedGet(this.pathOf(query));
+    return { ms, digest: this.digestOf(body, query) };
+  }
+
+  protected async timedGet(path: string): Promise<{ ms: number; body: unknown }> {
+    const request = get(path);
     // Connect lazily, because the server may close an idle connection.
     this.#connection ??= await Connection.open(this.#port);
     const startMs = performance.now();
     const body: unknown = JSON.parse(await this.#connection.send(request));
-    const ms = performance.now() - startMs;
-    return { ms, digest: this.digestOf(body, query) };
+    return { ms: performance.now() - startMs, body };
   }
 
   cpuSeconds(): number {

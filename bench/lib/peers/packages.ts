@@ -77,6 +77,18 @@ export async function fetchJars(directory: string, artifact: string): Promise<st
   return jars;
 }
 
+/** Builds a Go program, and lays it out like a Debian package. */
+export async function buildGo(
+  directory: string,
+  path: string,
+  version: string,
+): Promise<DebianPackage> {
+  const root = join(directory, 'go');
+  const target = `GOBIN=${join(root, 'usr', 'bin')}`;
+  await install(directory, 'env', [target, 'go', 'install', `${path}@v${version}`]);
+  return { root, version };
+}
+
 /** Runs an installer, and kills it if the benchmark exits. */
 async function install(cwd: string, program: string, args: readonly string[]): Promise<void> {
   const installing = run(program, args, { cwd, timeout: INSTALL_MS_MAX });

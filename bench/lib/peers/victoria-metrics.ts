@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { directoryBytes } from '../directory-size.ts';
 import { END_MS } from '../tsbs/cpu-data.ts';
 import { NEWEST_BINS, type Query, THRESHOLD } from '../tsbs/queries.ts';
-import type { ResultDigest } from '../tsbs/system.ts';
+import type { ResultDigest, TimedRows } from '../tsbs/system.ts';
 import { HttpPeer } from './http-peer.ts';
-import { type DebianPackage, unpackDebian } from './packages.ts';
+import { buildGo, type DebianPackage, unpackDebian } from './packages.ts';
 import { PeerProcess, sleep } from './process.ts';
 
 /** Sample interval, used as the step of queries that return every point. */
@@ -35,6 +35,12 @@ export class VictoriaMetrics extends HttpPeer {
 
   static async install(directory: string): Promise<VictoriaMetrics> {
     return new VictoriaMetrics(directory, await unpackDebian(directory, 'victoria-metrics'));
+  }
+
+  /** Builds a newer release than Debian has. */
+  static async build(directory: string): Promise<VictoriaMetrics> {
+    const path = 'github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics';
+    return new VictoriaMetrics(directory, await buildGo(directory, path, '1.151.0'));
   }
 
   private constructor(directory: string, { root, version }: DebianPackage) {
@@ -64,6 +70,18 @@ export class VictoriaMetrics extends HttpPeer {
   async settle(): Promise<void> {
     await fetch(`http://127.0.0.1:${this.http.port}/internal/force_flush`);
     await sleep(SETTLE_MS);
+  }
+
+  /** Returns the stored samples that a selector matches. */
+  async samples(selector: string, fromMs: number, untilMs: number): Promise<TimedRows> {
+    const query = `${selector}[${untilMs - fromMs + 1}ms]`;
+    const params = new URLSearchParams({ query, time: `${untilMs / 1000}`, nocache: '1' });
+    const { ms, body } = await this.timedGet(`/api/v1/query?${params}`);
+    const { data } = body as { readonly data: { readonly result: readonly Series[] } };
+    const rows = data.result.flatMap(({ values = [] }) =>
+      values.map(([seconds, value]) => [new Date(seconds * 1000).toISOString(), value]),
+    );
+    return { ms, columns: ['time', 'value'], rows };
   }
 
   protected pathOf(query: Query): string {

@@ -74,7 +74,8 @@ export class Tessera implements System {
   }
 
   /** Creates a table in the database `bench`. */
-  async createTable(TableName: string, memoryHours: number): Promise<void> {
+  async createTable(TableName: string, memoryHours: number, partitionKey?: string): Promise<void> {
+    const key = { Type: 'DIMENSION', Name: partitionKey, EnforcementInRecord: 'REQUIRED' };
     await this.#running.call('CreateTable', {
       DatabaseName: 'bench',
       TableName,
@@ -83,6 +84,7 @@ export class Tessera implements System {
         MagneticStoreRetentionPeriodInDays: 365,
       },
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+      ...(partitionKey && { Schema: { CompositePartitionKey: [key] } }),
     });
   }
 
