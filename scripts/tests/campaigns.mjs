@@ -35,7 +35,9 @@ export const CAMPAIGNS = [
     jobs: () => [
       job('test/sim/cell/cells', { TESSERA_CELL_STEPS: '100' }),
       job('test/sim/lifecycle', { TESSERA_SIM_STEPS: '600' }),
-      job('test/sim/cell/inserts test/sim/replicas', { TESSERA_CELL_STEPS: '60' }),
+      job('test/sim/cell/inserts test/sim/cell/retiling test/sim/replicas', {
+        TESSERA_CELL_STEPS: '60',
+      }),
     ],
   },
   {

@@ -116,6 +116,7 @@ export {
   OBJECT_ROW_GROUP_ROWS,
   objectOrder,
   type SortKey,
+  type WritePlan,
   writeParquet,
 } from './write-object.ts';
 export { zstdDecoder } from './zstd.ts';

@@ -283,6 +283,11 @@ export class MagneticStore {
     return this.#files?.mayKeep(objects.flatMap(withBase)) ?? true;
   }
 
+  /** The size of the objects that can be pinned at once. */
+  get pinnedBytesMax(): number {
+    return this.#files?.bytesMax ?? Number.POSITIVE_INFINITY;
+  }
+
   async #check(objects: readonly StoredFile[]): Promise<void> {
     await Promise.all(
       objects.map(async (object) => {

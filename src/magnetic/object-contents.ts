@@ -17,10 +17,14 @@ import type { KeyColumn, ObjectLayout } from './object-layout.ts';
 
 export type ObjectContents = Omit<TileObject, 'key' | 'bytes' | 'crc32'>;
 
-/** The layout has at least the columns of the file, which must have a row. */
+/**
+ * The layout has at least the columns of the file, which must have a row. `listedCharsMax` limits
+ * the listed values of all dimensions together.
+ */
 export async function objectContents(
   file: ObjectColumns,
   layout: ObjectLayout,
+  listedCharsMax = Number.POSITIVE_INFINITY,
 ): Promise<ObjectContents> {
   assert(file.rows > 0, 'an object has rows');
   const present = layout
@@ -28,10 +32,14 @@ export async function objectContents(
     .filter((held) => file.groupsWith(held).length > 0);
   const dimensions = present.flatMap((held) => (held.kind === 'dimension' ? held.dimensionId : []));
   const dimensionValues = new Map<number, readonly string[]>();
+  let charsLeft = listedCharsMax;
   for (const dimensionId of dimensions) {
     if (dimensionValues.size === OBJECT_DIMENSIONS_LISTED_MAX) break;
     const values = await listedValues(file, { kind: 'dimension', dimensionId });
-    if (values !== undefined) dimensionValues.set(dimensionId, values);
+    const chars = JSON.stringify(values ?? []).length;
+    if (values === undefined || chars > charsLeft) continue;
+    charsLeft -= chars;
+    dimensionValues.set(dimensionId, values);
   }
   return {
     rows: file.rows,

@@ -79,6 +79,10 @@ export class ObjectFiles {
     return this.#options.directory;
   }
 
+  get bytesMax(): number {
+    return this.#options.bytesMax;
+  }
+
   path(key: string): string {
     return `${this.#options.directory}/${nameOf(key)}`;
   }

@@ -56,7 +56,9 @@ async function markChanges(
     }
     const values = viewOf(await file.read(group, key), 'varchar');
     const { rows, allValid } = values;
+    const indexes = allValid ? values.encoded?.indexes : undefined;
     for (let row = 0; row < rows; row++) {
+      if (indexes !== undefined && row > 0 && indexes[row] === indexes[row - 1]) continue;
       const text: string | null = !allValid && values.isNull(row) ? null : values.text(row);
       if (text !== previous) isStart[group.from + row] = 1;
       previous = text;

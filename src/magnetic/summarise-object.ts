@@ -25,6 +25,8 @@ const HOUR = 3_600_000_000_000n;
  * Possible lengths of a span: five minutes, one hour, six hours, one day. Each divides the next.
  */
 export const SUMMARY_SPANS_NANOS = [HOUR / 12n, HOUR, 6n * HOUR, 24n * HOUR] as const;
+/** With many series, a summary pays even if a day has too few rows for a cell. */
+const LONG_SPANS_NANOS = [8n * 24n * HOUR, 4096n * 24n * HOUR] as const;
 /**
  * With fewer rows in a cell a summary takes up to a fifth of its object
  * (docs/internals/magnetic-store.md).
@@ -61,7 +63,8 @@ export async function summariseObject(
   if (rows < SUMMARY_ROWS_PER_CELL_MIN) return undefined;
   const starts = object.starts ?? (await seriesStarts(file, keyColumnsOf(dimensions)));
   const counts = starts.subarray(1).map((until, series) => until - starts[series]!);
-  const spanNanos = SUMMARY_SPANS_NANOS.find(
+  const spans = [...SUMMARY_SPANS_NANOS, ...(contents.series ? LONG_SPANS_NANOS : [])];
+  const spanNanos = spans.find(
     (span) => cellsMax(contents, counts, span) <= rows / SUMMARY_ROWS_PER_CELL_MIN,
   );
   if (spanNanos === undefined) return undefined;

@@ -37,6 +37,9 @@ export interface WritePlan {
   readonly relation: string;
   /** The path of the new file. */
   readonly path: string;
+  readonly groupRows?: number;
+  /** Whether values without a dictionary are compressed as they are. */
+  readonly isPlain?: boolean;
 }
 
 /** Returns the number of rows written. Throws EngineError, which may leave a file behind. */
@@ -47,7 +50,7 @@ export async function writeParquet(engine: Engine, plan: WritePlan): Promise<num
 }
 
 function copyStatement(plan: WritePlan): string {
-  const { layout, relation, path } = plan;
+  const { layout, relation, path, groupRows = OBJECT_ROW_GROUP_ROWS, isPlain } = plan;
   const items = layout.map(
     (column) => `${writtenText(column)} AS ${identifier(column.nameInFile)}`,
   );
@@ -56,8 +59,8 @@ function copyStatement(plan: WritePlan): string {
     'FORMAT parquet',
     'CODEC zstd',
     `COMPRESSION_LEVEL ${COMPRESSION_LEVEL}`,
-    'PARQUET_VERSION v2',
-    `ROW_GROUP_SIZE ${OBJECT_ROW_GROUP_ROWS}`,
+    `PARQUET_VERSION ${isPlain ? 'v1' : 'v2'}`,
+    `ROW_GROUP_SIZE ${groupRows}`,
     `FIELD_IDS {${fieldIds.join(', ')}}`,
     'USE_TMP_FILE false',
   ];

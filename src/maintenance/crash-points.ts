@@ -25,6 +25,10 @@ export const CRASH_POINTS = [
   'compact: put',
   /** The tile has the new objects. The replaced ones may or may not have been deleted. */
   'compact: recorded',
+  'retile: written',
+  'retile: put',
+  /** One step is committed, so the window has objects of several levels. */
+  'retile: recorded',
   'change: written',
   /** An object's replacement is stored, but no tile references it yet. */
   'change: put',

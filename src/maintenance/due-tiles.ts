@@ -11,7 +11,7 @@
  * Only a start, and a change of a table's settings, list tiles that have not changed.
  */
 import { assertDefined } from '../base/assert.ts';
-import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
+import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../base/brand.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import { PriorityQueue } from '../base/priority-queue.ts';
 import {
@@ -47,6 +47,8 @@ export interface DueTilesOptions {
   readonly clock: Clock;
   readonly expiry: Pick<ExpiryClock, 'now' | 'keep'>;
   readonly isOwned: (tile: TileId) => boolean;
+  /** Whether some members would undo re-tiling. */
+  readonly hasOlderMembers?: () => boolean;
   /** Called if the policy throws. The tile is examined again only after an event or a backoff. */
   readonly onError: (tile: TileId, error: unknown) => void;
 }
@@ -74,6 +76,9 @@ export class DueTiles {
   readonly #watched = new Set<TileId>();
   /** Expired tiles that a materialized view still needs. Any change of rows may release them. */
   readonly #held = new Set<TileId>();
+  /** The newest row of each window, and when it was first seen. */
+  readonly #growth = new Map<TileId, { readonly newest: bigint; readonly at: Nanos }>();
+  #hasOlderMembers = false;
 
   constructor(options: DueTilesOptions) {
     this.#options = options;
@@ -142,6 +147,7 @@ export class DueTiles {
   update(): void {
     const { clock, expiry } = this.#options;
     const times = this.#times();
+    this.#followUpgrade();
     this.#collectWrites();
     const due = [
       this.#byClock.takeUpTo(nowMsOf(times.now)),
@@ -177,6 +183,14 @@ export class DueTiles {
       return [id, task];
     }
     return undefined;
+  }
+
+  #followUpgrade(): void {
+    const { catalog, hasOlderMembers } = this.#options;
+    const had = this.#hasOlderMembers;
+    this.#hasOlderMembers = hasOlderMembers?.() ?? false;
+    if (had && !this.#hasOlderMembers)
+      for (const id of catalog.state.tables.keys()) this.#reset(id);
   }
 
   #follow(change: CatalogChange): void {
@@ -251,6 +265,7 @@ export class DueTiles {
     for (const queue of [this.#byClock, this.#byTrusted, this.#byElapsed]) queue.delete(id);
     this.#foreign.get(shardOf(id, catalog.state))?.delete(id);
     this.#watched.delete(id);
+    if (tile === undefined) this.#growth.delete(id);
     try {
       // The tiles of a table that is being restored must stay as they are until it is complete.
       const isOpen = tile !== undefined && table !== undefined && !table.isRestoring;
@@ -286,10 +301,13 @@ export class DueTiles {
 
   #awaitDeadlines(tile: Tile, facts: TileFacts): void {
     const { id, active } = tile;
-    const { retention, lateAge, deletion } = deadlinesOf(tile, facts);
+    const { retention, lateAge, deletion, window } = deadlinesOf(tile, facts);
     const waitMs = dueMsOf(lateAge);
     // A generation ages by whichever clock advances more.
-    this.#byClock.set(id, Math.min(dueMsOf(retention), nowMsOf(facts.now) + waitMs));
+    this.#byClock.set(
+      id,
+      Math.min(dueMsOf(retention), dueMsOf(window), nowMsOf(facts.now) + waitMs),
+    );
     this.#byElapsed.set(id, this.#options.clock.elapsedMs() + waitMs);
     this.#byTrusted.set(id, dueMsOf(deletion));
     if (active !== undefined) this.#byElapsed.lower(id, this.#stats.extentRefreshMs(active));
@@ -307,6 +325,11 @@ export class DueTiles {
           ? undefined
           : { needs: (tile, times) => this.#isHeld(table, tile, times) },
       settings,
+      // A refresh replaces the rows of a view by time, so it would rewrite whole windows.
+      windows:
+        table.materialization || this.#hasOlderMembers
+          ? undefined
+          : { grownAt: (id, newest) => this.#grownAt(id, newest, now) },
       usageOf: (generation) =>
         assertDefined(memory.usageOf(generation), `generation ${generation}`),
       extentOf: (generation) => this.#stats.extentOf(generation),
@@ -317,6 +340,13 @@ export class DueTiles {
         return above === undefined ? undefined : tiles.tile(above);
       },
     };
+  }
+
+  #grownAt(id: TileId, newest: bigint, now: Nanos): Nanos {
+    const known = this.#growth.get(id);
+    if (known?.newest === newest) return known.at;
+    this.#growth.set(id, { newest, at: now });
+    return now;
   }
 
   #isHeld(table: TableEntry, tile: Tile, times: MsRange): boolean {

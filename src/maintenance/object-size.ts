@@ -2,10 +2,12 @@
  * Measures objects in one unit, rows, although they are limited in both rows and bytes. An object
  * with long rows counts as more rows than it has.
  */
+
+import { sumOf } from '../base/arithmetic.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { TileSettings } from './tile-settings.ts';
 
-type ObjectTarget = Pick<TileSettings, 'objectRowsMax' | 'objectBytesMax'>;
+export type ObjectTarget = Pick<TileSettings, 'objectRowsMax' | 'objectBytesMax'>;
 
 /** An object may exceed the target size by this factor, to avoid a small remainder. */
 const OBJECT_SIZE_SLACK = 1.25;
@@ -20,4 +22,8 @@ export function objectWeight(object: TileObject, target: ObjectTarget): number {
 /** Returns the number of objects to write for rows of this weight. */
 export function objectsFor(weight: number, objectRowsMax: number): number {
   return Math.ceil(weight / (objectRowsMax * OBJECT_SIZE_SLACK));
+}
+
+export function totalWeight(objects: readonly TileObject[], target: ObjectTarget): number {
+  return sumOf(objects, (object) => objectWeight(object, target));
 }

@@ -12,8 +12,9 @@ import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';
-import type { Tile, TileObject } from '../tiles/api.ts';
+import { type Slot, type Tile, type TileObject, UNSPLIT } from '../tiles/api.ts';
 import { objectsFor, objectWeight } from './object-size.ts';
+import { slotOf } from './retiling.ts';
 import type { SealJob } from './seal-protocol.ts';
 
 export interface SealSources {
@@ -23,6 +24,8 @@ export interface SealSources {
   readonly snapshots: readonly TileSnapshot[];
   /** Whether rows overwritten by imports and batch loads are retained. */
   readonly keepsReplaced?: boolean;
+  /** Present if the objects are re-tiled into these slots. */
+  readonly slots?: readonly Slot[];
 }
 
 export interface SealPlan {
@@ -32,7 +35,7 @@ export interface SealPlan {
   job(magnetic: MagneticStore, objectRowsMax: number, objectBytesMax?: number): SealJob | undefined;
 }
 
-export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources): SealPlan {
+export function planSeal({ table, tile, snapshots, keepsReplaced, slots }: SealSources): SealPlan {
   const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots);
   const { dimensions } = table.schema;
   assert(
@@ -46,6 +49,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
         return {
           key: object.key,
           weight: objectWeight(object, { objectRowsMax, objectBytesMax }),
+          ...(slotOf(object) !== UNSPLIT && { slot: slotOf(object) }),
           ...magnetic.readable(object),
         };
       });
@@ -58,8 +62,10 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
         ...objects.flatMap((object) => object.columns),
       ];
       const layout = layoutOf(table, columns);
-      const newStagingPaths = () =>
-        Array.from({ length: objectsFor(weight, objectRowsMax) }, () => magnetic.newStagingPath());
+      const files =
+        slots?.length ??
+        objectsFor(weight, objectRowsMax) + inputs.filter(({ slot }) => slot).length;
+      const newStagingPaths = () => Array.from({ length: files }, () => magnetic.newStagingPath());
       const displaced = keepsReplaced &&
         snapshots.some(hasLoads) && {
           layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
@@ -70,6 +76,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
         objects: inputs,
         generations: snapshots.map(({ descriptor }) => descriptor),
         sortFirst: sortKeyOf(table),
+        slots,
         objectRowsMax,
         staging: newStagingPaths(),
         ...(displaced && { displaced }),

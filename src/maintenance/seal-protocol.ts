@@ -16,15 +16,18 @@ import type {
 } from '../magnetic/api.ts';
 import type { SlabHandle, SnapshotDescriptor } from '../memory/api.ts';
 import type { DecodedObject } from '../scan/api.ts';
+import type { Slot } from '../tiles/api.ts';
 
 /** An object of the tile that overlaps the generations in time. */
 export interface SealedObject extends ReadableObject {
   readonly key: string;
   /** Its size in rows, as objectWeight() counts it. */
   readonly weight: number;
+  /** Present if it has been re-tiled. */
+  readonly slot?: Slot;
 }
 
-/** Rows to write as objects. Multiple output objects cover consecutive time ranges. */
+/** Rows to write as objects. */
 export interface SealJob {
   readonly layout: ObjectLayout;
   /**
@@ -38,6 +41,8 @@ export interface SealJob {
   /** Snapshots of the generations, the oldest first. */
   readonly generations: readonly SnapshotDescriptor[];
   readonly sortFirst: SortKey;
+  /** Divides the output by series key, into one object for each slot, instead of by time. */
+  readonly slots?: readonly Slot[] | undefined;
   readonly objectRowsMax: number;
   /** Staging paths for the output files, enough for the worst case. */
   readonly staging: readonly string[];

@@ -20,6 +20,7 @@ const URGENCY: readonly Kind[] = [
   'divide',
   'merge',
   'compact',
+  'retile',
 ];
 /** One of this many turns disregards urgency. */
 const FAIR_TURN_EVERY = 8;

@@ -15,6 +15,7 @@
 
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { MANIFEST_CHARS_MAX } from '../base/limits/manifests.ts';
 import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import {
   expiryGraceNanos,
@@ -24,9 +25,18 @@ import {
   timesOf,
 } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
-import { generationsOf, storedIn, type Tile, type TileObject, WHOLE_PLANE } from '../tiles/api.ts';
+import {
+  charsOf,
+  generationsOf,
+  storedIn,
+  type Tile,
+  type TileObject,
+  UNSPLIT,
+  WHOLE_PLANE,
+} from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
-import { objectWeight } from './object-size.ts';
+import { objectWeight, totalWeight } from './object-size.ts';
+import { awaitsRetiling, nextRetiling, type Retiling, slotOf, undescribed } from './retiling.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export type TileTask =
@@ -41,6 +51,8 @@ export type TileTask =
   | { readonly kind: 'divide'; readonly cuts: readonly Nanos[] }
   /** Rewrite these objects into objects with disjoint time ranges. */
   | { readonly kind: 'compact'; readonly keys: readonly string[] }
+  /** Rewrite these objects into objects with disjoint ranges of series keys. */
+  | ({ readonly kind: 'retile' } & Retiling)
   | { readonly kind: 'merge'; readonly above: TileId };
 
 export interface Times {
@@ -65,6 +77,13 @@ export interface TileFacts extends Times {
   rateOf(generation: GenerationId): number;
   /** Returns the tile above in time that could be merged with this one. */
   neighbourOf(tile: TileId): Tile | undefined;
+  /** Absent if the table's objects are not re-tiled. */
+  readonly windows?:
+    | {
+        /** Returns since when the newest sealed row of the tile has had this time. */
+        grownAt(tile: TileId, newest: bigint): Nanos;
+      }
+    | undefined;
 }
 
 const HOUR = 3_600_000_000_000n;
@@ -95,6 +114,8 @@ const MERGED_OBJECTS_MAX = 256;
 /** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
 const OVERLAPPING_MIN = 4;
 const OVERLAPPING_MAX = 8;
+/** The rows of a window, in objects of the target size. It may have twice as many smaller ones. */
+const WINDOW_OBJECTS_MAX = 256;
 
 export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const { rectangle, objects, frozen } = tile;
@@ -114,7 +135,8 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
     return (
       pickTask(tile, active, facts) ??
       deletionListTask(tile) ??
-      compactionTask(smallObjects(objects, facts.settings))
+      compactionTask(smallObjects(objects, facts.settings)) ??
+      retilingTask(tile, facts)
     );
   }
   return deletionListTask(tile) ?? coldTask(tile, facts);
@@ -146,6 +168,8 @@ export interface TileDeadlines {
   readonly lateAge: bigint | undefined;
   /** The trusted time at which deleted or expired rows have to leave its objects. */
   readonly deletion: bigint | undefined;
+  /** The time of the wall clock at which it is taken for a complete window. */
+  readonly window?: bigint | undefined;
 }
 
 /** Covers every way in which nextTileTask() depends on time, except for the tile's expiry. */
@@ -163,7 +187,9 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
     ...deleted.map(({ atMs }) => nanosOf(atMs + settings.keepDeletedMs)),
     ...oldest.map((time) => time + overdueAge).filter((time) => time > facts.expiryNow),
   ]);
-  if (active === undefined) return { retention: undefined, lateAge: undefined, deletion };
+  const end = windowEnd(tile, facts);
+  const window = end !== undefined && end > now ? end : undefined;
+  if (active === undefined) return { retention: undefined, lateAge: undefined, deletion, window };
   const { memory } = horizons(facts);
   const rowTimes = extent ? [extent.oldest, newestOf(storedIn(tile), extent.newest)] : [];
   const times = extent === undefined && facts.views ? [rectangle.timeLo] : rowTimes;
@@ -174,6 +200,7 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
     retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
     lateAge: waitsForAge ? nanosOf(settings.lateAgeMs) - facts.ageOf(active) : undefined,
     deletion,
+    window,
   };
 }
 
@@ -289,16 +316,71 @@ function partsFor(
 function coldTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const { settings } = facts;
   // Deleted rows stay in the rectangle of their tile, which is therefore not divided.
-  const cuts = tile.deleted ? [] : divisionOf(tile.objects, settings);
+  const cuts = tile.deleted ? [] : divisionOf(tile, facts);
   if (cuts.length > 0) return { kind: 'divide', cuts };
+  const byTime = tile.objects.filter(
+    (object) => slotOf(object) === UNSPLIT && !(facts.windows && awaitsRetiling(object, settings)),
+  );
+  const old = facts.windows && undescribed(tile.objects, settings);
   const compact =
     compactionTask(smallObjects(tile.objects, settings)) ??
-    compactionTask(overlappingObjects(tile.objects, settings));
+    compactionTask(overlappingObjects(byTime, settings));
   if (compact !== undefined) return compact;
+  if (old !== undefined) return { kind: 'compact', keys: [old.key] };
   const above = facts.neighbourOf(tile.id);
   if (above !== undefined && canMerge(tile, above, facts))
     return { kind: 'merge', above: above.id };
-  return undefined;
+  return retilingTask(tile, facts, above);
+}
+
+/** `above` is a neighbour with which the tile cannot be merged. */
+function retilingTask(tile: Tile, facts: TileFacts, above?: Tile): TileTask | undefined {
+  const end = windowEnd(tile, facts);
+  if (end === undefined) return undefined;
+  // An older neighbour joins the window once it has been described.
+  if (above !== undefined && undescribed(above.objects, facts.settings)) return undefined;
+  const isBlocked =
+    above !== undefined && above.objects.length > 0 && above.rectangle.timeHi < WHOLE_PLANE.timeHi;
+  const step = nextRetiling(tile.objects, facts.settings, isBlocked || end <= facts.now);
+  return step && { kind: 'retile', ...step };
+}
+
+/** Whether the objects have re-tiling ahead of them, and are within the limits of one window. */
+function isWindow(objects: readonly TileObject[], { rectangle }: Tile, facts: TileFacts): boolean {
+  const { settings, windows, retention } = facts;
+  if (!(windows && objects.some((object) => awaitsRetiling(object, settings)))) return false;
+  const { minTime } = objects[0]!;
+  const share = Number(rectangle.spaceHi - rectangle.spaceLo) / Number(WHOLE_PLANE.spaceHi);
+  return (
+    objects.length <= 2 * WINDOW_OBJECTS_MAX &&
+    totalWeight(objects, settings) <= WINDOW_OBJECTS_MAX * settings.objectRowsMax &&
+    sumOf(objects, ({ bytes }) => bytes) <= settings.windowBytesMax * share &&
+    newestOf(objects, minTime) - minTime <= spanMax(retention)
+  );
+}
+
+/**
+ * Returns when a window counts as complete unless it grows: after the next tile of a steady fleet
+ * would have been sealed, and after a backfill has paused. Undefined if the tile is no window.
+ */
+function windowEnd(tile: Tile, facts: TileFacts): bigint | undefined {
+  const { windows, settings, now } = facts;
+  const { id, objects } = tile;
+  const waiting = objects.filter((object) => awaitsRetiling(object, settings));
+  // Late rows may have taken a window beyond its limits, which must not stop its re-tiling.
+  const hasBegun = waiting.some((object) => slotOf(object) !== UNSPLIT);
+  if (windows === undefined || !(hasBegun || isWindow(waiting, tile, facts))) return undefined;
+  const { minTime } = objects[0]!;
+  const newest = newestOf(objects, minTime);
+  const interval = [
+    DAY,
+    sliceOf(facts.retention.memoryHours),
+    (2n * (newest - minTime)) / BigInt(objects.length),
+  ].reduce(larger);
+  return larger(
+    newest + (now - horizons(facts).memory) + (3n * interval) / 2n,
+    windows.grownAt(id, newest) + nanosOf(settings.lateAgeMs),
+  );
 }
 
 function compactionTask(objects: readonly TileObject[]): TileTask | undefined {
@@ -317,7 +399,7 @@ function smallObjects(
   const { objectRowsMax } = settings;
   const weightOf = (object: TileObject): number => objectWeight(object, settings);
   const smallest = objects
-    .filter((object) => !isLargeObject(object, settings))
+    .filter((object) => !isLargeObject(object, settings) && slotOf(object) === UNSPLIT)
     .sort((a, b) => weightOf(a) - weightOf(b))
     .slice(0, SMALL_OBJECTS_MAX);
   let count = 0;
@@ -360,7 +442,10 @@ function overlappingObjects(
 }
 
 /** Returns cut times between non-overlapping objects that keep tiles within the object target. */
-function divisionOf(objects: readonly TileObject[], settings: TileSettings): readonly Nanos[] {
+function divisionOf(tile: Tile, facts: TileFacts): readonly Nanos[] {
+  const { objects } = tile;
+  const { settings } = facts;
+  if (isWindow(objects, tile, facts)) return [];
   const cuts: Nanos[] = [];
   let rows = 0;
   let newest: bigint | undefined;
@@ -379,12 +464,14 @@ function divisionOf(objects: readonly TileObject[], settings: TileSettings): rea
 /**
  * Whether two neighbouring tiles can be merged. Their objects are not rewritten until there are
  * enough small ones. A tile with a large object is complete, so later objects collect in another
- * tile. The time span is limited so that newer rows do not delay the expiry of older ones.
+ * tile, unless both form a window. The time span is limited so that newer rows do not delay the
+ * expiry of older ones.
  *
  * Tiles within the memory retention are merged too, because each mutation and each flush under
  * memory pressure leaves one behind. No merged tile is heavy enough to be divided again.
  */
-function canMerge(low: Tile, high: Tile, { settings, retention }: TileFacts): boolean {
+function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
+  const { settings, retention } = facts;
   // The tile for future rows never ends, and so would never expire.
   if (high.rectangle.timeHi === WHOLE_PLANE.timeHi) return false;
   const [below, above] = [storedIn(low), storedIn(high)];
@@ -392,6 +479,14 @@ function canMerge(low: Tile, high: Tile, { settings, retention }: TileFacts): bo
   const oldest = below.map(({ minTime }): bigint => minTime).reduce(smaller);
   if (above.length === 0) return high.rectangle.timeHi - oldest <= spanMax(retention);
   const objects = [...low.objects, ...high.objects];
+  const joinsWindow = ({ objects: own }: Tile): boolean =>
+    own.some((object) => awaitsRetiling(object, settings)) ||
+    !own.some((object) => isLargeObject(object, settings));
+  if (joinsWindow(low) && joinsWindow(high) && isWindow(objects, low, facts)) {
+    // One metadata record may have to replace all objects of a window.
+    const isListable = charsOf(low) + charsOf(high) <= MANIFEST_CHARS_MAX;
+    return isListable && below.length + above.length <= 2 * WINDOW_OBJECTS_MAX;
+  }
   return (
     !objects.some((object) => isLargeObject(object, settings)) &&
     totalWeight(objects, settings) <= settings.objectRowsMax &&
@@ -403,8 +498,4 @@ function canMerge(low: Tile, high: Tile, { settings, retention }: TileFacts): bo
 function spanMax({ magneticDays }: Retention): bigint {
   const sixteenth = (BigInt(magneticDays) * DAY) / 16n;
   return sixteenth > DAY ? sixteenth : DAY;
-}
-
-function totalWeight(objects: readonly TileObject[], settings: TileSettings): number {
-  return sumOf(objects, (object) => objectWeight(object, settings));
 }

@@ -4,8 +4,8 @@
  * and erasures queue their steps between the tasks.
  *
  * A flush under memory pressure precedes all other tasks. Those that only speed up queries (divide,
- * merge, compact) are limited to a 50% duty cycle. After a failure, a tile is skipped for a while;
- * its rows stay where they are, so nothing is lost.
+ * merge, compact, retile) are limited to a 50% duty cycle. After a failure, a tile is skipped for a
+ * while; its rows stay where they are, so nothing is lost.
  */
 
 import type { Nanos, TileId } from '../base/brand.ts';
@@ -35,7 +35,12 @@ export interface TileSchedulerOptions
 const PASS_MS = 1000;
 /** Delay before a failed task is retried. */
 const RETRY_MS = 30_000;
-const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>(['divide', 'merge', 'compact']);
+const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>([
+  'divide',
+  'merge',
+  'compact',
+  'retile',
+]);
 
 export class TileScheduler {
   readonly #options: TileSchedulerOptions;

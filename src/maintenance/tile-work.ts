@@ -7,6 +7,7 @@
  *   trim     like compact, but leaves out the expired rows
  *   forget   commit: objects of deleted rows leave the tile
  *   compact  staging files ─► objects ─► commit
+ *   retile   like compact, but divides the rows by series key
  *   rewrite  staging files ─► objects; row-changes.ts commits the whole statement at once
  *   divide, merge   commit
  *
@@ -45,6 +46,7 @@ import {
 import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
 import {
   generationsOf,
+  type Slot,
   shardOf,
   storedIn,
   type Tile,
@@ -96,6 +98,7 @@ type SealSources = TileRead & {
   readonly snapshots: readonly TileSnapshot[];
   /** Earlier rows have expired, and are left out. */
   readonly keptFrom?: Nanos;
+  readonly slots?: readonly Slot[];
 };
 
 export class TileWork {
@@ -119,6 +122,8 @@ export class TileWork {
         return await this.#forget(id, task.keys);
       case 'compact':
         return await this.#compact(id, task.keys);
+      case 'retile':
+        return await this.#compact(id, task.keys, { slots: task.slots });
       case 'divide':
         return await this.#divide(id, task.cuts);
       case 'merge':
@@ -337,24 +342,25 @@ export class TileWork {
   async #compact(
     id: TileId,
     keys: readonly string[],
-    expiry?: { readonly keptFrom: Nanos },
+    changes?: Pick<SealSources, 'keptFrom' | 'slots'>,
   ): Promise<void> {
     const found = this.#read(id);
     if (found === undefined) return;
     const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
     if (objects.length < keys.length) return;
     const tile = { ...found.tile, objects, frozen: [] };
+    const kind = changes?.slots ? 'retile' : 'compact';
     try {
-      await this.#replace({ ...found, ...expiry, tile, snapshots: [] }, [
-        'compact: written',
-        'compact: put',
+      await this.#replace({ ...found, ...changes, tile, snapshots: [] }, [
+        `${kind}: written`,
+        `${kind}: put`,
       ]);
     } catch (error) {
       // The policy picks the compaction again after the flush.
       if (error instanceof SealAbandoned) return;
       throw error;
     }
-    this.#options.reached('compact: recorded');
+    this.#options.reached(`${kind}: recorded`);
   }
 
   async #divide(id: TileId, cuts: readonly Nanos[]): Promise<void> {

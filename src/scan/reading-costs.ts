@@ -94,7 +94,7 @@ function seriesCells(object: TileObject): number {
     (product, id) => product * (dimensionValues.get(id)?.length ?? rows),
     measureNames?.length ?? rows,
   );
-  const series = Math.min(combinations, rows / SHORT_SERIES_ROWS);
+  const series = object.series?.count ?? Math.min(combinations, rows / SHORT_SERIES_ROWS);
   return rows * (1 + dimensions.length) + series * SERIES_CELLS;
 }
 

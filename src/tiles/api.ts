@@ -12,6 +12,16 @@ export {
 } from './manifest.ts';
 export { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
 export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
+export {
+  type KeyRange,
+  MEASURE_NAME_ID,
+  RANGE_CHARS_MAX,
+  SERIES_SAMPLED,
+  SETTLED,
+  type SeriesFacts,
+  type Slot,
+  UNSPLIT,
+} from './series-facts.ts';
 export { allShards, type EarlierShards, FIRST_SHARD, type ShardLayout, shardOf } from './shard.ts';
 export {
   type Axis,
@@ -59,5 +69,5 @@ export {
   tileObjectFromJson,
   tileObjectToJson,
 } from './tile-object-json.ts';
-export { offloadableSpans, type TileSpan } from './tile-spans.ts';
+export { charsOf, offloadableSpans, type TileSpan } from './tile-spans.ts';
 export { entriesOf, type TileTree } from './tile-tree.ts';

@@ -4,6 +4,7 @@
  */
 import type { Nanos } from '../base/brand.ts';
 import { hash32 } from '../base/hash.ts';
+import { MEASURE_NAME_ID, RANGE_CHARS_MAX } from './series-facts.ts';
 import type { Rectangle } from './tile.ts';
 import type { TileObject } from './tile-object.ts';
 
@@ -21,10 +22,11 @@ export interface ObjectPredicate {
 export function canHold(object: TileObject, predicate: ObjectPredicate): boolean {
   if (object.maxTime < predicate.fromTime || object.minTime >= predicate.untilTime) return false;
   const { measureNames, dimensions } = predicate;
-  if (measureNames !== undefined && !mayContain(object.measureNames, measureNames)) return false;
+  if (measureNames !== undefined && !mayContain(object, MEASURE_NAME_ID, measureNames))
+    return false;
   for (const [id, values] of dimensions ?? []) {
     if (!object.dimensions.includes(id)) return false;
-    if (!mayContain(object.dimensionValues.get(id), values)) return false;
+    if (!mayContain(object, id, values)) return false;
   }
   return true;
 }
@@ -40,9 +42,13 @@ export function spaceRangesOf(partitionKeyValues: readonly string[]): readonly S
     .map((hash) => ({ spaceLo: BigInt(hash) << 32n, spaceHi: BigInt(hash + 1) << 32n }));
 }
 
-/** Whether an object may contain a requested value. Undefined means that its values are unknown. */
-function mayContain(present: readonly string[] | undefined, requested: readonly string[]): boolean {
-  return present === undefined
-    ? requested.length > 0
-    : present.some((one) => requested.includes(one));
+/** Whether a key column of the object may have one of the requested values. */
+function mayContain(object: TileObject, id: number, requested: readonly string[]): boolean {
+  const listed = id === MEASURE_NAME_ID ? object.measureNames : object.dimensionValues.get(id);
+  if (listed !== undefined) return listed.some((one) => requested.includes(one));
+  const range = object.series?.ranges.find(([each]) => each === id);
+  return requested.some((value) => {
+    const prefix = value.slice(0, RANGE_CHARS_MAX);
+    return range === undefined || (range[1] <= prefix && prefix <= range[2]);
+  });
 }

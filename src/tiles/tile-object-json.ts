@@ -10,7 +10,8 @@
  *
  * The values of the pseudo-dimension -1 are the summary's span length and the ids of the large
  * columns. Older versions either treat it as a dimension that no table has, or read
- * only its first value.
+ * only its first value. The pseudo-dimension 99999 has the facts about the series, and versions
+ * before 0.5.0 ignore it in the same way.
  *
  * A list is written inline or, in a snapshot, as an index into a table of lists, because most
  * objects of a table have the same columns.
@@ -18,6 +19,7 @@
 
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
+import { seriesFactsFromText, seriesFactsToText } from './series-facts.ts';
 import type { DeletedRows } from './tile.ts';
 import { type LargeColumn, type TileObject, thinned } from './tile-object.ts';
 
@@ -87,6 +89,8 @@ const EACH_ITSELF: ListWriter & ListReader = {
 
 /** Pseudo-dimension id that carries the summary's span length and the large columns. */
 const SPAN_ID = -1;
+/** It is above all ids of dimensions, because older versions refuse to restore a negative one. */
+const SERIES_ID = 99_999;
 
 /** The position of the first dimension id in the JSON of an object. */
 const VALUES_AT = 10;
@@ -115,6 +119,7 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
       lists.texts([String(summarySpanNanos), ...largeColumns.map(largeColumnText)]),
     );
   }
+  if (object.series !== undefined) values.push(SERIES_ID, [seriesFactsToText(object.series)]);
   return [
     1,
     key,
@@ -140,9 +145,11 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   assert(version === 1, `object ${key} is written in version ${version}`);
   let dimensionValues = NO_VALUES;
   let extras: readonly string[] = [];
+  let series: string | undefined;
   for (let at = VALUES_AT; at < json.length; at += 2) {
     const [id, list] = [json[at] as number, lists.texts(json[at + 1] as TextsJson)];
     if (id === SPAN_ID) extras = list;
+    else if (id === SERIES_ID) series = list[0];
     else
       dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
   }
@@ -161,6 +168,7 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   };
   if (extras[0] !== undefined) object.summarySpanNanos = BigInt(extras[0]);
   if (extras.length > 1) object.largeColumns = extras.slice(1).map(largeColumnOf);
+  if (series !== undefined) object.series = seriesFactsFromText(series);
   return object;
 }
 

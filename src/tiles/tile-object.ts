@@ -6,6 +6,7 @@
  * replaces them. The magnetic store determines where and in which format the rows are stored.
  */
 import type { Nanos } from '../base/brand.ts';
+import type { SeriesFacts } from './series-facts.ts';
 
 export interface TileObject {
   /** The name of the object in the object store. */
@@ -38,6 +39,8 @@ export interface TileObject {
    * if there are none, or if they are unknown.
    */
   readonly largeColumns?: readonly LargeColumn[];
+  /** Absent if the object is small and has few series, or was written before version 0.5.0. */
+  readonly series?: SeriesFacts;
   /**
    * Present if the object's own file is a deletion list. The list holds row positions in this base
    * object, and the object consists of all other rows. Its time range, names and values may then

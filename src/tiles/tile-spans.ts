@@ -108,7 +108,8 @@ function union(low: MeasuredSpan, high: MeasuredSpan, rules: SpanRules): Measure
   };
 }
 
-function charsOf(tile: Tile): number {
+/** Returns the approximate length of the tile's JSON. */
+export function charsOf(tile: Tile): number {
   let chars = CHARS.get(tile);
   if (chars === undefined) {
     chars = TILE_CHARS + JSON.stringify(tile.objects.map(tileObjectToJson)).length;

@@ -34,11 +34,14 @@ export class Ledger {
   }
 
   /** Writes new rows at times up to `backMinutes` ago, in several requests at once. */
-  async write(life: Life, { rows, backMinutes }: { rows: number; backMinutes: number }) {
+  async write(
+    life: Life,
+    { rows, backMinutes, hosts = HOSTS }: { rows: number; backMinutes: number; hosts?: number },
+  ) {
     const now = await life.now();
     const made = Array.from({ length: rows }, (_, at): Row => {
       this.#serial += 1;
-      const host = `h${this.#serial % HOSTS}`;
+      const host = `h${this.#serial % hosts}`;
       const timeMs = Math.floor(now - (backMinutes * MINUTE * (rows - at)) / rows) + this.#serial;
       const row = { host, timeMs, possible: [undefined], version: 0 };
       this.#rows.set(`${host} ${timeMs}`, row);

@@ -67,6 +67,14 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await ledger.delete(life, 'h1');
     },
   },
+  retile: {
+    magneticDays: 30,
+    writers: 0,
+    async lead(life, ledger) {
+      await ledger.write(life, { rows: 450, backMinutes: 50, hosts: 40 });
+      await life.advance('3h');
+    },
+  },
   merge: { magneticDays: 30, writers: 0, lead: writeNeighbours },
   compact: { magneticDays: 30, writers: 0, lead: writeNeighbours },
 };

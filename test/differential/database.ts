@@ -160,14 +160,17 @@ export class Database {
     }
   }
 
-  /** Rewrites the objects of each tile, which also applies their deletion lists. */
-  async compact(table: string): Promise<void> {
+  /** Rewrites or re-tiles the objects of each tile, which also applies their deletion lists. */
+  async compact(table: string, slots?: readonly string[]): Promise<void> {
     const { catalog } = this.world;
     const { id } = catalog.own.table({ database: 'iot', table });
     for (const tile of catalog.state.tiles.resident(id)) {
       const keys = tile.objects.map(({ key }) => key);
       if (keys.length === 0) continue;
-      await this.#maintenance.between((work) => work.run(tile.id, { kind: 'compact', keys }));
+      const task = slots
+        ? ({ kind: 'retile', keys, slots } as const)
+        : ({ kind: 'compact', keys } as const);
+      await this.#maintenance.between((work) => work.run(tile.id, task));
     }
   }
 

@@ -35,8 +35,8 @@ class TableWriter {
     return this.#database.seal(this.#table, options);
   }
 
-  compact(): Promise<void> {
-    return this.#database.compact(this.#table);
+  compact(slots?: readonly string[]): Promise<void> {
+    return this.#database.compact(this.#table, slots);
   }
 
   async offload(): Promise<void> {
@@ -212,6 +212,25 @@ const HISTORIES = {
     await table.execute(
       `CREATE VIEW $table AS SELECT ${keys}, ${values.join(', ')} FROM iot.viewed_bins`,
     );
+  },
+
+  /** Objects are divided by series. Some of their rows were then replaced, and gaps were filled. */
+  async retiled(table, dataset) {
+    const isReplaced = (at: number): boolean => at % 23 === 0;
+    const isLate = (at: number): boolean => at % 29 === 1;
+    const spans = bySpan(dataset);
+    for (const rows of spans) {
+      await table.write(
+        rows.flatMap((row, at) => (isReplaced(at) ? stale(row) : isLate(at) ? [] : row)),
+      );
+      await table.seal({ cut: false });
+    }
+    await table.compact(['0', '1', '2']);
+    await table.write(
+      spans.flatMap((rows) => rows.filter((_, at) => isReplaced(at) || isLate(at))),
+      { version: 2 },
+    );
+    await table.seal();
   },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
 

@@ -34,7 +34,8 @@ async function workOn(world: World, { id, objects }: Tile, random: Random): Prom
   if (kind < 8) return await work.run(id, { kind: 'cut', parts: 1 + random.integer(4) });
   if (kind < 9 && objects.length > 0) {
     const keys = objects.map(({ key }) => key).slice(random.integer(objects.length));
-    return await work.run(id, { kind: 'compact', keys });
+    if (keys.length % 3 === 0) return await work.run(id, { kind: 'compact', keys });
+    return await work.run(id, { kind: 'retile', keys, slots: ['0', '1', '2'] });
   }
   const above = world.catalog.state.tiles.tile(id)
     ? world.catalog.state.tiles.mergeable(id)

@@ -14,7 +14,7 @@ const CACHED_STRINGS = 1024;
 
 export class GenerationSource implements RowSource {
   readonly runStarts: Int32Array;
-  readonly isExcluded = undefined;
+  isExcluded: Uint8Array | undefined;
   readonly #reader: TileReader;
   /** The series of each run. */
   readonly #series: Int32Array;
@@ -51,6 +51,11 @@ export class GenerationSource implements RowSource {
     this.#series = series.subarray(0, runs);
     this.#sparseRuns = sparseRunsOf(reader, this.#series);
     this.#measures = measuresOf(reader);
+  }
+
+  exclude(position: number): void {
+    this.isExcluded ??= new Uint8Array(this.runStarts.at(-1)!);
+    this.isExcluded[position] = 1;
   }
 
   async read(column: ColumnContent, visit: VisitBlock, isNeeded?: RangeFilter): Promise<void> {

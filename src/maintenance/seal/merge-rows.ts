@@ -41,12 +41,17 @@ interface Cursor {
   readonly until: number;
 }
 
+/** Gets a row of a later source whose key the first source has. */
+export type OnMatch = (source: number, row: number) => void;
+
+/** With `onMatch`, the output has only the keys of the first source. */
 export async function mergeRows(
   sources: readonly SpanRows[],
   order: SeriesOrder,
+  onMatch?: OnMatch,
 ): Promise<MergedRows> {
   const { runs, isFirst } = order;
-  const merger = new Merger(sources);
+  const merger = new Merger(sources, onMatch);
   if (isFirst.includes(0)) await merger.readTimesAndVersions();
   const cursorOf = cursorsOf(sources);
   for (let at = 0; at < runs.length; ) {
@@ -73,8 +78,10 @@ class Merger implements MergedRows {
   readonly conflicts: readonly Conflicts[];
   readonly #times: BigInt64Array[] = [];
   readonly #versions: BigInt64Array[] = [];
+  readonly #onMatch: OnMatch | undefined;
 
-  constructor(sources: readonly SpanRows[]) {
+  constructor(sources: readonly SpanRows[], onMatch: OnMatch | undefined) {
+    this.#onMatch = onMatch;
     const newPairs = (): RowPairs => ({
       earlier: new RowMapping(sources),
       later: new RowMapping(sources),
@@ -95,19 +102,41 @@ class Merger implements MergedRows {
   addSeries(runs: readonly Cursor[]): void {
     const { mapping } = this;
     let cursors = runs;
-    while (cursors.length > 1) {
+    const areApart = this.#followEachOther(runs);
+    while (cursors.length > 1 && !areApart) {
       const oldest = this.#atOldestTime(cursors);
-      const kept = oldest.length === 1 ? oldest : this.#applyVersionRule(oldest);
-      for (const { source, row } of kept) mapping.targetsOf(source)[row] = mapping.rows;
-      mapping.rows++;
+      this.#addKey(oldest);
       let hasEnded = false;
       for (const cursor of oldest) if (++cursor.row === cursor.until) hasEnded = true;
       if (hasEnded) cursors = cursors.filter(({ row, until }) => row < until);
     }
     for (const { source, row: from, until } of cursors) {
+      if (this.#onMatch !== undefined && source > 0) return;
       const targets = mapping.targetsOf(source);
       for (let row = from; row < until; row++) targets[row] = mapping.rows++;
     }
+  }
+
+  /** Appends one row for these rows, which have the same key. */
+  #addKey(rows: readonly Cursor[]): void {
+    const { mapping } = this;
+    if (this.#onMatch !== undefined) {
+      if (rows[0]!.source > 0) return;
+      for (const { source, row } of rows) if (source > 0) this.#onMatch(source, row);
+    }
+    const kept = rows.length === 1 ? rows : this.#applyVersionRule(rows);
+    for (const { source, row } of kept) mapping.targetsOf(source)[row] = mapping.rows;
+    mapping.rows++;
+  }
+
+  /** Whether each run ends before the next one begins. */
+  #followEachOther(runs: readonly Cursor[]): boolean {
+    for (let at = 1; at < runs.length; at++) {
+      const { source, until } = runs[at - 1]!;
+      const next = runs[at]!;
+      if (this.#times[source]![until - 1]! >= this.#times[next.source]![next.row]!) return false;
+    }
+    return true;
   }
 
   #atOldestTime(cursors: readonly Cursor[]): readonly Cursor[] {

@@ -20,6 +20,7 @@ import {
   type ObjectLayout,
   type StoredGroup,
   storedGroupsOf,
+  type WritePlan,
   writeParquet,
 } from '../../magnetic/api.ts';
 import { ChunkFilters, type GatheredColumn } from './chunk-filters.ts';
@@ -34,15 +35,28 @@ const PIECE_COLUMNS_MAX = 32;
 /** The size of DuckDB's largest cell, which is that of a string. */
 const ENGINE_CELL_BYTES = 16;
 
+/** A lookup of one series decompresses a whole row group. */
+const RETILED_GROUP_ROWS = OBJECT_ROW_GROUP_ROWS / 2;
+
+interface ObjectFile {
+  readonly layout: ObjectLayout;
+  readonly path: string;
+  readonly isRetiled?: boolean;
+}
+
 export class ObjectWriter {
   readonly #context: SealContext;
   readonly #layout: ObjectLayout;
   readonly #path: string;
+  readonly #isRetiled: boolean;
+  readonly #groupRows: number;
   readonly #groups: StoredGroup[] = [];
   readonly #temporaryPaths: string[] = [];
   readonly #filters = new ChunkFilters();
 
-  private constructor(context: SealContext, layout: ObjectLayout, path: string) {
+  private constructor(context: SealContext, { layout, path, isRetiled = false }: ObjectFile) {
+    this.#isRetiled = isRetiled;
+    this.#groupRows = isRetiled ? RETILED_GROUP_ROWS : OBJECT_ROW_GROUP_ROWS;
     this.#context = context;
     this.#layout = layout;
     this.#path = path;
@@ -51,10 +65,10 @@ export class ObjectWriter {
   /** Writes the rows that `fill` adds. Resolves with false, and writes no file, if there are none. */
   static async write(
     context: SealContext,
-    { layout, path }: { readonly layout: ObjectLayout; readonly path: string },
+    file: ObjectFile,
     fill: (writer: ObjectWriter) => Promise<void>,
   ): Promise<boolean> {
-    const writer = new ObjectWriter(context, layout, path);
+    const writer = new ObjectWriter(context, file);
     try {
       await fill(writer);
       if (writer.#groups.length === 0) return false;
@@ -81,7 +95,7 @@ export class ObjectWriter {
 
   async #encodeSlice(slice: Slice, read: ReadSlice): Promise<readonly StoredGroup[]> {
     const { workspace, pieceBytes } = this.#context;
-    const groups = emptyGroups(slice.until - slice.from);
+    const groups = emptyGroups(slice.until - slice.from, this.#groupRows);
     let piece: GatheredColumn[] = [];
     let engineBytes = 0;
     // A reader holds the distinct strings of all columns of a row group at once.
@@ -93,7 +107,7 @@ export class ObjectWriter {
       groupStringBytes += (workspace.strings.usedBytes - pooledBytes) / groups.length;
       if (groupStringBytes > slice.stringBytesMax) throw new SliceTooLarge();
       if (buffer.hasValue.includes(1)) {
-        const stringBytes = largestGroupStringBytes(buffer);
+        const stringBytes = largestGroupStringBytes(buffer, this.#groupRows);
         if (stringBytes > slice.stringBytesMax) throw new SliceTooLarge();
         engineBytes += stringBytes + groups[0]!.rows * ENGINE_CELL_BYTES;
         piece.push({ column, buffer });
@@ -120,7 +134,9 @@ export class ObjectWriter {
     try {
       const inPiece = new Set(piece.map(({ column }) => column));
       const layout = this.#layout.filter((column) => inPiece.has(column));
-      const written = await this.#encode(layout, `SELECT * FROM ${engine.tableOf(scan)}`);
+      const relation = `SELECT * FROM ${engine.tableOf(scan)}`;
+      const written = await this.#encode({ layout, relation, groupRows: this.#groupRows });
+      if (this.#isRetiled) await this.#tryPlain({ layout, relation }, written);
       const sizesOf = (all: readonly StoredGroup[]): string => all.map(({ rows }) => rows).join();
       assert(
         sizesOf(written) === sizesOf(groups),
@@ -135,10 +151,39 @@ export class ObjectWriter {
     }
   }
 
-  async #encode(layout: ObjectLayout, relation: string): Promise<readonly StoredGroup[]> {
+  /**
+   * The engine splits doubles into byte streams, but short decimals compress better as they are,
+   * because their mantissas repeat. Each chunk keeps the smaller encoding.
+   */
+  async #tryPlain(
+    { layout: all, relation }: Omit<WritePlan, 'path'>,
+    groups: readonly StoredGroup[],
+  ): Promise<void> {
+    const layout = all.filter(({ fieldId }) =>
+      groups.some(({ chunks }) =>
+        chunks.get(fieldId)?.metadata.encodings.includes('BYTE_STREAM_SPLIT'),
+      ),
+    );
+    if (layout.length === 0) return;
+    const plain = await this.#encode({
+      layout,
+      relation,
+      groupRows: this.#groupRows,
+      isPlain: true,
+    });
+    for (const [at, { rows, chunks }] of groups.entries()) {
+      assert(plain[at]?.rows === rows, 'both encodings have the same row groups');
+      for (const [fieldId, chunk] of plain[at].chunks) {
+        const bytes = chunks.get(fieldId)!.metadata.total_compressed_size;
+        if (chunk.metadata.total_compressed_size < bytes) chunks.set(fieldId, chunk);
+      }
+    }
+  }
+
+  async #encode(plan: Omit<WritePlan, 'path'>): Promise<readonly StoredGroup[]> {
     const path = `${this.#path}.${this.#temporaryPaths.length}`;
     this.#temporaryPaths.push(path);
-    await writeParquet(this.#context.engine, { layout, relation, path });
+    await writeParquet(this.#context.engine, { ...plan, path });
     return await storedGroupsOf(nodeDisk, path);
   }
 
@@ -178,7 +223,7 @@ export class ObjectWriter {
       ({ holds, name }) => `CAST(NULL AS ${physicalType(holds)}) AS ${name}`,
     );
     const relation = `SELECT ${nulls.join(', ')} FROM range(${groups[0]!.rows})`;
-    const [written] = await this.#encode(samples, relation);
+    const [written] = await this.#encode({ layout: samples, relation });
     for (const { fieldId, type } of missing) {
       const chunk = assertDefined(
         written?.chunks.get(ofType.get(type)!.fieldId),
@@ -198,21 +243,18 @@ function stringsFirst(layout: ObjectLayout): ObjectLayout {
   return layout.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
-function emptyGroups(rows: number): readonly StoredGroup[] {
-  return Array.from({ length: Math.ceil(rows / OBJECT_ROW_GROUP_ROWS) }, (_, at) => ({
-    rows: Math.min(OBJECT_ROW_GROUP_ROWS, rows - at * OBJECT_ROW_GROUP_ROWS),
+function emptyGroups(rows: number, groupRows: number): readonly StoredGroup[] {
+  return Array.from({ length: Math.ceil(rows / groupRows) }, (_, at) => ({
+    rows: Math.min(groupRows, rows - at * groupRows),
     chunks: new Map(),
   }));
 }
 
 /** The engine holds the strings of a whole row group, with a copy for each row. */
-function largestGroupStringBytes(buffer: ColumnBuffer): number {
+function largestGroupStringBytes(buffer: ColumnBuffer, groupRows: number): number {
   let largest = 0;
-  for (let from = 0; from < buffer.rows; from += OBJECT_ROW_GROUP_ROWS) {
-    largest = Math.max(
-      largest,
-      buffer.stringBytes(from, Math.min(buffer.rows, from + OBJECT_ROW_GROUP_ROWS)),
-    );
+  for (let from = 0; from < buffer.rows; from += groupRows) {
+    largest = Math.max(largest, buffer.stringBytes(from, Math.min(buffer.rows, from + groupRows)));
   }
   return largest;
 }

@@ -4,82 +4,76 @@
  */
 import { lowerBound, sumOf } from '../../base/arithmetic.ts';
 import { viewOf } from '../../engine/api.ts';
-import { type KeyColumn, objectColumn } from '../../magnetic/api.ts';
+import type { KeyColumn } from '../../magnetic/api.ts';
 import type { RowSource } from './row-source.ts';
+import { mixed, SeriesHashes } from './series-hashes.ts';
 
 export class RowKeys {
   readonly #keys: readonly KeyColumn[];
   /** The hash of each row, in ascending order. */
   readonly #hashes: Float64Array;
+  /** For each source, a hash of each of its series, in ascending order. */
+  readonly #series: readonly Int32Array[];
 
-  private constructor(keys: readonly KeyColumn[], hashes: Float64Array) {
+  private constructor(keys: readonly KeyColumn[], hashes: Float64Array, series: Int32Array[]) {
     this.#keys = keys;
     this.#hashes = hashes;
+    this.#series = series;
   }
 
   static async of(sources: readonly RowSource[], keys: readonly KeyColumn[]): Promise<RowKeys> {
     const hashes = new Float64Array(sumOf(sources, ({ runStarts }) => runStarts.at(-1)!));
+    const series = [];
     let rows = 0;
     for (const source of sources) {
-      await hashRows(source, keys, (hash) => {
+      const runs = await hashRuns(source, keys);
+      await hashRows(source, { runs }, (hash) => {
         hashes[rows++] = hash;
       });
+      series.push(runs.low.sort());
     }
-    return new RowKeys(keys, hashes.subarray(0, rows).sort());
+    return new RowKeys(keys, hashes.subarray(0, rows).sort(), series);
   }
 
   async sharesKeyWith(source: RowSource): Promise<boolean> {
+    const runs = await hashRuns(source, this.#keys);
+    const isNeeded = runs.low.map((hash) => Number(this.#series.some((all) => has(all, hash))));
+    if (!isNeeded.includes(1)) return false;
     let isShared = false;
-    await hashRows(source, this.#keys, (hash) => {
-      isShared ||= this.#hashes[lowerBound(this.#hashes, hash)] === hash;
+    await hashRows(source, { runs, isNeeded }, (hash) => {
+      isShared ||= has(this.#hashes, hash);
     });
     return isShared;
   }
 }
 
+function has(sorted: ArrayLike<number>, value: number): boolean {
+  return sorted[lowerBound(sorted, value)] === value;
+}
+
+/** Skips the runs for which `isNeeded` has 0. */
 async function hashRows(
   source: RowSource,
-  keys: readonly KeyColumn[],
+  { runs, isNeeded }: { readonly runs: SeriesHashes; readonly isNeeded?: Int32Array },
   visit: (hash: number) => void,
 ): Promise<void> {
   const { runStarts, isExcluded } = source;
-  const ofRuns = await hashRuns(source, keys);
   let run = 0;
   await source.read({ kind: 'time' }, (from, values) => {
     const { cells32: times } = viewOf(values, 'bigint');
     for (let row = 0; row < values.rows; row++) {
       while (runStarts[run + 1]! <= from + row) run++;
-      if (isExcluded !== undefined && isExcluded[from + row] === 1) continue;
-      const low = mixed(mixed(ofRuns[2 * run]! ^ times[2 * row]!) ^ times[2 * row + 1]!);
-      const high = mixed(mixed(ofRuns[2 * run + 1]! ^ times[2 * row + 1]!) ^ times[2 * row]!);
+      if (isNeeded?.[run] === 0 || isExcluded?.[from + row] === 1) continue;
+      const low = mixed(mixed(runs.low[run]! ^ times[2 * row]!) ^ times[2 * row + 1]!);
+      const high = mixed(mixed(runs.high[run]! ^ times[2 * row + 1]!) ^ times[2 * row]!);
       visit((high >>> 11) * 2 ** 32 + (low >>> 0));
     }
   });
 }
 
-/** Returns two independent hashes of each run's series. Each is a sum over the key columns. */
-async function hashRuns(source: RowSource, keys: readonly KeyColumn[]): Promise<Int32Array> {
+async function hashRuns(source: RowSource, keys: readonly KeyColumn[]): Promise<SeriesHashes> {
   const runs = new Int32Array(source.runStarts.length - 1).map((_, run) => run);
-  const hashes = new Int32Array(2 * runs.length);
-  for (const key of keys) {
-    const seed = mixed(objectColumn(key).fieldId);
-    await source.readKey(key, runs, (run, text) => {
-      let low = seed;
-      let high = ~seed;
-      for (let at = 0; at < text.length; at++) {
-        low = Math.imul(low ^ text.charCodeAt(at), 0x01000193);
-        high = Math.imul((high ^ (high >>> 15)) + text.charCodeAt(at), 0x9e3779b1);
-      }
-      hashes[2 * run]! += mixed(low);
-      hashes[2 * run + 1]! += mixed(high);
-    });
-  }
+  const hashes = new SeriesHashes(runs.length);
+  for (const key of keys) await source.readKey(key, runs, hashes.adderOf(key));
   return hashes;
-}
-
-/** The finalizer of MurmurHash3, a bijection in which each bit affects all others. */
-function mixed(value: number): number {
-  let hash = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-  return hash ^ (hash >>> 16);
 }

@@ -77,6 +77,26 @@ export async function rowsInSpan(
       rows++;
     }
   });
+  return flaggedRows(source, isInSpan, rows);
+}
+
+/** Returns the rows that are not excluded, of the runs that key-parts.ts has put in this part. */
+export function rowsInPart(source: RowSource, parts: Uint8Array, part: number): SpanRows {
+  const { runStarts, isExcluded } = source;
+  const isInPart = new Uint8Array(runStarts.at(-1)!);
+  let rows = 0;
+  for (let run = 0; run < parts.length; run++) {
+    if (parts[run] !== part) continue;
+    for (let at = runStarts[run]!; at < runStarts[run + 1]!; at++) {
+      if (isExcluded?.[at] === 1) continue;
+      isInPart[at] = 1;
+      rows++;
+    }
+  }
+  return flaggedRows(source, isInPart, rows);
+}
+
+function flaggedRows(source: RowSource, flags: Uint8Array, rows: number): SpanRows {
   const positions = new Int32Array(rows);
   const runs = new Int32Array(Math.min(rows, source.runStarts.length - 1));
   const runStarts = new Int32Array(runs.length + 1);
@@ -84,7 +104,7 @@ export async function rowsInSpan(
   for (let run = 0, row = 0; row < rows; run++) {
     const first = row;
     for (let at = source.runStarts[run]!, until = source.runStarts[run + 1]!; at < until; at++) {
-      if (isInSpan[at] === 1) positions[row++] = at;
+      if (flags[at] === 1) positions[row++] = at;
     }
     if (row === first) continue;
     runs[runCount] = run;

@@ -1,9 +1,10 @@
 /**
  * Executes a seal job: writes the rows to staging files of similar size that cover consecutive time
- * ranges.
+ * ranges, or, for re-tiling, consecutive ranges of series keys.
  *
  *     generations ──────────────────────────────┐
  *     objects that share a row key with them ───┴─► merged by version, one time span at a time
+ *     re-tiled objects that share one ──► each merged alone with the rows of its own keys
  *     other objects ──► unchanged
  *
  * Objects may overlap in time but never share a row key, so late rows and host-by-host backfills
@@ -17,6 +18,7 @@ import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { SEAL_PIECE_BYTES } from '../../base/limits/write.ts';
 import { REPLACED_COLUMN_ID } from '../../base/load-column.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import type { Engine } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
@@ -33,12 +35,15 @@ import {
   summariseObject,
 } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
+import { type Slot, UNSPLIT } from '../../tiles/api.ts';
 import { objectsFor } from '../object-size.ts';
 import type { SealJob, SealResult, WrittenFile } from '../seal-protocol.ts';
 import { Workspace } from './column-buffer.ts';
 import { LOAD_COLUMN, RejectedRows, replacedByLoads } from './conflicts.ts';
+import { describeSeries } from './describe-series.ts';
 import { GenerationSource } from './generation-source.ts';
-import { type Conflicts, mergeRows } from './merge-rows.ts';
+import { keyParts } from './key-parts.ts';
+import { type Conflicts, mergeRows, type OnMatch } from './merge-rows.ts';
 import { ObjectSource } from './object-source.ts';
 import { ObjectWriter, type ReadSlice } from './object-writer.ts';
 import { RowKeys } from './row-keys.ts';
@@ -47,7 +52,17 @@ import type { RowSource } from './row-source.ts';
 import { decodingSink } from './sealed-image.ts';
 import { sortSeries, sourceOrder } from './series-order.ts';
 import { gatherSlice, type SealContext } from './slices.ts';
-import { rowAt, rowsInSpan, type SpanRows, type TimeSpan, timeSpans } from './time-spans.ts';
+import {
+  rowAt,
+  rowsInPart,
+  rowsInSpan,
+  type SpanRows,
+  type TimeSpan,
+  timeSpans,
+} from './time-spans.ts';
+
+/** The objects of a window are many and have few values each, and must fit in one metadata record. */
+const RETILED_LISTED_CHARS_MAX = 512;
 
 export async function writeSealJob(
   engine: Engine,
@@ -74,16 +89,19 @@ class SealRun {
   readonly #job: SealJob;
   /** The columns that identify a series, in the order in which they sort the rows. */
   readonly #keys: readonly KeyColumn[];
-  readonly #generations: readonly RowSource[];
-  /** The objects that are rewritten, by their keys. */
+  readonly #generations: readonly GenerationSource[];
+  /** The objects that are open to be rewritten, by their keys. */
   readonly #objects = new Map<string, ObjectSource>();
   readonly #written: WrittenFile[] = [];
   readonly #displaced: WrittenFile[] = [];
   readonly #replacingLoads = new Set<string>();
   readonly #rejected: RejectedRows;
+  readonly #replaced: string[] = [];
+  /** The number of staging paths that have been used. */
+  #parts = 0;
   #decodedBytes = 0;
 
-  constructor(context: SealContext, job: SealJob, generations: readonly RowSource[]) {
+  constructor(context: SealContext, job: SealJob, generations: readonly GenerationSource[]) {
     this.#context = context;
     this.#job = job;
     this.#keys = objectOrder(job.layout, job.sortFirst)
@@ -94,23 +112,11 @@ class SealRun {
   }
 
   async write(): Promise<SealResult> {
-    const job = this.#job;
+    const { slots } = this.#job;
     await this.#openObjects();
-    const replaced = job.objects.filter(({ key }) => this.#objects.has(key));
-    const weight =
-      sumOf(replaced, (object) => object.weight) +
-      sumOf(job.generations, ({ statistics }) => statistics.rows);
-    const sources = [...this.#objects.values(), ...this.#generations];
-    const spans = await timeSpans(sources, objectsFor(weight, job.objectRowsMax));
-    const [only] = sources;
-    const isInOrder = sources.length === 1 && spans.length === 1 && !job.named?.dimensions?.length;
-    if (only instanceof ObjectSource && isInOrder) {
-      await this.#rewrite(only, spans[0]!);
-    } else {
-      for (const [at, span] of spans.entries()) await this.#merge(sources, span, at);
-    }
+    await (slots === undefined ? this.#writeByTime() : this.#writeByKey(slots));
     return {
-      replaced: replaced.map(({ key }) => key),
+      replaced: [...this.#replaced, ...this.#objects.keys()],
       written: this.#written,
       displaced: this.#displaced,
       replacingLoads: [...this.#replacingLoads],
@@ -136,26 +142,71 @@ class SealRun {
         keptFrom,
       });
       this.#objects.set(object.key, source);
-      if (hotKeys === undefined || (await hotKeys.sharesKeyWith(source))) continue;
+      if (hotKeys === undefined) continue;
+      if (await hotKeys.sharesKeyWith(source)) {
+        if (object.slot === undefined) continue;
+        await this.#mergeOwnKeys(source, object.slot);
+        this.#replaced.push(object.key);
+      }
       this.#objects.delete(object.key);
       await source.close();
     }
   }
 
-  /** Writes the object with the rows of one span, which is the `part`th of the job. */
-  async #merge(sources: readonly RowSource[], span: TimeSpan, part: number): Promise<void> {
+  async #writeByTime(): Promise<void> {
+    const job = this.#job;
+    const replaced = job.objects.filter(({ key }) => this.#objects.has(key));
+    const weight =
+      sumOf(replaced, (object) => object.weight) +
+      sumOf(job.generations, ({ statistics }) => statistics.rows);
+    const sources = [...this.#objects.values(), ...this.#generations];
+    const [only] = sources;
+    const keepsOrder =
+      only instanceof ObjectSource && sources.length === 1 && !job.named?.dimensions?.length;
+    // Rows that a statement takes out of an object are compacted like late rows if they return.
+    const isExcerpt = job.named?.selection === 'these' || job.named?.selection === 'updated';
+    const slot = keepsOrder && !isExcerpt ? replaced[0]?.slot : undefined;
+    const spans = await timeSpans(sources, slot ? 1 : objectsFor(weight, job.objectRowsMax));
+    if (keepsOrder && spans.length === 1) return await this.#rewrite(only, slot ?? UNSPLIT);
+    for (const span of spans) await this.#merge(await allInSpan(sources, span), UNSPLIT);
+  }
+
+  async #writeByKey(slots: readonly Slot[]): Promise<void> {
+    const sources = [...this.#objects.values()];
+    const parts = await keyParts(sources, this.#keys, slots.length);
+    for (const [part, slot] of slots.entries()) {
+      await this.#merge(
+        sources.map((source, at) => rowsInPart(source, parts[at]!, part)),
+        slot,
+      );
+    }
+  }
+
+  /**
+   * Moves the rows whose keys a re-tiled object has from the generations into it. A correction of
+   * one reading of every series thus keeps the layout of a window, and needs memory for one object.
+   */
+  async #mergeOwnKeys(object: ObjectSource, slot: Slot): Promise<void> {
+    const inputs = await allInSpan([object, ...this.#generations], ALL_TIMES);
+    await this.#merge(inputs, slot, (source, row) =>
+      this.#generations[source - 1]!.exclude(inputs[source]!.positions[row]!),
+    );
+  }
+
+  /** Writes one object. The inputs end with the generations. */
+  async #merge(inputs: readonly SpanRows[], slot: Slot, onMatch?: OnMatch): Promise<void> {
     const { workspace, pieceBytes } = this.#context;
-    const inputs: SpanRows[] = [];
-    for (const source of sources) inputs.push(await rowsInSpan(source, span));
+    const part = this.#parts++;
     const order = await sortSeries(inputs, this.#keys, {
       strings: workspace.strings,
       bytesMax: pieceBytes,
     });
-    const { mapping, conflicts } = await mergeRows(inputs, order);
-    await this.#writeObject(part, (writer) =>
+    const { mapping, conflicts } = await mergeRows(inputs, order, onMatch);
+    await this.#writeObject(part, slot, (writer) =>
       writer.addRows({ from: 0, until: mapping.rows }, this.#readerOf(mapping)),
     );
-    for (const [generation, own] of conflicts.slice(this.#objects.size).entries()) {
+    const ofGenerations = conflicts.slice(inputs.length - this.#generations.length);
+    for (const [generation, own] of ofGenerations.entries()) {
       await this.#writeDisplaced(own, this.#job.displaced?.staging[generation]?.[part]);
       await this.#rejected.add(own.ignored);
     }
@@ -165,12 +216,12 @@ class SealRun {
    * Rewrites one object in its own order. Row groups without deleted or updated rows are copied, so
    * a mutation of a few series costs little more than encoding their row groups.
    */
-  async #rewrite(source: ObjectSource, span: TimeSpan): Promise<void> {
-    const rows = await rowsInSpan(source, span);
+  async #rewrite(source: ObjectSource, slot: Slot): Promise<void> {
+    const rows = await rowsInSpan(source, ALL_TIMES);
     const { mapping } = await mergeRows([rows], sourceOrder([rows]));
     const read = this.#readerOf(mapping);
     const groups = await storedGroupsOf(nodeDisk, source.path);
-    await this.#writeObject(0, async (writer) => {
+    await this.#writeObject(0, slot, async (writer) => {
       let written = 0;
       let end = 0;
       for (const group of groups) {
@@ -191,15 +242,27 @@ class SealRun {
     return (column, slice) => gatherSlice(this.#context, { mapping, column }, slice);
   }
 
-  async #writeObject(part: number, fill: (writer: ObjectWriter) => Promise<void>): Promise<void> {
-    const { layout, staging, decoded } = this.#job;
+  async #writeObject(
+    part: number,
+    slot: Slot,
+    fill: (writer: ObjectWriter) => Promise<void>,
+  ): Promise<void> {
+    const { layout, staging, decoded, objectRowsMax } = this.#job;
     const path = assertDefined(staging[part], 'a staging path for each object');
-    if (!(await ObjectWriter.write(this.#context, { layout, path }, fill))) return;
+    const isRetiled = slot !== UNSPLIT;
+    if (!(await ObjectWriter.write(this.#context, { layout, path, isRetiled }, fill))) return;
     await ObjectColumns.with(nodeDisk, path, async (file) => {
-      const statistics = await objectContents(file, layout);
+      const listedCharsMax = isRetiled ? RETILED_LISTED_CHARS_MAX : undefined;
+      const statistics = await objectContents(file, layout, listedCharsMax);
       const starts = await seriesStarts(file, keyColumnsOf(statistics.dimensions));
       const largeColumns = largeColumnsOf(file, layout, starts.length - 1);
-      const contents = { ...statistics, ...(largeColumns.length > 0 && { largeColumns }) };
+      const written = { contents: statistics, starts, keys: this.#keys, slot, objectRowsMax };
+      const series = await describeSeries(file, written);
+      const contents = {
+        ...statistics,
+        ...(series && { series }),
+        ...(largeColumns.length > 0 && { largeColumns }),
+      };
       const sink =
         decoded &&
         decodingSink(file, {
@@ -239,4 +302,13 @@ class SealRun {
     );
     this.#displaced.push({ ...contents, staged: path, summary: undefined });
   }
+}
+
+async function allInSpan(
+  sources: readonly RowSource[],
+  span: TimeSpan,
+): Promise<readonly SpanRows[]> {
+  const inputs: SpanRows[] = [];
+  for (const source of sources) inputs.push(await rowsInSpan(source, span));
+  return inputs;
 }

@@ -1,31 +1,12 @@
 /** A materialized view keeps its totals while its source is trimmed, corrected and fails over. */
-import { expect, onTestFinished, test } from 'vitest';
-import { seededRandom } from '../../support/seeded-random.ts';
+import { expect, test } from 'vitest';
 import { testSeed } from '../../support/test-seed.ts';
-import { SimCell, ZONES } from './sim-cell.ts';
-import { leaveGround, newGround } from './sim-ground.ts';
-import { SimSdk } from './sim-sdk.ts';
+import { scriptedCell } from './scripted-cell.ts';
 
 const DAYS = 40;
 
 test(`every bin is corrected once (seed ${testSeed})`, { timeout: 300_000 }, async () => {
-  const random = seededRandom(testSeed);
-  const ground = await newGround({ seed: testSeed, log: () => {}, notify: () => {} });
-  const { time } = ground;
-  const cell = new SimCell(ground, () => {});
-  onTestFinished(async () => {
-    cell.end();
-    await leaveGround(ground);
-  });
-  await cell.settle();
-  const sdk = new SimSdk({
-    time,
-    random,
-    endpoint: () => cell.endpointFor(random),
-    trace: () => {},
-  });
-  const run = (sql: string) => sdk.execute(sql, sdk.newToken());
-  const one = async (sql: string) => (await sdk.query(sql))[0]?.[0];
+  const { random, time, run, one, pauseOne } = await scriptedCell();
   const keep = (days: number) => run(`ALTER TABLE sim.raw SET PROPERTIES retention = ${days}d`);
   const scenario = async () => {
     await run('CREATE SCHEMA sim');
@@ -42,7 +23,7 @@ test(`every bin is corrected once (seed ${testSeed})`, { timeout: 300_000 }, asy
       await run(`UPDATE sim.days SET v = v + 1 WHERE time < '${finalBefore}'`);
       await keep(days);
       await time.sleep(random.integer(1500));
-      cell.processOf(ZONES[random.integer(ZONES.length)]!).pause(5000);
+      pauseOne(5000);
       for (let second = 0; second < 20; second += 2) {
         expect(await one('SELECT sum(v) FROM sim.days')).toBe(`${DAYS * (round + 2)}`);
         await time.sleep(2000);

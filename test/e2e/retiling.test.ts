@@ -1,0 +1,131 @@
+/** Fleets of short series, whose objects have 500 rows. A series of 23 rows is then long. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Life, point, retention, startLife } from '../support/life.ts';
+
+const HOSTS = 250;
+const READINGS = 44;
+const MINUTE = 60_000;
+
+let life: Life;
+beforeAll(async () => {
+  life = await startLife({ tileRows: 1000 });
+});
+afterAll(() => life.server.dispose());
+
+const hostOf = (number: number): string => `host-${number}`;
+const fleet = <T>(make: (number: number) => T): T[] =>
+  Array.from({ length: HOSTS }, (_, number) => make(number));
+
+/** Writes a value of 1 for each host and minute, and resolves with the first time. */
+async function load(table: string, nameOf: (number: number, reading: number) => string = hostOf) {
+  await life.createTable(table, {
+    ...retention(1, 30),
+    MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+  });
+  const fromMs = await life.now();
+  for (let reading = 0; reading < READINGS; reading++) {
+    const timeMs = fromMs + reading * MINUTE;
+    await life.write(
+      table,
+      fleet((number) => point(nameOf(number, reading), timeMs, 1)),
+    );
+    await life.advance('1m');
+  }
+  await life.advance('2h');
+  await life.advance('2d');
+  return fromMs;
+}
+
+async function objectsRead(table: string, condition: string): Promise<readonly number[]> {
+  const plan = await life.explain(`SELECT * FROM life.${table} WHERE ${condition}`);
+  return /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
+}
+
+async function totals(table: string, condition = 'true'): Promise<readonly number[]> {
+  const sql = `SELECT count(*), sum(measure_value::bigint) FROM life.${table} WHERE ${condition}`;
+  return (await life.rows(sql)).flat().map(Number);
+}
+
+test('each device ends up in one or two objects, and each row is written three times', async () => {
+  const before = await life.metric('tessera_seal_rows_written_total');
+  await load('meters');
+  const written = (await life.metric('tessera_seal_rows_written_total')) - before;
+  expect(written).toBeLessThanOrEqual(3 * HOSTS * READINGS);
+  for (const host of fleet(hostOf)) {
+    const [read, all] = await objectsRead('meters', `host = '${host}'`);
+    expect(read, host).toBeLessThanOrEqual(2);
+    expect(all).toBeGreaterThanOrEqual(16);
+    expect(await totals('meters', `host = '${host}'`)).toEqual([READINGS, READINGS]);
+  }
+});
+
+test('events whose dimensions never repeat stay divided by time', async () => {
+  const fromMs = await load('events', (number, reading) => `${number}-${reading}`);
+  expect((await objectsRead('events', `time = from_milliseconds(${fromMs})`))[0]).toBe(1);
+});
+
+test('names that are long or beyond the basic plane are all found', async () => {
+  const prefixes = ['x'.repeat(70), `${'y'.repeat(63)}😀`, '😀', 'ｚ', 'é'];
+  const nameOf = (number: number): string => `${prefixes[number % prefixes.length]}${number}`;
+  await load('names', nameOf);
+  for (const host of fleet(nameOf)) {
+    expect(await totals('names', `host = '${host}'`), host).toEqual([READINGS, READINGS]);
+  }
+});
+
+test('decimals, random doubles and NULLs keep their values in either encoding', async () => {
+  await life.createTable('doubles', retention(1, 30));
+  const fromMs = await life.now();
+  for (let reading = 0; reading < READINGS; reading++) {
+    await life.write(
+      'doubles',
+      fleet((number) => {
+        const record = point(hostOf(number), fromMs + reading, 1);
+        const value =
+          number < 200 ? (number * 977 + reading * 7) / 100 : Math.sin(number * reading);
+        const double = {
+          MeasureName: 'kwh',
+          MeasureValueType: 'DOUBLE',
+          MeasureValue: `${value}`,
+        } as const;
+        return number % 10 === 0 ? record : { ...record, ...double };
+      }),
+    );
+  }
+  const read = async () => [
+    await life.rows('SELECT * FROM life.doubles ORDER BY host, time'),
+    await life.rows(
+      'SELECT host, max(measure_value::double) FROM life.doubles GROUP BY 1 ORDER BY 1',
+    ),
+  ];
+  const before = await read();
+  await life.advance('2h');
+  await life.advance('2d');
+  expect((await objectsRead('doubles', "host = 'host-77'"))[0]).toBeLessThanOrEqual(3);
+  expect(await read()).toEqual(before);
+});
+
+test('corrections, late rows and mutations keep the layout, and the window expires', async () => {
+  const fromMs = await load('changed');
+  await life.write('changed', [
+    ...fleet((number) => point(hostOf(number), fromMs + MINUTE, 3, 2)),
+    ...fleet((number) => point(hostOf(number), fromMs + 1, 1)),
+  ]);
+  const expected = [HOSTS * (READINGS + 1), HOSTS * (READINGS + 3)];
+  expect(await totals('changed')).toEqual(expected);
+  await life.advance('1h');
+  expect(await totals('changed')).toEqual(expected);
+
+  await life.rows("UPDATE life.changed SET host = 'a' WHERE host = 'host-77'");
+  await life.rows("DELETE FROM life.changed WHERE host = 'host-30'");
+  await life.advance('1h');
+  expect(await totals('changed', "host IN ('a', 'host-30')")).toEqual([READINGS + 1, READINGS + 3]);
+  await life.rows("UNDELETE FROM life.changed WHERE host = 'host-30'");
+  await life.advance('1h');
+  expect(await totals('changed')).toEqual(expected);
+  expect((await objectsRead('changed', "host = 'host-150'"))[0]).toBeLessThanOrEqual(3);
+
+  await life.advance('33d');
+  expect(await life.metric('tessera_magnetic_objects')).toBe(0);
+  expect(life.server.log()).not.toMatch(/"level":(50|60)/);
+});

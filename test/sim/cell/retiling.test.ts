@@ -1,0 +1,40 @@
+/** A fleet and its view keep their totals while it is re-tiled, changed and fails over. */
+import { expect, test } from 'vitest';
+import { testSeed } from '../../support/test-seed.ts';
+import { scriptedCell } from './scripted-cell.ts';
+
+const HOSTS = 40;
+const READINGS = 20;
+const ROUNDS = 3;
+
+test(`re-tiling loses and repeats no row (seed ${testSeed})`, { timeout: 300_000 }, async () => {
+  const { random, time, sdk, run, one, pauseOne } = await scriptedCell();
+  const scenario = async () => {
+    await run('CREATE SCHEMA sim');
+    await run('CREATE TABLE sim.fleet (time timestamp, host varchar, v bigint)');
+    await run(
+      'CREATE MATERIALIZED VIEW sim.hours AS SELECT bin(time, 1h), sum(v) AS v FROM sim.fleet GROUP BY 1',
+    );
+    let total = 0;
+    for (let round = 1; round <= ROUNDS; round++) {
+      await run(`INSERT INTO sim.fleet
+        SELECT ago(5d) + ${round}h + r * 1m, 'h' || CAST(h AS varchar), 1
+        FROM UNNEST(sequence(1, ${READINGS})) AS a(r)
+        CROSS JOIN UNNEST(sequence(1, ${HOSTS})) AS b(h)`);
+      await run(`UPDATE sim.fleet SET v = v + 1 WHERE host = 'h${1 + random.integer(HOSTS)}'`);
+      total += (HOSTS + round) * READINGS;
+      await time.sleep(random.integer(2500));
+      pauseOne(5000);
+      for (let second = 0; second < 20; second += 2) {
+        const host = `h${1 + random.integer(HOSTS)}`;
+        const count = await one(`SELECT count(*) FROM sim.fleet WHERE host = '${host}'`);
+        expect(count).toBe(`${round * READINGS}`);
+        expect(await one('SELECT sum(v) FROM sim.hours')).toBe(`${total}`);
+        await time.sleep(2000);
+      }
+    }
+    return String(await sdk.query("EXPLAIN SELECT * FROM sim.fleet WHERE host = 'h23'"));
+  };
+  const [, read, all] = /(\d+) of (\d+) objects/.exec(await time.until(scenario(), 600_000))!;
+  expect(Number(read)).toBeLessThan(Number(all) / 2);
+});
