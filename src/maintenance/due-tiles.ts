@@ -323,7 +323,7 @@ export class DueTiles {
       views:
         allViewsOf(catalog.state, table).length === 0
           ? undefined
-          : { needs: (tile, times) => this.#isHeld(table, tile, times) },
+          : { declared: table.retention, needs: (tile, times) => this.#isHeld(table, tile, times) },
       settings,
       // A refresh replaces the rows of a view by time, so it would rewrite whole windows.
       windows:

@@ -343,3 +343,16 @@ describe('a tile of objects alone', () => {
     });
   });
 });
+
+test('the long bins of a view do not lengthen the grace period of expired rows', () => {
+  const tile = tileOf({ objects: [objectOf(NOW - 12 - 30 * 24 - 49, NOW, 10)] });
+  const facts = {
+    now: hour(NOW),
+    expiryNow: hour(NOW),
+    retention: { ...RETENTION, magneticDays: 30 },
+    views: { declared: RETENTION, needs: () => false },
+    settings: SETTINGS,
+    neighbourOf: () => undefined,
+  } as unknown as TileFacts;
+  expect(nextTileTask(tile, facts)?.kind).toBe('trim');
+});

@@ -64,8 +64,10 @@ export interface Times {
 export interface TileFacts extends Times {
   /** The retention of stored rows, which materialized views extend. */
   readonly retention: Retention;
-  /** Present if the table has materialized views. */
-  readonly views?: { needs(tile: Tile, times: MsRange): boolean } | undefined;
+  /** Present if the table has materialized views. `declared` is its retention without them. */
+  readonly views?:
+    | { readonly declared: Retention; needs(tile: Tile, times: MsRange): boolean }
+    | undefined;
   readonly settings: TileSettings;
   usageOf(generation: GenerationId): GenerationUsage;
   extentOf(generation: GenerationId): TimeExtent | undefined;
@@ -145,7 +147,7 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
 /** Removes expired rows from a tile that ends much later, or never. */
 function overdueTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const before = horizons(facts).kept as Nanos;
-  const overdue = before - expiryGraceNanos(facts.retention);
+  const overdue = before - graceOf(facts);
   const hot = tile.active === undefined ? undefined : facts.extentOf(tile.active);
   const objects = tile.objects.filter(({ minTime }) => minTime <= overdue);
   if (hot !== undefined && hot.oldest <= overdue) return { kind: 'seal', why: 'late' };
@@ -154,6 +156,10 @@ function overdueTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   // A generation keeps all bins of its tile live.
   const isBlocking = objects.length > 0 && tile.active !== undefined && isOld(tile.active, facts);
   return isBlocking ? { kind: 'seal', why: 'late' } : undefined;
+}
+
+function graceOf({ views, retention }: TileFacts): bigint {
+  return expiryGraceNanos(views?.declared ?? retention);
 }
 
 export function timesBefore({ minTime, maxTime }: TileObject, before: bigint): MsRange {
@@ -178,7 +184,7 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const { now, settings } = facts;
   const earliest = (times: readonly bigint[]) => (times.length ? times.reduce(smaller) : undefined);
   const extent = active === undefined ? undefined : facts.extentOf(active);
-  const overdueAge = facts.expiryNow - horizons(facts).kept + expiryGraceNanos(facts.retention);
+  const overdueAge = facts.expiryNow - horizons(facts).kept + graceOf(facts);
   const oldest = [
     ...tile.objects.map(({ minTime }) => minTime),
     ...(extent ? [extent.oldest] : []),

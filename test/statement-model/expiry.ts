@@ -34,6 +34,8 @@ export function markExpired(model: Model, relation: Relation): void {
 export function overdueRows(model: Model, relation: Relation): Row[] {
   const keptMs = retentionMs(relation);
   const viewsMs = Math.max(0, ...model.viewsOf(relation).map((view) => view.widthMs + DAY_MS));
+  // Bins do not become final while an UNDELETE can change them.
+  if (viewsMs > 0 && model.isUndoable(relation.expiredDeletedMs ?? 0)) return [];
   const graceMs = Math.max(keptMs / 8, 2 * DAY_MS) + viewsMs;
   // The open bins of a view can always be computed again.
   const rows = relation.rows.filter(

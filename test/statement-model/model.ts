@@ -53,6 +53,8 @@ interface Stored {
   expired: { fromMs: number; untilMs: number };
   /** The period for deleting expired rows does not start before this time. */
   graceFromMs: number;
+  /** When a statement last deleted rows that had expired. */
+  expiredDeletedMs?: number;
   droppedMs?: number | undefined;
   /** Whether a change since the DROP prevents UNDELETE TABLE. */
   undeleteRefusal?: Refusal;

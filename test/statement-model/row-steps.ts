@@ -154,6 +154,7 @@ async function remove(context: Context, relation: Relation, sql: string, rows: r
   expectCount(context, relation, result, rows);
   expect(result['restored_rows'] ?? 0).toBe(0);
   relation.rows = relation.rows.filter((row) => !rows.includes(row));
+  if (rows.some((row) => row.mayBeGone)) relation.expiredDeletedMs = context.model.nowMs;
   if (relation.kind === 'view') {
     for (const row of rows) relation.finalBins.add(timeOf(row));
   } else {

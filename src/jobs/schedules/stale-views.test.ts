@@ -28,7 +28,7 @@ async function staleView() {
   };
   const isStale = () =>
     needsRefresh(catalog.state, catalog.own.table({ database: 'iot', table: 'hourly' }));
-  return { views, refreshDue, isStale, query: vi.spyOn(deps.queries, 'query') };
+  return { database, views, refreshDue, isStale, query: vi.spyOn(deps.queries, 'query') };
 }
 
 test('settling repeats a refresh that had a conflict, and then maintains the tiles', async () => {
@@ -56,4 +56,17 @@ test('settling ends although every refresh conflicts', async () => {
   query.mockRejectedValue(new ServiceError('ThrottlingException', 'a conflict'));
   await views.settle(async () => {}, refreshDue);
   expect(isStale()).toBe(true);
+});
+
+test('renaming a view during its refresh is no failure', async () => {
+  const { database, refreshDue, query } = await staleView();
+  const { catalog, queries } = database.refreshDeps;
+  const { id } = catalog.own.table({ database: 'iot', table: 'hourly' });
+  query.mockImplementationOnce(async (request) => {
+    await database.execute('ALTER MATERIALIZED VIEW iot.hourly RENAME TO iot.renamed');
+    return await queries.query(request);
+  });
+  await refreshDue();
+  expect(catalog.tableById(id)!.materialization!.failure).toBeUndefined();
+  expect(needsRefresh(catalog.state, catalog.tableById(id))).toBe(false);
 });

@@ -8,6 +8,7 @@ import { type MsRange, overlaps } from '../../base/ms-ranges.ts';
 import {
   type CatalogChange,
   type CatalogState,
+  isMaterialized,
   type MaterializedView,
   pendingBins,
 } from '../../catalog/api.ts';
@@ -102,8 +103,9 @@ export class StaleViews {
   /** Runs one refresh. Never throws: a failure is logged, and the view waits for a retry. */
   async refresh(id: TableId, signal: AbortSignal): Promise<void> {
     const { catalog } = this.#options;
-    const before = catalog.tableById(id)?.materialization;
-    if (before === undefined) return;
+    const entry = catalog.tableById(id);
+    if (!isMaterialized(entry)) return;
+    const before = entry.materialization;
     const failing = this.#failing.get(id) ?? new FailingBins();
     const wanted = failing.next(pendingBins(before), before.binMs);
     if (wanted === undefined) {
@@ -117,6 +119,8 @@ export class StaleViews {
     } catch (error) {
       const view = catalog.tableById(id);
       if (signal.aborted || !needsRefresh(catalog.state, view)) return;
+      // The statements of a refresh name the view, so the next turn repeats them.
+      if (view.name !== entry.name || view.database !== entry.database) return;
       const name = error instanceof ServiceError ? error.name : undefined;
       // A conflict with other changes, or a lack of free workers, passes by itself. If it does not,
       // the view falls behind, which has a metric of its own.
