@@ -10,9 +10,10 @@ const CALLER = { ...process.env };
 const SETTING = /^(TESSERA|AWS|OTEL|NATS)_/;
 const NO_PROXY = [CALLER['NO_PROXY'] ?? CALLER['no_proxy'] ?? [], '127.0.0.1', 'localhost'].flat();
 
-export const GUARD = join(import.meta.dirname, 'loopback-only.cjs');
+/** Benchmarks run a compiled copy of this file, so paths start from the working directory. */
+export const GUARD = join(process.cwd(), 'test', 'harness', 'loopback-only.cjs');
 /** Where the programs and libraries that tests install are kept for later runs. */
-export const TOOLS = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'test-tools');
+export const TOOLS = join(process.cwd(), 'node_modules', '.cache', 'test-tools');
 
 /** The least that a child process gets. A test that builds an environment starts from this. */
 export const MINIMAL_ENVIRONMENT = {
