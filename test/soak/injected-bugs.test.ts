@@ -67,7 +67,7 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
     violation: /wrong rows|rows are changed|rows, not/,
   },
   'expiry-by-wrong-clock': { steps: 15, faults: [HOURS], violation: LOST_ROWS },
-  'duplicate-scheduler': { steps: 15, faults: [HOURS], violation: /the run of \d+ is told by/ },
+  'duplicate-scheduler': { steps: 15, faults: [HOURS], violation: /the run of \d+ is traced by/ },
   'backup-misses-entry': { steps: 3, violation: /after a restore: .* not \d+/ },
 };
 
