@@ -11,14 +11,13 @@
  *                                ones in their new order
  *   UNDELETE     deleted ones    those whose key is free     the other rows
  *
- * An object without matching rows is unchanged. If a row was deleted twice, only the newer version
- * is restored. An object has at most one deletion list, which compaction soon applies
- * (tile-policy.ts).
+ * An object without matching rows is unchanged. If a row was deleted twice, the newest version that
+ * matches is restored. A row that is not restored stays retained. An object has at most one
+ * deletion list, which compaction soon applies (tile-policy.ts).
  *
  * Rows overwritten by a load are retained like deleted rows, in objects with a column that
  * identifies the load. An UNDELETE targets these rows if its condition references that column, and
- * the deleted rows otherwise. Overwritten rows that cannot be restored because their key is in use
- * stay retained, as do those of an UNDELETE … MUTATION.
+ * the deleted rows otherwise.
  */
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
@@ -70,8 +69,8 @@ export class ChangedObjects {
    * ValidationException if a precondition fails, or if an updated row is invalid.
    */
   async outcomeOf(input: StepInput): Promise<StepOutcome | undefined> {
-    const { step, object, others } = input;
-    const pin = this.#options.magnetic.pin([object, ...others]);
+    const { step, object, others, newer } = input;
+    const pin = this.#options.magnetic.pin([object, ...others, ...newer]);
     try {
       await pin.fetch?.();
       return await (step.kind === 'check' ? this.#check(input, step) : this.#apply(input, step));
@@ -160,9 +159,12 @@ export class ChangedObjects {
     step: SelectedRows,
     object: TileObject,
     path: string,
-    others: readonly TileObject[] = [],
+    rivals?: Pick<StepInput, 'others' | 'newer'>,
   ): Promise<number> {
-    const files = others.map((other) => this.#fileOf(other));
+    const files = rivals && {
+      others: rivals.others.map((other) => this.#fileOf(other)),
+      newer: rivals.newer.map((other) => this.#fileOf(other)),
+    };
     const sql = step.sqlFor(this.#fileOf(object), path, files);
     const [[rows] = []] = await this.#change.execute(sql, ['bigint']);
     return Number(rows);
@@ -187,16 +189,15 @@ export class ChangedObjects {
   }
 
   async #restored(
-    { step, object, others, rows: matched, write, written }: ObjectChange,
+    { step, object, others, newer, write, written }: ObjectChange,
     returning: string,
   ): Promise<StepOutcome> {
-    const rows = await this.#find(step, object, returning, others);
-    const keepsBlocked = step.namesReplaced || step.deletedBy !== undefined;
-    if (rows === 0 && keepsBlocked) return UNCHANGED;
-    const isWhole = rows === object.rows && !hasReplacedRows(object);
-    const added = rows === 0 ? [] : isWhole ? [object] : await write('these', returning);
-    const isEmptied = (keepsBlocked ? rows : matched) === object.rows;
-    const deleted = isEmptied ? [] : await write('others', keepsBlocked ? returning : undefined);
+    const rows = await this.#find(step, object, returning, { others, newer });
+    if (rows === 0) return { ...UNCHANGED, isBlocked: true };
+    const isEmptied = rows === object.rows;
+    const added =
+      isEmptied && !hasReplacedRows(object) ? [object] : await write('these', returning);
+    const deleted = isEmptied ? [] : await write('others', returning);
     const counted = await this.#unexpired({ step, object }, returning, rows);
     return { isChanged: true, rows: counted, added, deleted, written };
   }

@@ -36,6 +36,8 @@ export interface StepInput {
   readonly basis: string;
   /** Objects whose rows take precedence over deleted rows with the same key. */
   readonly others: readonly TileObject[];
+  /** Objects that were deleted later. Their rows take precedence if they match the step too. */
+  readonly newer: readonly TileObject[];
   /** Present if the object holds deleted rows. */
   readonly deletion?: DeletedRows;
   /** Whether the object's tile has only some of the series of its time range. */
@@ -47,6 +49,8 @@ export interface StepOutcome {
   readonly isChanged: boolean;
   /** How many rows the step changes. */
   readonly rows: number;
+  /** Whether matching rows stay deleted because their keys are in use. */
+  readonly isBlocked?: boolean;
   readonly added: readonly TileObject[];
   /** Objects whose rows are kept as deleted. */
   readonly deleted: readonly TileObject[];
@@ -149,18 +153,21 @@ function inputsOf(
   const isSplit = spaceLo !== WHOLE_PLANE.spaceLo || spaceHi !== WHOLE_PLANE.spaceHi;
   return candidatesOf(tile, step, moved)
     .filter(({ object }) => canHold(object, step.request))
-    .map(({ object, others: all, deletion }) => {
-      const others = all.filter(
-        ({ minTime, maxTime }) => minTime <= object.maxTime && object.minTime <= maxTime,
-      );
+    .map(({ object, deletion, ...rivals }) => {
+      const overlaps = ({ minTime, maxTime }: TileObject) =>
+        minTime <= object.maxTime && object.minTime <= maxTime;
+      const others = rivals.others.filter(overlaps);
+      const newer = rivals.newer?.filter(overlaps) ?? [];
       // An object keeps its key when all its rows are deleted or restored.
       const role = deletion === undefined ? 'current' : 'deleted';
-      const basis = [at, role, object.key, ...others.map(({ key }) => key)].join();
-      return { step, object, others, basis, isSplit, ...(deletion && { deletion }) };
+      const keys = [others, newer].map((objects) => objects.map(({ key }) => key).join());
+      const basis = [at, role, object.key, ...keys].join(';');
+      return { step, object, others, newer, basis, isSplit, ...(deletion && { deletion }) };
     });
 }
 
-type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion'>;
+type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion'> &
+  Partial<Pick<StepInput, 'newer'>>;
 
 function candidatesOf(
   { objects, deleted = [] }: Tile,
@@ -188,7 +195,9 @@ function candidatesOf(
   const alike = deleted.filter(({ object }) => hasReplacedRows(object) === step.namesReplaced);
   return alike.map((deletion, at) => {
     const later = alike.slice(at + 1).map(({ object }) => object);
-    return against([...objects, ...later])(deletion);
+    if (step.namesReplaced) return against([...objects, ...later])(deletion);
+    const newer = later.filter((object) => canHold(object, step.request));
+    return { ...against(objects)(deletion), newer };
   });
 }
 

@@ -324,6 +324,7 @@ class Mutation {
     const { kind, table, steps } = this.#change;
     const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
     if (kind !== 'undelete' || namesReplaced) return;
+    if ([...this.#outcomes.values()].some(({ isBlocked }) => isBlocked)) return;
     const { changes } = this.#options.catalog.state;
     if (!changes.some(({ purged }) => purged === table.id)) return;
     throw validation(

@@ -222,3 +222,23 @@ test('a mutation selects rows by a value that looks like generated SQL', async (
   expect(await life.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
   expect(await life.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
 });
+
+test('UNDELETE keeps the rows that it does not restore, and takes the newest that matches', async () => {
+  await life.createTable('twice');
+  const now = await life.now();
+  const run = async (verb: string, condition: string) =>
+    Number(await life.rows(`${verb} FROM life.twice WHERE ${condition}`));
+  const values = async () =>
+    (await life.rows('SELECT measure_value::bigint FROM life.twice ORDER BY host')).join();
+  await life.write('twice', [point('a', now, 1), point('b', now, 10)]);
+  await run('DELETE', 'true');
+  await life.write('twice', [point('a', now, 2)]);
+  expect([await run('UNDELETE', 'true'), await values()]).toEqual([1, '2,10']);
+  await run('DELETE', "host = 'a'");
+  const first = 'measure_value::bigint % 2 = 1';
+  expect([await run('UNDELETE', first), await values()]).toEqual([1, '1,10']);
+  await run('DELETE', "host = 'a'");
+  expect([await run('UNDELETE', 'true'), await values()]).toEqual([1, '1,10']);
+  await run('DELETE', "host = 'a'");
+  expect([await run('UNDELETE', `NOT (${first})`), await values()]).toEqual([1, '2,10']);
+});

@@ -39,17 +39,20 @@ interface Row {
   generations: Map<number, SimRecord> | undefined;
 }
 
+interface DeletedRow {
+  readonly record: SimRecord;
+  readonly atNanos: bigint;
+  isDoubtful: boolean;
+}
+
 type GenerationOf = (record: SimRecord) => number | undefined;
 
 export class TableModel {
   rules: TableRules;
   readonly #rows = new Map<string, Row>();
   readonly #gone = new Map<string, SimRecord>();
-  /** For each key the row that was deleted last. */
-  readonly #deleted = new Map<
-    string,
-    { readonly record: SimRecord; readonly atNanos: bigint; isDoubtful: boolean }
-  >();
+  /** For each key the rows that have been deleted, the latest first. */
+  readonly #deleted = new Map<string, readonly DeletedRow[]>();
 
   constructor(rules: TableRules) {
     this.rules = rules;
@@ -171,7 +174,8 @@ export class TableModel {
     for (const [key, { winner }] of this.#rows) {
       if (!holds(winner)) continue;
       this.#rows.delete(key);
-      this.#deleted.set(key, { record: winner, atNanos: nowNanos, isDoubtful: false });
+      const row = { record: winner, atNanos: nowNanos, isDoubtful: false };
+      this.#deleted.set(key, [row, ...(this.#deleted.get(key) ?? [])]);
       rows++;
     }
     return rows;
@@ -179,16 +183,24 @@ export class TableModel {
 
   /**
    * Applies an UNDELETE. `found` has all rows of the table as strings. Rows that were deleted long
-   * ago, or were once past the retention period, may or may not be restored.
+   * ago, or were once past the retention period, may or may not be restored. A row whose key is in
+   * use stays restorable.
    */
   undeleted(holds: Holds, nowNanos: bigint, found: ReadonlySet<string>): number {
     let rows = 0;
-    for (const [key, { record, atNanos, isDoubtful }] of this.#deleted) {
-      if (record.time < this.#kept(nowNanos) || !holds(record)) continue;
-      const isCertain = !isDoubtful && nowNanos - atNanos < DELETED_KEPT;
-      this.#deleted.delete(key);
-      if (this.#rows.has(key) || !(isCertain || found.has(rowText(rowOf(record))))) continue;
-      this.#take(record, undefined);
+    for (const [key, versions] of this.#deleted) {
+      if (this.#rows.has(key)) continue;
+      const restored = versions.find(({ record, atNanos, isDoubtful }) => {
+        if (record.time < this.#kept(nowNanos) || !holds(record)) return false;
+        const isCertain = !isDoubtful && nowNanos - atNanos < DELETED_KEPT;
+        return isCertain || found.has(rowText(rowOf(record)));
+      });
+      if (restored === undefined) continue;
+      this.#deleted.set(
+        key,
+        versions.filter((row) => row !== restored),
+      );
+      this.#take(restored.record, undefined);
       rows++;
     }
     return rows;
@@ -213,7 +225,8 @@ export class TableModel {
   /** Advances the time. Rows past the retention period are no longer visible. */
   passTime(nowNanos: bigint): void {
     const kept = this.#kept(nowNanos);
-    for (const row of this.#deleted.values()) if (row.record.time < kept) row.isDoubtful = true;
+    for (const row of [...this.#deleted.values()].flat())
+      if (row.record.time < kept) row.isDoubtful = true;
     for (const [key, { winner }] of this.#rows) {
       if (winner.time >= kept) continue;
       this.#rows.delete(key);

@@ -59,10 +59,18 @@ export interface SelectedRows {
   readonly isConversion?: true;
   /**
    * Returns SQL that writes the positions of the selected rows to a file and returns their count.
-   * Rows that also exist in one of `others` are excluded. For a DELETE, the file also includes the
-   * positions in the object's deletion list.
+   * Rows that have the key of a row of `rivals` are excluded. For a DELETE, the file also includes
+   * the positions in the object's deletion list.
    */
-  sqlFor(object: FileOfRows, file: string, others?: readonly FileOfRows[]): string;
+  sqlFor(object: FileOfRows, file: string, rivals?: Rivals): string;
+}
+
+/** The rows that take precedence over a deleted row with the same key. */
+interface Rivals {
+  /** All rows of these objects. */
+  readonly others: readonly FileOfRows[];
+  /** The rows of these objects that the statement selects. */
+  readonly newer: readonly FileOfRows[];
 }
 
 const BIGINT = { kind: 'bigint' } as const;
@@ -107,6 +115,11 @@ export function selectedRows(
   const changedDimensions = targets.flatMap((each) =>
     each.kind === 'dimension' ? each.dimensionId : [],
   );
+  const selectIn = (object: FileOfRows) => {
+    const read = { objects: [object], columns: held, where: request, hasPositions: true } as const;
+    const stored = assertDefined(objectsRelation(read), 'a relation');
+    return renderSql(sql, () => `(SELECT ${items.join(', ')} FROM (${stored}))`);
+  };
   return {
     kind,
     request,
@@ -118,19 +131,11 @@ export function selectedRows(
     isPermanent,
     columns: [...scanned.measures.map(({ id }) => id), ...changed],
     namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
-    sqlFor(object, file, others = []) {
-      const read = {
-        objects: [object],
-        columns: held,
-        where: request,
-        hasPositions: true,
-      } as const;
-      const stored = assertDefined(objectsRelation(read), 'a relation');
-      const relation = `(SELECT ${items.join(', ')} FROM (${stored}))`;
-      const select = renderSql(sql, () => relation);
+    sqlFor(object, file, rivals) {
+      const select = selectIn(object);
       if (kind === 'update')
         return updateStatement(select, { path: file, changed, dimensions: changedDimensions });
-      const left = others.length === 0 ? select : withoutRowsOf(others, object, select);
+      const left = rivals === undefined ? select : withoutRowsOf(rivals, object, selectIn);
       const list = kind === 'delete' && object.base ? object.path : undefined;
       return positionsStatement(left, { path: file }, list);
     },
@@ -156,16 +161,23 @@ export function rowKeyOf(objects: readonly FileOfRows[]) {
   return { key, isSame };
 }
 
-/** Leaves out positions of rows whose key one of the other objects has. */
-function withoutRowsOf(others: readonly FileOfRows[], object: FileOfRows, select: string): string {
-  const { key, isSame } = rowKeyOf([object, ...others]);
-  const own = assertDefined(
-    objectsRelation({ objects: [object], columns: key, hasPositions: true }),
-    'a relation',
-  );
-  const theirs = assertDefined(objectsRelation({ objects: others, columns: key }), 'a relation');
+/** Returns a query of the positions of the object's selected rows whose key no rival has. */
+function withoutRowsOf(
+  { others, newer }: Rivals,
+  object: FileOfRows,
+  selectIn: (object: FileOfRows) => string,
+): string {
+  const { key, isSame } = rowKeyOf([object, ...others, ...newer]);
+  const names = key.map((holds) => objectColumn(holds).name).join(', ');
+  const selected = (one: FileOfRows) =>
+    `SELECT o.* FROM (${objectsRelation({ objects: [one], columns: key, hasPositions: true })}) ` +
+    `AS o SEMI JOIN (${selectIn(one)}) AS s(position) ON o.position = s.position`;
+  const theirs = [objectsRelation({ objects: others, columns: key }), ...newer.map(selected)]
+    .filter((relation) => relation !== undefined)
+    .map((relation) => `SELECT ${names} FROM (${relation})`);
+  if (theirs.length === 0) return selectIn(object);
   return (
-    `SELECT o.position FROM (${own}) AS o SEMI JOIN (${select}) AS s(position) ` +
-    `ON o.position = s.position ANTI JOIN (${theirs}) AS t ON ${isSame}`
+    `SELECT o.position FROM (${selected(object)}) AS o ` +
+    `ANTI JOIN (${theirs.join(' UNION ALL ')}) AS t ON ${isSame}`
   );
 }
