@@ -19,3 +19,19 @@ test('a table gets one line a minute, and all tables together a limited number',
   expect(warn.mock.lastCall?.[0]).toMatchObject({ table: 't99', records: 7, reason: 'too new' });
   expect([log.ofAccount('1').length, log.ofAccount('2').length]).toEqual([100, 0]);
 });
+
+test('routine rejections hide no other reason, in the log or for an hour in the list', () => {
+  let ms = 0;
+  const lines: unknown[] = [];
+  const warn = (line: unknown) => void lines.push(line);
+  const log = new RejectionLog({ ...systemClock, elapsedMs: () => ms }, { warn });
+  const table = { accountId: '1', database: 'd', table: 't' };
+  log.add(table, 1, 'NaN', true);
+  log.add(table, 1, 'conflict');
+  log.add(table, 1, 'NaN', true);
+  expect(lines).toMatchObject([{ reason: 'NaN' }, { reason: 'conflict' }]);
+  expect(log.of(table)).toMatchObject({ records: 3, reason: 'conflict' });
+  ms = 3_600_000;
+  log.add(table, 1, 'NaN', true);
+  expect(log.of(table)).toMatchObject({ records: 4, reason: 'NaN' });
+});

@@ -26,11 +26,18 @@ export interface Rejections extends WriteDestination {
 
 const REASON_CHARS_MAX = 1000;
 const MINUTE_MS = 60_000;
+/** For how long routine rejections do not replace the reason of another one. */
+const REASON_KEPT_MS = 60 * MINUTE_MS;
+
+interface Entry {
+  readonly rejections: Rejections;
+  readonly keptUntilMs: number;
+}
 
 export class RejectionLog {
   readonly #clock: Clock;
   readonly #logger: Pick<Logger, 'warn'> | undefined;
-  readonly #entries = new LRUCache<string, Rejections>({ max: REJECTION_DESTINATIONS_MAX });
+  readonly #entries = new LRUCache<string, Entry>({ max: REJECTION_DESTINATIONS_MAX });
   /** The destinations that have had their line in the current minute. */
   readonly #logged = new Set<string>();
   #minuteEndMs = Number.NEGATIVE_INFINITY;
@@ -40,27 +47,41 @@ export class RejectionLog {
     this.#logger = logger;
   }
 
-  add(destination: WriteDestination, count: number, text: string): void {
+  /**
+   * A routine rejection may come with every request. It must not hide the others, so it has log lines
+   * of its own, and does not replace a recent reason.
+   */
+  add(destination: WriteDestination, count: number, text: string, isRoutine = false): void {
     const key = keyOf(destination);
-    const records = (this.#entries.get(key)?.records ?? 0) + count;
+    const before = this.#entries.get(key);
+    const elapsedMs = this.#clock.elapsedMs();
+    const records = (before?.rejections.records ?? 0) + count;
     const entry = { ...destination, records, reason: text.slice(0, REASON_CHARS_MAX) };
-    this.#entries.set(key, { ...entry, atMs: this.#clock.nowMs() });
-    if (this.#clock.elapsedMs() >= this.#minuteEndMs) {
-      this.#minuteEndMs = this.#clock.elapsedMs() + MINUTE_MS;
+    if (isRoutine && before !== undefined && elapsedMs < before.keptUntilMs) {
+      this.#entries.set(key, { ...before, rejections: { ...before.rejections, records } });
+    } else {
+      const keptUntilMs = elapsedMs + (isRoutine ? 0 : REASON_KEPT_MS);
+      this.#entries.set(key, { rejections: { ...entry, atMs: this.#clock.nowMs() }, keptUntilMs });
+    }
+    if (elapsedMs >= this.#minuteEndMs) {
+      this.#minuteEndMs = elapsedMs + MINUTE_MS;
       this.#logged.clear();
     }
-    if (this.#logged.has(key) || this.#logged.size >= REJECTION_LINES_PER_MINUTE_MAX) return;
-    this.#logged.add(key);
+    const line = isRoutine ? `routine ${key}` : key;
+    if (this.#logged.has(line) || this.#logged.size >= REJECTION_LINES_PER_MINUTE_MAX) return;
+    this.#logged.add(line);
     this.#logger?.warn(entry, 'records were rejected');
   }
 
   of(destination: WriteDestination): Rejections | undefined {
-    return this.#entries.peek(keyOf(destination));
+    return this.#entries.peek(keyOf(destination))?.rejections;
   }
 
   /** The most recent come first. */
   ofAccount(accountId: string): readonly Rejections[] {
-    return [...this.#entries.values()].filter((entry) => entry.accountId === accountId);
+    return [...this.#entries.values()]
+      .map(({ rejections }) => rejections)
+      .filter((entry) => entry.accountId === accountId);
   }
 }
 

@@ -118,8 +118,10 @@ export async function writeBatches(
   const { database, table, report } = request;
   const { accountId } = target.catalog;
   const early = report.takeUnlogged();
-  if (early)
-    target.ingest.rejections.add({ accountId, database, table }, early.count, early.reason);
+  const { dropped } = report;
+  const { rejections } = target.ingest;
+  if (early) rejections.add({ accountId, database, table }, early.count, early.reason);
+  if (dropped) rejections.add({ accountId, database, table }, dropped.count, dropped.reason, true);
 }
 
 /**

@@ -22,8 +22,10 @@ export class WriteReport {
   malformed = 0;
   /** Lines or samples rejected by a rule of the table. */
   rejected = 0;
-  /** Lines or samples that are silently skipped, because they have no use here. */
+  /** Lines or samples that are left out without failing the request. */
   skipped = 0;
+  /** Those of them whose value is lost, and the reason for the first. */
+  dropped: { count: number; readonly reason: string } | undefined;
   /** The failures that ingest has not seen, and the reason for the first of them. */
   #early: { count: number; readonly reason: string } | undefined;
   readonly #errors: WriteError[] = [];
@@ -39,6 +41,13 @@ export class WriteReport {
     if (!isLogged) this.#countEarly(reason);
     this.rejected++;
     this.#list(position, reason);
+  }
+
+  /** Skips a value that cannot be stored. Only the rejection log tells of it. */
+  drop(reason: () => string): void {
+    this.skipped++;
+    this.dropped ??= { count: 0, reason: reason() };
+    this.dropped.count++;
   }
 
   /** Returns the failures that are not in the rejection log yet. */

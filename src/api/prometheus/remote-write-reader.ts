@@ -6,8 +6,8 @@
  *   Sample        { 1: double value; 2: int64 timestamp, in milliseconds }
  *
  * Each sample becomes a record, whose series is found by the bytes of its labels. Values that are
- * not finite, such as stale markers, cannot be stored and are skipped. So are exemplars and
- * metadata. Native histograms are reported as not stored.
+ * not finite cannot be stored, and go to the rejection log without failing the request. Staleness
+ * markers, exemplars and metadata are skipped. Native histograms are reported as not stored.
  */
 
 import type { BytesCache } from '../../base/bytes-cache.ts';
@@ -28,6 +28,8 @@ const VALUE = 1 * 8 + FIXED64;
 const TIMESTAMP = 2 * 8 + VARINT;
 
 const NANOS_PER_MS = 1e6;
+/** The bits of the NaN with which Prometheus marks the end of a series. */
+const STALENESS_MARKER = 0x7ff0_0000_0000_0002n;
 const LABELS_TOO_LONG = `the labels take more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
 
 export interface RemoteWriteRequest extends SampleTarget {
@@ -122,22 +124,31 @@ export class RemoteWriteReader {
     const time = this.#time;
     this.#sample++;
     let value = 0;
+    let valueAt = 0;
     // Protobuf does not send a field whose value is 0.
     time[0] = 0;
     time[1] = 0;
     while (cursor.at < end) {
       const tag = cursor.tag(end);
-      if (tag === VALUE) value = cursor.double(end);
-      else if (tag === TIMESTAMP) cursor.int64(end, time, 0);
+      if (tag === VALUE) {
+        valueAt = cursor.at;
+        value = cursor.double(end);
+      } else if (tag === TIMESTAMP) cursor.int64(end, time, 0);
       else cursor.skip(tag, end);
     }
     if (series === undefined) report.reject(this.#sample, LABELS_TOO_LONG);
     else if (series.error !== undefined) report.reject(this.#sample, this.#message(series.error));
-    else if (!Number.isFinite(value)) report.skipped++;
+    else if (!Number.isFinite(value)) this.#skip(value, valueAt);
     else if (!multiplyInt64(time, 0, NANOS_PER_MS)) {
       report.reject(this.#sample, this.#message('the timestamp is outside the range'));
     } else return addSample(this.#request, series, value, time, this.#sample);
     return undefined;
+  }
+
+  #skip(value: number, at: number): void {
+    const { report } = this.#request;
+    if (this.#cursor.view.getBigUint64(at, true) === STALENESS_MARKER) report.skipped++;
+    else report.drop(() => this.#message(`the value ${value} cannot be stored`));
   }
 
   #message(reason: string): string {
