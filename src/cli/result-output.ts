@@ -2,15 +2,19 @@
  * Writes query results to stdout in the selected format. Text formats can follow each other, but a
  * workbook must be the only output, so each further result becomes another sheet of it.
  */
+
+import { sumOf } from '../base/arithmetic.ts';
 import {
   type ColumnHead,
   ExcelLimitError,
+  formulaCount,
   newWorkbook,
   type TextRow,
   type WorkbookWriter,
 } from '../formats/api.ts';
 import { CommandError, EXIT } from './exit.ts';
 import { SHELL_FORMATS, type ShellFormat } from './flags.ts';
+import { warnOfFormulas } from './formula-warning.ts';
 import { resultText } from './result-format.ts';
 import { writeOut } from './write-out.ts';
 
@@ -54,8 +58,14 @@ export class ResultOutput {
   ): Promise<void> {
     if (this.#format === 'xlsx') return await this.#writeSheet(columns, pages);
     const text = resultText(this.#format, columns);
-    for await (const rows of pages) await this.writeText(text.rows(rows));
+    const isDelimited = this.#format === 'csv' || this.#format === 'tsv';
+    let formulas = formulaCount(columns.map(({ name }) => name));
+    for await (const rows of pages) {
+      if (isDelimited) formulas += sumOf(rows, (row) => formulaCount(row, columns));
+      await this.writeText(text.rows(rows));
+    }
     await this.writeText(text.end());
+    if (isDelimited) warnOfFormulas(formulas);
   }
 
   /** Throws CommandError if the output is a workbook. */

@@ -41,6 +41,7 @@ export {
 export type { IgnoredInput, InnerFile, RowReader, SourceRow, StoredFile } from './rows.ts';
 export {
   escapeFormula,
+  formulaCount,
   pastedValue,
   spreadsheetLine,
   startsLikeFormula,

@@ -18,6 +18,16 @@ export function escapeFormula(text: string): string {
   return startsLikeFormula(text) ? `'${text}` : text;
 }
 
+/** Counts the cells of a row that spreadsheetLine() would escape, with the same `columns`. */
+export function formulaCount(row: TextRow, columns: readonly ColumnHead[] = []): number {
+  let count = 0;
+  for (const [at, value] of row.entries()) {
+    if (value === null || !startsLikeFormula(value)) continue;
+    if (!isFiniteNumber(value, columns[at]?.type)) count++;
+  }
+  return count;
+}
+
 /** Formats a line of CSV or TSV. Without `columns`, all values are strings, as in a header. */
 export function spreadsheetLine(
   row: TextRow,

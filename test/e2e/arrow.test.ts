@@ -205,6 +205,23 @@ describe('tessera export', () => {
     return { to, ...(await runCommand(args, key)) };
   }
 
+  test('and tessera query keep formulas in CSV, and say how many there are', async () => {
+    const sql = `SELECT '=1+1' AS "@a", -1 AS b, '-1' AS c, 'a-b' AS d`;
+    const csv = '@a,b,c,d\n=1+1,-1,-1,a-b\n';
+    const warning = /would evaluate 3 cells .* --format xlsx\n/;
+    const { to, stderr } = await exported(sql, 'csv');
+    expect(readFileSync(join(to, '0001.csv'), 'utf8')).toBe(csv);
+    expect(stderr).toMatch(warning);
+    expect((await exported(sql, 'json')).stderr).not.toContain('spreadsheet');
+    const query = (text: string) => runCommand(['query', text, '--data', server.dataDir]);
+    expect(await query(sql)).toEqual({
+      code: 0,
+      stdout: csv,
+      stderr: expect.stringMatching(warning),
+    });
+    expect((await query('SELECT -1.5')).stderr).not.toContain('spreadsheet');
+  });
+
   async function parquetIn(directory: string) {
     const file = await asyncBufferFromFile(join(directory, '0001.parquet'));
     return await parquetReadObjects({ file, compressors });

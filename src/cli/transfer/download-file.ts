@@ -16,6 +16,8 @@ export interface Download extends StreamedQuery {
 export interface WrittenFile {
   readonly rows: number;
   readonly names: readonly string[];
+  /** The cells of a CSV file that a spreadsheet would evaluate. */
+  readonly formulas?: number;
 }
 
 /** The end of an interrupted response contains the error, as a line of JSON. */

@@ -11,7 +11,13 @@ import { createGzip } from 'node:zlib';
 import { paginateQuery } from '@aws-sdk/client-timestream-query';
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import { readRows } from '../../engine/api.ts';
-import { type ColumnHead, distinctNames, type Mapping, type TextRow } from '../../formats/api.ts';
+import {
+  type ColumnHead,
+  distinctNames,
+  formulaCount,
+  type Mapping,
+  type TextRow,
+} from '../../formats/api.ts';
 import { datumText, typeName } from '../datum.ts';
 import type { ExportKind } from '../flags.ts';
 import {
@@ -49,20 +55,22 @@ export async function exportFile(options: ExportedRows): Promise<WrittenFile> {
 
 async function convertPages(options: ExportedRows, part: string): Promise<WrittenFile> {
   const { path, kind, isCompressed } = options;
-  const written = { rows: 0, columns: [] as readonly ColumnHead[] };
+  const written = { rows: 0, formulas: 0, columns: [] as readonly ColumnHead[] };
   const text = Readable.from(linesOf(options, written));
   await (isCompressed
     ? pipeline(text, createGzip({ level: 1 }), createWriteStream(part))
     : pipeline(text, createWriteStream(part)));
   if (kind === 'parquet') await toParquet(part, path, written.columns);
   else await rename(part, path);
-  return { rows: written.rows, names: written.columns.map(({ name }) => name) };
+  const names = written.columns.map(({ name }) => name);
+  const formulas = kind === 'csv' ? written.formulas + formulaCount(names) : 0;
+  return { rows: written.rows, names, formulas };
 }
 
 /** The text of the file, a page of the result at a time. */
 async function* linesOf(
   options: ExportedRows,
-  written: { rows: number; columns: readonly ColumnHead[] },
+  written: { rows: number; formulas: number; columns: readonly ColumnHead[] },
 ): AsyncGenerator<string> {
   const { client, sql, onRows } = options;
   let writer: RowWriter | undefined;
@@ -79,6 +87,7 @@ async function* linesOf(
     for (const { Data } of page.Rows ?? []) {
       const row: TextRow = (Data ?? []).map(datumText);
       text += writer.line(row);
+      if (options.kind === 'csv') written.formulas += formulaCount(row, written.columns);
     }
     const rows = page.Rows?.length ?? 0;
     written.rows += rows;

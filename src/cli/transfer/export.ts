@@ -26,6 +26,7 @@ import type { TableName } from '../demo/write.ts';
 import { exitWith } from '../exit.ts';
 import { explainFailure, isConnectionError } from '../explain-failure.ts';
 import type { ExportFlags, ExportKind } from '../flags.ts';
+import { warnOfFormulas } from '../formula-warning.ts';
 import { exportFile } from './export-file.ts';
 import {
   type ExportedFile,
@@ -63,18 +64,21 @@ interface ExportJob {
 export async function exportRows(sql: string | undefined, flags: ExportFlags): Promise<void> {
   const server = findServer(flags, 'QUERY');
   try {
-    await writeFiles(sql, flags, server);
+    warnOfFormulas(await writeFiles(sql, flags, server));
   } catch (error) {
     exitWith(explainFailure(error, server));
   }
 }
 
-/** Throws errors of the SDK, and CommandError. */
+/**
+ * Returns the number of written cells that a spreadsheet would evaluate. Throws errors of the SDK,
+ * and CommandError.
+ */
 export async function writeFiles(
   sql: string | undefined,
   flags: ExportFlags,
   server: ServerAddress,
-): Promise<void> {
+): Promise<number> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
   const kind = flags.format;
   const isCompressed = flags.gzip === true;
@@ -82,7 +86,7 @@ export async function writeFiles(
   const job = { client: queryClient(server), server, directory: flags.to, kind, isCompressed };
   mkdirSync(job.directory, { recursive: true });
   const manifest = await startOrResume(job, sql, flags);
-  await exportSlices(manifest, { ...job, connections });
+  return await exportSlices(manifest, { ...job, connections });
 }
 
 async function startOrResume(
@@ -202,8 +206,9 @@ function fileName({ kind, isCompressed }: ExportJob, at: number): string {
 async function exportSlices(
   begun: ExportManifest,
   job: ExportJob & { readonly connections: number },
-): Promise<void> {
+): Promise<number> {
   let manifest = begun;
+  let formulaCells = 0;
   const total = begun.files.reduce((sum, { expected = 0 }) => sum + expected, 0);
   const progress = new Progress('exporting', total);
   const rowsBefore = exportedRows(begun);
@@ -212,7 +217,8 @@ async function exportSlices(
   const connection = async () => {
     for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) {
       const { name } = file;
-      const { rows, names } = await exportSlice(file, { begun, job, progress });
+      const { rows, names, formulas = 0 } = await exportSlice(file, { begun, job, progress });
+      formulaCells += formulas;
       const files = manifest.files.map((each) => (each.name === name ? { ...each, rows } : each));
       manifest = { ...manifest, columns: distinctNames(names), files };
       saveManifest(job.directory, manifest);
@@ -229,6 +235,7 @@ async function exportSlices(
     `${rowsText(rows)} in ${job.directory}: ${durationText(seconds)}, ` +
       `${numberText((rows - rowsBefore) / seconds)} rows/s\n`,
   );
+  return formulaCells;
 }
 
 function exportedRows({ files }: ExportManifest): number {
