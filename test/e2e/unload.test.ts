@@ -271,6 +271,17 @@ test('Parquet has the rows of the query, for all types and unusual strings', asy
   }
 });
 
+test('Parquet keeps the instants of times with a zone when summer time ends', async () => {
+  const sql = `SELECT (TIMESTAMP '2025-10-26 00:30' + n * 1h) AT TIME ZONE 'Europe/Berlin' AS t
+    FROM UNNEST(ARRAY[0, 1]) AS hours (n) ORDER BY n`;
+  const { files } = await unload(sql, "format = 'PARQUET'");
+  const file = Uint8Array.from(await readFile(files[0]?.path ?? '')).buffer;
+  expect(await parquetReadObjects({ file, compressors })).toEqual([
+    { t: new Date('2025-10-26T00:30Z') },
+    { t: new Date('2025-10-26T01:30Z') },
+  ]);
+});
+
 test.each([
   ["format = 'CSV'", {}, '.gz'],
   ["compression = 'none', include_header = 'true'", { hasHeader: true }, '.csv'],
