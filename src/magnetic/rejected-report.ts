@@ -94,7 +94,7 @@ export class RejectedReports {
     const time = new Date(clock.nowMs()).toISOString().replaceAll(':', '-');
     const key = keyUnder(location?.objectKeyPrefix, [database, table, `${time}_${reportId}.json`]);
     return sink.put(
-      { account, bucket, key },
+      { account, bucket, key, encryption: location },
       new TextEncoder().encode(reportText(reportId, records)),
     );
   }

@@ -15,7 +15,7 @@ import { createHash } from 'node:crypto';
 import { REPORT_SEGMENT_BYTES_MAX } from '../base/limits/store.ts';
 import { OBJECT_KEY_BYTES_MAX } from '../base/limits/substrate.ts';
 import type { Logger } from '../host/logger.ts';
-import { BucketError, type Buckets } from '../substrate/buckets/api.ts';
+import { BucketError, type Buckets, type Encryption } from '../substrate/buckets/api.ts';
 import { checkObjectKey, type Objects } from '../substrate/objects/api.ts';
 
 export interface ReportLocation {
@@ -23,6 +23,7 @@ export interface ReportLocation {
   readonly account: string;
   readonly bucket: string;
   readonly key: string;
+  readonly encryption?: Encryption | undefined;
 }
 
 export interface ReportSink {
@@ -53,9 +54,9 @@ export function bucketReports({ buckets, objects, logger }: ReportLocations): Re
   const fallback = objectReports(objects);
   return {
     async put(location, body) {
-      const { account, bucket, key } = location;
+      const { account, bucket, key, encryption } = location;
       try {
-        await buckets(account).put(bucket, key, body);
+        await buckets(account).put(bucket, key, body, encryption);
       } catch (error) {
         if (!(error instanceof BucketError)) throw error;
         const reason = error.message;

@@ -15,12 +15,14 @@
 import type { StoreRule } from '../access/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { Catalog } from '../catalog/api.ts';
+import { seldom } from '../host/seldom.ts';
 import { storedReports } from '../magnetic/api.ts';
 import {
   type BucketsOf,
   DirectoryBuckets,
   type DirectoryBucketsOf,
   RestrictedBuckets,
+  withEncryptionFallback,
 } from '../substrate/buckets/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { DiskUsage } from './platform.ts';
@@ -34,7 +36,7 @@ export interface OpenBuckets {
 }
 
 export async function openBuckets(
-  { config: { store }, platform }: ServerDeps,
+  { config: { store }, platform, clock, logger }: ServerDeps,
   { bucketDir: directory, objects }: Storage,
   deps: {
     readonly catalog: Catalog;
@@ -45,12 +47,19 @@ export async function openBuckets(
 ): Promise<OpenBuckets> {
   const { catalog, disk } = deps;
   const machine = { disk: platform.disk, random: platform.random };
+  const warn = seldom(clock, (bucket: string) =>
+    logger.warn(
+      { bucket },
+      'a file is stored without the requested encryption, which its store does not implement',
+    ),
+  );
   if (store !== undefined) {
     const all = await platform.openBuckets(store);
+    const encrypting = withEncryptionFallback(all, warn);
     const rule = assertDefined(deps.storeRule, 'the rule of the store');
     const buckets = (account: string) => {
       const { accountId } = catalog.forAccount(account);
-      return new RestrictedBuckets(all, (bucket) => rule.allows(accountId, bucket));
+      return new RestrictedBuckets(encrypting, (bucket) => rule.allows(accountId, bucket));
     };
     return { buckets, ownBuckets: undefined, close: () => all.close() };
   }
@@ -60,5 +69,9 @@ export async function openBuckets(
   await buckets.adoptOnce('reports', storedReports(objects));
   const ownBuckets = (account: string) =>
     buckets.ofAccount(catalog.forAccount(account).state.account);
-  return { buckets: ownBuckets, ownBuckets, close: () => {} };
+  return {
+    buckets: (account) => withEncryptionFallback(ownBuckets(account), warn),
+    ownBuckets,
+    close: () => {},
+  };
 }

@@ -15,7 +15,7 @@ export async function putLoadReport(
   if (location === undefined) return undefined;
   const key = keyUnder(location.objectKeyPrefix, [id, FILE_NAME]);
   const report = JSON.stringify(reportOf(id, errors), undefined, 2);
-  await buckets.put(location.bucketName, key, new TextEncoder().encode(report));
+  await buckets.put(location.bucketName, key, new TextEncoder().encode(report), location);
   return `s3://${location.bucketName}/${key}`;
 }
 

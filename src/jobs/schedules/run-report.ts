@@ -27,7 +27,8 @@ export async function putReport(
     readonly reportId: string;
   },
 ): Promise<{ readonly bucketName: string; readonly objectKey: string }> {
-  const { bucketName, objectKeyPrefix } = definition.errorReportConfiguration.s3Configuration;
+  const { bucketName, objectKeyPrefix, encryptionOption } =
+    definition.errorReportConfiguration.s3Configuration;
   const { errors, trigger, run, reportId } = report;
   const invocation = String(Math.floor(run.invocationMs / 1000));
   const names = [id, invocation, trigger, String(run.triggerMs), reportId];
@@ -39,7 +40,9 @@ export async function putReport(
       ...(records && { records: records.map(recordJson) }),
     })),
   });
-  const location = { account: report.accountId, bucket: bucketName, key: objectKey };
+  // The key is that of the whole scheduled query, so it implies nothing about reports.
+  const encryption = encryptionOption && { encryptionOption, kmsKeyId: definition.kmsKeyId };
+  const location = { account: report.accountId, bucket: bucketName, key: objectKey, encryption };
   await sink.put(location, new TextEncoder().encode(text));
   return { bucketName, objectKey };
 }

@@ -48,7 +48,7 @@ test.each([
   [String.raw`field_delimiter = '\t', escaped_by = '\'`, { delimiter: '\t', escapedBy: '\\' }],
   [`max_file_size = '4.9GB'`, { fileBytesMax: Math.round(4.9 * 1024 ** 3) }],
   [`max_file_size = '16 mb'`, { fileBytesMax: 16 * 1024 ** 2 }],
-  [`encryption = 'SSE_KMS', kms_key = 'a-key'`, { format: 'CSV' }],
+  [`encryption = 'SSE_KMS', kms_key = 'a-key'`, { encryptionOption: 'SSE_KMS', kmsKeyId: 'a-key' }],
 ])('accepts the options %s', (options, expected) => {
   expect(withOptions(options)).toMatchObject(expected);
 });

@@ -5,7 +5,7 @@
  *                           └─ partitions ─┘       └bucket┘└prefix┘
  *
  * Option names, and keywords such as 'csv', are case-insensitive. CSV options have no effect on
- * Parquet. Encryption options are accepted and ignored, because the bucket determines encryption.
+ * Parquet.
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { type ServiceError, validation } from '../../base/errors.ts';
@@ -33,6 +33,9 @@ export interface Unload {
   readonly escapedBy: string;
   readonly hasHeader: boolean;
   readonly fileBytesMax: number;
+  /** Present only if the statement has these options. */
+  readonly encryptionOption?: 'SSE_S3' | 'SSE_KMS';
+  readonly kmsKeyId?: string;
 }
 
 type Options = ReadonlyMap<string, ast.UnloadOption>;
@@ -62,9 +65,8 @@ export function analyseUnload(statement: ast.Unload, columns: readonly ResultCol
   checkKeyLength(prefix, partitions);
   const format = choice(options.get('format'), ['CSV', 'PARQUET']);
   if (format === 'PARQUET') checkNames(columns, statement.query.at);
-  choice(options.get('encryption'), ['SSE_S3', 'SSE_KMS']);
+  const encryption = options.get('encryption');
   const kmsKey = options.get('kms_key');
-  if (kmsKey !== undefined) textOf(kmsKey);
   return {
     bucket,
     prefix,
@@ -74,6 +76,8 @@ export function analyseUnload(statement: ast.Unload, columns: readonly ResultCol
     ...charactersOf(options),
     hasHeader: choice(options.get('include_header'), ['FALSE', 'TRUE']) === 'TRUE',
     fileBytesMax: fileBytesMax(options.get('max_file_size')),
+    ...(encryption && { encryptionOption: choice(encryption, ['SSE_S3', 'SSE_KMS']) }),
+    ...(kmsKey && { kmsKeyId: textOf(kmsKey) }),
   };
 }
 

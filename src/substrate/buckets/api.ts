@@ -7,6 +7,7 @@ export {
   type Buckets,
   type BucketsOf,
   type ByteRange,
+  type Encryption,
 } from './buckets.ts';
 export {
   type AdoptedFile,
@@ -14,6 +15,7 @@ export {
   type DirectoryBucketsOf,
   type OpenFile,
 } from './directory-buckets.ts';
+export { withEncryptionFallback } from './encryption-fallback.ts';
 export { bytesOf } from './file-bytes.ts';
 export type { FileHeaders, FileMetadata } from './file-metadata.ts';
 export { openS3Buckets } from './open-s3-buckets.ts';

@@ -20,6 +20,17 @@ export interface ByteRange {
   readonly until: number;
 }
 
+/** The server-side encryption that a user has asked for, in the terms of Timestream's API. */
+export interface Encryption {
+  /** Without it, a key implies SSE_KMS, and otherwise the bucket's default applies. */
+  readonly encryptionOption?: 'SSE_S3' | 'SSE_KMS' | undefined;
+  readonly kmsKeyId?: string | undefined;
+}
+
+export function encryptionOptionOf(encryption: Encryption = {}): Encryption['encryptionOption'] {
+  return encryption.encryptionOption ?? (encryption.kmsKeyId === undefined ? undefined : 'SSE_KMS');
+}
+
 export interface Buckets {
   /** Undefined if there is no such file. */
   find(bucket: string, key: string): Promise<BucketFile | undefined>;
@@ -27,10 +38,13 @@ export interface Buckets {
   list(bucket: string, prefix: string): AsyncIterable<BucketFile>;
   /** Throws BucketError `no-file` if there is no such file. */
   read(bucket: string, key: string, range?: ByteRange): AsyncIterable<Uint8Array>;
-  /** Resolves when the file is durable. Atomically replaces an existing file. */
-  put(bucket: string, key: string, body: Uint8Array): Promise<void>;
+  /**
+   * Resolves when the file is durable. Atomically replaces an existing file. Throws
+   * NoEncryptionError if encryption is asked of a store that has none.
+   */
+  put(bucket: string, key: string, body: Uint8Array, encryption?: Encryption): Promise<void>;
   /** Like put(), for a file on the local disk. The caller removes that file. */
-  putFile(bucket: string, key: string, path: string): Promise<void>;
+  putFile(bucket: string, key: string, path: string, encryption?: Encryption): Promise<void>;
   /** Deletes the file if it exists. */
   delete(bucket: string, key: string): Promise<void>;
 }
@@ -51,5 +65,11 @@ export class BucketError extends Error {
     super(message);
     this.name = 'BucketError';
     this.kind = kind;
+  }
+}
+
+export class NoEncryptionError extends BucketError {
+  constructor(bucket: string) {
+    super('refused', `The store of the bucket '${bucket}' does not implement encryption.`);
   }
 }

@@ -26,7 +26,15 @@ import {
 } from '../../host/disk.ts';
 import { DurableDirectories } from '../../host/durable-directories.ts';
 import { removeDirectory } from '../../host/scratch-directory.ts';
-import { BucketError, type BucketFile, type Buckets, type ByteRange } from './buckets.ts';
+import {
+  BucketError,
+  type BucketFile,
+  type Buckets,
+  type ByteRange,
+  type Encryption,
+  encryptionOptionOf,
+  NoEncryptionError,
+} from './buckets.ts';
 import { bytesOf } from './file-bytes.ts';
 import {
   encodeSidecar,
@@ -139,11 +147,13 @@ export class DirectoryBuckets implements Buckets {
     }
   }
 
-  async put(bucket: string, key: string, body: Uint8Array): Promise<void> {
+  async put(bucket: string, key: string, body: Uint8Array, encryption?: Encryption): Promise<void> {
+    if (encryptionOptionOf(encryption)) throw new NoEncryptionError(bucket);
     await this.#putStaged(bucket, key, await this.staging.of([body]));
   }
 
-  async putFile(bucket: string, key: string, path: string): Promise<void> {
+  async putFile(bucket: string, key: string, path: string, encryption?: Encryption): Promise<void> {
+    if (encryptionOptionOf(encryption)) throw new NoEncryptionError(bucket);
     await this.#putStaged(bucket, key, await this.staging.ofFile(path));
   }
 

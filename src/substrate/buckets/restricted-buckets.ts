@@ -1,5 +1,11 @@
 /** Restricts an account to the buckets of an external store that it is allowed to use. */
-import { BucketError, type BucketFile, type Buckets, type ByteRange } from './buckets.ts';
+import {
+  BucketError,
+  type BucketFile,
+  type Buckets,
+  type ByteRange,
+  type Encryption,
+} from './buckets.ts';
 
 export class RestrictedBuckets implements Buckets {
   readonly #store: Buckets;
@@ -22,12 +28,12 @@ export class RestrictedBuckets implements Buckets {
     yield* this.#storeFor(bucket).read(bucket, key, range);
   }
 
-  async put(bucket: string, key: string, body: Uint8Array): Promise<void> {
-    await this.#storeFor(bucket).put(bucket, key, body);
+  async put(bucket: string, key: string, body: Uint8Array, encryption?: Encryption): Promise<void> {
+    await this.#storeFor(bucket).put(bucket, key, body, encryption);
   }
 
-  async putFile(bucket: string, key: string, path: string): Promise<void> {
-    await this.#storeFor(bucket).putFile(bucket, key, path);
+  async putFile(bucket: string, key: string, path: string, encryption?: Encryption): Promise<void> {
+    await this.#storeFor(bucket).putFile(bucket, key, path, encryption);
   }
 
   async delete(bucket: string, key: string): Promise<void> {

@@ -25,13 +25,16 @@ import {
   type S3Access,
   S3Requests,
 } from '../objects/s3-requests.ts';
-import { uploadInParts } from '../objects/upload-in-parts.ts';
+import { type EncryptionMembers, uploadInParts } from '../objects/upload-in-parts.ts';
 import {
   BucketError,
   type BucketErrorKind,
   type BucketFile,
   type Buckets,
   type ByteRange,
+  type Encryption,
+  encryptionOptionOf,
+  NoEncryptionError,
 } from './buckets.ts';
 
 export interface S3BucketsOptions {
@@ -42,6 +45,7 @@ export interface S3BucketsOptions {
 }
 
 const NOT_FOUND = 404;
+const NOT_IMPLEMENTED = 501;
 const MARK_BYTES = 12;
 
 interface S3Location {
@@ -110,17 +114,22 @@ export class S3Buckets implements Buckets {
     }
   }
 
-  async put(bucket: string, key: string, body: Uint8Array): Promise<void> {
+  async put(bucket: string, key: string, body: Uint8Array, encryption?: Encryption): Promise<void> {
     const command = new PutObjectCommand({
       Bucket: bucket,
       Key: key,
       Body: body,
       ContentMD5: createHash('md5').update(body).digest('base64'),
+      ...membersOf(encryption),
     });
-    await this.#try(bucket, () => this.#requests.client.send(command));
+    try {
+      await this.#requests.try(() => this.#requests.client.send(command));
+    } catch (error) {
+      throw putFailure(bucket, error, encryption);
+    }
   }
 
-  async putFile(bucket: string, key: string, path: string): Promise<void> {
+  async putFile(bucket: string, key: string, path: string, encryption?: Encryption): Promise<void> {
     const { disk, random } = this.#options;
     const file = await disk.open(path, 'read');
     try {
@@ -128,16 +137,23 @@ export class S3Buckets implements Buckets {
       if (bytes <= OBJECT_PART_BYTES) {
         const body = new Uint8Array(bytes);
         await file.read(body, 0);
-        return await this.put(bucket, key, body);
+        return await this.put(bucket, key, body, encryption);
       }
       const target = { bucket, name: key, mark: randomHex(random, MARK_BYTES) };
       const isOurs = async () => {
         const found = await this.#head({ Bucket: bucket, Key: key });
         return found?.Metadata?.['mark'] === target.mark;
       };
-      await uploadInParts({ requests: this.#requests, target, file, bytes, isOurs });
+      await uploadInParts({
+        requests: this.#requests,
+        target,
+        file,
+        bytes,
+        isOurs,
+        encryption: membersOf(encryption),
+      });
     } catch (error) {
-      throw failure(bucket, error);
+      throw putFailure(bucket, error, encryption);
     } finally {
       await file.close();
     }
@@ -175,6 +191,23 @@ export class S3Buckets implements Buckets {
 /** Strips the quotation marks from an ETag. */
 function unquote(etag: string | undefined): string {
   return (etag ?? '').replaceAll('"', '');
+}
+
+function membersOf(encryption: Encryption | undefined): EncryptionMembers {
+  const option = encryptionOptionOf(encryption);
+  if (option === undefined) return {};
+  if (option === 'SSE_S3') return { ServerSideEncryption: 'AES256' };
+  return { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: encryption?.kmsKeyId };
+}
+
+function putFailure(bucket: string, error: unknown, encryption: Encryption | undefined): unknown {
+  const option = encryptionOptionOf(encryption);
+  if (option === undefined || error instanceof BucketError) return failure(bucket, error);
+  if (errorStatusOf(error) === NOT_IMPLEMENTED) return new NoEncryptionError(bucket);
+  const failed = failure(bucket, error);
+  if (!(failed instanceof BucketError) || failed.kind !== 'refused') return failed;
+  const advice = `The request asked for ${option}; without encryption options, the bucket's default applies.`;
+  return new BucketError('refused', `${failed.message} (${advice})`);
 }
 
 function failure(bucket: string, error: unknown): unknown {

@@ -11,6 +11,7 @@ import {
   type CompletedPart,
   CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
+  type CreateMultipartUploadRequest,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
@@ -24,11 +25,17 @@ export interface PutTarget {
   readonly mark: string;
 }
 
+export type EncryptionMembers = Pick<
+  CreateMultipartUploadRequest,
+  'ServerSideEncryption' | 'SSEKMSKeyId'
+>;
+
 interface Upload {
   readonly requests: S3Requests;
   readonly target: PutTarget;
   readonly file: DiskFile;
   readonly bytes: number;
+  readonly encryption?: EncryptionMembers;
   /** Whether the object at the target carries this put's token. */
   readonly isOurs: () => Promise<boolean>;
 }
@@ -39,6 +46,7 @@ export async function uploadInParts(upload: Upload): Promise<void> {
   const target = { Bucket: destination.bucket, Key: destination.name };
   const create = new CreateMultipartUploadCommand({
     ...target,
+    ...upload.encryption,
     Metadata: { mark: destination.mark },
   });
   const { UploadId } = await requests.try(() => client.send(create));

@@ -86,8 +86,8 @@ export class UnloadPages implements PageSource {
     await uploads;
     await this.#source.page(request);
     const manifest = this.#key('', '_manifest.json');
-    await buckets.put(unload.bucket, metadata, metadataJson(columnInfoJson(columns)));
-    await buckets.put(unload.bucket, manifest, manifestJson(this.#files, unload.format));
+    await buckets.put(unload.bucket, metadata, metadataJson(columnInfoJson(columns)), unload);
+    await buckets.put(unload.bucket, manifest, manifestJson(this.#files, unload.format), unload);
     const row = [String(this.#size().rows), this.#url(metadata), this.#url(manifest)];
     return new FixedPages({ columns: UNLOAD_COLUMNS, rows: [row] });
   }
@@ -110,7 +110,7 @@ export class UnloadPages implements PageSource {
       const text = `The generated S3 object key: ${key} is too long.`;
       throw new RunFailure('user', `${text} See documentation for more details.`);
     }
-    await buckets.putFile(unload.bucket, key, path);
+    await buckets.putFile(unload.bucket, key, path, unload);
     if (directory !== '') this.#directories.add(directory);
     this.#files.push({ url: this.#url(key), rows, bytes });
   }
