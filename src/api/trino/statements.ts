@@ -7,6 +7,7 @@
  *   page            the token of the query service
  *   short           the client supports only milliseconds
  *   update          the statement changes something (update-type.ts)
+ *   types           it declares a type that is not enforced (type-warning.ts)
  *   failing         the time at which this page was first unavailable
  *   error, message  the statement has failed already
  */
@@ -26,6 +27,7 @@ import { errorNamed, queryError, TrinoError } from './errors.ts';
 import { columnOf, failed, respond } from './responses.ts';
 import { sessionOf } from './session.ts';
 import { orderOf } from './session-statement.ts';
+import { hasUnenforcedType, TYPE_WARNING } from './type-warning.ts';
 import { updateMembers, updateTypeOf } from './update-type.ts';
 
 export const STATEMENT_PATH = '/v1/statement';
@@ -84,6 +86,7 @@ async function planned(text: string, call: Call): Promise<HttpPage> {
     throw new TrinoError('AUTOCOMMIT_WRITE_CONFLICT', `A transaction can only read. ${reason}`);
   }
   if (updateType !== undefined) state.set('update', updateType);
+  if (hasUnenforcedType(order.sql, updateType)) state.set('types', '');
   const isReadOnly = isInTransaction && { isReadOnly: true as const };
   return await page(call, state, { sql: order.sql, ...options, ...isReadOnly });
 }
@@ -149,6 +152,7 @@ async function page(call: Call, state: URLSearchParams, statement: Statement): P
       data,
       nextUri: found.nextToken && addressOf(call, state),
       ...updateMembers(updateType, found),
+      warning: state.has('types') ? TYPE_WARNING : undefined,
       progress: found.progressPercentage,
       bytesScanned: found.bytesScanned,
     });

@@ -3,12 +3,19 @@
  * differ.
  */
 
+import { losesDigits } from '../functions/api.ts';
 import type { Position } from '../parse/ast.ts';
 import type { Expression, LiteralValue } from './typed.ts';
-import { physicalType, type SqlType, sameType } from './types.ts';
+import { DOUBLE, physicalType, type SqlType, sameType } from './types.ts';
 
 export function literal(value: LiteralValue, type: SqlType, at?: Position): Expression {
   return { kind: 'literal', type, value, at };
+}
+
+/** The double that is nearest to a number in SQL syntax. */
+export function nearestDouble(text: string, at?: Position): Expression {
+  const nearest = { kind: 'literal', type: DOUBLE, value: Number(text), at } as const;
+  return losesDigits(text) ? { ...nearest, roundedFrom: text.replace(/^[+-]/, '') } : nearest;
 }
 
 /** The expression as a value of another type, which it must be coercible to (coercion.ts). */
@@ -17,6 +24,9 @@ export function coerce(expression: Expression, type: SqlType): Expression {
     return expression;
   }
   if (expression.kind === 'literal') {
+    if (expression.type.kind === 'bigint' && type.kind === 'double' && expression.value !== null) {
+      return nearestDouble(String(expression.value), expression.at);
+    }
     const value = coerceLiteral(expression.value, expression.type, type);
     if (value !== undefined) return literal(value, type, expression.at);
   }
@@ -28,7 +38,6 @@ function coerceLiteral(value: LiteralValue, from: SqlType, to: SqlType): Literal
   if (value === null) return null;
   if (from.kind === 'integer' && to.kind === 'bigint') return BigInt(Number(value));
   if (from.kind === 'integer' && to.kind === 'double') return Number(value);
-  if (from.kind === 'bigint' && to.kind === 'double') return Number(value);
   return undefined;
 }
 

@@ -14,6 +14,7 @@ import type * as ast from '../parse/api.ts';
 import { parseExpression } from '../parse/api.ts';
 import { canCoerce } from './coercion.ts';
 import { analysisError } from './errors.ts';
+import { StoredNumbers } from './exact-numbers.ts';
 import { checkMutationCondition } from './long-conditions.ts';
 import type { ColumnRef, SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
@@ -94,6 +95,7 @@ export function analysedChange(
   const schema = lookup.table(table.database, table.table);
   let lastColumn = query.lastColumn;
   const additions: ComputedColumn[] = [];
+  const numbers = new StoredNumbers(rows);
   const values = statement.assignments.map(({ column: name, value }, at): NewValue => {
     const measure = measureNamed(name, schema);
     const { id, type } = query.columns[at]!.column;
@@ -106,12 +108,15 @@ export function analysedChange(
     }
     const column = { id: ++lastColumn, type: measure.type };
     const computed = { kind: 'column', type, column: id } as const;
-    const expression = {
-      kind: 'cast',
-      mode: 'coerce',
-      type: column.type,
-      value: computed,
-    } as const;
+    const checked = column.type.kind === 'double' ? numbers.checked(computed, value.at) : undefined;
+    const expression =
+      checked ??
+      ({
+        kind: 'cast',
+        mode: 'coerce',
+        type: column.type,
+        value: computed,
+      } as const);
     additions.push({ column, expression });
     return { column, measure };
   });

@@ -15,6 +15,7 @@ import { checkType } from './complexity.ts';
 import { isComparison } from './conditions.ts';
 import { columnExpression, type Environment } from './environment.ts';
 import { analysisError, misplacedCall, syntaxError } from './errors.ts';
+import { decimalOperand } from './exact-numbers.ts';
 import {
   doubleLiteral,
   integerLiteral,
@@ -373,9 +374,10 @@ function cast(node: ast.Cast, value: Expression, env: Environment): Expression {
     const [, digits = 0] = written.arguments;
     const type = { ...written, name: 'double', arguments: [] };
     const scale = typeof digits === 'number' ? digits : 0;
+    const exact = decimalOperand(value, { scale, isTry: node.safe, at });
     return functionCall({
       name: 'round',
-      args: [cast({ ...node, type }, value, env), literal(scale, { kind: 'integer' })],
+      args: [exact ?? cast({ ...node, type }, value, env), literal(scale, { kind: 'integer' })],
       at,
     });
   }

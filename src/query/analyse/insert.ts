@@ -11,6 +11,7 @@ import type * as ast from '../parse/api.ts';
 import { canCoerce } from './coercion.ts';
 import { existingTable, type NewTable, newTable } from './definitions.ts';
 import { analysisError } from './errors.ts';
+import { StoredNumbers } from './exact-numbers.ts';
 import type { SchemaLookup, TableRef } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
 import { BUILT_IN_COLUMNS, type TableColumn } from './table-columns.ts';
@@ -191,11 +192,11 @@ function converted<Query extends Source>(
 ): Query {
   let { lastColumn } = query;
   const additions: ComputedColumn[] = [];
+  const numbers = new StoredNumbers(query.relation);
   const columns = query.columns.map((output, index) => {
     const target = targets[index]!;
     const type = { kind: target.type };
-    if (output.type.kind === type.kind) return output;
-    if (!canCoerce(output.type, type)) {
+    if (output.type.kind !== type.kind && !canCoerce(output.type, type)) {
       throw analysisError(
         at,
         `Cannot insert ${displayType(output.type)} into column '${target.name}' of type ` +
@@ -203,9 +204,14 @@ function converted<Query extends Source>(
           'columns after the table, or use CAST',
       );
     }
-    const column = { id: ++lastColumn, type };
     const value = { kind: 'column', type: output.type, column: output.column.id } as const;
-    additions.push({ column, expression: { kind: 'cast', mode: 'coerce', type, value } });
+    const checked = type.kind === 'double' ? numbers.checked(value, at) : undefined;
+    if (output.type.kind === type.kind) return output;
+    const column = { id: ++lastColumn, type };
+    additions.push({
+      column,
+      expression: checked ?? { kind: 'cast', mode: 'coerce', type, value },
+    });
     return { ...output, column, type };
   });
   if (additions.length === 0) return query;

@@ -2,7 +2,7 @@
 import { parseDate, parseTime, parseTimestamp, UNIT_NANOS, writtenZone } from '../functions/api.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
-import { literal } from './build.ts';
+import { literal, nearestDouble } from './build.ts';
 import { functionCall } from './calls.ts';
 import { analysisError } from './errors.ts';
 import type { Expression } from './typed.ts';
@@ -43,7 +43,7 @@ function wholeNumber(value: bigint, { text, at }: ast.NumberLiteral) {
 }
 
 export function doubleLiteral({ text }: ast.NumberLiteral): Expression {
-  return literal(Number(text), DOUBLE);
+  return nearestDouble(text);
 }
 
 const READERS = { date: parseDate, time: parseTime, timestamp: parseTimestamp };
@@ -53,7 +53,7 @@ export function typedLiteral(
   { type: name, text, at }: ast.TypedLiteral,
   analysis: Analysis,
 ): Expression {
-  if (name.name === 'decimal') return numberLiteral(text, at);
+  if (name.name === 'decimal') return nearestDouble(checkedNumber(text, at));
   const type = typeNamed(name);
   switch (type.kind) {
     case 'date':
@@ -70,7 +70,7 @@ export function typedLiteral(
     case 'bigint':
       return wholeLiteral(text, type, at);
     case 'double':
-      return numberLiteral(text, at);
+      return literal(Number(checkedNumber(text, at)), DOUBLE);
     case 'boolean':
       if (/^(true|t|1)$/i.test(text)) return literal(true, BOOLEAN);
       if (/^(false|f|0)$/i.test(text)) return literal(false, BOOLEAN);
@@ -106,10 +106,10 @@ function wholeLiteral(text: string, type: SqlType, at: ast.Position): Expression
   return literal(type.kind === 'integer' ? Number(value) : value, type);
 }
 
-function numberLiteral(text: string, at: ast.Position): Expression {
+function checkedNumber(text: string, at: ast.Position): string {
   const isNumber = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(text);
   if (!isNumber && !/^[+-]?(Infinity|NaN)$/.test(text)) throw notLiteral(text, DOUBLE, at);
-  return literal(Number(/NaN/.test(text) ? 'NaN' : text), DOUBLE);
+  return /NaN/.test(text) ? 'NaN' : text;
 }
 
 function notLiteral(text: string, type: SqlType, at: ast.Position): Error {

@@ -59,6 +59,8 @@ export type Expression = {
       readonly value: LiteralValue;
       /** The position of its text, if the statement contains it as a constant. */
       readonly at: Position | undefined;
+      /** The digits of an exact number, without its sign, if this double lacks some of them. */
+      readonly roundedFrom?: string;
     }
   | { readonly kind: 'column'; readonly column: ColumnId }
   | { readonly kind: 'argument'; readonly argument: ArgumentId }

@@ -3,6 +3,7 @@
  * the translation of regular expressions for DuckDB.
  */
 export { UNIT_NANOS } from './calendar.ts';
+export { DOUBLE_DIGITS, losesDigits } from './exact-digits.ts';
 export {
   PARSING,
   parseDate,

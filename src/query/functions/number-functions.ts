@@ -3,6 +3,7 @@
  */
 
 import { defineFunctions } from './define-functions.ts';
+import { losesDigits } from './exact-digits.ts';
 import { formatDouble } from './format-double.ts';
 
 function checkRadix(radix: bigint): number {
@@ -90,5 +91,6 @@ export const numberFunctions = defineFunctions({
   'fn_to_base(bigint, bigint) -> varchar': (value, radix) => value.toString(checkRadix(radix)),
   'fn_bit_count(bigint, bigint) -> bigint': bitCount,
   'fn_round_integer(bigint, bigint, bigint) -> bigint': roundInteger,
+  'fn_loses_digits(varchar, bigint) -> boolean': (text, scale) => losesDigits(text, Number(scale)),
   'fn_double_text(double) -> varchar': formatDouble,
 });

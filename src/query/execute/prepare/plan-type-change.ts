@@ -76,6 +76,11 @@ function orNotNull(condition: Expression, value: Expression): Expression {
   return { kind: 'logical', operator: 'or', operands: [condition, hasValue], at };
 }
 
+/** Without a CAST, UPDATE refuses a bigint that a double cannot hold. */
+function convertedText(value: string, from: StoredType, to: StoredType): string {
+  return from === 'bigint' && to === 'double' ? value : `CAST(${value} AS ${to})`;
+}
+
 function conversionOf(
   { id: table, schema }: TableEntry,
   written: string,
@@ -93,7 +98,7 @@ function conversionOf(
     return {
       typeChange,
       schema: schema.retyped(typeChange),
-      assignments: `measure_value::${type} = CAST(measure_value::${before} AS ${type}), measure_value::${before} = NULL`,
+      assignments: `measure_value::${type} = ${convertedText(`measure_value::${before}`, before, type)}, measure_value::${before} = NULL`,
       where: `measure_name = ${quotedText(written)}`,
     };
   }
@@ -116,7 +121,7 @@ function conversionOf(
   return {
     typeChange: { table, kind: 'column', name, type, keepsPosition: true },
     schema: schema.extended({ measures: [], attributes: [{ name: NEW_COLUMN, type }] }),
-    assignments: `${NEW_COLUMN} = CAST(${quotedName(name)} AS ${type})`,
+    assignments: `${NEW_COLUMN} = ${convertedText(quotedName(name), column.type, type)}`,
     where: `${quotedName(name)} IS NOT NULL`,
   };
 }
