@@ -66,7 +66,24 @@ export function withoutAll(
   set: readonly MsRange[],
   others: readonly MsRange[],
 ): readonly MsRange[] {
-  return others.reduce(without, unionOf(set));
+  const holes = unionOf(others);
+  const left: MsRange[] = [];
+  let at = 0;
+  for (const [start, end] of unionOf(set)) {
+    let from = start;
+    for (; at < holes.length && holes[at]![0] < end; at++) {
+      const [holeFrom, holeUntil] = holes[at]!;
+      if (from < holeFrom) left.push([from, holeFrom]);
+      from = Math.max(from, holeUntil);
+      if (holeUntil > end) break;
+    }
+    if (from < end) left.push([from, end]);
+  }
+  return left;
+}
+
+export function intersectionOf(a: readonly MsRange[], b: readonly MsRange[]): readonly MsRange[] {
+  return withoutAll(a, withoutAll(a, b));
 }
 
 export function overlaps(set: readonly MsRange[], [from, until]: MsRange): boolean {

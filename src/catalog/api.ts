@@ -81,6 +81,7 @@ export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export {
   allViewsOf,
   finalBins,
+  ignoredBins,
   isMaterialized,
   isNeededByView,
   liveBins,
@@ -106,6 +107,7 @@ export {
   type TileRecord,
   VIEWS_FORMAT,
 } from './records.ts';
+export { binsToReopen } from './reopened-bins.ts';
 export {
   expiryGraceNanos,
   memoryHorizon,

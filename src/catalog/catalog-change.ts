@@ -90,14 +90,15 @@ function tileChangeOf(
 ): CatalogChange {
   const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
   if (record.kind !== 'rows-changed') return change;
-  const { droppedMeasure, typeChange, refreshCommitted, purged, tiles } = record;
+  const { droppedMeasure, typeChange, refreshCommitted, reopened, purged, tiles } = record;
   const retyped = (droppedMeasure ?? typeChange)?.table;
+  const refreshed = (refreshCommitted ?? reopened)?.view;
   const mutated = purged ?? (tiles[0] && before.tiles.tile(tiles[0].tile)?.table);
   return {
     ...change,
     ...(mutated !== undefined && { mutated }),
     ...(retyped !== undefined && { retyped }),
-    ...(refreshCommitted && { refreshed: refreshCommitted.view }),
+    ...(refreshed !== undefined && { refreshed }),
   };
 }
 

@@ -117,7 +117,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'generation-frozen': 1,
     'tile-cut': 1,
     'tile-sealed': 2,
-    'rows-changed': 1,
+    'rows-changed': 2,
     'tile-divided': 1,
     'tiles-merged': 1,
     'tiles-offloaded': 1,

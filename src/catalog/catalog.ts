@@ -171,7 +171,7 @@ export type CatalogChange =
       readonly mutated?: TableId;
       /** The table in which a measure has been dropped, or has got another type. */
       readonly retyped?: TableId;
-      /** The materialized view whose refresh has been committed. */
+      /** The materialized view whose refresh or repair has been committed. */
       readonly refreshed?: TableId;
     }
   | { readonly kind: 'table-updated'; readonly table: TableEntry }

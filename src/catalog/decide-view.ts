@@ -127,7 +127,10 @@ function newMaterialization(
   if (error !== undefined) return error;
   const bins = (range: MsRange) => wholeBins(range, binMs);
   // A bin that still receives rows must show them, even if it has lost others.
-  const lost = without(expiredTimesOf(source, atMs).map(bins), bins([atMs, Infinity]));
+  const affected = expiredTimesOf(source, atMs).map(bins);
+  const lost = without(affected, bins([atMs, Infinity]));
+  const inherited = (source.materialization?.partial ?? []).map(bins);
+  const partial = withoutAll([...affected, ...inherited], lost);
   const sealed = unionOf(
     sealedSpans(state, source.id).map(({ range }) => bins(range)),
     1,
@@ -146,6 +149,7 @@ function newMaterialization(
       binMs,
       sinceMs: finality.finalBeforeMs,
       ...finality,
+      ...(partial.length > 0 && { partial }),
       stale,
       refreshes: 0,
     },

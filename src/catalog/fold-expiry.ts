@@ -3,7 +3,7 @@
  * its materialized views. It is part of applying the record that deletes them.
  */
 import { assertDefined } from '../base/assert.ts';
-import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
+import { EXPIRED_RANGES_MAX, FINAL_RANGES_MAX } from '../base/limits/views.ts';
 import { EARLIEST_MS, type MsRange, overlaps, unionOf } from '../base/ms-ranges.ts';
 import { type CatalogState, tableOf, withTable } from './catalog-state.ts';
 import { withStale } from './fold-views.ts';
@@ -32,7 +32,7 @@ export function foldExpiry(
   const earlier = table.expired ?? [
     [EARLIEST_MS, Math.max(first[0], table.materialization?.sinceMs ?? -Infinity)],
   ];
-  const expired = bounded([...earlier, ...times], hasRows);
+  const expired = bounded([...earlier, ...times], EXPIRED_RANGES_MAX, hasRows);
   return allViewsOf(state, table).reduce(
     (all, view) => {
       const isInUse = (gap: MsRange) => hasRows(gap) || overlaps(liveBins(state, view), gap);
@@ -58,22 +58,27 @@ function finalized(
 ): MaterializedView {
   const { materialization: before } = view;
   const { binMs, refreshing } = before;
-  const final = bounded(finalBins(finalityOf([...finalBins(before), ...times], binMs)), isInUse);
+  const all = finalBins(finalityOf([...finalBins(before), ...times], binMs));
+  const final = bounded(all, FINAL_RANGES_MAX, isInUse);
   const isCutShort = refreshing !== undefined && overlaps(final, refreshing);
   const left = isCutShort
     ? { ...before, stale: pendingBins(before), refreshing: undefined }
     : before;
-  return { ...view, materialization: withStale({ ...left, ...finalityOf(final, binMs) }, []) };
+  const { finalBeforeMs, open } = finalityOf(final, binMs);
+  // A view of 0.4.0 stays recognizable for its repair (reopened-bins.ts).
+  const exceptions = (before.open !== undefined || open.length > 0) && { open };
+  return { ...view, materialization: withStale({ ...left, finalBeforeMs, ...exceptions }, []) };
 }
 
 /** Returns the union. If it has too many ranges, the smallest gaps that are not in use are filled. */
 function bounded(
   ranges: readonly MsRange[],
+  countMax: number,
   isInUse: (gap: MsRange) => boolean,
 ): readonly MsRange[] {
   const union = unionOf(ranges);
-  if (union.length <= EXPIRED_RANGES_MAX) return union;
+  if (union.length <= countMax) return union;
   const gaps = union.slice(1).map(([from], at): MsRange => [union[at]![1], from]);
   const unused = gaps.filter((gap) => !isInUse(gap)).sort((a, b) => a[1] - a[0] - (b[1] - b[0]));
-  return unionOf([...union, ...unused.slice(0, union.length - EXPIRED_RANGES_MAX)]);
+  return unionOf([...union, ...unused.slice(0, union.length - countMax)]);
 }

@@ -5,6 +5,7 @@
 
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
 import {
+  intersectionOf,
   type MsRange,
   overlaps,
   unionOf,
@@ -13,10 +14,16 @@ import {
   withoutAll,
 } from '../base/ms-ranges.ts';
 import { type CatalogState, withTable } from './catalog-state.ts';
-import { allViewsOf, finalBins, isMaterialized, pendingBins } from './materialized-views.ts';
+import {
+  allViewsOf,
+  finalBins,
+  finalityOf,
+  isMaterialized,
+  pendingBins,
+} from './materialized-views.ts';
 import type { RowsChanged, TileSealedRecord } from './records.ts';
 import { CommitConflict } from './tile-commit.ts';
-import type { Materialization, RefreshCommitted, RefreshStarted } from './view.ts';
+import type { BinsReopened, Materialization, RefreshCommitted, RefreshStarted } from './view.ts';
 
 type Change = (before: Materialization) => Materialization;
 
@@ -25,19 +32,25 @@ export function foldViews(
   record: TileSealedRecord | RowsChanged,
 ): CatalogState {
   const table = record.read && state.tables.get(record.read.table);
-  const { changed } = record;
-  const marked = (table && changed ? allViewsOf(state, table) : []).reduce(
-    (all, { id }) => ofView(all, { view: id }, (view) => withStale(view, changed ?? [])),
+  const { changed = [] } = record;
+  const isWrite = record.kind === 'tile-sealed';
+  const mark: Change = (view) => withStale(isWrite ? withIgnored(view, changed) : view, changed);
+  const marked = (table && changed.length > 0 ? allViewsOf(state, table) : []).reduce(
+    (all, { id }) => ofView(all, { view: id }, mark),
     state,
   );
-  if (record.kind === 'tile-sealed') return marked;
+  if (isWrite) return marked;
+  const { reopened } = record;
+  if (reopened) return ofView(marked, reopened, (view) => withReopened(view, reopened));
   const { refreshStarted: started, refreshCommitted: committed, refreshFailed: failed } = record;
   if (started) return ofView(marked, started, (view) => claimed(view, started));
   if (failed) {
     const { bins, reason } = failed;
     return ofView(marked, failed, (view) => ({ ...view, failure: { bins, reason } }));
   }
-  return committed ? ofView(marked, committed, (view) => refreshed(view, committed)) : marked;
+  if (committed) return ofView(marked, committed, (view) => refreshed(view, committed));
+  if (!isMaterialized(table)) return marked;
+  return ofView(marked, { view: table.id }, (view) => withoutIgnored(view, changed));
 }
 
 function ofView(
@@ -53,6 +66,25 @@ function ofView(
 export function withStale(view: Materialization, changed: readonly MsRange[]): Materialization {
   const all = [...view.stale, ...changed.map((range) => wholeBins(range, view.binMs))];
   return { ...view, stale: withoutAll(unionOf(all, STALE_RANGES_MAX), finalBins(view)) };
+}
+
+function withIgnored(view: Materialization, written: readonly MsRange[]): Materialization {
+  const bins = written.map((range) => wholeBins(range, view.binMs));
+  const added = intersectionOf(bins, finalBins(view));
+  if (added.length === 0) return view;
+  return { ...view, ignored: unionOf([...(view.ignored ?? []), ...added], STALE_RANGES_MAX) };
+}
+
+function withoutIgnored(view: Materialization, corrected: readonly MsRange[]): Materialization {
+  if (view.ignored === undefined) return view;
+  const bins = corrected.map((range) => wholeBins(range, view.binMs));
+  return { ...view, ignored: withoutAll(view.ignored, bins) };
+}
+
+function withReopened(view: Materialization, { bins, partial }: BinsReopened): Materialization {
+  const finality = finalityOf(withoutAll(finalBins(view), bins), view.binMs);
+  const sinceMs = Math.min(view.sinceMs, finality.finalBeforeMs);
+  return withStale({ ...withoutIgnored(view, bins), ...finality, sinceMs, partial }, bins);
 }
 
 /** The bins of an earlier refresh that has not committed become stale again. */

@@ -66,6 +66,16 @@ export function finalityOf(times: readonly MsRange[], binMs: number) {
   return { finalBeforeMs, open: withoutAll([[-Infinity, finalBeforeMs]], bins) };
 }
 
+/** Returns the final bins that ignore later writes, as long as the source has rows of them. */
+export function ignoredBins(
+  state: State,
+  { materialization }: MaterializedView,
+): readonly MsRange[] {
+  const { source, ignored = [] } = materialization;
+  if (!state.tables.has(source)) return [];
+  return ignored.filter((bins) => sealedSpans(state, source, bins).length > 0);
+}
+
 /** Returns the bins that await a refresh. */
 export function pendingBins({ stale, refreshing }: Materialization): readonly MsRange[] {
   return refreshing === undefined ? stale : unionOf([...stale, refreshing]);

@@ -25,6 +25,7 @@ import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
 import type { TypeChange } from './type-change.ts';
 import type { UserEntry } from './user.ts';
 import type {
+  BinsReopened,
   Materialization,
   RefreshCommitted,
   RefreshFailure,
@@ -317,7 +318,9 @@ export interface TileSealedRecord extends Omit<TileCommit<'tile-sealed'>, 'v'> {
  * Commits a mutation: replaces objects in any number of tiles. It is a single record, so queries
  * see the change atomically.
  */
-export interface RowsChanged extends TileCommit<'rows-changed'> {
+export interface RowsChanged extends Omit<TileCommit<'rows-changed'>, 'v'> {
+  /** Version 2 has `reopened`, which 0.4.0 must not ignore. */
+  readonly v: 1 | 2;
   /** The number of changed rows. */
   readonly rows: number;
   /** The idempotency token that identifies retries; absent if the client gave none. */
@@ -337,6 +340,8 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
   readonly refreshCommitted?: RefreshCommitted;
   /** Publishes why a refresh has failed. Such a record changes no tile. */
   readonly refreshFailed?: RefreshFailure & { readonly view: TableId };
+  /** Repairs a materialized view of 0.4.0. Such a record changes no tile. */
+  readonly reopened?: BinsReopened;
   readonly mutationId?: string;
   /** The number of rows that UNDO IMPORT has restored. */
   readonly restoredRows?: number;

@@ -68,8 +68,12 @@ export interface Materialization {
   readonly sinceMs: number;
   /** Earlier bins are never computed again, because rows of them have expired from the source. */
   readonly finalBeforeMs: number;
-  /** The exceptions: earlier bins that have lost no rows. */
+  /** The exceptions: earlier bins that have lost no rows. Absent in views of 0.4.0. */
   readonly open?: readonly MsRange[];
+  /** Bins that follow the source, although it may have lost rows of them before they were stored. */
+  readonly partial?: readonly MsRange[];
+  /** Final bins for which the source has received rows, until a mutation of the view corrects them. */
+  readonly ignored?: readonly MsRange[];
   /** Bins in which the source's objects have changed since they were stored. */
   readonly stale: readonly MsRange[];
   /** The bins of the latest refresh, until it commits. Changes meanwhile make them stale again. */
@@ -97,6 +101,14 @@ export interface RefreshStarted {
 
 export interface RefreshCommitted extends RefreshStarted {
   readonly hasNonFinite?: true;
+}
+
+/** Final bins that follow the source again (reopened-bins.ts). */
+export interface BinsReopened {
+  readonly view: TableId;
+  readonly bins: readonly MsRange[];
+  /** Those of them that may have lost rows. */
+  readonly partial: readonly MsRange[];
 }
 
 export interface CreateView extends ViewDefinition {

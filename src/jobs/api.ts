@@ -9,4 +9,5 @@ export { NotificationQueue } from './notifications/notification-queue.ts';
 export { QueryNotifications } from './notifications/query-notifications.ts';
 export { targetError } from './schedules/check-target.ts';
 export { QueryScheduler, type QuerySchedulerOptions } from './schedules/query-scheduler.ts';
+export { type ViewRowsDeps, viewRows } from './schedules/view-rows.ts';
 export { tableStatements } from './statements/table-statements.ts';

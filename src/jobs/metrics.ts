@@ -65,8 +65,17 @@ export interface ViewMetrics {
 export function viewMetrics(
   registry: Registry,
   backlog: () => { readonly views: number; readonly failing: number; readonly waitedMs: number },
+  incomplete: () => number,
 ): ViewMetrics {
   const registers = [registry];
+  new Gauge({
+    name: 'tessera_views_incomplete',
+    help: 'Materialized views whose final bins ignore later writes, or whose current bin may lack expired rows',
+    registers,
+    collect() {
+      this.set(incomplete());
+    },
+  });
   new Gauge({
     name: 'tessera_views_stale',
     help: 'Materialized views that have bins which await a refresh',

@@ -64,6 +64,7 @@ export {
   readSeries,
   seriesStarts,
 } from './object-series.ts';
+export { objectTimes } from './object-times.ts';
 export {
   listedRows,
   type ObjectsRead,

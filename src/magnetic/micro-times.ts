@@ -13,6 +13,7 @@
 import type { ColumnChunk, FileMetaData, SchemaElement } from 'hyparquet';
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import { textLiteral } from '../base/sql-quotes.ts';
 import { createWhole, type Disk, readWhole, removeIfThere } from '../host/disk.ts';
 import type { NamedColumn } from './object-layout.ts';
@@ -73,16 +74,26 @@ const DELETED_AT = 2_147_483_545;
  */
 export function omittedRowsStatement(
   object: ReadableObject,
-  omitted: { before: Nanos; from?: Nanos | undefined; location: string; path: string },
+  omitted: {
+    before: Nanos;
+    from?: Nanos | undefined;
+    within?: readonly MsRange[];
+    location: string;
+    path: string;
+  },
 ): string {
-  const { before, from, location, path } = omitted;
+  const { before, from, within = [], location, path } = omitted;
+  const at = (ms: number) => timeLiteral(BigInt(ms) * 1_000_000n);
+  const ranges = within
+    .map(([lo, hi]) => ` OR (raw_time >= ${at(lo)} AND raw_time < ${at(hi)})`)
+    .join('');
   const later = from === undefined ? '' : ` OR raw_time >= ${timeLiteral(from)}`;
   const time = objectColumn({ kind: 'time' });
   const source = objectSource([object.base ?? object], [time], ['file_row_number = true']);
   const listed = object.base ? ` OR pos IN (${listedRows(object.path)})` : '';
   return (
     `COPY (SELECT ${textLiteral(location)} AS file_path, file_row_number AS pos FROM ${source} ` +
-    `WHERE raw_time < ${timeLiteral(before)}${later}${listed} ORDER BY pos) TO ${plainLiteral(path)} ` +
+    `WHERE raw_time < ${timeLiteral(before)}${later}${ranges}${listed} ORDER BY pos) TO ${plainLiteral(path)} ` +
     `(FORMAT parquet, CODEC zstd, FIELD_IDS {file_path: ${DELETED_IN}, pos: ${DELETED_AT}})`
   );
 }

@@ -12,4 +12,4 @@ export { TableRestores } from './table-restores.ts';
 export { TileOffloader } from './tile-offloader.ts';
 export { TileScheduler, type TileSchedulerOptions } from './tile-scheduler.ts';
 export { type TileSettings, tileSettings } from './tile-settings.ts';
-export { viewObjects } from './view-objects.ts';
+export { viewObjects, withViewRows } from './view-objects.ts';

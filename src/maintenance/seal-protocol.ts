@@ -86,7 +86,7 @@ export interface SealResult {
 
 export type SealThreadJob =
   | { readonly kind: 'seal'; readonly job: SealJob }
-  /** A SQL statement that writes a file. */
+  /** A SQL statement whose first column has numbers. */
   | { readonly kind: 'run'; readonly statement: string };
 
 export type ToSealThread =
@@ -96,8 +96,7 @@ export type ToSealThread =
 export type FromSealThread =
   | { readonly kind: 'ready' }
   | { readonly kind: 'sealed'; readonly result: SealResult }
-  /** `rows` is the number of rows written. */
-  | { readonly kind: 'done'; readonly rows: number }
+  | { readonly kind: 'done'; readonly numbers: readonly number[] }
   | { readonly kind: 'abandoned' }
   | { readonly kind: 'failed'; readonly text: string };
 

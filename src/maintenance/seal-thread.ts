@@ -53,8 +53,8 @@ async function handle(message: ToSealThread): Promise<void> {
   if (!message.isUrgent) giveWay();
   try {
     if (message.kind === 'run') {
-      const [[rows] = []] = await readRows(engine, message.statement);
-      send({ kind: 'done', rows: Number(rows) });
+      const rows = await readRows(engine, message.statement);
+      send({ kind: 'done', numbers: rows.map(([first]) => Number(first)) });
     } else
       send({
         kind: 'sealed',

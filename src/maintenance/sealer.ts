@@ -37,6 +37,8 @@ export interface SealerOptions {
 /** Executes seal jobs. Simulations use an implementation that runs on the calling thread. */
 export interface Sealer {
   seal(job: SealJob): Promise<SealResult>;
+  /** Returns the numbers in the first column of a statement's result. */
+  select?(statement: string): Promise<readonly number[]>;
   stop(): Promise<void>;
 }
 
@@ -72,8 +74,13 @@ export class ThreadSealer implements Sealer {
 
   /** Runs a SQL statement that writes a file, and returns the number of rows written. */
   async run(statement: string): Promise<number> {
+    const [rows = 0] = await this.select(statement);
+    return rows;
+  }
+
+  async select(statement: string): Promise<readonly number[]> {
     const outcome = await this.#submit({ kind: 'run', statement });
-    if (outcome.kind === 'done') return outcome.rows;
+    if (outcome.kind === 'done') return outcome.numbers;
     throw new Error(
       outcome.kind === 'failed' ? outcome.text : 'unexpected response to a statement',
     );

@@ -55,13 +55,14 @@ import {
 } from '../tiles/api.ts';
 import { changedTimes } from './changed-times.ts';
 import type { CrashPoint } from './crash-points.ts';
+import { expiredTimes } from './expired-times.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
 import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
-import { type TileTask, timesBefore } from './tile-policy.ts';
+import type { TileTask } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
 import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
 
@@ -96,8 +97,8 @@ type SealRecord = Extract<TileRecord, { kind: 'tile-sealed' }>;
 
 type SealSources = TileRead & {
   readonly snapshots: readonly TileSnapshot[];
-  /** Earlier rows have expired, and are left out. */
-  readonly keptFrom?: Nanos;
+  /** Rows before `keptFrom` have expired, and are left out. They have these times. */
+  readonly expiry?: { readonly keptFrom: Nanos; readonly times: readonly MsRange[] };
   readonly slots?: readonly Slot[];
 };
 
@@ -262,6 +263,14 @@ export class TileWork {
   async #expire(id: TileId): Promise<void> {
     const { memory, reached } = this.#options;
     await this.#freeze(id, false);
+    const found = this.#read(id);
+    if (found === undefined || this.#awaitsUpgrade(found.table)) return;
+    const known = new Map<string, readonly MsRange[]>();
+    for (const object of found.tile.objects) {
+      // An object that has left the tile meanwhile must not be pinned.
+      if (!this.#read(id)?.tile.objects.includes(object)) continue;
+      known.set(object.key, await expiredTimes(this.#options, found.table, object));
+    }
     await this.#commit(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile === undefined) return undefined;
@@ -273,7 +282,9 @@ export class TileWork {
         ...hot.map(({ oldest, newest }) =>
           msRangeOf(oldest, smaller(newest, tile.rectangle.timeHi - 1n)),
         ),
-        ...tile.objects.map(({ minTime, maxTime }) => msRangeOf(minTime, maxTime)),
+        ...tile.objects.flatMap(
+          ({ key, minTime, maxTime }) => known.get(key) ?? [msRangeOf(minTime, maxTime)],
+        ),
       ];
       return this.#asExpiry(
         state,
@@ -289,7 +300,9 @@ export class TileWork {
     const found = this.#read(id);
     const object = found?.tile.objects.find((each) => each.key === key);
     if (found === undefined || object === undefined || this.#awaitsUpgrade(found.table)) return;
-    if (object.maxTime >= before) return await this.#compact(id, [key], { keptFrom: before });
+    const times = await expiredTimes(this.#options, found.table, object, before);
+    if (object.maxTime >= before)
+      return await this.#compact(id, [key], { expiry: { keptFrom: before, times } });
     const record: SealRecord = {
       v: 1,
       kind: 'tile-sealed',
@@ -299,7 +312,7 @@ export class TileWork {
       removed: [key],
       added: [],
     };
-    await this.#commit(id, (state) => this.#asExpiry(state, record, [timesBefore(object, before)]));
+    await this.#commit(id, (state) => this.#asExpiry(state, record, times));
   }
 
   /**
@@ -342,7 +355,7 @@ export class TileWork {
   async #compact(
     id: TileId,
     keys: readonly string[],
-    changes?: Pick<SealSources, 'keptFrom' | 'slots'>,
+    changes?: Pick<SealSources, 'expiry' | 'slots'>,
   ): Promise<void> {
     const found = this.#read(id);
     if (found === undefined) return;
@@ -401,7 +414,11 @@ export class TileWork {
       {
         table,
         objects: plan.objects,
-        job: job && { ...job, keptFrom: sources.keptFrom, isDeferrable: snapshots.length === 0 },
+        job: job && {
+          ...job,
+          keptFrom: sources.expiry?.keptFrom,
+          isDeferrable: snapshots.length === 0,
+        },
       },
       points,
       async (put, result) => {
@@ -468,7 +485,7 @@ export class TileWork {
    * Commits the new objects to the tile. After a conflict, retires them and resolves with false.
    */
   async #commitObjects(
-    { tile, read, snapshots, keptFrom, owned = tile.id }: SealSources,
+    { tile, read, snapshots, expiry, owned = tile.id }: SealSources,
     replaced: readonly TileObject[],
     { added, displaced }: PutObjects,
     loads: readonly string[] = [],
@@ -488,13 +505,7 @@ export class TileWork {
       ...(snapshots.length > 0 && { changed: changedTimes(this.#options, read.table, snapshots) }),
     };
     const isCommitted = await this.#commit(owned, (state) =>
-      keptFrom === undefined
-        ? record
-        : this.#asExpiry(
-            state,
-            record,
-            replaced.map((each) => timesBefore(each, keptFrom)),
-          ),
+      expiry === undefined ? record : this.#asExpiry(state, record, expiry.times),
     );
     if (!isCommitted) this.retire([...added, ...displaced]);
     return isCommitted;

@@ -19,7 +19,7 @@ import {
 } from '../catalog/api.ts';
 import type { VectorView } from '../engine/api.ts';
 import { runInTurns } from '../host/timers.ts';
-import { type MemoryStore, SealedTile, type TileImage } from '../memory/api.ts';
+import { type MemoryStore, SealedTile, type TileImage, type TileSnapshot } from '../memory/api.ts';
 import type { ResultRow, ViewObjects } from '../query/execute/api.ts';
 import { type InliningDeps, inlineManifest } from './inline-manifest.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
@@ -36,16 +36,10 @@ const ROWS_PER_STEP = 2000;
 
 export function viewObjects(options: ViewObjectsOptions): ViewObjects {
   const { catalog, memory, scheduler } = options;
-  const writeTile = async (view: TableEntry, rows: readonly ResultRow[]) => {
-    const tile = await memory.adoptImage(await runInTurns(imageOf(view, rows)));
-    const snapshot = tile.snapshot(ALL_TIMES);
-    try {
-      return await scheduler.between((work) => work.writeRows(view, snapshot));
-    } finally {
-      snapshot.release();
-      tile.drop();
-    }
-  };
+  const writeTile = (view: TableEntry, rows: readonly ResultRow[]) =>
+    withViewRows(memory, view, rows, (snapshot) =>
+      scheduler.between((work) => work.writeRows(view, snapshot)),
+    );
   return {
     retire: (objects) => scheduler.retire(objects),
     async write(view, rows, onWritten) {
@@ -64,6 +58,23 @@ export function viewObjects(options: ViewObjectsOptions): ViewObjects {
       }
     },
   };
+}
+
+/** Lends `use` result rows of a view in the form that a seal job reads. */
+export async function withViewRows<T>(
+  memory: Pick<MemoryStore, 'adoptImage'>,
+  view: TableEntry,
+  rows: readonly ResultRow[],
+  use: (snapshot: TileSnapshot) => Promise<T>,
+): Promise<T> {
+  const tile = await memory.adoptImage(await runInTurns(imageOf(view, rows)));
+  const snapshot = tile.snapshot(ALL_TIMES);
+  try {
+    return await use(snapshot);
+  } finally {
+    snapshot.release();
+    tile.drop();
+  }
 }
 
 function positionsOf(

@@ -139,7 +139,14 @@ export async function startMember<L extends Listener>(
   const forOperations = { auditLog, queries, cells, clock };
   const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
   forMembers.operations = operations;
-  const snapshots = newTableSnapshots(context, { ...stores, ...writing, ...reading, disk });
+  const snapshots = newTableSnapshots(context, {
+    ...stores,
+    ...writing,
+    ...reading,
+    disk,
+    queries,
+    creatorOf: callers.creatorOf,
+  });
   const services = { stores, queries, lender, writing, snapshots, operations };
   listener.serve(services);
   readiness.ready();

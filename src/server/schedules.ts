@@ -25,6 +25,7 @@ export interface ScheduleDeps {
   readonly viewObjects: ViewObjects;
   /** Whether this process is responsible for running them. */
   readonly isOurs: () => boolean;
+  readonly hasOlderMembers?: () => boolean;
   readonly reports: ReportSink;
   readonly notifications: QueryNotifications;
   readonly creatorOf: CreatorOf;

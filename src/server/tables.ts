@@ -1,5 +1,6 @@
 /** Builds the snapshots through which other engines read tables. */
 import { TableSnapshots } from '../api/api.ts';
+import { type ViewRowsDeps, viewRows } from '../jobs/api.ts';
 import type { RemoteFragmentMetrics } from '../scan/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
@@ -8,11 +9,12 @@ import { tileSettingsOf } from './writing.ts';
 
 export function newTableSnapshots(
   context: ServerDeps,
-  deps: Stores & {
-    readonly sealer: ObjectWriter;
-    readonly disk: DiskUsage;
-    readonly sent: RemoteFragmentMetrics | undefined;
-  },
+  deps: Stores &
+    ViewRowsDeps & {
+      readonly sealer: ObjectWriter;
+      readonly disk: DiskUsage;
+      readonly sent: RemoteFragmentMetrics | undefined;
+    },
 ): TableSnapshots {
   const { catalog, magnetic, rows, sealer, disk, sent: metrics } = deps;
   const { config, clock, logger, platform } = context;
@@ -22,6 +24,7 @@ export function newTableSnapshots(
     ...stored,
     magnetic,
     sealer,
+    viewRows: (view, bins) => viewRows(deps, view, bins, new AbortController().signal),
     disk: platform.disk,
     ...(others && metrics && { shared: { ...stored, others, logger, metrics } }),
     machineClock: platform.clock,

@@ -94,6 +94,7 @@ export function startWriting(
   const schedules = newSchedules({
     ...deps,
     isOurs: rows.runsSchedules,
+    hasOlderMembers: () => rows.olderMembers(EXPIRY_FORMAT).length > 0,
     queries,
     viewObjects: viewObjects({ ...stores, memory, scheduler }),
     notifications,

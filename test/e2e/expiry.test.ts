@@ -14,6 +14,7 @@ const keep = (table: string, period: string) =>
   one(`ALTER TABLE life.${table} SET PROPERTIES retention = ${period}`);
 const stateOf = (view: string, column: string) =>
   one(`SELECT ${column} FROM system.metadata.materialized_views WHERE name = '${view}'`);
+const doctor = async () => (await runCommand(['doctor', '--data', life.server.dataDir])).stdout;
 const fill = (table: string, fromDay: number, toDay: number) =>
   one(
     `INSERT INTO life.${table} SELECT ago(n * 1d), 'a', 1 FROM UNNEST(sequence(${fromDay}, ${toDay})) AS days (n)`,
@@ -73,6 +74,61 @@ test('a view follows a backfill below its final bins', async () => {
   await expect(one(`DELETE FROM life.older_days WHERE ${final}`)).rejects.toThrow(/AND time >=/);
 });
 
+test.each([
+  ['together', '100d'],
+  ['gradually', '25d'],
+])('empty bins between rows that expire %s follow a backfill', async (table, time) => {
+  const everyOtherDay = (first: number) =>
+    one(`INSERT INTO life.${table}
+      SELECT ago(n * 1d), 'a', 1 FROM UNNEST(sequence(${first}, ${first + 28}, 2)) AS days (n)`);
+  await create(table, '30d', 'sum(v)');
+  await everyOtherDay(0);
+  await pass(time);
+  await keep(table, '200d');
+  expect(Number(await one(`SELECT count(*) FROM life.${table}`))).toBeLessThan(6);
+  await everyOtherDay(Number.parseInt(time, 10) + 1);
+  await pass('1h');
+  expect(await one(`SELECT sum(total) FROM life.${table}_days`)).toBe('30');
+  expect(await stateOf(`${table}_days`, 'warning')).toBeNull();
+});
+
+test('a backfill into a final bin is reported until the view has been corrected', async () => {
+  await create('late', '3d', 'sum(v)');
+  await fill('late', 0, 0);
+  await pass('10d');
+  await keep('late', '100d');
+  await one("INSERT INTO life.late SELECT time, 'b', 5 FROM life.late_days");
+  await pass('1h');
+  expect(await stateOf('late_days', 'warning')).toMatch(/^Bins from .* ignore rows/);
+  expect(await life.metric('tessera_views_incomplete')).toBe(1);
+  await expect.poll(doctor, { timeout: 60_000 }).toContain('runbooks.md#view-incomplete');
+  const final = `time < '${await stateOf('late_days', 'final_before')}'`;
+  await one(`UPDATE life.late_days SET total = total + 5 WHERE ${final}`);
+  expect(await stateOf('late_days', 'warning')).toBeNull();
+  expect(await life.metric('tessera_views_incomplete')).toBe(0);
+});
+
+test('a new view reports that its current bin has lost rows, as does a view of it', async () => {
+  const sum = (view: string, source: string) =>
+    one(`CREATE MATERIALIZED VIEW life.${view} AS
+      SELECT bin(time, 30d) AS time, sum(v) AS v FROM life.${source} GROUP BY 1`);
+  const binMs = 30 * 86_400_000;
+  await pass(`${Math.ceil((binMs - ((await life.now()) % binMs)) / 1000)}s`);
+  await create('brief', '2d');
+  await fill('brief', 0, 0);
+  await pass('10d');
+  await sum('brief_months', 'brief');
+  await sum('brief_stacked', 'brief_months');
+  for (const view of ['brief_months', 'brief_stacked'])
+    expect(await stateOf(view, 'warning')).toMatch(/^Bins from .* may lack rows/);
+  expect(await life.metric('tessera_views_incomplete')).toBe(2);
+  await create('whole', '2d');
+  await sum('whole_months', 'whole');
+  expect(await stateOf('whole_months', 'warning')).toBeNull();
+  await pass('20d');
+  expect(await life.metric('tessera_views_incomplete')).toBe(0);
+});
+
 test('a view with a longer retention gets back the bins that its source has', async () => {
   await create('short', '100d', 'sum(v)');
   await keep('short_days', '2d');
@@ -92,7 +148,6 @@ test('a bin that fails is reported, holds up no other, and can be repaired', asy
   expect(await stateOf('bad_days', 'stale_bins')).toBe('1');
   expect(await stateOf('bad_days', 'refresh_error')).toMatch(/failed: Division by zero/);
   expect(await life.metric('tessera_views_failing')).toBe(1);
-  const doctor = async () => (await runCommand(['doctor', '--data', life.server.dataDir])).stdout;
   await expect.poll(doctor, { timeout: 60_000 }).toContain('runbooks.md#view-failing');
   await one('DELETE FROM life.bad WHERE v = 0');
   await pass('1h');

@@ -127,6 +127,24 @@ describe('the metadata location', () => {
     await life.advance('11m');
     expect(rowCount(await load('hourly'))).toBe(2);
   });
+
+  test('of a view has the bins that are not stored, in place of their outdated rows', async () => {
+    await createTable('busy');
+    await life.rows(`CREATE MATERIALIZED VIEW life.hours AS
+      SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM life.busy GROUP BY 1, 2`);
+    await life.rows(`CREATE MATERIALIZED VIEW life.days AS
+      SELECT bin(hour, 1d) AS day, host, sum(n) AS n FROM life.hours GROUP BY 1, 2`);
+    await life.advance('11m');
+    const now = await life.now();
+    const old = now - 24 * HOUR_MS - 11 * 60_000;
+    await life.write('busy', [point('new', now, 1), point('late', old, 1)]);
+    const counts = async () => [rowCount(await load('hours')), rowCount(await load('days'))];
+    expect(await counts()).toEqual([5, 5]);
+    const day = new Date(old).toISOString().slice(0, 10);
+    expect(rowCount(await load(`hours~${day}`))).toBe(2);
+    await life.rows("DELETE FROM life.busy WHERE host IN ('new', 'a')");
+    expect(await counts()).toEqual([3, 3]);
+  });
 });
 
 describe('the credentials for the files of a table', () => {

@@ -221,3 +221,14 @@ describe('in a table', () => {
     expect([await trino(sql), await timestream(sql)]).toEqual([[[73, 73]], [['73', '73']]]);
   });
 });
+
+test('a view that groups by a zoned time keeps the repeated hour apart', async () => {
+  const night = "time BETWEEN TIMESTAMP '2025-10-26 00:00:00' AND TIMESTAMP '2025-10-26 01:00:00'";
+  await timestream(`CREATE VIEW zones.night AS SELECT time ${BERLIN} AS local, count(*) AS n
+    FROM zones.hours WHERE ${night} GROUP BY 1`);
+  const sql = 'SELECT hour(local), timezone_hour(local), n FROM zones.night';
+  expect(short(await timestream(`${sql} ORDER BY local`))).toBe('[[2,2,1],[2,1,1]]');
+  await timestream(`CREATE MATERIALIZED VIEW zones.nights AS SELECT bin(time, 1d),
+    count(DISTINCT time ${BERLIN}) AS n FROM zones.hours WHERE ${night} GROUP BY 1`);
+  expect(await timestream('SELECT n FROM zones.nights')).toEqual([['2']]);
+});

@@ -77,6 +77,16 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'view-incomplete',
+    runbook: 'view-incomplete',
+    isShared: true,
+    find(values) {
+      if (!(values.of('tessera_views_incomplete') > 0)) return NOTHING;
+      const advice = 'The column warning of system.metadata.materialized_views names the bins.';
+      return [['A materialized view may lack rows that were written to its source.', advice]];
+    },
+  },
+  {
     name: 'disk-slow',
     runbook: 'memory-short',
     find(values) {

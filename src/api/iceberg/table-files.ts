@@ -4,6 +4,7 @@
  *
  *     objects that overlap no hot rows ──► exported unchanged, built once and cached
  *     hot rows, and the objects they overlap ──► merged, as a seal would write them
+ *     live bins of a materialized view ──► computed by a query, in place of their stored rows
  *
  * All times are converted to microseconds (magnetic/micro-times.ts). Rows of a file that are past
  * retention, outside the requested period (period.ts) or on a deletion list go into a position
@@ -15,7 +16,15 @@ import { assertDefined } from '../../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
-import { type Catalog, missingTable, type TableEntry } from '../../catalog/api.ts';
+import { VIEW_SCANS_MAX } from '../../base/limits/views.ts';
+import { floorMs, intersectionOf, type MsRange, msRangeOf, unionOf } from '../../base/ms-ranges.ts';
+import {
+  type Catalog,
+  isMaterialized,
+  liveBins,
+  missingTable,
+  type TableEntry,
+} from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/disk.ts';
 import { randomId } from '../../host/random-id.ts';
@@ -28,8 +37,9 @@ import {
   type ReadableObject,
   writeMicroTimes,
 } from '../../magnetic/api.ts';
-import { planSeal, type ThreadSealer } from '../../maintenance/api.ts';
+import { planSeal, type ThreadSealer, withViewRows } from '../../maintenance/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
+import type { ResultRow } from '../../query/execute/api.ts';
 import {
   type ClusterSnapshotDeps,
   measuresOf,
@@ -47,7 +57,9 @@ import { type Period, WHOLE_TABLE } from './period.ts';
 
 export interface TableFilesDeps {
   readonly catalog: Catalog;
-  readonly memory: Pick<MemoryStore, 'snapshot' | 'usageOf'>;
+  readonly memory: Pick<MemoryStore, 'snapshot' | 'usageOf' | 'adoptImage'>;
+  /** Queries bins of a materialized view, and yields their rows in batches. */
+  readonly viewRows: (view: TableEntry, bins: MsRange) => AsyncIterable<readonly ResultRow[]>;
   readonly magnetic: MagneticStore;
   readonly sealer: Pick<ThreadSealer, 'seal' | 'run'>;
   readonly disk: Disk;
@@ -88,6 +100,8 @@ interface TakenTable {
   /** The retention horizon, or the start of the period if that is later. */
   readonly oldest: Nanos;
   readonly tiles: readonly TakenTile[];
+  /** The bins of a materialized view whose stored rows may be missing or outdated. */
+  readonly live: readonly MsRange[];
 }
 
 interface TakenTile extends TileContents {
@@ -161,7 +175,7 @@ export class TableFiles {
         ? takeClusterSnapshot({ ...shared, magnetic }, () => this.#reader(name))
         : takeLocalSnapshot(this.#deps, this.#reader(name).open),
     );
-    const { snapshot, table, atMs, oldest, tiles } = taken;
+    const { snapshot, table, atMs, oldest, tiles, live } = taken;
     const made: MadeFile[] = [];
     try {
       for (const tile of tiles) {
@@ -171,12 +185,17 @@ export class TableFiles {
       const ids = new Set(tiles.map(({ tile }) => tile.id));
       for (const id of this.#ofTiles.keys()) if (!ids.has(id)) this.#ofTiles.delete(id);
       const deleted: TableFile[] = [];
-      for (const [file, written] of made) {
-        const isWithin = written.minTime >= oldest && written.maxTime < timeHi;
-        if (isWithin && written.base === undefined) continue;
-        deleted.push(await this.#omittedRows(file, written, oldest));
-      }
-      return { table, atMs, data: made.map(([file]) => file), deleted };
+      const omit = async ([file, written]: MadeFile, outdated: readonly MsRange[]) => {
+        const within = intersectionOf(outdated, [msRangeOf(written.minTime, written.maxTime)]);
+        const isWhole = written.minTime >= oldest && written.maxTime < timeHi;
+        if (isWhole && within.length === 0 && written.base === undefined) return;
+        const omitted = await this.#omittedRows(file, written, { before: oldest, within });
+        if (omitted.rows > 0) deleted.push(omitted);
+      };
+      const computed = await this.#computed(table, live);
+      for (const each of made) await omit(each, live);
+      for (const each of computed) await omit(each, []);
+      return { table, atMs, data: [...made, ...computed].map(([file]) => file), deleted };
     } finally {
       snapshot.release();
     }
@@ -251,7 +270,7 @@ export class TableFiles {
   }
 
   #open(snapshot: TableSnapshot, read: TableRead): TakenTable {
-    const { clock, memory } = this.#deps;
+    const { catalog, clock, memory } = this.#deps;
     const table = snapshot.table(this.#table);
     const oldest = withinRetention(read.request, table, nowNanos(clock)).fromTime;
     // Expired hot rows are exported too, so that a tile's files stay reusable as time passes.
@@ -272,7 +291,10 @@ export class TableFiles {
       const state = [...states, ...tile.objects.map(({ key }) => key)].join(' ');
       return { tile, state, hot, pins };
     });
-    return { snapshot, table, atMs: clock.nowMs(), oldest, tiles };
+    const bins = isMaterialized(table) ? liveBins(catalog.state, table) : [];
+    const untilMs = this.#period === WHOLE_TABLE ? Infinity : floorMs(this.#period.untilTime);
+    const live = unionOf(intersectionOf(bins, [[floorMs(oldest), untilMs]]), VIEW_SCANS_MAX);
+    return { snapshot, table, atMs: clock.nowMs(), oldest, tiles, live };
   }
 
   /** Throws ServiceQuotaExceededException if the table is too large for a snapshot. */
@@ -306,13 +328,34 @@ export class TableFiles {
     return files;
   }
 
+  /** Writes these bins of a materialized view. */
+  async #computed(table: TableEntry, live: readonly MsRange[]): Promise<readonly MadeFile[]> {
+    const { memory, viewRows } = this.#deps;
+    const tile = { objects: [], frozen: [] };
+    const made: MadeFile[] = [];
+    for (const bins of live) {
+      for await (const rows of viewRows(table, bins)) {
+        const { files } = await withViewRows(memory, table, rows, (snapshot) =>
+          this.#sealed({ table, tile, snapshots: [snapshot] }),
+        );
+        made.push(...files);
+      }
+    }
+    return made;
+  }
+
   /** Writes the tile's hot rows. */
   async #merged(table: TableEntry, { tile, state, hot }: TakenTile): Promise<MergedTile> {
-    const { magnetic, sealer, objectRowsMax } = this.#deps;
     const snapshots = hot.filter(({ statistics }) => statistics.rows > 0);
-    const plan = snapshots.length > 0 ? planSeal({ table, tile, snapshots }) : undefined;
+    return { state, ...(await this.#sealed({ table, tile, snapshots })) };
+  }
+
+  async #sealed(sources: Parameters<typeof planSeal>[0]): Promise<Omit<MergedTile, 'state'>> {
+    const { magnetic, sealer, objectRowsMax } = this.#deps;
+    const { table, snapshots } = sources;
+    const plan = snapshots.length > 0 ? planSeal(sources) : undefined;
     const job = plan?.job(magnetic, objectRowsMax);
-    if (job === undefined) return { state, files: [], replaced: [] };
+    if (job === undefined) return { files: [], replaced: [] };
     const unused = new Set(job.staging);
     const files: MadeFile[] = [];
     try {
@@ -323,7 +366,7 @@ export class TableFiles {
         unused.delete(path);
         files.push([await this.#withTimes(table, about, drop), about]);
       }
-      return { state, files, replaced };
+      return { files, replaced };
     } finally {
       this.#discard([...unused]);
     }
@@ -364,12 +407,18 @@ export class TableFiles {
     }
   }
 
-  async #omittedRows(of: TableFile, written: Written, before: Nanos): Promise<TableFile> {
+  async #omittedRows(
+    of: TableFile,
+    written: Written,
+    times: { readonly before: Nanos; readonly within: readonly MsRange[] },
+  ): Promise<TableFile> {
     const { magnetic, sealer, disk } = this.#deps;
     const path = magnetic.newStagingPath();
     const { location } = of;
     const from = this.#period === WHOLE_TABLE ? undefined : this.#period.untilTime;
-    const rows = await sealer.run(omittedRowsStatement(written, { before, from, location, path }));
+    const rows = await sealer.run(
+      omittedRowsStatement(written, { ...times, from, location, path }),
+    );
     const file = await disk.open(path, 'read');
     const bytes = await file.size().finally(() => file.close());
     return this.#new({ bytes, rows, columns: omittedRowsFacts(location, rows), paths: [path] });

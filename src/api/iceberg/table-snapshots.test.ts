@@ -47,6 +47,7 @@ beforeEach(async () => {
     clock,
     disk: nodeDisk,
     objectRowsMax: 1e6,
+    viewRows: () => expect.unreachable('there is no view'),
     sealer: {
       seal: (order) => sealer.seal(order),
       async run(statement) {

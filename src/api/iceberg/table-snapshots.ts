@@ -43,7 +43,7 @@ interface Kept {
   /** Ends each snapshot's lease. Erasures on the table wait for these leases. */
   readonly leases: Map<IcebergSnapshot, () => void>;
   making: Promise<void> | undefined;
-  /** Counts the mutations of the table. */
+  /** Counts the mutations of the table, and of a view's sources. */
   mutations: number;
   /** The latest snapshot is reused until this time, while the table has this version. */
   reuse: { readonly untilMs: number; readonly version: string } | undefined;
@@ -68,8 +68,15 @@ export class TableSnapshots {
     this.#options = options;
     this.#unsubscribe = options.catalog.onChange((change) => {
       if (change.kind !== 'tiles-changed' || change.mutated === undefined) return;
-      for (const kept of this.#tables.values()) if (kept.table === change.mutated) kept.mutations++;
+      for (const kept of this.#tables.values())
+        if (this.#reads(kept.table, change.mutated)) kept.mutations++;
     });
+  }
+
+  /** Whether the table is the other one, or a materialized view that reads it, directly or not. */
+  #reads(table: TableId, other: TableId): boolean {
+    const source = this.#options.catalog.tableById(table)?.materialization?.source;
+    return table === other || (source !== undefined && this.#reads(source, other));
   }
 
   /** Returns the snapshots of the table's current metadata, the newest last. */

@@ -38,15 +38,14 @@ import {
   runScheduledQuery,
   type ScheduledRunDeps,
 } from './scheduled-run.ts';
-import { StaleViews } from './stale-views.ts';
-import type { ViewRefreshDeps } from './view-refresh.ts';
+import { StaleViews, type StaleViewsOptions } from './stale-views.ts';
 
 /** Delay before retrying a run that could not be executed or recorded. */
 const RETRY_MS = 30_000;
 /** The job id of refreshes. No scheduled query has it, because their ids contain no spaces. */
 const VIEWS_JOB = 'materialized views';
 
-export interface QuerySchedulerOptions extends ScheduledRunDeps, ViewRefreshDeps {
+export interface QuerySchedulerOptions extends ScheduledRunDeps, StaleViewsOptions {
   /** Whether this process is the one that runs scheduled queries. */
   readonly isOurs: () => boolean;
   /** The number of query workers, with which the number of concurrent runs grows. */

@@ -6,8 +6,10 @@ import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { type MsRange, overlaps } from '../../base/ms-ranges.ts';
 import {
+  binsToReopen,
   type CatalogChange,
   type CatalogState,
+  ignoredBins,
   isMaterialized,
   type MaterializedView,
   pendingBins,
@@ -21,6 +23,8 @@ import { needsRefresh, refreshView, type ViewRefreshDeps } from './view-refresh.
 export interface StaleViewsOptions extends ViewRefreshDeps {
   readonly logger: Pick<Logger, 'warn' | 'error'>;
   readonly registry: Registry;
+  /** Whether there are members that do not support EXPIRY_FORMAT; never by default. */
+  readonly hasOlderMembers?: () => boolean;
 }
 
 /** The pause after a failed refresh. It doubles with each further failure. */
@@ -46,10 +50,11 @@ export class StaleViews {
   readonly #waiting = new Map<TableId, Waiting>();
   readonly #failing = new Map<TableId, FailingBins>();
   #commits = 0;
+  #hasSoughtRepairs = false;
 
   constructor(options: StaleViewsOptions) {
     this.#options = options;
-    this.#metrics = viewMetrics(options.registry, () => {
+    const backlog = () => {
       const nowMs = options.clock.elapsedMs();
       const sinceMs = [...this.#waiting.values()].reduce(
         (first, each) => Math.min(first, each.sinceMs),
@@ -59,7 +64,21 @@ export class StaleViews {
         (id) => options.catalog.tableById(id)?.materialization?.failure,
       );
       return { failing: failing.length, views: this.#waiting.size, waitedMs: nowMs - sinceMs };
-    });
+    };
+    this.#metrics = viewMetrics(options.registry, backlog, () => this.#countIncomplete());
+  }
+
+  /** Nothing can complete a partial bin, so it counts only until it ends. */
+  #countIncomplete(): number {
+    const { catalog, clock } = this.#options;
+    const { state } = catalog;
+    return [...state.tables.values()].filter(
+      (view) =>
+        isMaterialized(view) &&
+        view.droppedMs === undefined &&
+        (ignoredBins(state, view).length > 0 ||
+          overlaps(view.materialization.partial ?? [], [clock.nowMs(), Infinity])),
+    ).length;
   }
 
   /** Follows the catalog until the returned function is called. */
@@ -71,7 +90,11 @@ export class StaleViews {
 
   /** Returns the view whose turn it is, and the account that it belongs to. */
   next(): { readonly id: TableId; readonly accountId: string } | undefined {
-    const { catalog, clock } = this.#options;
+    const { catalog, clock, hasOlderMembers } = this.#options;
+    if (!this.#hasSoughtRepairs && !hasOlderMembers?.()) {
+      this.#hasSoughtRepairs = true;
+      for (const id of catalog.state.tables.keys()) this.#check(id);
+    }
     for (const [id, { dueMs }] of this.#waiting) {
       const view = catalog.tableById(id);
       if (view === undefined || dueMs > clock.elapsedMs()) continue;
@@ -105,11 +128,13 @@ export class StaleViews {
     const { catalog } = this.#options;
     const entry = catalog.tableById(id);
     if (!isMaterialized(entry)) return;
+    if (this.#repairOf(catalog.state, id)) return await this.#repair(id);
     const before = entry.materialization;
     const failing = this.#failing.get(id) ?? new FailingBins();
     const wanted = failing.next(pendingBins(before), before.binMs);
     if (wanted === undefined) {
       this.#failing.delete(id);
+      this.#check(id);
       return this.#postpone(id, false);
     }
     try {
@@ -131,6 +156,33 @@ export class StaleViews {
       } else this.#postpone(id, false);
       await this.#report(view, wanted, error);
     }
+  }
+
+  #repairOf(state: CatalogState, id: TableId) {
+    const { clock, hasOlderMembers } = this.#options;
+    const view = state.tables.get(id);
+    const reopened = isMaterialized(view) ? binsToReopen(state, view, clock.nowMs()) : undefined;
+    if (reopened === undefined || !hasOlderMembers?.()) return reopened;
+    this.#hasSoughtRepairs = false;
+    return undefined;
+  }
+
+  /** Reopens bins that 0.4.0 made final too early. The record gives all members the same ones. */
+  async #repair(id: TableId): Promise<void> {
+    const { catalog, clock, logger } = this.#options;
+    const decide = (state: CatalogState) => {
+      const reopened = this.#repairOf(state, id);
+      const atMs = clock.nowMs();
+      return (
+        reopened && ({ v: 2, kind: 'rows-changed', rows: 0, atMs, tiles: [], reopened } as const)
+      );
+    };
+    try {
+      if (await catalog.changeTiles(decide, { leavesUnknown: true })) return;
+    } catch (err) {
+      logger.warn({ err, table: id }, 'a materialized view could not be repaired; retrying later');
+    }
+    this.#postpone(id, false);
   }
 
   /** Logs a failure, and records it in the view's entry unless an earlier one is still there. */
@@ -187,7 +239,8 @@ export class StaleViews {
 
   #check(id: TableId): void {
     const { catalog, clock } = this.#options;
-    if (!needsRefresh(catalog.state, catalog.tableById(id))) {
+    const { state } = catalog;
+    if (!needsRefresh(state, catalog.tableById(id)) && !this.#repairOf(state, id)) {
       this.#waiting.delete(id);
       this.#failing.delete(id);
     } else if (!this.#waiting.has(id))

@@ -8,12 +8,9 @@
  * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
  * is overtaken at any step therefore changes nothing.
  */
-import type { CreatorOf } from '../../base/caller.ts';
 import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';
 import { type MsRange, wholeBins } from '../../base/ms-ranges.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
 import {
-  type Catalog,
   type CatalogState,
   isMaterialized,
   type MaterializedView,
@@ -25,26 +22,18 @@ import {
 import type { Clock } from '../../host/clock.ts';
 import {
   inRange,
-  type QueryRequest,
-  type QueryService,
   qualifiedName,
   type ResultRow,
-  timeColumnOf,
   type ViewObjects,
 } from '../../query/execute/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import { pagesOf } from '../server-step.ts';
+import { callerOf, type ViewRowsDeps, viewRows } from './view-rows.ts';
 
-export interface ViewRefreshDeps {
-  readonly catalog: Catalog;
-  readonly queries: QueryService;
+export interface ViewRefreshDeps extends ViewRowsDeps {
   readonly viewObjects: ViewObjects;
-  readonly creatorOf: CreatorOf;
   readonly clock: Clock;
 }
-
-/** Values that are collected in the heap before they are written. */
-const VALUES_PER_OBJECT = 400_000;
 
 /**
  * Resolves with the number of bins that were recomputed. Throws ServiceError. `wanted` replaces the
@@ -59,21 +48,13 @@ export async function refreshView(
   const claim = await claimBins(id, deps, wanted);
   if (claim === undefined) return 0;
   const { view, started, epochs } = claim;
-  const { accountId } = deps.catalog.forAccount(view.account);
-  const caller = deps.creatorOf(
-    accountId,
-    undefined,
-    `materialized view ${view.database}.${view.name}`,
-  );
-  const run = (sql: string, serverStep: NonNullable<QueryRequest['serverStep']>) =>
-    pagesOf(deps.queries, { sql, caller, serverStep, signal });
-  const [name, time] = [qualifiedName(view), quotedName(timeColumnOf(view))];
-  const select = `SELECT * FROM ${name} WHERE ${inRange(time, started.bins)} ORDER BY ${time}`;
-  const { objects, hasNonFinite } = await written(view, run(select, { table: id }), deps);
+  const batches = viewRows(deps, view, started.bins, signal);
+  const { objects, hasNonFinite } = await written(view, batches, deps);
   const refresh = hasNonFinite ? { ...started, hasNonFinite } : started;
-  const replacement = { refresh, objects, epochs };
-  const remove = `DELETE FROM ${name} WHERE ${inRange('time', started.bins)}`;
-  for await (const _ of run(remove, { table: id, replacement }));
+  const serverStep = { table: id, replacement: { refresh, objects, epochs } };
+  const sql = `DELETE FROM ${qualifiedName(view)} WHERE ${inRange('time', started.bins)}`;
+  const caller = callerOf(deps, view);
+  for await (const _ of pagesOf(deps.queries, { sql, caller, serverStep, signal }));
   return (started.bins[1] - started.bins[0]) / view.materialization.binMs;
 }
 
@@ -132,26 +113,17 @@ function nextBins(
 
 async function written(
   view: MaterializedView,
-  pages: AsyncIterable<readonly ResultRow[]>,
+  batches: AsyncIterable<readonly ResultRow[]>,
   { viewObjects }: ViewRefreshDeps,
 ): Promise<{ readonly objects: readonly TileObject[]; readonly hasNonFinite: true | undefined }> {
   const objects: TileObject[] = [];
-  let rows: ResultRow[] = [];
   let hasNonFinite: true | undefined;
-  const flush = async (): Promise<void> => {
-    await viewObjects.write(view, rows, (added) => objects.push(...added));
-    rows = [];
-  };
+  const isNonFinite = (value: unknown) => typeof value === 'number' && !Number.isFinite(value);
   try {
-    for await (const page of pages) {
-      for (const row of page) {
-        if (row.some((value) => typeof value === 'number' && !Number.isFinite(value)))
-          hasNonFinite = true;
-        rows.push(row);
-      }
-      if (rows.length * (rows[0]?.length ?? 0) >= VALUES_PER_OBJECT) await flush();
+    for await (const rows of batches) {
+      if (rows.some((row) => row.some(isNonFinite))) hasNonFinite = true;
+      await viewObjects.write(view, rows, (added) => objects.push(...added));
     }
-    await flush();
     return { objects, hasNonFinite };
   } catch (error) {
     viewObjects.retire(objects);

@@ -94,6 +94,10 @@ function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter
       const [[rows] = []] = await time.during(() => readRows(engine, statement));
       return Number(rows);
     },
+    async select(statement) {
+      const rows = await time.during(() => readRows(engine, statement));
+      return rows.map(([first]) => Number(first));
+    },
     stop: () => sealer.stop(),
   };
 }

@@ -24,6 +24,7 @@ import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
 import { EMPTY_JDBC_VIEWS } from './empty-jdbc-views.ts';
 import { progressOf } from './view-progress.ts';
+import { warningOf } from './view-warning.ts';
 
 type Reader = Pick<Caller, 'require'>;
 
@@ -54,6 +55,7 @@ const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
     'progress',
     'final_before',
     'error',
+    'warning',
   ],
   deleted: ['schema', 'table', 'kind', 'deleted_at'],
   columns: ['schema', 'table', 'column', 'type', 'position', 'comment'],
@@ -145,6 +147,7 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       progress: 'CAST("progress" AS double)',
       final_before: 'from_milliseconds(CAST("final_before" AS bigint))',
       refresh_error: `NULLIF("error", '')`,
+      warning: `NULLIF("warning", '')`,
     },
   ],
   'system.metadata.deleted_tables': [
@@ -360,6 +363,7 @@ function rowsOf(
         view.comment ?? '',
         ...numbers,
         refreshErrorOf(view, { state, reader }),
+        warningOf(state, view),
       ];
     });
   }

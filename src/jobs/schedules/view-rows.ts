@@ -1,0 +1,48 @@
+/** Reads bins of a materialized view as a query sees them, in order to write them as files. */
+import type { Caller, CreatorOf } from '../../base/caller.ts';
+import type { MsRange } from '../../base/ms-ranges.ts';
+import { quotedName } from '../../base/sql-quotes.ts';
+import type { Catalog, TableEntry } from '../../catalog/api.ts';
+import {
+  inRange,
+  type QueryService,
+  qualifiedName,
+  type ResultRow,
+  timeColumnOf,
+} from '../../query/execute/api.ts';
+import { pagesOf } from '../server-step.ts';
+
+export interface ViewRowsDeps {
+  readonly catalog: Catalog;
+  readonly queries: QueryService;
+  readonly creatorOf: CreatorOf;
+}
+
+/** Values that are collected in the heap before they are written. */
+const VALUES_PER_BATCH = 400_000;
+
+/** Yields the rows in time order, and in batches that are never empty. Throws ServiceError. */
+export async function* viewRows(
+  deps: ViewRowsDeps,
+  view: TableEntry,
+  bins: MsRange,
+  signal: AbortSignal,
+): AsyncGenerator<readonly ResultRow[]> {
+  const time = quotedName(timeColumnOf(view));
+  const sql = `SELECT * FROM ${qualifiedName(view)} WHERE ${inRange(time, bins)} ORDER BY ${time}`;
+  const statement = { sql, caller: callerOf(deps, view), serverStep: { table: view.id }, signal };
+  let rows: ResultRow[] = [];
+  for await (const page of pagesOf(deps.queries, statement)) {
+    for (const row of page) rows.push(row);
+    if (rows.length * (rows[0]?.length ?? 0) < VALUES_PER_BATCH) continue;
+    yield rows;
+    rows = [];
+  }
+  if (rows.length > 0) yield rows;
+}
+
+/** Returns the identity with which the server runs the statements of a view. */
+export function callerOf({ catalog, creatorOf }: ViewRowsDeps, view: TableEntry): Caller {
+  const { accountId } = catalog.forAccount(view.account);
+  return creatorOf(accountId, undefined, `materialized view ${view.database}.${view.name}`);
+}

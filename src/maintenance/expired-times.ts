@@ -1,0 +1,41 @@
+/**
+ * Determines the times from which an expiry deletes rows. The metadata has only the first and the
+ * last time of an object, so the object is read if a bin of a materialized view fits in between.
+ */
+import { FINAL_RANGES_MAX } from '../base/limits/views.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
+import { allViewsOf, type Catalog, type TableEntry } from '../catalog/api.ts';
+import { type ObjectPin, objectTimes } from '../magnetic/api.ts';
+import type { TileObject } from '../tiles/api.ts';
+import { timesBefore } from './tile-policy.ts';
+import type { WritingDeps } from './write-objects.ts';
+
+type Deps = Pick<WritingDeps, 'magnetic' | 'sealer'> & {
+  readonly catalog: Pick<Catalog, 'state'>;
+};
+
+/** Returns ranges that contain all rows of the object before this time. */
+export async function expiredTimes(
+  { catalog, magnetic, sealer }: Deps,
+  table: TableEntry,
+  object: TileObject,
+  before = object.maxTime + 1n,
+): Promise<readonly MsRange[]> {
+  const span = timesBefore(object, before);
+  const views = allViewsOf(catalog.state, table);
+  const gapMs = Math.min(...views.map(({ materialization }) => materialization.binMs));
+  const select = sealer.select?.bind(sealer);
+  if (select === undefined || span[1] - span[0] <= gapMs) return [span];
+  let pin: ObjectPin | undefined;
+  try {
+    pin = magnetic.pin([object]);
+    await pin.fetch?.();
+    const request = { before, gapMs, rangesMax: FINAL_RANGES_MAX };
+    return await objectTimes(select, magnetic.readable(object), request);
+  } catch {
+    // An object that is damaged or missing must expire too.
+    return [span];
+  } finally {
+    pin?.release();
+  }
+}
