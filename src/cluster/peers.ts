@@ -161,7 +161,7 @@ export class Peers implements OtherOwners {
     const load = (decoded.isLoad ? '&load=1' : '') + (decoded.load && `&id=${decoded.load}`);
     const reportFlag = decoded.isReported ? '&told=1' : '';
     const taken = decoded.takenMs === undefined ? '' : `&taken=${decoded.takenMs}`;
-    const again = decoded.isSentAgain ? '&again=1' : '';
+    const again = `${decoded.isSentAgain ? '&again=1' : ''}&invocation=${decoded.invocation}`;
     const target = `?table=${table}&shards=${shards.join(',')}${load}${reportFlag}${taken}${again}`;
     const attempt = newAttempt(decoded.fencingTokens);
     const url = `${member.url}${MEMBER_WRITE_PATH}${target}&tokens=${attempt.tokens}`;

@@ -4,6 +4,8 @@
  *     amz-sdk-request: attempt=2; max=3        SDKs, which count from 1
  *     Retry-Attempt: 1                         Prometheus, on retries only
  */
+import { hash32 } from '../base/hash.ts';
+
 export function isSentAgain(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): boolean {
@@ -13,6 +15,12 @@ export function isSentAgain(
 }
 
 const LATER_ATTEMPT = /\battempt=(?!1\b)\d/;
+
+/** Returns a 52-bit hash of the id that an SDK gives all attempts of a request, or 0 without one. */
+export function invocationOf(headers: Parameters<typeof isSentAgain>[0]): number {
+  const id = headers['amz-sdk-invocation-id'];
+  return typeof id === 'string' ? hash32(id) * 2 ** 20 + (hash32(id, 1) >>> 12) : 0;
+}
 
 /** The header in which a gateway identifies its own attempts (cluster/write-fence.ts). */
 export const FENCING_TOKENS = 'x-tessera-attempts';

@@ -21,7 +21,7 @@ import {
   missingPartitionKey,
   type Rejection,
   SERIES_TOO_LARGE,
-  schemaRejection,
+  schemaRejectionIn,
 } from './reasons.ts';
 import { totalSizeRejection } from './record-rules.ts';
 import type { TimeWindow } from './time-window.ts';
@@ -69,7 +69,7 @@ function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rej
     const taker =
       placement === 'outside' ? new SchemaBuilder(builder.schema, builder.dimensionsMax) : builder;
     const error = taker.take(shapeOf(rows, row, table));
-    if (error !== undefined) return schemaRejection(error);
+    if (error !== undefined) return schemaRejectionIn(table, error);
   }
   return placement === 'outside' ? window.rejection() : undefined;
 }

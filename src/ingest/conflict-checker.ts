@@ -8,19 +8,21 @@
  *                                          └──► all others are routed again
  *
  * Rows of a retried request are also compared with deleted rows. A row that equals a deleted one
- * stays deleted, and counts as stored.
+ * stays deleted and counts as stored if an earlier attempt preceded the deletion, and is rejected
+ * if that is unknown (write-attempts.ts).
  *
  * Without this check, conflicting rows are stored and then dropped when their tile is compacted. If
  * the tile is sealed during the check, its new objects are checked too, so no conflict is missed.
  */
 import type { GenerationId, TileId } from '../base/brand.ts';
 import type { TableEntry } from '../catalog/api.ts';
-import type { RowOfBatch, RowOutcome, SeriesDefinition } from '../memory/api.ts';
+import type { RowOfBatch, RowOutcome, SeriesDefinition, WouldMerge } from '../memory/api.ts';
 import type { Tile, TileObject } from '../tiles/api.ts';
 import type { DecodedWrite } from './decoded-write.ts';
 import { seriesDefinition } from './fill-batch.ts';
 import type { MergedRows } from './merged-rows.ts';
-import { versionRejection } from './reasons.ts';
+import { DELETED_MEANWHILE, versionRejection } from './reasons.ts';
+import type { AttemptOrder, WriteAttempts } from './write-attempts.ts';
 
 export interface CheckedRow extends RowOfBatch {
   readonly series: SeriesDefinition;
@@ -48,21 +50,27 @@ export interface EarlierRows {
 interface OpenBatch {
   readonly batch: RowOfBatch['batch'];
   readonly sources: EarlierSources;
-  /** Whether the sources have deleted rows. */
-  readonly areDeleted: boolean;
+  /** Present if the sources have deleted rows. */
+  readonly order: AttemptOrder | undefined;
 }
 
 /** Whether the caller wants exact outcomes, and whether the request is a retry. */
-type CheckMode = Pick<DecodedWrite, 'isReported' | 'isSentAgain'>;
+type CheckMode = Pick<DecodedWrite, 'isReported' | 'isSentAgain' | 'invocation'>;
 
 export class ConflictChecker {
   readonly #earlier: EarlierRows;
+  readonly #attempts: WriteAttempts;
   readonly #mode: CheckMode;
   readonly #checked = new Set<string | GenerationId>();
 
-  constructor(earlier: EarlierRows, { isReported, isSentAgain }: CheckMode) {
+  constructor(
+    earlier: EarlierRows,
+    attempts: WriteAttempts,
+    { isReported, isSentAgain, invocation }: CheckMode,
+  ) {
+    this.#attempts = attempts;
     this.#earlier = earlier;
-    this.#mode = { isReported, isSentAgain };
+    this.#mode = { isReported, isSentAgain, invocation };
   }
 
   /**
@@ -71,19 +79,24 @@ export class ConflictChecker {
    */
   check(rows: MergedRows, table: TableEntry): Promise<void> | undefined {
     const { isReported, isSentAgain } = this.#mode;
+    let orderOf: ReturnType<WriteAttempts['orderOf']> | undefined;
     const open = rows.batches.used.flatMap(({ tile, generation: active, batch }): OpenBatch[] => {
-      const opened = (objects: Tile['objects'], frozen: Tile['frozen'], areDeleted: boolean) => {
+      const opened = (objects: Tile['objects'], frozen: Tile['frozen'], order?: AttemptOrder) => {
         const left = objects.filter(({ key }) => !this.#checked.has(key));
         const generations = frozen.filter((id) => !this.#checked.has(id));
         if (left.length + generations.length === 0) return [];
         const sources = { table, tile: tile.id, objects: left, generations, active };
-        return [{ batch, sources, areDeleted }];
+        return [{ batch, sources, order }];
       };
       const deleted = (isSentAgain && tile.deleted) || [];
       return [
-        ...(isReported ? opened(tile.objects, tile.frozen, false) : []),
+        ...(isReported ? opened(tile.objects, tile.frozen) : []),
         // A row may have been deleted in several versions, and one that is equal is enough.
-        ...deleted.flatMap(({ object }) => opened([object], [], true)),
+        ...deleted.flatMap((deletion) => {
+          orderOf ??= this.#attempts.orderOf(this.#mode, table);
+          const order = orderOf(deletion);
+          return order === 'after' ? [] : opened([deletion.object], [], order);
+        }),
       ];
     });
     if (open.length === 0) return undefined;
@@ -91,7 +104,8 @@ export class ConflictChecker {
   }
 
   async #check(rows: MergedRows, open: readonly OpenBatch[]): Promise<void> {
-    for (const { batch, sources, areDeleted } of open) {
+    const doubtful: number[] = [];
+    for (const { batch, sources, order } of open) {
       const candidates: CheckedRow[] = [];
       for (let row = 0; row < batch.rows; row++) {
         // Rows that amend existing rows (version 0) never lose a conflict.
@@ -102,13 +116,45 @@ export class ConflictChecker {
       const outcomes = await this.#earlier.outcomesOf(candidates, sources);
       for (const [at, outcome] of outcomes.entries()) {
         const record = batch.recordIndex[candidates[at]!.row]!;
-        if (outcome === 'repeat') rows.noteRepeat(record);
-        else if (outcome !== undefined && !areDeleted) {
+        if (outcome === 'repeat' && order === 'unknown') doubtful.push(record);
+        else if (outcome === 'repeat') rows.noteRepeat(record);
+        else if (outcome !== undefined && order === undefined) {
           rows.rejection[record] = versionRejection(outcome);
         }
       }
       for (const { key } of sources.objects) this.#checked.add(key);
       for (const id of sources.generations) this.#checked.add(id);
     }
+    for (const record of doubtful) {
+      if (rows.isRepeat[record] === 0) rows.rejection[record] ??= DELETED_MEANWHILE;
+    }
   }
+}
+
+/**
+ * Whether one of the records that would be merged with an amendment does not replace the row that
+ * the tile has outside the active generation. The amendment belongs to that row then.
+ */
+export async function losesElsewhere(
+  earlier: EarlierRows,
+  merges: WouldMerge['merges'],
+  target: Pick<RowOfBatch, 'batch'> & {
+    readonly rows: MergedRows;
+    readonly table: TableEntry;
+    readonly tile: Tile;
+    readonly generation: GenerationId;
+  },
+): Promise<boolean> {
+  const { rows, table, tile, batch, generation: active } = target;
+  const outcomes = await earlier.outcomesOf(
+    merges.map(({ row }) => {
+      return { batch, row, series: seriesDefinition(rows, batch.recordIndex[row]!, table) };
+    }),
+    { table, tile: tile.id, objects: tile.objects, generations: tile.frozen, active },
+  );
+  return outcomes.some((outcome, at) =>
+    typeof outcome === 'object'
+      ? outcome.existingVersion >= merges[at]!.version
+      : outcome !== undefined,
+  );
 }

@@ -78,6 +78,8 @@ export class DecodedWrite {
   isReported = false;
   /** The request is a client retry, so it must not resurrect deleted rows. */
   isSentAgain = false;
+  /** The same for all attempts of a client's request, or 0 if unknown (write-attempts.ts). */
+  invocation = 0;
   /** Identifies the attempts of gateways and members (cluster/write-fence.ts). */
   fencingTokens = '';
   /**
@@ -152,6 +154,7 @@ export class DecodedWrite {
     this.load = '';
     this.isReported = false;
     this.isSentAgain = false;
+    this.invocation = 0;
     this.fencingTokens = '';
     this.takenMs = undefined;
     this.source = source;

@@ -531,23 +531,27 @@ describe('WriteRecords, time windows', () => {
 });
 
 describe('WriteRecords, types and names of a table', () => {
+  const DROP_CPU =
+    'If the measure has no rows, ALTER TABLE "iot"."sensors" DROP MEASURE "cpu" frees the name.';
+  const DROP_A =
+    'If the column has no values that you need, ALTER TABLE "iot"."sensors" DROP COLUMN "a" frees the name.';
   const refusal = (RecordIndex: number, Reason: string) => rejected({ RecordIndex, Reason });
 
   test.each<[string, object, string]>([
     [
       'a measure name of another type',
       record({ MeasureValueType: 'VARCHAR' }),
-      'Measure name cpu already exists with type DOUBLE; cannot write type VARCHAR.',
+      `Measure name cpu already exists with type DOUBLE; cannot write type VARCHAR. ${DROP_CPU}`,
     ],
     [
       'a single measure as MULTI',
       multi([['b', '1', 'BIGINT']]),
-      'Measure name cpu already exists with type DOUBLE; cannot write type MULTI.',
+      `Measure name cpu already exists with type DOUBLE; cannot write type MULTI. ${DROP_CPU}`,
     ],
     [
       'an attribute of another type',
       multi([['a', '1', 'DOUBLE']], { MeasureName: 'n' }),
-      'Multi-measure attribute name a already exists with type BIGINT; cannot write type DOUBLE.',
+      `Multi-measure attribute name a already exists with type BIGINT; cannot write type DOUBLE. ${DROP_A}`,
     ],
     [
       'an attribute called as a dimension',
@@ -557,7 +561,7 @@ describe('WriteRecords, types and names of a table', () => {
     [
       'a dimension called as an attribute',
       record({ Dimensions: [{ Name: 'a', Value: 'x' }], MeasureName: 'n' }),
-      'The name a cannot be used both for a dimension and for a multi-measure attribute of one table.',
+      `The name a cannot be used both for a dimension and for a multi-measure attribute of one table. ${DROP_A}`,
     ],
   ])('rejects %s, in a later request and in the same', async (_, bad, reason) => {
     const good = [record(), multi([['a', '1', 'BIGINT']], { MeasureName: 'm' })];
@@ -583,7 +587,7 @@ describe('WriteRecords, types and names of a table', () => {
       ingested(1),
       refusal(
         0,
-        'Multi-measure attribute name a already exists with type BIGINT; cannot write type DOUBLE.',
+        `Multi-measure attribute name a already exists with type BIGINT; cannot write type DOUBLE. ${DROP_A}`,
       ),
       ingested(1),
     ]);
@@ -595,7 +599,10 @@ describe('WriteRecords, types and names of a table', () => {
     await world.write([record()]);
     const both = record({ Time: '1', MeasureValueType: 'BIGINT', MeasureValue: '1' });
     expect(await world.write([both])).toEqual(
-      refusal(0, 'Measure name cpu already exists with type DOUBLE; cannot write type BIGINT.'),
+      refusal(
+        0,
+        `Measure name cpu already exists with type DOUBLE; cannot write type BIGINT. ${DROP_CPU}`,
+      ),
     );
   });
 });

@@ -56,6 +56,7 @@ import { type Fence, presentTable, type RowStoreOptions, storeRows } from './sto
 import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
+import { WriteAttempts } from './write-attempts.ts';
 import { writeDelayMs } from './write-delay.ts';
 
 export interface IngestOptions {
@@ -113,6 +114,7 @@ export class Ingest {
   readonly #hasOlderMembers: () => boolean;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
+  readonly #attempts: WriteAttempts;
   readonly #holds = new TileHolds();
   readonly #spareRows: MergedRows[] = [];
   readonly #inFlight = new Shares(WRITES_IN_FLIGHT_MAX);
@@ -130,6 +132,7 @@ export class Ingest {
     this.#disk = options.disk;
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
     this.#others = options.others;
+    this.#attempts = new WriteAttempts(options.clock, options.others === undefined);
     options.catalog.onChange((change) => {
       if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
       if (change.kind === 'columns-renamed') this.#forgetNames(change.table.id);
@@ -322,6 +325,7 @@ export class Ingest {
         catalog: this.#catalog,
         memory: this.#memory,
         holds: this.#holds,
+        attempts: this.#attempts,
         earlier: this.#earlier,
         inlineManifest: this.#inlineManifest,
         fence: this.#others,

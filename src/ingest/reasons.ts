@@ -4,7 +4,8 @@
  */
 import { assertNever } from '../base/assert.ts';
 import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../base/limits/write.ts';
-import type { SchemaError } from '../catalog/api.ts';
+import { quotedName } from '../base/sql-quotes.ts';
+import type { SchemaError, TableEntry } from '../catalog/api.ts';
 import { versionReason } from '../magnetic/api.ts';
 import type { RejectedRow } from '../memory/api.ts';
 
@@ -58,6 +59,29 @@ export const OUTSIDE_ANY_WINDOW: Rejection = {
 
 export function versionRejection({ version, existingVersion }: RejectedRow): Rejection {
   return { kind: 'version', reason: versionReason(version, existingVersion), existingVersion };
+}
+
+export const DELETED_MEANWHILE: Rejection = {
+  kind: 'version',
+  reason:
+    'The record equals a deleted row, and is in a retry of a request that may have been stored ' +
+    'before the DELETE. To store it again, send it in a new request.',
+};
+
+/** Adds the statement that frees a name, because a name keeps its type when its rows are gone. */
+export function schemaRejectionIn(table: TableEntry, error: SchemaError): Rejection {
+  const rejection = schemaRejection(error);
+  const isAttribute =
+    error.kind === 'attribute-type-conflict' ||
+    (error.kind === 'name-conflict' &&
+      table.schema.columns.some(({ kind, name }) => kind === 'multi' && name === error.name));
+  if (!isAttribute && error.kind !== 'measure-type-conflict') return rejection;
+  const alter = `ALTER TABLE ${quotedName(table.database)}.${quotedName(table.name)} DROP`;
+  const advice = isAttribute
+    ? `If the column has no values that you need, ${alter} COLUMN`
+    : `If the measure has no rows, ${alter} MEASURE`;
+  const reason = `${rejection.reason} ${advice} ${quotedName(error.name)} frees the name.`;
+  return { ...rejection, reason };
 }
 
 export function schemaRejection(error: SchemaError): Rejection {

@@ -9,7 +9,9 @@
  *          │
  *          ▼
  *     store ──► failed because the tile or its owner changed?  reroute
- *          └──► failed because a load would replace hot rows?  open a generation, reroute
+ *          ├──► failed because a load would replace hot rows?  open a generation, reroute
+ *          └──► failed because a record and an amendment meet?  open a generation if the record
+ *                                                               loses to an earlier row, reroute
  *
  * Nothing is awaited between routing a row and the store accepting it, so a row never lands in the
  * wrong tile.
@@ -33,15 +35,17 @@ import {
   NotOwner,
   type RejectedRow,
   TileChanged,
+  WouldMerge,
   WouldReplace,
 } from '../memory/api.ts';
 import { type Manifest, ManifestsNeeded, shardOf, type Tile } from '../tiles/api.ts';
-import { ConflictChecker, type EarlierRows } from './conflict-checker.ts';
+import { ConflictChecker, type EarlierRows, losesElsewhere } from './conflict-checker.ts';
 import type { DecodedWrite } from './decoded-write.ts';
 import { fillBatches } from './fill-batch.ts';
 import type { MergedRows } from './merged-rows.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileHolds } from './tile-holds.ts';
+import type { WriteAttempts } from './write-attempts.ts';
 
 export interface Fence {
   /** Throws if the sender has given up this attempt of the write, and has resent it. */
@@ -52,6 +56,7 @@ export interface RowStoreOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly holds: TileHolds;
+  readonly attempts: WriteAttempts;
   /** Absent on a single server. */
   readonly fence?: Fence | undefined;
   /** Absent if no caller needs conflict checks against sealed rows. */
@@ -70,6 +75,8 @@ export interface RowTarget {
   readonly only: ReadonlySet<ShardId> | undefined;
 }
 
+const NO_RECORDS: ReadonlySet<number> = new Set();
+
 /** Resolves with the rows that the version rule rejected. */
 export async function storeRows(
   decoded: DecodedWrite,
@@ -78,13 +85,16 @@ export async function storeRows(
   store: RowStoreOptions,
 ): Promise<readonly RejectedRow[]> {
   const { table, writes, only } = target;
-  const { catalog, memory, holds, earlier } = store;
+  const { catalog, memory, holds, earlier, attempts } = store;
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
   let isPartlyStored = false;
   const needsCheck = decoded.isReported || decoded.isSentAgain;
   const checker =
-    needsCheck && earlier !== undefined ? new ConflictChecker(earlier, decoded) : undefined;
+    needsCheck && earlier !== undefined
+      ? new ConflictChecker(earlier, attempts, decoded)
+      : undefined;
+  let mergeable = NO_RECORDS;
   for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX; attempt++) {
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
@@ -114,6 +124,11 @@ export async function storeRows(
       continue;
     }
     const { used } = rows.batches;
+    attempts.add(decoded, used);
+    for (const { tile, batch } of used) {
+      const hasEarlier = earlier !== undefined && tile.objects.length + tile.frozen.length > 0;
+      batch.mergeable = hasEarlier ? mergeable : undefined;
+    }
     const outcomes = await Promise.allSettled(
       used.map(({ generation, batch }) => memory.write(generation, batch, types, isPartlyStored)),
     );
@@ -127,8 +142,19 @@ export async function storeRows(
         continue;
       }
       isComplete = false;
-      const { tile, generation } = used[at]!;
-      if (outcome.reason instanceof WouldReplace)
+      const { tile, generation, batch } = used[at]!;
+      if (outcome.reason instanceof WouldMerge && earlier !== undefined) {
+        const { merges } = outcome.reason;
+        const current = catalog.state.tiles.tile(tile.id);
+        if (current === undefined) continue;
+        if (
+          await losesElsewhere(earlier, merges, { rows, table, tile: current, generation, batch })
+        )
+          await openGeneration(catalog, tile.id, generation);
+        // A seal may have moved rows out of reach of the check, which is then repeated.
+        else if (catalog.state.tiles.tile(tile.id)?.objects === current.objects)
+          mergeable = new Set([...mergeable, ...merges.map(({ row }) => batch.recordIndex[row]!)]);
+      } else if (outcome.reason instanceof WouldReplace)
         await openGeneration(catalog, tile.id, generation);
       else if (!shouldReroute(outcome.reason)) throw outcome.reason;
     }

@@ -40,7 +40,7 @@ export type {
   WriteOutcome,
 } from './contract.ts';
 export { followCatalog, openGenerations } from './follow-catalog.ts';
-export { WouldReplace } from './log/batch-check.ts';
+export { WouldMerge, WouldReplace } from './log/batch-check.ts';
 export { MalformedEntry, readEntrySize } from './log/batch-format.ts';
 export { type EntrySummary, summarizeEntry } from './log/entry-summary.ts';
 export {

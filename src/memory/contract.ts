@@ -175,7 +175,7 @@ export interface RemoteTile {
   /** All memory of the tile: rows, strings, series and indexes. */
   readonly bytes: number;
   snapshot(request: SnapshotRequest): TileSnapshot;
-  /** Runs the conflict check for a row against this tile. The row must not be an amendment. */
+  /** Runs the conflict check for a row against this tile. An amendment loses to any row. */
   outcomeOf(row: RowOfBatch): RowOutcome;
   /** Frees the memory of the rows once no snapshot sees them. */
   drop(): void;
@@ -370,7 +370,7 @@ export interface MemoryStore {
    */
   meets(generation: GenerationId, times: SeriesTimes): boolean;
   /**
-   * Runs the conflict check for a row, which must not be an amendment, against the generation. Rows
+   * Runs the conflict check for a row against the generation. An amendment loses to any row. Rows
    * in flight are ignored. Also returns undefined if the generation is not open.
    */
   outcomeIn(generation: GenerationId, row: RowOfBatch): RowOutcome;

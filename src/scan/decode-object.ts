@@ -1,6 +1,7 @@
 /**
  * Decodes objects of the magnetic store into tiles: a whole object for the object cache, the rows
- * that one statement requests, or the last row of each series for the last-value cache.
+ * that one statement requests or one write may conflict with, or the last row of each series for
+ * the last-value cache.
  *
  *     object ──► its series, in order ─────────────────┐
  *            └─► its rows, in order, projected columns ┴──► SealedTile ──► image
@@ -38,7 +39,13 @@ import { type RowPositionRange, type SeriesRanges, withoutDeletedRows } from './
 import type { ObjectSource } from './fragment/fragment.ts';
 import { passingCells, requestedSeriesFilters } from './kernel/groups/summed-groups.ts';
 import type { SeriesFilter } from './kernel/scan-kernel.ts';
-import { type CachedObject, cachedBytes } from './object-cache/cached-object.ts';
+import {
+  type CachedObject,
+  cachedBytes,
+  type ObjectPart,
+  type Points,
+  seriesKeyOf,
+} from './object-cache/cached-object.ts';
 import { RunFailure } from './run-failure.ts';
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
@@ -50,22 +57,63 @@ interface DecodeOptions extends RunOptions {
 
 export async function decodeObject(
   engine: Engine,
-  object: CachedObject,
+  object: ObjectPart,
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
   const { path, rows } = object.base ?? object;
   const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
-  const all = summary
-    ? summedSeries(summary, object, rowsBySeries(summary))
-    : await seriesOf(object);
-  const whole = { series: all, stretches: [{ from: 0, until: rows }] };
-  const { series, stretches } = await withoutDeletedRows(whole, { engine, object, options });
+  const allSeries = async () =>
+    summary ? summedSeries(summary, object, rowsBySeries(summary)) : await seriesOf(object);
+  const { points } = object;
+  const extract =
+    points === undefined
+      ? { series: await allSeries(), stretches: [{ from: 0, until: rows }] }
+      : summary
+        ? cellsWith(points, summary, object)
+        : seriesWith(points, await allSeries());
+  const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
   const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
   const tile = new SealedTile(object.table, object.columns, lent && fitsLentMemory ? { lent } : {});
   tile.begin(series);
   await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
   return tile.image();
+}
+
+/** Returns the rows of the summary cells that may have one of the points. */
+function cellsWith(points: Points, summary: ObjectSummary, object: CachedObject): SeriesRanges {
+  const { series, spans, rows, spanNanos } = summary;
+  const spansOf = (times: readonly bigint[]) =>
+    new Set(times.map((time) => Number(floorDiv(time, spanNanos))));
+  const spansByKey = new Map([...points].map(([key, times]) => [key, spansOf(times)]));
+  const all = rowsBySeries(summary);
+  const definitions = summedSeries(summary, object, all);
+  const needed = new Map(
+    [...all.keys()].map((id, at) => [id, spansByKey.get(seriesKeyOf(definitions[at]!.definition))]),
+  );
+  const stretches: RowPositionRange[] = [];
+  const counts = new Map<number, number>();
+  for (let cell = 0, from = 0; cell < series.length; from += rows[cell++]!) {
+    if (!needed.get(series[cell]!)?.has(spans[cell]!)) continue;
+    stretches.push({ from, until: from + rows[cell]! });
+    add(counts, series[cell]!, rows[cell]!);
+  }
+  return { series: summedSeries(summary, object, counts), stretches };
+}
+
+/** Returns all rows of the series that have points. */
+function seriesWith(points: Points, all: readonly SealedSeries[]): SeriesRanges {
+  const series: SealedSeries[] = [];
+  const stretches: RowPositionRange[] = [];
+  let from = 0;
+  for (const each of all) {
+    if (points.has(seriesKeyOf(each.definition))) {
+      series.push(each);
+      stretches.push({ from, until: from + each.rows });
+    }
+    from += each.rows;
+  }
+  return { series, stretches };
 }
 
 function rowsBySeries({ series, rows }: ObjectSummary): ReadonlyMap<number, number> {

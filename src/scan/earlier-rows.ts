@@ -6,24 +6,31 @@
  *                                                   └► decoded ──► outcome of each row
  *
  * A backfill that fills a gap or arrives host by host reads no object. Resending stored data
- * decodes each object once, because it then stays in the object cache for a while. An object that
- * is too large for the cache, or unreadable, is skipped: rows that lose to it are dropped when
- * their tile is compacted.
+ * decodes each object once, because it then stays in the object cache for a while. Of an object
+ * that is too large for the cache, each check decodes the rows around its own.
  */
 import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
+import { ServiceError } from '../base/errors.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import {
   type MemoryStore,
   mayHaveRow,
+  type RemoteTile,
   type RowOfBatch,
   type RowOutcome,
   type SeriesDefinition,
   spaceOf,
 } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import { chunkBytes, decodableObject, measuresOf } from './object-cache/cached-object.ts';
+import {
+  chunkBytes,
+  decodableObject,
+  measuresOf,
+  type Points,
+  seriesKeyOf,
+} from './object-cache/cached-object.ts';
 import type { ObjectCache } from './object-cache/object-cache.ts';
 import type { Overlaps } from './overlap/overlaps.ts';
 import { RunFailure } from './run-failure.ts';
@@ -63,7 +70,7 @@ export class EarlierRows {
     this.#options = options;
   }
 
-  /** Resolves with the outcome of each row, in input order. */
+  /** Resolves with the outcome of each row, in input order. Rejects if an object is unreadable. */
   async outcomesOf(rows: readonly CheckedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
     const { memory, magnetic } = this.#options;
     const outcomes: RowOutcome[] = rows.map(() => undefined);
@@ -130,16 +137,35 @@ export class EarlierRows {
     const { rows, met: candidates, outcomes, table } = check;
     const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
     const textBytes = object.largeColumns === undefined ? 0 : object.bytes * TEXT_GROWTH;
-    if (chunkBytes(decodable.resident) + textBytes > objectCache.bytesMax) return;
+    const fits = chunkBytes(decodable.resident) + textBytes <= objectCache.bytesMax;
+    const compare = (tile: RemoteTile): void => {
+      for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));
+    };
     try {
-      await objectCache.read(decodable, (tile) => {
-        for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));
-      });
+      if (fits) await objectCache.read(decodable, compare);
+      else
+        await objectCache.readPoints(
+          decodable,
+          pointsOf(candidates.map((at) => rows[at]!)),
+          compare,
+        );
     } catch (error) {
       if (!(error instanceof RunFailure)) throw error;
       onFailed(error);
+      const text = 'The records could not be compared with the stored rows. Retry the request.';
+      throw new ServiceError('InternalServerException', text);
     }
   }
+}
+
+function pointsOf(rows: readonly CheckedRow[]): Points {
+  const points = new Map<string, bigint[]>();
+  for (const { series, batch, row } of rows) {
+    const key = seriesKeyOf(series);
+    if (!points.has(key)) points.set(key, []);
+    points.get(key)!.push(batch.time.i64[row]!);
+  }
+  return points;
 }
 
 function overlapping(

@@ -48,6 +48,31 @@ test('a dry run rejects the lines that the import rejects', async () => {
   expect(rejected(await imported('rules', lines))).toEqual(rejected(dry));
 });
 
+test('a dry run says how many rows depend on the versions of stored ones', async () => {
+  const [old, added] = [`${ago(1)},a,x,1`, `${ago(2)},a,x,2`];
+  await imported('versions', [old], '--record-version', '5');
+  for (const version of ['1', '3']) {
+    const dry = await imported('versions', [old, added], '--dry-run', '--record-version', version);
+    expect(dry).toMatch(new RegExp(`1 row of them would meet stored rows.* above ${version}`));
+  }
+  expect(await imported('versions', [added], '--dry-run')).not.toContain('cannot see');
+});
+
+test('after an undo, a rejected write names the statement that frees the column', async () => {
+  await undo('freed', await imported('freed', [`${ago(1)},a,x,high`]));
+  const record = {
+    Dimensions: [{ Name: 'host', Value: 'a' }],
+    MeasureName: 'freed',
+    MeasureValueType: 'MULTI' as const,
+    MeasureValues: [{ Name: 'load', Value: '1.5', Type: 'DOUBLE' as const }],
+    Time: `${nowMs}`,
+  };
+  const error = await life.write('freed', [record]).catch((each) => each);
+  await life.rows(`${/ALTER .*(?= frees the name)/.exec(error.RejectedRecords[0].Reason)}`);
+  await life.write('freed', [record]);
+  expect(await life.rows('SELECT load FROM life.freed')).toEqual([['1.5']]);
+});
+
 test('an import after an undo has its own types, also below a row of type names', async () => {
   await undo('types', await imported('types', [`${ago(1)},a,x,high`]));
   await imported('types', [

@@ -55,6 +55,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
       decoded.isLoad = query.has('load');
       decoded.isReported = query.has('told') || decoded.isLoad;
       decoded.isSentAgain = query.has('again');
+      decoded.invocation = Number(query.get('invocation')) || 0;
       decoded.fencingTokens = query.get('tokens') ?? '';
       decoded.load = query.get('id') ?? '';
       // Older versions do not send it.

@@ -67,6 +67,8 @@ export interface RequestContext extends Origin {
   readonly reportRepeated?: ((records: number) => void) | undefined;
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain?: boolean;
+  /** The same for all attempts of a request (host/sent-again.ts). */
+  readonly invocation?: number | undefined;
   /** Identifies the attempts of a gateway (cluster/write-fence.ts). */
   readonly fencingTokens?: string;
   /** The body as decoded by a request thread, if any; valid until the response is sent. */

@@ -11,7 +11,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { WRITES_BEGUN_MAX } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { BegunRequest } from '../../host/request-order.ts';
-import { fencingTokensOf, isSentAgain } from '../../host/sent-again.ts';
+import { fencingTokensOf, invocationOf, isSentAgain } from '../../host/sent-again.ts';
 import type { Cancellation } from '../../http/cancellation.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { HttpRequest } from '../../http/messages.ts';
@@ -123,6 +123,7 @@ export class TimestreamEndpoint implements RouteHandler {
         },
         reportRepeated: repeatedReporter(exchange),
         isSentAgain: isSentAgain(request.headers),
+        invocation: invocationOf(request.headers),
         fencingTokens: fencingTokensOf(request.headers),
       } satisfies RequestContext);
     } finally {

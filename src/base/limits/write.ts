@@ -143,3 +143,13 @@ export const ROUTING_ATTEMPTS_MAX = 128;
  * extended it first.
  */
 export const SCHEMA_ATTEMPTS_MAX = 16;
+/**
+ * Attempts of WriteRecords requests that a process remembers, so that it can tell whether a retry
+ * began before a DELETE. Each takes 25 bytes, and about 100 more if its tile has deleted rows.
+ */
+export const ATTEMPTS_REMEMBERED_MAX = 131_072;
+/**
+ * How long an SDK is assumed to retry a request. Ten retries with a timeout and a backoff of 20
+ * seconds each take half as long.
+ */
+export const RETRY_AGE_MS_MAX = 15 * 60_000;

@@ -19,8 +19,8 @@ export interface DryRunTarget extends TableName {
   /** Undefined if the table does not exist, or cannot be read. */
   readonly shape: TableShape | undefined;
   readonly client: TimestreamQueryClient;
-  /** Whether the rows have a version with which they replace stored ones. */
-  readonly replaces: boolean;
+  /** The version of the rows. Above 1, they are taken to replace stored ones. */
+  readonly version: number;
   readonly nowMs: number;
 }
 

@@ -26,12 +26,16 @@ const PRINTED_MAX = 5;
 const CONFLICT = 'Another row has the same time, dimensions and measure name, but other values.';
 
 export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<number> {
-  const seen = new SeenRows();
-  const times = target.shape?.measures.length && !target.replaces && (await timeRangeOf(plan));
-  const hasAllStored = !times || (await readStoredRows(target, times, (row) => seen.add(row)));
+  const [seen, stored] = [new SeenRows(), new SeenRows()];
+  const addStored = (row: ComparedRow): void => {
+    stored.add(row);
+    if (target.version === 1) seen.add(row);
+  };
+  const times = target.shape?.measures.length && (await timeRangeOf(plan));
+  const hasAllStored = !times || (await readStoredRows(target, times, addStored));
   const check = ruleCheckOf(target);
   const errors: RejectedRow[] = [];
-  const counts = { new: 0, equal: 0, conflict: 0, invalid: 0, empty: 0 };
+  const counts = { new: 0, equal: 0, conflict: 0, invalid: 0, empty: 0, stored: 0 };
   for await (const batch of importBatches(localFiles, plan)) {
     errors.push(...batch.faults.slice(0, PRINTED_MAX - errors.length));
     counts.invalid += batch.faults.length;
@@ -40,9 +44,11 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
       const reasonOf = await check(bytes);
       for (const [row, record] of (await recordsOf(bytes)).entries()) {
         const reason = reasonOf(row);
-        const outcome = reason === undefined ? seen.add(comparedRowOf(record)) : 'invalid';
+        const compared = comparedRowOf(record);
+        const outcome = reason === undefined ? seen.add(compared) : 'invalid';
         counts[outcome] += 1;
         if (outcome === 'new' || outcome === 'equal') {
+          if (stored.hasKeyOf(compared)) counts.stored += 1;
           if (counts.new + counts.equal <= PRINTED_MAX)
             await writeOut(`${JSON.stringify(record)}\n`);
         } else if (errors.length < PRINTED_MAX) {
@@ -54,6 +60,7 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
   const notes = [
     `${rowsText(counts.new + counts.equal)} would be sent; nothing was written.`,
     counts.equal > 0 && `${rowsText(counts.equal)} of them would repeat others, and add nothing.`,
+    counts.stored > 0 && versionNote(counts.stored, target),
     counts.empty > 0 && `${rowsText(counts.empty)} without values left out.`,
     (seen.isIncomplete || !hasAllStored) &&
       'There are too many rows to compare them all, so the import may find further conflicts.',
@@ -61,6 +68,15 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
   for (const note of notes) if (note) process.stderr.write(`${note}\n`);
   printErrors(errors, counts.conflict + counts.invalid);
   return errors.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+/** No query shows the versions of rows. */
+function versionNote(rows: number, { version }: DryRunTarget): string {
+  const tie = version > 1 ? ', or the same version and other values' : '';
+  return (
+    `${rowsText(rows)} of them would meet stored rows, whose versions a dry run cannot see. The ` +
+    `import rejects a row if the stored one has a version above ${version}${tie}.`
+  );
 }
 
 /** Returns a function that finds out why the table would reject each row of a column batch. */

@@ -224,7 +224,7 @@ async function dryRunTarget(
       RetentionProperties: manifest?.table?.retention,
       Schema: manifest?.table?.schema,
     },
-    replaces: (versionOf(flags) ?? 1) > 1,
+    version: versionOf(flags) ?? 1,
     nowMs: Number(now?.[0]?.[0] ?? Date.now()),
   };
 }

@@ -35,6 +35,10 @@ export class SeenRows {
     return 'new';
   }
 
+  hasKeyOf({ key }: ComparedRow): boolean {
+    return this.#slots[this.#find(hashOf(key, 1), hashOf(key, 2) | 1) + 1] !== 0;
+  }
+
   #find(first: number, second: number): number {
     const slots = this.#slots;
     let at = (first & (slots.length / SLOT_WORDS - 1)) * SLOT_WORDS;

@@ -46,6 +46,22 @@ export class WouldReplace extends Error {
   override readonly name = 'WouldReplace';
 }
 
+/**
+ * Thrown, with no rows written, if an amendment would become part of a record or be replaced by
+ * one. Should that record lose to a row of an earlier generation or an object, the amendment would
+ * be lost with it. The next generation keeps them apart.
+ */
+export class WouldMerge extends Error {
+  override readonly name = 'WouldMerge';
+  /** The rows of the batch, each with the version of the record, which may be the stored row. */
+  readonly merges: readonly { readonly row: number; readonly version: bigint }[];
+
+  constructor(merges: WouldMerge['merges']) {
+    super();
+    this.merges = merges;
+  }
+}
+
 export interface TileRows {
   readonly series: SeriesTable;
   readonly chunks: Chunks;
@@ -89,12 +105,18 @@ export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes
   let repeated = NONE;
   let points: PointIndex | undefined;
   let amendments: Amendments | undefined;
+  let merges: WouldMerge['merges'][number][] | undefined;
   for (let row = 0; row < batch.rows; row++) {
     if (needsLookup(series, batch, row)) {
       points ??= pointsOf(batch, accepted.subarray(0, count));
       const context = { tile, batch, types, points };
       const earlier = earlierRow(context, row);
       const decision = earlier === undefined ? 'store' : decideRow(context, row, earlier);
+      const version = mergedVersion(context, row, earlier);
+      if (version !== undefined) {
+        merges ??= [];
+        merges.push({ row, version });
+      }
       if (decision === 'repeat') {
         if (repeated === NONE) repeated = [];
         repeated.push(batch.recordIndex[row]!);
@@ -119,6 +141,7 @@ export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes
     points?.put(row);
     accepted[count++] = row;
   }
+  if (merges !== undefined) throw new WouldMerge(merges);
   const checked = { batch, accepted: accepted.subarray(0, count), repeated, rejected };
   return amendments === undefined ? checked : { ...checked, ...amendments.applied(checked) };
 }
@@ -186,6 +209,22 @@ function decideRow(
       ? isSameInBatch(batch, { row, other: earlier }, types)
       : isStoredValue(earlier, { batch, row }, tile),
   );
+}
+
+/** Returns the version of the record if the row would merge one with an amendment, but may not. */
+function mergedVersion(
+  { batch, tile }: RowContext,
+  row: number,
+  earlier: EarlierRow | undefined,
+): bigint | undefined {
+  if (typeof earlier !== 'object' || batch.mergeable?.has(batch.recordIndex[row]!) !== false)
+    return undefined;
+  const [incoming, stored] = [versionOf(batch, row), storedVersion(tile.chunks, earlier)];
+  if (amends(incoming) === amends(stored)) return undefined;
+  const { lo, hi } = amends(incoming) ? stored : incoming;
+  const version = (BigInt(hi) << 32n) | BigInt(lo >>> 0);
+  // A record of the first version never replaces an amendment.
+  return amends(incoming) || version > 1n ? version : undefined;
 }
 
 function earlierVersion({ batch, tile }: RowContext, earlier: EarlierRow): VersionHalves {

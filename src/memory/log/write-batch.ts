@@ -67,6 +67,11 @@ export class WriteBatch {
   readonly texts: string[] = [];
   /** The index in `texts` of the id of the load that the rows belong to. */
   loadText: number | undefined = undefined;
+  /**
+   * Present if the tile has rows outside this generation. Only the rows with these record indexes
+   * may then join an amendment and a record of the same point (`WouldMerge` in batch-check.ts).
+   */
+  mergeable: ReadonlySet<number> | undefined = undefined;
   /** Stored rows may still have values of dropped columns, which comparisons must ignore. */
   schema: { isDropped(columnId: number): boolean } | undefined = undefined;
 

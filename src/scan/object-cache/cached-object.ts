@@ -8,7 +8,7 @@ import type { TableId } from '../../base/brand.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore, ReadableObject, StoredFile } from '../../magnetic/api.ts';
-import type { LentMemory, TileImage } from '../../memory/api.ts';
+import type { LentMemory, RowOfBatch, TileImage } from '../../memory/api.ts';
 import { SERIES_KEYS, type TileObject } from '../../tiles/api.ts';
 
 /** An object to decode into the layout of a hot tile, with the requested columns. */
@@ -29,6 +29,19 @@ interface CachedColumn {
   readonly textBytes?: number;
 }
 
+/** The times that are needed of each series, by `seriesKeyOf()`. */
+export type Points = ReadonlyMap<string, readonly bigint[]>;
+
+/** With `points`, rows that are far from all of them need not be decoded. */
+export interface ObjectPart extends CachedObject {
+  readonly points?: Points;
+}
+
+export function seriesKeyOf({ dimensions, measureName }: RowOfBatch['series']): string {
+  const sorted = dimensions.toSorted((a, b) => a.id - b.id);
+  return JSON.stringify([measureName, ...sorted.flatMap(({ id, value }) => [id, value])]);
+}
+
 /** An object (`resident`) with its file, so that the file can be fetched and pinned locally. */
 export interface DecodableObject {
   readonly file: StoredFile;
@@ -38,7 +51,7 @@ export interface DecodableObject {
 /** Instructs a thread to decode an object into memory that the memory store has lent. */
 export interface DecodeRequest {
   readonly kind: 'decode';
-  readonly object: CachedObject;
+  readonly object: ObjectPart;
   readonly lent: LentMemory;
 }
 

@@ -43,6 +43,8 @@ import {
   chunkBytes,
   type DecodableObject,
   type DecodedObject,
+  type ObjectPart,
+  type Points,
   textBytesOf,
 } from './cached-object.ts';
 
@@ -341,6 +343,22 @@ export class ObjectCache {
     else await this.#decode(object, use);
   }
 
+  /** Like `read`, but decodes only the rows around the points, and caches nothing. */
+  async readPoints(
+    { file, resident }: DecodableObject,
+    points: Points,
+    use: (tile: RemoteTile) => void,
+  ): Promise<void> {
+    const part: ObjectPart = { ...resident, points };
+    const image = await this.#decoded({ file, resident: part }, 0);
+    const tile = await this.#options.memory.adoptImage(image);
+    try {
+      use(tile);
+    } finally {
+      tile.drop();
+    }
+  }
+
   /** Calls `onTile` before the tile can be evicted. */
   async #decode(object: DecodableObject, onTile: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
@@ -365,17 +383,17 @@ export class ObjectCache {
     const { path } = resident;
     const columns = this.#unionOf(resident.columns, this.#byPath.peek(path)?.columns);
     const requested = { ...resident, columns };
-    const tile = await memory.adoptImage(await this.#decoded({ file, resident: requested }));
+    const expected = chunkBytes(requested) * (this.#growth.get(path) ?? 1);
+    const image = await this.#decoded({ file, resident: requested }, expected);
+    const tile = await memory.adoptImage(image);
     onTile(tile);
     const bytes = cachedBytes(requested);
     if (Number.isFinite(bytes)) this.#growth.set(path, tile.bytes / bytes);
     this.#insert(path, { tile, columns: requested.columns });
   }
 
-  async #decoded(object: DecodableObject): Promise<TileImage> {
+  async #decoded(object: DecodableObject, bytes: number): Promise<TileImage> {
     const { decode, memory } = this.#options;
-    const { resident } = object;
-    const bytes = chunkBytes(resident) * (this.#growth.get(resident.path) ?? 1);
     const lent = memory.lend(bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
     let image: TileImage | undefined;
     try {

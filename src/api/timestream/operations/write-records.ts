@@ -39,10 +39,17 @@ async function write(
   ingest: Ingest,
   decoded: DecodedWrite,
   bodyBytes: number,
-  { accountId, reportRepeated, isSentAgain = false, fencingTokens = '' }: RequestContext,
+  {
+    accountId,
+    reportRepeated,
+    isSentAgain = false,
+    invocation = 0,
+    fencingTokens = '',
+  }: RequestContext,
 ): Promise<string> {
   decoded.isReported = reportRepeated !== undefined;
   decoded.isSentAgain = isSentAgain;
+  decoded.invocation = invocation;
   decoded.fencingTokens = fencingTokens;
   const outcome = await ingest.write(decoded, accountId);
   const delay = ingest.delayResponse(bodyBytes);

@@ -57,6 +57,7 @@ export interface FilledSlot {
 /** What a client's headers say about its write. */
 export interface WriteOptions {
   readonly isSentAgain: boolean;
+  readonly invocation?: number;
   readonly fencingTokens: string;
   /** Whether the client asked for the number of records that were already stored. */
   readonly countsRepeated: boolean;

@@ -115,6 +115,7 @@ export class ThreadCalls {
         signal: () => NEVER_ABORTED,
         reportRepeated: input.countsRepeated ? reportRepeated : undefined,
         isSentAgain: input.isSentAgain,
+        invocation: input.invocation,
         fencingTokens: input.fencingTokens,
         decoded,
       });

@@ -16,7 +16,7 @@ import {
 import { WRITE_RESPONSE_MS_MAX } from '../../../base/limits/write.ts';
 import { systemClock } from '../../../host/clock.ts';
 import type { BegunRequest } from '../../../host/request-order.ts';
-import { fencingTokensOf, isSentAgain } from '../../../host/sent-again.ts';
+import { fencingTokensOf, invocationOf, isSentAgain } from '../../../host/sent-again.ts';
 import { movableCopy } from '../../../host/thread-messages.ts';
 import type { Exchange } from '../../../http/exchange.ts';
 import type { HttpRequest } from '../../../http/messages.ts';
@@ -130,6 +130,7 @@ export class ThreadEndpoint implements RouteHandler {
     const { request, response } = exchange;
     const written = await operations.write(raw, sender, {
       isSentAgain: isSentAgain(request.headers),
+      invocation: invocationOf(request.headers),
       fencingTokens: fencingTokensOf(request.headers),
       countsRepeated: request.headers[OUTCOMES_REQUESTED] !== undefined,
     });

@@ -1,0 +1,149 @@
+/** Tests writes that meet rows outside the memory store: sealed rows, and deleted ones. */
+import { truncate } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  type _Record,
+  TimestreamWriteClient,
+  WriteRecordsCommand,
+} from '@aws-sdk/client-timestream-write';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Life, point, retention, startLife } from '../support/life.ts';
+
+const LATE = {
+  ...retention(1, 30),
+  MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+};
+let life: Life;
+
+beforeAll(async () => {
+  life = await startLife({ tileRows: 1000, args: ['--object-cache-limit', '1K'] });
+  await life.advance('1m');
+});
+afterAll(() => life?.server.dispose());
+
+/**
+ * Resolves with the index and the reason of each rejected record. `headers` are added to the
+ * request, and `losesFirst` makes the SDK retry a request that the server has never seen.
+ */
+async function write(
+  table: string,
+  records: _Record[],
+  { headers = {}, losesFirst = false }: { headers?: object; losesFirst?: boolean },
+): Promise<readonly string[]> {
+  const { url: endpoint, accessKeyId, secretAccessKey } = life.server;
+  const credentials = { accessKeyId, secretAccessKey };
+  const client = new TimestreamWriteClient({ endpoint, region: 'us-east-1', credentials });
+  let attempts = 0;
+  client.middlewareStack.add(
+    (next) => (args) => {
+      if (losesFirst && attempts++ === 0)
+        throw Object.assign(new Error('the request is lost'), { code: 'ECONNRESET' });
+      return next(args);
+    },
+    { step: 'finalizeRequest', priority: 'low' },
+  );
+  // Like Prometheus, such a client gives its requests no id.
+  if ('retry-attempt' in headers) {
+    const retries = { name: 'retryMiddleware', step: 'finalizeRequest', priority: 'high' } as const;
+    client.middlewareStack.add((next) => next, { ...retries, override: true });
+  }
+  client.middlewareStack.add(
+    (next) => (args) => {
+      Object.assign((args.request as { headers: object }).headers, headers);
+      return next(args);
+    },
+    { step: 'build' },
+  );
+  const input = { DatabaseName: 'life', TableName: table, Records: records };
+  return await client.send(new WriteRecordsCommand(input)).then(
+    () => [],
+    (error) => {
+      if (error.RejectedRecords === undefined) throw error;
+      return error.RejectedRecords.map(Object.values).map((each: unknown[]) => each.join(' '));
+    },
+  );
+}
+
+test('rows are compared with an object that is too large for the cache', async () => {
+  await life.createTable('large', LATE);
+  const now = await life.now();
+  const at = (step: number, value = step) => point(`h${step % 3}`, now - step * 10_000, value, 2);
+  await life.write(
+    'large',
+    Array.from({ length: 300 }, (_, step) => at(step)),
+  );
+  await life.advance('3h');
+  const headers = { 'x-tessera-outcomes': 'all' };
+  const between = point('h1', now - 15_000, 1);
+  const rejected = await write('large', [at(7), at(8, -1), between, at(299, -1)], { headers });
+  expect(rejected).toEqual([expect.stringMatching(/^1 .* exists/), expect.stringMatching(/^3 /)]);
+  await life.rows('DELETE FROM life.large WHERE measure_value::bigint = 20');
+  const others = [at(20, -1), at(23, -1), point('new', now - 15_000, 1)];
+  expect(await write('large', others, { headers })).toEqual([expect.stringMatching(/^1 /)]);
+  expect(await write('large', [point('other', now - 15_000, 1)], { headers })).toEqual([]);
+  expect(await life.rows('SELECT count(*) FROM life.large')).toEqual([['303']]);
+});
+
+test('a retry stores deleted rows if its request began after the DELETE, and never drops them silently', async () => {
+  await life.createTable('again');
+  const records = [point('a', await life.now(), 1)];
+  await life.write('again', records);
+  await life.rows('DELETE FROM life.again WHERE true');
+  const count = async () => `${await life.rows('SELECT count(*) FROM life.again')}`;
+  const anonymous = await write('again', records, { headers: { 'retry-attempt': '1' } });
+  expect([anonymous, await count()]).toEqual([[expect.stringMatching(/in a new request/)], '0']);
+  expect([await write('again', records, { losesFirst: true }), await count()]).toEqual([[], '1']);
+});
+
+test('records and lines give a point the same fields wherever its earlier writes are stored', async () => {
+  // A step is a record of that version, or a line (0). Each writes a field named by its position.
+  const versions = [0, 1, 2, 3];
+  const histories = versions.flatMap((a) =>
+    versions.flatMap((b) => versions.map((c) => [a, b, c])),
+  );
+  const { url, accessKeyId, secretAccessKey } = life.server;
+  const now = await life.now();
+  const send = async (table: string, step: number) => {
+    const hosts = histories.map((history) => [`h${history.join('')}`, history[step]!] as const);
+    const records = hosts.flatMap(([host, Version]): _Record[] => {
+      const MeasureValues = [{ Name: `f${step}`, Value: '1', Type: 'DOUBLE' as const }];
+      const Dimensions = [{ Name: 'host', Value: host }];
+      const common = { MeasureName: 'm', MeasureValueType: 'MULTI' as const, Time: `${now}` };
+      return Version === 0 ? [] : [{ ...common, Dimensions, MeasureValues, Version }];
+    });
+    await write(table, records, {});
+    const lines = hosts.filter(([, version]) => version === 0);
+    const response = await fetch(`${url}/api/v2/write?bucket=life/${table}&precision=ms`, {
+      method: 'POST',
+      headers: { authorization: `Token ${accessKeyId}:${secretAccessKey}` },
+      body: lines.map(([host]) => `m,host=${host} f${step}=1 ${now}`).join('\n'),
+    });
+    expect(response.status).toBe(204);
+  };
+  const rowsOf = (table: string) =>
+    life.rows(`SELECT host, f0, f1, f2 FROM life.${table} ORDER BY host`);
+  for (const table of ['hot', 'cold']) await life.createTable(table, LATE);
+  for (const step of [0, 1, 2]) await send('hot', step);
+  await send('cold', 0);
+  await life.advance('3h');
+  for (const step of [1, 2]) await send('cold', step);
+  const expected = await rowsOf('hot');
+  expect(expected).toContainEqual(['h320', '1.0', null, '1.0']);
+  expect(await rowsOf('cold')).toEqual(expected);
+  await life.advance('3h');
+  expect(await rowsOf('cold')).toEqual(expected);
+});
+
+test('a row is not reported as stored if the object that may have its key is unreadable', async () => {
+  const before = await life.objects('tiles/');
+  await life.createTable('harmed', LATE);
+  const now = await life.now();
+  await life.write('harmed', [point('a', now, 1)]);
+  await life.advance('3h');
+  const headers = { 'x-tessera-outcomes': 'all' };
+  expect(await write('harmed', [point('a', now, 1)], { headers })).toEqual([]);
+  for (const key of await life.objects('tiles/')) {
+    if (!before.includes(key)) await truncate(join(life.server.dataDir, 'objects', key), 100);
+  }
+  await expect(write('harmed', [point('a', now, 2)], { headers })).rejects.toThrow(/damaged/);
+});
