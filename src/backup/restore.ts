@@ -79,6 +79,8 @@ export interface RestoreSummary {
   readonly bytes: number;
   /** Files in users' buckets. */
   readonly files: number;
+  /** The scheduled queries that a server will run. */
+  readonly enabledQueries: number;
   readonly losses: readonly Loss[];
 }
 
@@ -102,7 +104,10 @@ export async function restore(options: RestoreOptions): Promise<RestoreSummary> 
   const tables = [...state.tables.values()].filter((one) => one.droppedMs === undefined);
   const rows = tables.reduce((sum, table) => sum + storedRows(restored, table), 0);
   const { objects, bytes } = state.tiles.totals;
-  return { tables: tables.length, rows, objects, bytes, files, losses };
+  const enabledQueries = [...state.accounts.values()]
+    .flatMap(({ scheduledQueries }) => [...scheduledQueries.values()])
+    .filter(({ isEnabled }) => isEnabled).length;
+  return { tables: tables.length, rows, objects, bytes, files, enabledQueries, losses };
 }
 
 /** Fetches the objects of these tables, or of all. Resolves with the state that has just those. */

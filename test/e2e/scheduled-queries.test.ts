@@ -1,5 +1,5 @@
 /** Tests scheduled queries through an SDK, on a manual clock. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   CreateScheduledQueryCommand,
@@ -18,9 +18,9 @@ import {
   DeleteTableCommand,
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { rowsOf } from '../support/rows.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 let server: Tessera;
 const START = Math.ceil(Date.now() / 3_600_000) * 3_600_000;
@@ -341,4 +341,26 @@ describe('a scheduled query', () => {
     const other = create({ ...input, ClientToken: 'b'.repeat(40) });
     await expect(other).rejects.toMatchObject({ name: 'ConflictException' });
   });
+});
+
+test('a restore says that the copy will run scheduled queries', async () => {
+  const root = await makeDataDir();
+  onTestFinished(() => rm(root, { recursive: true, force: true }));
+  await server.query.send(new CreateScheduledQueryCommand(definition('restored')));
+  const created = await runCommand([
+    'backup',
+    'create',
+    `${root}/target`,
+    '--data',
+    server.dataDir,
+  ]);
+  expect(created.code, created.stderr).toBe(0);
+  const { stdout } = await runCommand([
+    'backup',
+    'restore',
+    `${root}/target`,
+    '--into',
+    `${root}/copy`,
+  ]);
+  expect(stdout).toMatch(/the copy runs \d+ scheduled quer(y|ies) and sends notifications/);
 });

@@ -83,6 +83,7 @@ async function restoreDirectory(backup: OpenBackup, path: string, flags: Restore
   await writeOut(
     `${verbOf(summary)} ${summaryText(summary, selected)} into ${dataDir}\n` +
       describePoint(backup, selected, summary.losses) +
+      scheduledText(summary) +
       `start a server on it: ${OWN_COMMAND} serve --data ${path}\n`,
   );
 }
@@ -100,8 +101,17 @@ async function restoreCluster(backup: OpenBackup, flags: RestoreFlags): Promise<
   await writeOut(
     `${verbOf(summary)} ${summaryText(summary, selected)} into the cluster\n` +
       describePoint(backup, selected, summary.losses) +
+      scheduledText(summary) +
       'start its members, with the access keys that they had\n',
   );
+}
+
+/** A copy that is only a drill would notify the same receivers as the original. */
+function scheduledText({ enabledQueries }: RestoreSummary): string {
+  if (enabledQueries === 0) return '';
+  const queries =
+    enabledQueries === 1 ? '1 scheduled query' : `${enabledQueries} scheduled queries`;
+  return `note: once started, the copy runs ${queries} and sends notifications like the original\n`;
 }
 
 async function restoreWithProgress(
