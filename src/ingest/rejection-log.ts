@@ -48,8 +48,8 @@ export class RejectionLog {
   }
 
   /**
-   * A routine rejection may come with every request. It must not hide the others, so it has log lines
-   * of its own, and does not replace a recent reason.
+   * A routine rejection may come with every request. It must not hide the others, so it has log
+   * lines of its own, and does not replace a recent reason.
    */
   add(destination: WriteDestination, count: number, text: string, isRoutine = false): void {
     const key = keyOf(destination);

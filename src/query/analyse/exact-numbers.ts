@@ -1,6 +1,6 @@
 /**
- * Refuses to round an exact number to a double unless the statement asks for it: where the number is
- * stored in a double column, and where it is cast to `decimal`, for which a double stands in.
+ * Refuses to round an exact number to a double unless the statement asks for it: where the number
+ * is stored in a double column, and where it is cast to `decimal`, for which a double stands in.
  *
  * Literals are checked here, and other values while the statement runs. Arithmetic with a double is
  * approximate, as everywhere in SQL, and so is a cast to double.

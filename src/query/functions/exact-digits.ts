@@ -7,8 +7,8 @@ const PRINTED_DECIMALS = 100;
 const EXACT_NUMBER = /^[+-]?(\d*)(?:\.(\d*))?$/;
 
 /**
- * Whether the nearest double lacks digits of the text, up to `scale` decimal places. It lacks none if
- * the text is a way to print that double: the shortest one, or one with a fixed number of digits, as
+ * Whether the nearest double lacks digits of the text, up to `scale` decimal places. It lacks none
+ * if the text is a way to print that double: the shortest, or one with a fixed number of digits, as
  * with `%.17g`. A number with an exponent is approximate by definition.
  */
 export function losesDigits(text: string, scale = Number.POSITIVE_INFINITY): boolean {

@@ -1,7 +1,7 @@
 /**
  * Stores a file unencrypted, and tells of it, if its store has no encryption at all. Programs that
- * were written for Amazon Timestream ask for it as a matter of course, and must work with any store.
- * Any other refusal, such as that of an unknown key, remains an error.
+ * were written for Amazon Timestream ask for it as a matter of course, and must work with any
+ * store. Any other refusal, such as that of an unknown key, remains an error.
  */
 import { type Buckets, type Encryption, NoEncryptionError } from './buckets.ts';
 
