@@ -75,21 +75,25 @@ describe.each([
   });
 });
 
-test('PyIceberg sees the stored bins of a materialized view', needs('python'), async () => {
-  await life.createTable('raw', PROPERTIES);
-  const firstMs = (Math.floor((await life.now()) / HOUR_MS) - 8) * HOUR_MS;
-  const records = Array.from({ length: 8 }, (_, step) =>
-    ['1', '2'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
-  );
-  await life.write('raw', records.flat());
-  await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
+test(
+  'PyIceberg sees the same bins of a materialized view as a query',
+  needs('python'),
+  async () => {
+    await life.createTable('raw', PROPERTIES);
+    const firstMs = (Math.floor((await life.now()) / HOUR_MS) - 8) * HOUR_MS;
+    const records = Array.from({ length: 8 }, (_, step) =>
+      ['1', '2'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
+    );
+    await life.write('raw', records.flat());
+    await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
     SELECT bin(time, 1h) AS hour, host, sum(measure_value::bigint) AS total FROM life.raw GROUP BY 1, 2`);
-  await life.advance('11m');
-  const stored = await life.rows('SELECT to_milliseconds(hour), host, total FROM life.hourly');
-  expect(stored).toHaveLength(8);
-  await life.write('raw', [point('1', await life.now(), 100)]);
-  const reader = startReader(life.server, 'life.hourly', pythonPackages(ICEBERG_PACKAGES));
-  const { rows } = await reader.read().finally(reader.stop);
-  const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
-  expect(seen.sort()).toEqual(stored.map(String).sort());
-});
+    await life.advance('11m');
+    await life.write('raw', [point('1', await life.now(), 100), point('2', firstMs + 1, 50)]);
+    const bins = await life.rows('SELECT to_milliseconds(hour), host, total FROM life.hourly');
+    expect(bins).toHaveLength(9);
+    const reader = startReader(life.server, 'life.hourly', pythonPackages(ICEBERG_PACKAGES));
+    const { rows } = await reader.read().finally(reader.stop);
+    const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
+    expect(seen.sort()).toEqual(bins.map(String).sort());
+  },
+);
