@@ -1,6 +1,7 @@
 /**
- * In any sequence of statements, clock jumps and restarts, each statement does what a model of
- * plain SQL predicts, or is refused and changes nothing. The model is in test/statement-model.
+ * In any sequence of statements, clock jumps and crashes, each statement does what a model of plain
+ * SQL predicts, or is refused or interrupted and changes nothing. The model is in
+ * test/statement-model.
  */
 import { rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';
@@ -16,7 +17,8 @@ test.each([testSeed])('statements agree with a model of SQL, with seed %i', asyn
   await server.start();
   try {
     await runSteps(new Context(server, seed));
-    expect([...server.kinds].sort()).toEqual(Object.keys(STATEMENTS).sort());
+    // REFRESH MATERIALIZED VIEW counts as a query.
+    expect(server.kinds).toEqual(new Set([...Object.keys(STATEMENTS), 'query-statement']));
   } catch (error) {
     console.error(`TESSERA_TEST_SEED=${seed} failed after:\n${server.history.join('\n')}`);
     throw error;

@@ -1,7 +1,7 @@
 /** The steps that create, rename, drop and restore databases and tables. */
 import { expect } from 'vitest';
-import { check, checkDefinition, checkNames } from './checks.ts';
-import { type Context, nameList, type Step } from './context.ts';
+import { check, checkAll, checkDefinition, checkNames } from './checks.ts';
+import { type Context, commentClause, nameList, type Step } from './context.ts';
 import {
   allColumns,
   anyOf,
@@ -11,14 +11,16 @@ import {
   databaseOf,
   insertedRows,
   isLive,
+  type PlainView,
   type Relation,
   store,
   type Table,
   type Type,
   valueColumn,
 } from './model.ts';
-import { insertValues } from './row-steps.ts';
-import { drawRetention, keywordOf } from './time-steps.ts';
+import { idOf, insertValues } from './row-steps.ts';
+import { LOST } from './server.ts';
+import { DEFAULT_RETENTION, drawRetention, keywordOf } from './time-steps.ts';
 
 export const TYPES: readonly Type[] = ['bigint', 'double', 'varchar', 'boolean', 'timestamp'];
 
@@ -37,7 +39,8 @@ export const dropDatabase: Step = async (context) => {
   const isEmpty = (name: string) => !model.names().map(databaseOf).includes(name);
   if (![...model.databases].some(isEmpty)) await createDatabase(context);
   const name = context.prefer([...model.databases], isEmpty);
-  if (await server.execute(`DROP SCHEMA ${name}`, !isEmpty(name))) {
+  const head = `DROP ${context.pick(['SCHEMA', 'DATABASE'])} ${context.pick(['', 'IF EXISTS '])}`;
+  if (await server.execute(head + name, !isEmpty(name))) {
     model.databases.delete(name);
     for (const relation of model.dropped) {
       if (databaseOf(relation.name) === name) relation.undeleteRefusal ||= 'may';
@@ -46,13 +49,22 @@ export const dropDatabase: Step = async (context) => {
   await checkNames(context);
 };
 
-function newTable(context: Context, kind: Table['kind'], columns: readonly Column[]): Table {
+function newTable(context: Context, kind: Table['kind'], declared: readonly Column[]): Table {
+  const columns = declared.map(({ name, type, role }) => ({ name, type, role }));
+  const key = context.pick(columns.filter(({ role }) => role === 'dimension'));
   return {
     kind,
     name: context.relationName('table'),
-    columns: columns.map(({ name, type, role }) => ({ name, type, role })),
+    columns,
+    comment: context.comment(),
     rows: [],
-    retention: drawRetention(context),
+    retention: {
+      ...drawRetention(context),
+      ...(context.oneIn(6) && { property: 'magnetic_retention' }),
+      ...(context.oneIn(6) && { memoryHours: context.pick([1, 12, 24]) }),
+    },
+    hasMagneticWrites: !context.oneIn(12),
+    partitionKey: context.oneIn(2) ? { column: key, isRequired: !context.oneIn(3) } : undefined,
     expired: { fromMs: Infinity, untilMs: 0 },
     graceFromMs: 0,
     measures: new Map(),
@@ -63,15 +75,26 @@ function newTable(context: Context, kind: Table['kind'], columns: readonly Colum
   };
 }
 
-function propertiesOf(table: Table, listsDimensions: boolean): string {
+/** The COMMENT and WITH clauses. */
+function clausesOf(table: Table, listsDimensions: boolean): string {
+  const { retention, partitionKey } = table;
   const names = columnsOf(table, 'dimension').map(({ name }) => `'${name}'`);
-  const dimensions = listsDimensions ? `, dimensions = ARRAY[${names.join(', ')}]` : '';
-  return `WITH (retention = ${table.retention.days}d${dimensions})`;
+  const properties = [
+    `${retention.property} = ${retention.days}d`,
+    retention.memoryHours !== DEFAULT_RETENTION.memoryHours &&
+      `memory_retention = ${retention.memoryHours}h`,
+    !table.hasMagneticWrites && 'magnetic_writes = false',
+    partitionKey && `partition_key = '${partitionKey.column.name}'`,
+    partitionKey?.isRequired === false && 'partition_key_required = false',
+    listsDimensions && `dimensions = ARRAY[${names.join(', ')}]`,
+  ];
+  return `${commentClause(table)} WITH (${properties.filter(Boolean).join(', ')})`;
 }
 
-export function declaration({ name, type, role }: Column): string {
+export function declaration(column: Column): string {
+  const { name, type, role } = column;
   const isMarked = role === 'measure' && type === 'varchar' && name !== valueColumn(type);
-  return `"${name}" ${type}${isMarked ? ' WITH (dimension = false)' : ''}`;
+  return `"${name}" ${type}${commentClause(column)}${isMarked ? ' WITH (dimension = false)' : ''}`;
 }
 
 export async function createTable(
@@ -101,8 +124,9 @@ export async function createTable(
   }
   const table = newTable(context, kind, context.shuffled(columns));
   const guard = context.pick(['', 'IF NOT EXISTS ']);
+  for (const column of table.columns) column.comment = context.comment();
   const list = table.columns.map(declaration).join(', ');
-  const sql = `CREATE TABLE ${guard}${table.name} (${list}) ${propertiesOf(table, hasNames)}`;
+  const sql = `CREATE TABLE ${guard}${table.name} (${list})${clausesOf(table, hasNames)}`;
   const isFree = model.isFree(table.name);
   await server.execute(sql, !isFree && !(guard && model.names().includes(table.name)));
   if (!isFree) return await check(context);
@@ -120,20 +144,39 @@ export const createTableAs: Step = async (context) => {
     allColumns(source).filter((column) => column.name === name),
   );
   const table = newTable(context, source.kind, isStar ? star : context.shuffled(source.columns));
-  if (!context.oneIn(5)) table.retention = { ...table.retention, days: source.retention.days + 2 };
+  const days = Math.min(source.retention.days + 2, DEFAULT_RETENTION.days);
+  if (!context.oneIn(5)) table.retention = { ...table.retention, days };
   const visible = model.visible(source, source.rows);
   const conditions = Array.from({ length: context.oneIn(4) ? 2 : 1 }, () =>
     context.condition(source, visible),
   );
   const select = `SELECT ${isStar ? '*' : nameList(table.columns)} FROM ${source.name}`;
   const query = conditions.map(({ sql }) => `${select} WHERE ${sql}`).join(' UNION ALL ');
-  const rows = conditions.flatMap(({ matches }) => visible.filter(matches));
+  const hasData = !context.oneIn(6);
+  const selected = hasData ? conditions.flatMap(({ matches }) => visible.filter(matches)) : [];
+  const [dimension] = columnsOf(table, 'dimension') as [Column];
+  const from = dimension.name;
+  const hasList = context.oneIn(4);
+  if (hasList) dimension.name = context.newName('listed');
+  const rows = selected.map(({ cells }) => ({
+    cells: { ...cells, [from]: null, [dimension.name]: cells[from] ?? null },
+  }));
   const isValid = insertedRows(model, table, rows)?.length === rows.length;
-  const sql = `CREATE TABLE ${table.name} ${propertiesOf(table, !isStar)} AS ${query}`;
+  const guard = context.pick(['', 'IF NOT EXISTS ']);
+  const sql = [
+    `CREATE TABLE ${guard}${table.name}`,
+    hasList ? ` (${table.columns.map(({ name }) => `"${name}"`).join(', ')})` : '',
+    `${clausesOf(table, !isStar)} AS ${query}`,
+    hasData ? context.pick(['', ' WITH DATA', ' RETURNING mutation_id']) : ' WITH NO DATA',
+  ].join('');
+  if (guard && model.names().includes(table.name)) {
+    expect((await server.execute(sql))!['rows'] ?? 0).toBe(0);
+    return await checkAll(context);
+  }
   const result = await server.execute(sql, !isValid || !model.isFree(table.name));
   if (result) {
-    expect(result['rows']).toBe(rows.length);
-    store(table, rows, undefined);
+    if (result !== LOST && hasData) expect(result['rows']).toBe(rows.length);
+    store(table, rows, idOf(result));
     model.relations.push(table);
     await checkDefinition(context, table);
   }
@@ -145,11 +188,18 @@ export function hasViews({ model }: Context, relation: Relation): boolean {
   return model.viewsOf(relation).some(isLive);
 }
 
+/** Draws a new name, which may be in another database, and a way to write it. */
+function drawTarget(context: Context, from: Relation | PlainView): { name: string; sql: string } {
+  const name = context.oneIn(16) ? 'nowhere.renamed' : context.relationName('renamed');
+  if (name === from.name) return drawTarget(context, from);
+  const isShort = databaseOf(name) === databaseOf(from.name) && context.oneIn(2);
+  return { name, sql: isShort ? name.split('.')[1]! : name };
+}
+
 export async function rename(context: Context, relation: Relation): Promise<void> {
   const { model, server } = context;
-  const name = context.relationName('renamed');
-  if (name === relation.name) return await rename(context, relation);
-  const sql = `ALTER ${keywordOf(relation)} ${relation.name} RENAME TO ${name}`;
+  const { name, sql: target } = drawTarget(context, relation);
+  const sql = `ALTER ${keywordOf(relation)} ${relation.name} RENAME TO ${target}`;
   if (await server.execute(sql, !model.isFree(name) || hasViews(context, relation))) {
     relation.name = name;
     for (const view of model.viewsOf(relation)) view.undeleteRefusal = true;
@@ -161,15 +211,16 @@ export async function rename(context: Context, relation: Relation): Promise<void
 export const renameTable: Step = async (context) => {
   const { model, server } = context;
   const view = context.pick(model.plainViews);
-  if (!view || !context.oneIn(4)) {
+  if (!view || context.oneIn(2)) {
     return await rename(
       context,
       context.prefer(model.live(), (each) => !hasViews(context, each)),
     );
   }
-  const name = `${databaseOf(view.name)}.${context.newName('plain')}`;
-  await server.execute(`ALTER VIEW ${view.name} RENAME TO ${name}`);
-  view.name = name;
+  const { name, sql } = drawTarget(context, view);
+  if (await server.execute(`ALTER VIEW ${view.name} RENAME TO ${sql}`, !model.isFree(name)))
+    view.name = name;
+  await check(context);
   await checkNames(context);
 };
 
@@ -194,6 +245,22 @@ export const dropTable: Step = async (context) => {
   );
 };
 
+/** Drops something that does not exist, or that is of another kind than the statement says. */
+export const dropNothing: Step = async (context) => {
+  const { model, server } = context;
+  const guard = context.pick(['', 'IF EXISTS ']);
+  const keyword = context.pick(['SCHEMA', 'TABLE', 'VIEW', 'MATERIALIZED VIEW']);
+  const missing =
+    keyword === 'SCHEMA' ? 'nowhere' : `${context.pick([...model.databases])}.nothing`;
+  await server.execute(`DROP ${keyword} ${guard}${missing}`, !guard);
+  const target = context.pick([...model.live(), ...model.plainViews]);
+  const own = 'kind' in target ? keywordOf(target) : 'VIEW';
+  const other = context.pick(['TABLE', 'VIEW', 'MATERIALIZED VIEW'].filter((each) => each !== own));
+  // SQL databases differ in whether IF EXISTS suppresses this error, but none drops the object.
+  await server.execute(`DROP ${other} ${guard}${target.name}`, !guard || 'may');
+  await checkNames(context);
+};
+
 export async function undeleteNamed(context: Context, name: string): Promise<void> {
   const { model, server } = context;
   const relation = model.dropped.findLast((each) => each.name === name)!;
@@ -208,7 +275,7 @@ export async function undeleteNamed(context: Context, name: string): Promise<voi
     relation.graceFromMs = Math.max(relation.graceFromMs, model.nowMs);
     model.dropped = model.dropped.filter((each) => each !== relation);
     await context.advance();
-    if (relation.kind !== 'view') await checkDefinition(context, relation);
+    await checkDefinition(context, relation);
   }
   await checkNames(context);
   await check(context, relation);

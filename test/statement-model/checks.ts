@@ -13,7 +13,6 @@ import {
   type Relation,
   type Row,
   retentionMs,
-  type Table,
   textOf,
   timeOf,
   type View,
@@ -141,24 +140,45 @@ function compare(label: string, found: Result, columns: readonly Column[], rows:
 }
 
 export async function checkNames({ model, server }: Context): Promise<void> {
-  const list = async (sql: string) =>
-    (await server.query(sql)).rows.map(({ cells }) => Object.values(cells)[0]).sort();
-  expect(await list('SHOW DATABASES')).toEqual([...model.databases].sort());
+  expect(await server.list('SHOW DATABASES')).toEqual([...model.databases].sort());
   const names: string[] = [];
   for (const database of model.databases) {
-    for (const name of await list(`SHOW TABLES FROM ${database}`))
+    for (const name of await server.list(`SHOW TABLES FROM ${database}`))
       names.push(`${database}.${name}`);
   }
   expect(names.sort()).toEqual(model.names().sort());
 }
 
-/** Checks the order of the columns and the comments, all of which have the form `note1`. */
-export async function checkDefinition({ server }: Context, table: Table): Promise<void> {
-  const { rows } = await server.query(`SHOW CREATE TABLE ${table.name}`);
-  const sql = String(Object.values(rows[0]!.cells)[0]);
-  const words = sql.split(/^WITH/m)[0]!.match(/[\w:]+/g) ?? [];
-  const names = table.columns.map(({ name }) => name);
+/** Checks the order of the columns, the comments, which have the form `note1`, and properties. */
+export async function checkDefinition({ server }: Context, relation: Relation): Promise<void> {
+  const keyword = relation.kind === 'view' ? 'MATERIALIZED VIEW' : 'TABLE';
+  const [sql = ''] = await server.list(`SHOW CREATE ${keyword} ${relation.name}`);
+  const words = sql.split(/^(?:WITH|AS)/m)[0]!.match(/[\w:]+/g) ?? [];
+  const declared = relation.kind === 'view' ? [] : relation.columns;
+  const names = declared.map(({ name }) => name);
   const found = words.filter((word) => names.includes(word) || word.startsWith('note'));
-  const columns = table.columns.flatMap(({ name, comment }) => [name, comment]);
-  expect(found, sql).toEqual([...columns, table.comment].filter(Boolean));
+  const columns = declared.flatMap(({ name, comment }) => [name, comment]);
+  expect(found, sql).toEqual([...columns, relation.comment].filter(Boolean));
+  const property = (name: string) => new RegExp(`\\b${name} = '?(\\w+)`).exec(sql)?.[1];
+  const { retention } = relation;
+  // The longest period is the default, and may be shown in several ways.
+  if (retention.days <= REVEALING_DAYS) {
+    expect(property(retention.property), sql).toBe(`${retention.days}d`);
+  } else {
+    const shown = property('retention') ?? property('magnetic_retention') ?? 'Infinity';
+    expect(Number.parseFloat(shown), sql).toBeGreaterThanOrEqual(retention.days - 2);
+  }
+  if (relation.kind === 'view') return;
+  const { partitionKey, hasMagneticWrites } = relation;
+  expect(property('partition_key'), sql).toBe(partitionKey?.column.name);
+  expect(property('partition_key_required') !== 'false', sql).toBe(
+    partitionKey?.isRequired ?? true,
+  );
+  expect(property('magnetic_writes') !== 'false', sql).toBe(hasMagneticWrites);
+}
+
+export async function checkAll(context: Context): Promise<void> {
+  await checkNames(context);
+  await check(context);
+  for (const relation of context.model.live()) await checkDefinition(context, relation);
 }

@@ -57,6 +57,7 @@ export const addColumn: Step = async (context) => {
     table.kind === 'single' || context.oneIn(4)
       ? { name, type: 'varchar', role: 'dimension' }
       : { name, type: context.pick(TYPES), role: 'measure' };
+  column.comment = context.comment();
   const exists = table.columns.some((other) => other.name === name);
   const guard = context.pick(['', 'IF NOT EXISTS ']);
   await alter(context, table, {
@@ -111,7 +112,7 @@ export async function dropMeasure(context: Context, table = context.table('singl
   const rows = table.rows.filter(where.matches);
   const views = model.viewsOf(table);
   await alter(context, table, {
-    sql: `DROP MEASURE ${name}`,
+    sql: `DROP ${context.pick(['MEASURE', 'MEASURE', 'COLUMN'])} ${name}`,
     refusal: anyOf(
       !table.measures.has(name) || model.visible(table, rows).length > 0,
       views.length > 0 && rows.length > 0 && 'may',
@@ -183,8 +184,9 @@ export async function setDataType(context: Context, table = context.table()): Pr
 }
 
 export const commentOn: Step = async (context) => {
-  const table = context.table();
-  const column = context.oneIn(3) ? undefined : context.pick(table.columns);
+  const table = context.pick(context.model.live());
+  const column =
+    table.kind === 'view' || context.oneIn(3) ? undefined : context.pick(table.columns);
   const target = column ? `COLUMN ${table.name}."${column.name}"` : `TABLE ${table.name}`;
   const owner = column ?? table;
   owner.comment = context.oneIn(owner.comment ? 2 : 8) ? null : context.newName('note');

@@ -8,13 +8,12 @@ import {
   HOUR_MS,
   MINUTE_MS,
   Model,
-  type Relation,
   type Row,
-  retentionMs,
   type Table,
   type Type,
   timeOf,
   type Value,
+  writableMs,
 } from './model.ts';
 import type { Server } from './server.ts';
 
@@ -62,10 +61,15 @@ export class Context {
     return `${prefix}${++this.#names}`;
   }
 
+  /** Most objects have no comment. */
+  comment(): string | null {
+    return this.oneIn(4) ? this.newName('note') : null;
+  }
+
   /** Some names are in use, or belong to a dropped relation. */
   relationName(prefix: string): string {
-    const { relations, databases } = this.model;
-    if (relations.length > 1 && this.oneIn(8)) return this.pick(relations).name;
+    const { relations, plainViews, databases } = this.model;
+    if (relations.length > 1 && this.oneIn(8)) return this.pick([...relations, ...plainViews]).name;
     return `${this.pick([...databases])}.${this.newName(prefix)}`;
   }
 
@@ -86,11 +90,11 @@ export class Context {
     }[type];
   }
 
-  /** A time within the retention. */
-  time(relation: Relation): number {
+  /** A time for which the table accepts rows. */
+  time(table: Table): number {
     const gridMs = 10 * MINUTE_MS;
     const spanMs = this.pick([3 * HOUR_MS, 2 * DAY_MS, 20 * DAY_MS]);
-    const ageMs = this.integer(Math.min(spanMs, retentionMs(relation) - gridMs));
+    const ageMs = this.integer(Math.min(spanMs, writableMs(table) - gridMs));
     return binOf(this.model.nowMs - ageMs, gridMs);
   }
 
@@ -121,6 +125,10 @@ export function literal(value: Value, type: Type): string {
   if (type === 'double') return Number(value).toFixed(2);
   if (type !== 'timestamp') return String(value);
   return `TIMESTAMP '${new Date(Number(value)).toISOString().slice(0, 19).replace('T', ' ')}'`;
+}
+
+export function commentClause({ comment }: { readonly comment?: string | null }): string {
+  return comment ? ` COMMENT '${comment}'` : '';
 }
 
 export function equals(name: string, type: Type, value: Value): Condition {

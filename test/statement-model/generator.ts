@@ -5,6 +5,7 @@ import {
   createTable,
   createTableAs,
   dropDatabase,
+  dropNothing,
   dropTable,
   renameTable,
   undeleteTable,
@@ -18,18 +19,25 @@ import {
   setDataType,
 } from './column-steps.ts';
 import type { Context, Step } from './context.ts';
+import { crashDuring, crashDuringBulkInsert, REWRITING_KINDS, restart } from './crash-steps.ts';
 import { binOf, DAY_MS, MINUTE_MS } from './model.ts';
 import { deleteRows, insert, undelete, undeleteMutation, undoImport, update } from './row-steps.ts';
-import { jump, restart, reveal, setProperties } from './time-steps.ts';
+import { jump, reveal, setProperties, setWriteProperties } from './time-steps.ts';
 import {
   changeSourceOfDroppedView,
   correctAllBins,
   createMaterializedView,
+  createPlainView,
   createView,
   dropView,
+  recreateMaterializedView,
+  refreshView,
 } from './view-steps.ts';
 
-/** These change no database, table or view. UNLOAD only writes files to a bucket. */
+/**
+ * These change no database, table or view. UNLOAD only writes files to a bucket. REFRESH
+ * MATERIALIZED VIEW counts as a query, and is among the extra steps.
+ */
 type ReadOnlyKind =
   | 'query-statement'
   | 'explain'
@@ -73,10 +81,41 @@ export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Ste
   'undo-import': undoImport,
 };
 
+/** A crash can leave these half done, so they are not interrupted. */
+const NOT_CRASH_SAFE: readonly string[] = ['insert', 'create-table-as'];
+
+const CRASHING_KINDS = (Object.keys(STATEMENTS) as (keyof typeof STATEMENTS)[]).filter(
+  (kind) => !NOT_CRASH_SAFE.includes(kind),
+);
+
+/** Not every step sends a statement that can be interrupted, so this tries until one does. */
+const crash: Step = async (context) => {
+  const isRewrite = !context.oneIn(3);
+  for (let hasCrashed = false; !hasCrashed; ) {
+    await ensureTables(context);
+    const kind = context.pick(
+      CRASHING_KINDS.filter((each) => REWRITING_KINDS.includes(each) === isRewrite),
+    );
+    hasCrashed = await crashDuring(context, kind, STATEMENTS[kind]);
+  }
+};
+
+/** Starting the server is the slowest part of a run, so a run has only one of these two. */
+const restartOrBulkCrash: Step = async (context) => {
+  const isBulk = context.oneIn(2) && !NOT_CRASH_SAFE.includes('insert');
+  await (isBulk ? crashDuringBulkInsert : restart)(context);
+};
+
 /** The steps that a run has in addition to one of each kind, and how many of them. */
 const EXTRA_STEPS: readonly (readonly [Step, number])[] = [
   [jump, 5],
-  [restart, 1],
+  [restartOrBulkCrash, 1],
+  [crash, 2],
+  [setWriteProperties, 1],
+  [createPlainView, 1],
+  [recreateMaterializedView, 1],
+  [refreshView, 1],
+  [dropNothing, 1],
   [insert, 2],
   [setProperties, 3],
   [update, 1],
@@ -101,7 +140,7 @@ export async function runSteps(context: Context): Promise<void> {
   const weekMs = 7 * DAY_MS;
   const offsetMs = context.integer(weekMs / MINUTE_MS) * MINUTE_MS + 1000;
   await context.advance(binOf(Date.now(), weekMs) + 2 * weekMs + offsetMs);
-  await createDatabase(context);
+  while (context.model.databases.size < 2) await createDatabase(context);
   const extras = EXTRA_STEPS.flatMap(([step, count]) => Array<Step>(count).fill(step));
   const steps = context.shuffled([...Object.values(STATEMENTS), ...extras]);
   for (const step of [createMaterializedView, ...steps]) {

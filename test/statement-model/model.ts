@@ -58,6 +58,7 @@ interface Stored {
   droppedMs?: number | undefined;
   /** Whether a change since the DROP prevents UNDELETE TABLE. */
   undeleteRefusal?: Refusal;
+  comment?: string | null;
 }
 
 export interface Table extends Stored {
@@ -69,7 +70,8 @@ export interface Table extends Stored {
   readonly deleteIds: string[];
   readonly droppedColumns: string[];
   hasErased?: boolean;
-  comment?: string | null;
+  hasMagneticWrites: boolean;
+  readonly partitionKey: { readonly column: Column; isRequired: boolean } | undefined;
 }
 
 /** A materialized view, with the columns `time`, `k` (the key), `total` and `n`. */
@@ -174,6 +176,16 @@ export function retentionMs({ retention }: Relation): number {
   return memoryHours * HOUR_MS + Math.max(1, rest) * DAY_MS;
 }
 
+/** How old a row can be when it is written. */
+export function writableMs(table: Table): number {
+  return table.hasMagneticWrites ? retentionMs(table) : table.retention.memoryHours * HOUR_MS;
+}
+
+export function lacksRequiredKey(relation: Relation, row: Row): boolean {
+  if (relation.kind === 'view' || !relation.partitionKey?.isRequired) return false;
+  return cell(row, relation.partitionKey.column.name) === null;
+}
+
 export function textOf(columns: readonly Column[], row: Row): string {
   return columns.map(({ name }) => `${name}=${cell(row, name)}`).join(' ');
 }
@@ -202,11 +214,12 @@ export function refusalBy(rows: readonly Row[], violates: (rows: readonly Row[])
 
 /** The rows that an INSERT adds, or undefined if it must be refused. */
 export function insertedRows(model: Model, table: Table, rows: readonly Row[]): Row[] | undefined {
-  if (model.visible(table, rows).length < rows.length) return undefined;
   const stored = new Map(table.rows.map((row) => [keyOf(table, row), row]));
   const added: Row[] = [];
   for (const row of rows) {
     if (!hasValue(table, row, 'dimension') || !hasValue(table, row, 'measure')) return undefined;
+    if (timeOf(row) < model.nowMs - writableMs(table)) return undefined;
+    if (lacksRequiredKey(table, row)) return undefined;
     const other = stored.get(keyOf(table, row));
     if (other && textOf(table.columns, other) !== textOf(table.columns, row)) return undefined;
     if (!other) added.push(row);

@@ -24,6 +24,7 @@ import {
   hasValue,
   insertedRows,
   keyOf,
+  lacksRequiredKey,
   MINUTE_MS,
   type Refusal,
   type Relation,
@@ -32,17 +33,34 @@ import {
   retentionMs,
   store,
   type Table,
+  textOf,
   timeOf,
   type Value,
   valueColumn,
+  writableMs,
 } from './model.ts';
+import { LOST } from './server.ts';
 
 const RETURNING = 'RETURNING mutation_id';
 const UNKNOWN_ID = '0'.repeat(20);
 
 /** Expired rows are changed, but not counted. */
 function expectCount({ model }: Context, relation: Relation, result: Cells, rows: readonly Row[]) {
+  if (result === LOST) return;
   expect(result['rows'], 'the count').toBe(model.visible(relation, rows).length);
+}
+
+function showsAny({ model }: Context, relation: Relation, rows: readonly Row[]): boolean {
+  return model.visible(relation, rows).some((row) => !row.mayBeGone);
+}
+
+/** For statements whose id is of no further use. */
+function maybeReturning(context: Context): string {
+  return context.pick(['', ` ${RETURNING}`]);
+}
+
+export function idOf(result: Cells): string | undefined {
+  return 'mutation_id' in result ? String(result['mutation_id']) : undefined;
 }
 
 function drawRows(context: Context, table: Table): Row[] {
@@ -62,6 +80,8 @@ function drawRows(context: Context, table: Table): Row[] {
     for (const [at, { name }] of columnsOf(table, 'dimension').entries()) {
       if (at === 0 || !context.oneIn(4)) cells[name] = context.pick(DIMENSION_VALUES);
     }
+    if (lacksRequiredKey(table, { cells }))
+      cells[table.partitionKey!.column.name] = context.pick(DIMENSION_VALUES);
     const required =
       table.kind === 'single' ? valueColumn(measure.type) : context.pick(measures).name;
     for (const { name, type } of measures) {
@@ -89,10 +109,13 @@ export async function insertValues(context: Context, table: Table): Promise<void
   const { model } = context;
   const rows = drawRows(context, table);
   const other = context.pick([...rows, ...model.visible(table, table.rows)]);
-  const expiredMs = binOf(model.nowMs - retentionMs(table) - DAY_MS, MINUTE_MS);
+  const tooOldMs = binOf(model.nowMs - writableMs(table) - DAY_MS, MINUTE_MS);
   if (rows.length === 0 || context.oneIn(3)) rows.push(other);
   if (context.oneIn(8)) rows.push(withOtherValues(context, table, other));
-  if (context.oneIn(20)) rows.push({ cells: { ...other.cells, time: expiredMs } });
+  if (context.oneIn(table.hasMagneticWrites ? 20 : 4))
+    rows.push({ cells: { ...other.cells, time: tooOldMs } });
+  if (table.partitionKey && context.oneIn(5))
+    rows.push({ cells: { ...other.cells, [table.partitionKey.column.name]: null } });
   const isPositional = context.oneIn(2);
   const used = table.columns.filter(({ name }) => rows.some((row) => cell(row, name) !== null));
   const columns = isPositional ? table.columns : context.shuffled(used);
@@ -105,11 +128,11 @@ export async function insertValues(context: Context, table: Table): Promise<void
 
 async function insertQuery(context: Context, table: Table, query: string, rows: readonly Row[]) {
   const added = insertedRows(context.model, table, rows);
-  const sql = `INSERT INTO ${table.name} ${query} ${RETURNING}`;
+  const sql = `INSERT INTO ${table.name} ${query}${context.oneIn(5) ? '' : ` ${RETURNING}`}`;
   const result = await context.server.execute(sql, !added);
   if (result && added) {
     expectCount(context, table, result, added);
-    store(table, added, String(result['mutation_id']));
+    store(table, added, idOf(result));
   }
   await check(context, table);
 }
@@ -145,10 +168,18 @@ function refusalByOpenBins({ model }: Context, relation: Relation): Refusal {
   return bins.some((binMs) => binMs < finalBeforeMs && !finalBins.has(binMs)) && 'may';
 }
 
+async function lostDeleteId({ server }: Context, table: Table): Promise<string> {
+  const { rows } = await server.query(`SHOW MUTATIONS FROM ${table.name}`);
+  const ids = rows.map(({ cells }) => idOf(cells)!).filter((id) => !table.deleteIds.includes(id));
+  expect(ids, 'the new mutations').toHaveLength(1);
+  return ids[0]!;
+}
+
 async function remove(context: Context, relation: Relation, sql: string, rows: readonly Row[]) {
   const result = await context.server.execute(
     `${sql} ${RETURNING}`,
     refusalByOpenBins(context, relation),
+    showsAny(context, relation, rows),
   );
   if (!result) return await check(context, relation);
   expectCount(context, relation, result, rows);
@@ -158,7 +189,8 @@ async function remove(context: Context, relation: Relation, sql: string, rows: r
   if (relation.kind === 'view') {
     for (const row of rows) relation.finalBins.add(timeOf(row));
   } else {
-    const [deleteId, deletedMs] = [String(result['mutation_id']), context.model.nowMs];
+    const deleteId = idOf(result) ?? (await lostDeleteId(context, relation));
+    const deletedMs = context.model.nowMs;
     relation.deleted.push(...rows.map((row) => ({ ...row, deleteId, deletedMs })));
     relation.deleteIds.push(deleteId);
   }
@@ -174,12 +206,15 @@ export const deleteRows: Step = async (context) => {
   const table = context.table();
   const where = context.condition(table, table.rows);
   if (!context.oneIn(4)) return await deleteWhere(context, table, where);
-  const sql = `DELETE FROM ${table.name} WHERE ${where.sql} PERMANENTLY`;
-  const count = (await context.server.execute(sql))!['rows'];
+  const sql = `DELETE FROM ${table.name} WHERE ${where.sql} PERMANENTLY${maybeReturning(context)}`;
+  const isObservable = showsAny(context, table, table.rows.filter(where.matches));
+  const result = (await context.server.execute(sql, false, isObservable))!;
   table.hasErased = true;
   const erased = [...table.rows, ...table.deleted].filter(where.matches);
-  expect(count).toBeGreaterThanOrEqual(erased.filter((row) => !row.mayBeGone).length);
-  expect(count).toBeLessThanOrEqual(erased.length);
+  if (result !== LOST) {
+    expect(result['rows']).toBeGreaterThanOrEqual(erased.filter((row) => !row.mayBeGone).length);
+    expect(result['rows']).toBeLessThanOrEqual(erased.length);
+  }
   table.rows = table.rows.filter((row) => !where.matches(row));
   table.deleted = table.deleted.filter((row) => !where.matches(row));
   await check(context, table);
@@ -207,11 +242,15 @@ async function tableWithDeletedRows(context: Context): Promise<Table> {
   return table;
 }
 
-/** Restores the most recently deleted row of each key that is free. */
-function restore(table: Table, rows: readonly DeletedRow[]): DeletedRow[] {
+/** The most recently deleted row of each key that is free. */
+function restoredRows(table: Table, rows: readonly DeletedRow[]): DeletedRow[] {
   const newest = new Map(rows.map((row) => [keyOf(table, row), row]));
   for (const row of table.rows) newest.delete(keyOf(table, row));
-  const restored = [...newest.values()];
+  return [...newest.values()];
+}
+
+function restore(table: Table, rows: readonly DeletedRow[]): DeletedRow[] {
+  const restored = restoredRows(table, rows);
   table.rows.push(...restored);
   table.deleted = table.deleted.filter((row) => !restored.includes(row));
   return restored;
@@ -223,12 +262,11 @@ export const undelete: Step = async (context) => {
   const rows = restorable(context, table).filter(where.matches);
   // If nothing matches after a permanent DELETE, an error may say so in place of a count of zero.
   const refusal = !!table.hasErased && rows.every((row) => row.mayBeGone) && 'may';
-  const sql = `UNDELETE FROM ${table.name} WHERE ${where.sql}`;
-  const result = await context.server.execute(sql, refusal);
+  const sql = `UNDELETE FROM ${table.name} WHERE ${where.sql}${maybeReturning(context)}`;
+  const isObservable = showsAny(context, table, restoredRows(table, rows));
+  const result = await context.server.execute(sql, refusal, isObservable);
   if (!result) return await check(context, table);
-  const restored = restore(table, rows);
-  table.deleted = table.deleted.filter((row) => !rows.includes(row));
-  await checkRestored(context, table, result, restored);
+  await checkRestored(context, table, result, restore(table, rows));
 };
 
 export const undeleteMutation: Step = async (context) => {
@@ -237,8 +275,9 @@ export const undeleteMutation: Step = async (context) => {
   const id = context.prefer(table.deleteIds, (each) => rowsOf(each).length > 0) ?? UNKNOWN_ID;
   const rows = rowsOf(id);
   const refusal = rows.length === 0 || (rows.every((row) => row.mayBeGone) && 'may');
-  const sql = `UNDELETE FROM ${table.name} MUTATION '${id}'`;
-  const result = await context.server.execute(sql, refusal);
+  const sql = `UNDELETE FROM ${table.name} MUTATION '${id}'${maybeReturning(context)}`;
+  const isObservable = showsAny(context, table, restoredRows(table, rows));
+  const result = await context.server.execute(sql, refusal, isObservable);
   if (result) await checkRestored(context, table, result, restore(table, rows));
   else await check(context, table);
 };
@@ -277,21 +316,30 @@ export async function updateWhere(
   where: Condition,
 ): Promise<void> {
   const changed: Row[] = [];
+  const differing: Row[] = [];
   const after = relation.rows.map((row) => {
     if (!where.matches(row)) return row;
     const cells = { ...row.cells };
     for (const { column, evaluate } of assignments) cells[column.name] = evaluate(row);
+    if (textOf(relation.columns, { cells }) !== textOf(relation.columns, row)) differing.push(row);
     changed.push({ ...row, cells, insertId: undefined });
     return changed.at(-1)!;
   });
   const { role } = assignments[0]!.column;
   const isEmptied = (row: Row) => changed.includes(row) && !hasValue(relation, row, role);
   const refusal = refusalBy(after, (rows) => hasEqualKeys(relation, rows) || rows.some(isEmptied));
+  const keyless = refusalBy(changed, (rows) => rows.some((row) => lacksRequiredKey(relation, row)));
+  // The guides leave open whether rows from before the key was required can be updated.
+  const wasKeyless = relation.rows.some(
+    (row) => where.matches(row) && lacksRequiredKey(relation, row),
+  );
   const list = assignments.map(({ column, sql }) => `${column.name} = ${sql}`).join(', ');
-  const sql = `UPDATE ${relation.name} SET ${list} WHERE ${where.sql}`;
+  const sql = `UPDATE ${relation.name} SET ${list} WHERE ${where.sql}${maybeReturning(context)}`;
   const result = await context.server.execute(
     sql,
-    anyOf(refusal, refusalByOpenBins(context, relation)),
+    anyOf(refusal, wasKeyless ? keyless && 'may' : keyless, refusalByOpenBins(context, relation)),
+    // Values that are swapped between dimensions can result in the same set of rows.
+    showsAny(context, relation, differing) && (role === 'measure' || assignments.length === 1),
   );
   if (result) {
     if (relation.kind === 'view') for (const row of changed) relation.finalBins.add(timeOf(row));
@@ -303,7 +351,7 @@ export async function updateWhere(
 
 export const update: Step = async (context) => {
   const table = context.table();
-  const role = context.pick(['dimension', 'measure', 'measure']);
+  const role = context.oneIn(table.partitionKey ? 2 : 3) ? 'dimension' : 'measure';
   const columns = columnsOf(table, role);
   const column = context.prefer(columns, ({ name }) =>
     table.rows.some((row) => cell(row, name) !== null),
@@ -315,7 +363,9 @@ export const update: Step = async (context) => {
     where = both(named, context.condition(table, table.rows.filter(named.matches)));
   }
   const value = role === 'measure' ? context.value(column.type) : context.pick(DIMENSION_VALUES);
-  const choices = [[constant(column, context.oneIn(5) ? null : value)]];
+  const choices = [
+    [constant(column, context.oneIn(column === table.partitionKey?.column ? 3 : 5) ? null : value)],
+  ];
   if (['bigint', 'double'].includes(column.type)) choices.push([increment(column)]);
   const twin = columns.find((other) => other !== column && other.type === column.type);
   if (twin) choices.push([copy(column, twin), copy(twin, column)]);

@@ -1,11 +1,12 @@
 /** The steps that create, drop and correct plain and materialized views. */
 import { drop, hasViews, rename, undeleteNamed } from './catalog-steps.ts';
-import { adoptFinalBins, check, checkNames } from './checks.ts';
+import { adoptFinalBins, check, checkAll, checkDefinition, checkNames } from './checks.ts';
 import { dropColumn, dropMeasure, renameColumn, setDataType } from './column-steps.ts';
 import {
   both,
   type Condition,
   type Context,
+  commentClause,
   DIMENSION_VALUES,
   equals,
   literal,
@@ -17,7 +18,6 @@ import {
   allColumns,
   binOf,
   columnsOf,
-  databaseOf,
   HOUR_MS,
   isLive,
   type Relation,
@@ -40,6 +40,7 @@ function drawView(context: Context, source: Relation): View {
   return {
     kind: 'view',
     name: context.relationName('view'),
+    comment: context.comment(),
     source,
     widthMs: context.pick([1, 6, 24, 7 * 24]) * HOUR_MS,
     key: context.pick(columnsOf(source, 'dimension')).name,
@@ -61,6 +62,28 @@ function drawView(context: Context, source: Relation): View {
   };
 }
 
+/** All of the CREATE statement from the name on. */
+function definitionOf(view: View): string {
+  const { days } = view.retention;
+  const parts = [
+    view.name + commentClause(view),
+    days !== DEFAULT_RETENTION.days && `WITH (retention = ${days}d)`,
+    `AS SELECT bin(time, ${view.widthMs / HOUR_MS}h) AS time, ${view.key} AS k,`,
+    `${view.aggregate}(${view.argument}) AS total, count(*) AS n FROM ${view.source.name}`,
+    view.measure && `WHERE measure_name = '${view.measure}'`,
+    'GROUP BY 1, 2',
+  ];
+  return parts.filter(Boolean).join(' ');
+}
+
+function createHead(context: Context, keyword: string): string {
+  return context.pick([
+    `CREATE ${keyword}`,
+    `CREATE ${keyword} IF NOT EXISTS`,
+    `CREATE OR REPLACE ${keyword}`,
+  ]);
+}
+
 export const createMaterializedView: Step = async (context) => {
   const { model, server } = context;
   const source = context.prefer(model.live(), ({ rows }) => rows.length > 0);
@@ -73,16 +96,12 @@ export const createMaterializedView: Step = async (context) => {
   const isUncertain = source.rows.some(mayBeLost);
   const { retention } = source;
   if (isUncertain) await reveal(context, source);
-  const sql = [
-    `CREATE MATERIALIZED VIEW ${view.name}`,
-    view.retention !== DEFAULT_RETENTION && `WITH (retention = ${view.retention.days}d)`,
-    `AS SELECT bin(time, ${view.widthMs / HOUR_MS}h) AS time, ${view.key} AS k,`,
-    `${view.aggregate}(${view.argument}) AS total, count(*) AS n FROM ${source.name}`,
-    view.measure && `WHERE measure_name = '${view.measure}'`,
-    'GROUP BY 1, 2',
-  ];
-  const refusal = !model.isFree(view.name) || levelOf(view) > LEVELS_MAX;
-  if (await server.execute(sql.filter(Boolean).join(' '), refusal)) {
+  const isFree = model.isFree(view.name);
+  const head = isFree ? createHead(context, 'MATERIALIZED VIEW') : 'CREATE MATERIALIZED VIEW';
+  if (
+    await server.execute(`${head} ${definitionOf(view)}`, !isFree || levelOf(view) > LEVELS_MAX)
+  ) {
+    await checkDefinition(context, view);
     model.relations.push(view);
     await adoptFinalBins(context);
     // To a stacked view, the bins that this one could not compute are like expired rows.
@@ -96,23 +115,74 @@ export const createMaterializedView: Step = async (context) => {
   else await check(context, source);
 };
 
-export const createView: Step = async (context) => {
-  if (!context.oneIn(3)) return await createMaterializedView(context);
+/** Creates a materialized view under a name that is in use. No such statement changes any bin. */
+export const recreateMaterializedView: Step = async (context) => {
+  const { model, server } = context;
+  const view = context.prefer(model.views(), ({ finalBeforeMs }) => finalBeforeMs > 0);
+  if (!view) return await createMaterializedView(context);
+  const replace = 'CREATE OR REPLACE MATERIALIZED VIEW';
+  const other = context.pick<View>([
+    { ...view, widthMs: 2 * view.widthMs },
+    { ...view, aggregate: view.aggregate === 'count' ? 'max' : 'count' },
+    { ...drawView(context, context.table()), name: view.name },
+  ]);
+  const queryOf = (each: View) => definitionOf(each).split(' AS SELECT ')[1];
+  const form = context.pick(['same', 'same', 'different', 'keep', 'other kind']);
+  if (form === 'keep') {
+    const definition = definitionOf({ ...view, widthMs: 2 * view.widthMs, comment: 'note0' });
+    await server.execute(`CREATE MATERIALIZED VIEW IF NOT EXISTS ${definition}`);
+  } else if (form === 'other kind') {
+    const { name } = context.pick([...model.tables(), ...model.plainViews]);
+    await server.execute(`${replace} ${definitionOf({ ...view, name })}`, true);
+  } else if (form === 'different' && queryOf(other) !== queryOf(view)) {
+    await server.execute(`${replace} ${definitionOf(other)}`, true);
+  } else {
+    // A replacement takes the clauses of the new statement.
+    const changes: Partial<View>[] = [{}, { retention: drawRetention(context) }];
+    const change = context.pick(changes);
+    await server.execute(`${replace} ${definitionOf({ ...view, ...change })}`);
+    Object.assign(view, change);
+    view.graceFromMs = Math.max(view.graceFromMs, model.nowMs);
+    await context.advance();
+  }
+  await checkAll(context);
+};
+
+export const refreshView: Step = async (context) => {
+  const { model, server } = context;
+  const view = context.oneIn(6) ? undefined : context.pick(model.views());
+  const name = view?.name ?? `${context.pick([...model.databases])}.nothing`;
+  await server.execute(`REFRESH MATERIALIZED VIEW ${name}`, !view);
+  if (view) await check(context, view);
+};
+
+export const createPlainView: Step = async (context) => {
   const { model, server } = context;
   const source = context.pick(model.live());
-  const old = context.oneIn(2) ? context.pick(model.plainViews) : undefined;
-  const name = old?.name ?? `${databaseOf(source.name)}.${context.newName('plain')}`;
+  const name =
+    (context.oneIn(2) && context.pick(model.plainViews)?.name) || context.relationName('plain');
+  const old = model.plainViews.find((view) => view.name === name);
   const isStar = context.oneIn(2);
   const columns = structuredClone(
     isStar ? allColumns(source) : context.shuffled(source.columns).slice(0, 3),
   );
-  const replace = context.oneIn(3) ? '' : 'OR REPLACE ';
+  const head = createHead(context, 'VIEW');
+  const security = context.pick(['', '', ' SECURITY DEFINER', ' SECURITY INVOKER']);
+  const clauses = commentClause({ comment: context.comment() }) + security;
   const query = `SELECT ${isStar ? '*' : nameList(columns)} FROM ${source.name}`;
-  if (await server.execute(`CREATE ${replace}VIEW ${name} AS ${query}`, !!old && !replace)) {
+  const sql = `${head} ${name}${clauses} AS ${query}`;
+  if (head.endsWith('EXISTS') && model.names().includes(name)) {
+    await server.execute(sql, !old && 'may');
+  } else if (await server.execute(sql, !model.isFree(name) && !(old && head.includes('REPLACE')))) {
     model.plainViews = model.plainViews.filter((view) => view !== old);
     model.plainViews.push({ name, sourceName: source.name, columns });
   }
-  await check(context, source);
+  await checkNames(context);
+  await check(context, old ? undefined : source);
+};
+
+export const createView: Step = async (context) => {
+  await context.pick([createMaterializedView, createMaterializedView, createPlainView])(context);
 };
 
 export const dropView: Step = async (context) => {
@@ -120,7 +190,7 @@ export const dropView: Step = async (context) => {
   const view = context.pick([...model.views(), ...model.plainViews]);
   if (!view) return void (await server.execute(`DROP VIEW ${context.table().name}`, true));
   if ('kind' in view) return await drop(context, view);
-  await server.execute(`DROP VIEW ${view.name}`);
+  await server.execute(`DROP VIEW ${context.pick(['', 'IF EXISTS '])}${view.name}`);
   model.plainViews = model.plainViews.filter((other) => other !== view);
   await checkNames(context);
 };
