@@ -4,6 +4,7 @@
  */
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
+import { quotedName } from '../../src/base/sql-quotes.ts';
 import {
   type Guess,
   lacksZone,
@@ -88,7 +89,8 @@ function Import({ survey }: { survey: DroppedFiles }) {
   const table = useSignal(nameOf(survey));
   const hints = useSignal(NO_HINTS);
   const known = columnsOf(database.value, table.value);
-  const renamed = useFormerNames(database.value, table.value, known);
+  const history = useHistory(database.value, table.value, known);
+  const renamed = history?.FormerColumnNames;
   const guess = useMemo(
     () => guessOf(survey, known, { name: table.value || 'metrics', hints: hints.value, renamed }),
     [survey, known, renamed, hints.value, table.value],
@@ -126,6 +128,16 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <TextField label="Database" text={database} />
         <TextField label="Table" text={table} />
       </div>
+      {history?.HasUndoneImport && (
+        <p class="hint">
+          An import into this table was undone, and its columns have kept their types. To give a
+          column without values another type, first run{' '}
+          <code>
+            ALTER TABLE {quotedName(database.value)}.{quotedName(table.value)} DROP COLUMN
+          </code>{' '}
+          with its name.
+        </p>
+      )}
       <Apart apart={apart} />
       {questions.length === 0 && apart.value.isSettled && (
         <Sending
@@ -219,28 +231,34 @@ function likelyDatabase(): string {
 
 type FormerNames = Readonly<Record<string, string>> | undefined;
 
-/** Fetches the current name of each renamed column of an existing table, by its former name. */
-function useFormerNames(
+interface TableHistory {
+  /** The current name of each renamed column, by its former name. */
+  readonly FormerColumnNames?: FormerNames;
+  readonly HasUndoneImport?: true;
+}
+
+/** Fetches what has happened to the columns of an existing table. */
+function useHistory(
   database: string,
   table: string,
   known: readonly TableColumn[] | undefined,
-): FormerNames {
-  const renamed = useSignal<FormerNames>(undefined);
+): TableHistory | undefined {
+  const history = useSignal<TableHistory | undefined>(undefined);
   useEffect(() => {
-    renamed.value = undefined;
+    history.value = undefined;
     if (known === undefined) return;
     const stop = new AbortController();
     const input = { DatabaseName: database, TableName: table };
-    call<{ FormerColumnNames?: FormerNames }>('DescribeTable', input, { signal: stop.signal }).then(
+    call<TableHistory>('DescribeTable', input, { signal: stop.signal }).then(
       (response) => {
-        renamed.value = response.FormerColumnNames;
+        history.value = response;
       },
       // A user who may not describe the table can still import under the current names.
       () => {},
     );
     return () => stop.abort();
   }, [database, table, known]);
-  return renamed.value;
+  return history.value;
 }
 
 function guessOf(

@@ -57,5 +57,10 @@ test('an import can be undone from its dialog', async () => {
   await page.getByRole('button', { name: 'Import 2 rows' }).click();
   await page.getByRole('button', { name: 'Undo' }).click();
   await page.getByText('2 rows removed.').waitFor();
+  await page.getByRole('dialog').getByText('Close', { exact: true }).click();
+  await page
+    .getByLabel('Import a file')
+    .setInputFiles({ name: 'wrong.csv', mimeType: 'text/csv', buffer });
+  await page.getByText('"wrong" DROP COLUMN').waitFor();
   await page.context().close();
 });

@@ -60,6 +60,9 @@ test('a dry run says how many rows depend on the versions of stored ones', async
 
 test('after an undo, a rejected write names the statement that frees the column', async () => {
   await undo('freed', await imported('freed', [`${ago(1)},a,x,high`]));
+  await expect(
+    life.rows("INSERT INTO life.freed (time, host, load) VALUES (now(), 'a', 1.5)"),
+  ).rejects.toThrow('DROP COLUMN frees the name');
   const record = {
     Dimensions: [{ Name: 'host', Value: 'a' }],
     MeasureName: 'freed',

@@ -184,6 +184,10 @@ function checkColumns(columns: readonly TableColumn[], at: ast.Position): void {
   }
 }
 
+/** A column keeps its type when its rows are gone, as after UNDO IMPORT. */
+const DROP_ADVICE =
+  '. If the column has no values that you need, ALTER TABLE … DROP COLUMN frees the name';
+
 /** Returns the query with its columns coerced to the types of the table's columns. */
 function converted<Query extends Source>(
   query: Query,
@@ -201,7 +205,7 @@ function converted<Query extends Source>(
         at,
         `Cannot insert ${displayType(output.type)} into column '${target.name}' of type ` +
           `${type.kind}. The values are for the columns (${namesOf(targets)}): name other ` +
-          'columns after the table, or use CAST',
+          `columns after the table, or use CAST${target.kind === 'multi' ? DROP_ADVICE : ''}`,
       );
     }
     const value = { kind: 'column', type: output.type, column: output.column.id } as const;
