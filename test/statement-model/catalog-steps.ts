@@ -65,7 +65,7 @@ function newTable(context: Context, kind: Table['kind'], declared: readonly Colu
     },
     hasMagneticWrites: !context.oneIn(12),
     partitionKey: context.oneIn(2) ? { column: key, isRequired: !context.oneIn(3) } : undefined,
-    expired: { fromMs: Infinity, untilMs: 0 },
+    expiredTimes: new Set(),
     graceFromMs: 0,
     measures: new Map(),
     deleted: [],

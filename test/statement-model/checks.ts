@@ -54,8 +54,7 @@ async function refresh({ model, server }: Context, view: View): Promise<void> {
       if (!isLive(view) || textAt(view.rows, binMs) === textAt(computed, binMs)) continue;
       if (binMs < model.nowMs - retentionMs(view)) {
         // The view was free to discard the bin, or never to store it.
-        view.expired.fromMs = Math.min(view.expired.fromMs, binMs);
-        view.expired.untilMs = Math.max(view.expired.untilMs, model.nowMs - retentionMs(view));
+        view.expiredTimes.add(binMs);
         // Only a longer retention shows which of the two the bin has done.
         await server.execute(
           `ALTER MATERIALIZED VIEW ${view.name} SET PROPERTIES retention = ${REVEALING_DAYS}d`,

@@ -15,6 +15,9 @@ import {
   type View,
 } from './model.ts';
 
+/** If a view has more periods of final bins, gaps between them become final too. */
+const FINAL_PERIODS_MAX = 64;
+
 /** Marks the rows that the server is now free to discard. */
 export function markExpired(model: Model, relation: Relation): void {
   const horizonMs = model.nowMs - retentionMs(relation);
@@ -24,8 +27,7 @@ export function markExpired(model: Model, relation: Relation): void {
   for (const row of [...relation.rows, ...deleted]) {
     if (timeOf(row) >= keptFromMs) continue;
     row.mayBeGone = true;
-    relation.expired.fromMs = Math.min(relation.expired.fromMs, timeOf(row));
-    relation.expired.untilMs = Math.max(relation.expired.untilMs, keptFromMs);
+    relation.expiredTimes.add(timeOf(row));
   }
   for (const row of deleted) if (!model.isUndoable(row.deletedMs)) row.mayBeGone = true;
 }
@@ -46,11 +48,18 @@ export function overdueRows(model: Model, relation: Relation): Row[] {
   );
 }
 
-export function mayBeFinal({ source, widthMs, finalBeforeMs }: View, binMs: number): boolean {
-  return binMs < finalBeforeMs && binMs + widthMs > source.expired.fromMs;
+/** The starts of the bins of which expiry was free to delete source rows. */
+export function expiredBins({ source, widthMs }: View): number[] {
+  return [...new Set([...source.expiredTimes].map((timeMs) => binOf(timeMs, widthMs)))];
 }
 
-/** The end of the last bin that overlaps a period which expiry may have deleted. */
-export function finalBeforeMsMax({ source, widthMs }: View): number {
-  return Math.ceil(source.expired.untilMs / widthMs) * widthMs;
+export function mayBeFinal(view: View, binMs: number): boolean {
+  if (binMs >= view.finalBeforeMs) return false;
+  const bins = expiredBins(view);
+  return bins.length > FINAL_PERIODS_MAX ? binMs >= Math.min(...bins) : bins.includes(binMs);
+}
+
+/** The end of the last bin that may be final. */
+export function finalBeforeMsMax(view: View): number {
+  return Math.max(0, ...expiredBins(view).map((binMs) => binMs + view.widthMs));
 }

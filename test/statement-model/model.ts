@@ -49,8 +49,8 @@ interface Stored {
   /** The rows include expired ones until the deadline for their deletion. */
   rows: Row[];
   retention: Retention;
-  /** Encloses every period that expiry was ever free to delete. */
-  expired: { fromMs: number; untilMs: number };
+  /** The times of all rows that expiry was ever free to delete. */
+  readonly expiredTimes: Set<number>;
   /** The period for deleting expired rows does not start before this time. */
   graceFromMs: number;
   /** When a statement last deleted rows that had expired. */
@@ -178,7 +178,9 @@ export function retentionMs({ retention }: Relation): number {
 
 /** How old a row can be when it is written. */
 export function writableMs(table: Table): number {
-  return table.hasMagneticWrites ? retentionMs(table) : table.retention.memoryHours * HOUR_MS;
+  if (table.hasMagneticWrites) return retentionMs(table);
+  // As in Timestream, the ingestion window of the memory store is longer than its retention.
+  return table.retention.memoryHours * HOUR_MS + 25 * MINUTE_MS;
 }
 
 export function lacksRequiredKey(relation: Relation, row: Row): boolean {

@@ -13,6 +13,7 @@ import {
   nameList,
   type Step,
 } from './context.ts';
+import { expiredBins } from './expiry.ts';
 import type { Row } from './model.ts';
 import {
   allColumns,
@@ -55,7 +56,7 @@ function drawView(context: Context, source: Relation): View {
     ],
     rows: [],
     retention: context.oneIn(4) ? drawRetention(context) : DEFAULT_RETENTION,
-    expired: { fromMs: Infinity, untilMs: 0 },
+    expiredTimes: new Set(),
     graceFromMs: 0,
     finalBeforeMs: 0,
     finalBins: new Set(),
@@ -105,11 +106,9 @@ export const createMaterializedView: Step = async (context) => {
     model.relations.push(view);
     await adoptFinalBins(context);
     // To a stacked view, the bins that this one could not compute are like expired rows.
-    if (view.finalBeforeMs > 0)
-      view.expired = {
-        fromMs: binOf(source.expired.fromMs, view.widthMs),
-        untilMs: view.finalBeforeMs,
-      };
+    for (const binMs of expiredBins(view)) {
+      if (binMs < view.finalBeforeMs) view.expiredTimes.add(binMs);
+    }
   }
   if (isUncertain) await setRetention(context, source, retention);
   else await check(context, source);
