@@ -89,7 +89,11 @@ export async function renameColumn(context: Context, table = context.table()): P
   });
 }
 
-export async function dropColumn(context: Context, table = context.table('multi')): Promise<void> {
+export async function dropColumn(
+  context: Context,
+  table = context.table(context.oneIn(4) ? 'single' : 'multi'),
+): Promise<void> {
+  if (table.kind === 'single') return await dropMeasure(context, table, 'COLUMN');
   const isMeasure = columnsOf(table, 'measure').length > 1 && !context.oneIn(8);
   const column = pickUnread(context, table, columnsOf(table, isMeasure ? 'measure' : 'dimension'));
   await alter(context, table, {
@@ -104,7 +108,11 @@ export async function dropColumn(context: Context, table = context.table('multi'
   });
 }
 
-export async function dropMeasure(context: Context, table = context.table('single')) {
+export async function dropMeasure(
+  context: Context,
+  table = context.table('single'),
+  keyword = 'MEASURE',
+) {
   const { model } = context;
   const name = context.pick([...table.measures.keys()]) ?? 'none';
   const where = equals('measure_name', 'varchar', name);
@@ -112,7 +120,7 @@ export async function dropMeasure(context: Context, table = context.table('singl
   const rows = table.rows.filter(where.matches);
   const views = model.viewsOf(table);
   await alter(context, table, {
-    sql: `DROP ${context.pick(['MEASURE', 'MEASURE', 'COLUMN'])} ${name}`,
+    sql: `DROP ${keyword} ${name}`,
     refusal: anyOf(
       !table.measures.has(name) || model.visible(table, rows).length > 0,
       views.length > 0 && rows.length > 0 && 'may',
