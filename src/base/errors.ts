@@ -148,3 +148,9 @@ export class ServiceError extends Error {
 export function validation(message: string): ServiceError {
   return new ServiceError('ValidationException', message);
 }
+
+/** For a write or an UPDATE of rows that a rollback may still delete. */
+export function lockedByInsert(): ServiceError {
+  const text = 'An INSERT that has not finished is writing these rows. Retry the request.';
+  return new ServiceError('ThrottlingException', text);
+}

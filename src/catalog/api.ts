@@ -79,6 +79,15 @@ export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export {
+  type CommittedInsert,
+  type InsertStep,
+  type Inserts,
+  insertsInto,
+  isRunning,
+  type OpenInsert,
+  openInsert,
+} from './inserts.ts';
+export {
   allViewsOf,
   finalBins,
   ignoredBins,

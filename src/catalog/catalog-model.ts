@@ -6,7 +6,7 @@
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
  *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures,
- *       earlierShards: [{ belowTile, shards }] }
+ *       earlierShards: [{ belowTile, shards }], inserts: { open, committed } }
  *
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
@@ -48,6 +48,7 @@ import {
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
+import { type Inserts, NO_INSERTS } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
 import type { CatalogRecord } from './records.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
@@ -93,6 +94,8 @@ interface CatalogJson extends AccountJson {
   readonly erasures?: readonly Erasure[];
   /** Present from version 10 on. */
   readonly earlierShards?: readonly EarlierShards[];
+  /** Optional in every version. Releases before 0.5.0 ignore it. */
+  readonly inserts?: Inserts;
 }
 
 export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
@@ -164,6 +167,7 @@ function toJson(
   const { [OWN_ACCOUNT]: own = accountToJson(EMPTY_ACCOUNT), ...others } = Object.fromEntries(
     [...state.accounts].map(([key, part]) => [key, accountToJson(part)]),
   );
+  const { open, committed } = state.inserts;
   return {
     ...own,
     tables: LazyArray.of(state.tables.values(), ({ schema, tags, ...table }) => ({
@@ -181,6 +185,7 @@ function toJson(
     epochs: [...state.epochs],
     erasures: state.erasures,
     ...(state.earlierShards.length > 0 && { earlierShards: state.earlierShards }),
+    ...(open.length + committed.length > 0 && { inserts: state.inserts }),
   };
 }
 
@@ -230,6 +235,7 @@ function fromJson(json: CatalogJson): CatalogState {
     changes: json.changes ?? [],
     epochs: new Map(json.epochs),
     erasures: json.erasures ?? erasuresOf(json.changes ?? []),
+    inserts: json.inserts ?? NO_INSERTS,
     tables: PersistentMap.of(tables),
     tiles: tileIndexFromJson(json.tiles),
     next: json.next,

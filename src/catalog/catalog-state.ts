@@ -21,6 +21,7 @@ import type { AccountKey, DatabaseEntry, TableEntry } from './entries.ts';
 import type { Erasure } from './erasures.ts';
 import type { BatchLoads } from './fold-batch-loads.ts';
 import type { ScheduledQueries } from './fold-scheduled-queries.ts';
+import { type Inserts, NO_INSERTS } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
 import type { UserEntry } from './user.ts';
 
@@ -64,6 +65,7 @@ export interface CatalogState extends SharedState {
   readonly epochs: ReadonlyMap<EpochKey, number>;
   /** The pending erasures. */
   readonly erasures: readonly Erasure[];
+  readonly inserts: Inserts;
 }
 
 export interface CompletedMutation {
@@ -97,6 +99,7 @@ export const EMPTY_CATALOG: CatalogState = {
   changes: [],
   epochs: new Map(),
   erasures: [],
+  inserts: NO_INSERTS,
   tables: PersistentMap.empty(),
   tiles: TileIndex.empty,
   shards: 1,
@@ -148,6 +151,7 @@ export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): 
     tables: PersistentMap.of(tables.map((table) => [table.id, table] as const)),
     tiles: TileIndex.fromTrees([...state.tiles.trees].filter(([id]) => ids.has(id))),
     erasures: [],
+    inserts: { open: state.inserts.open.filter(({ table }) => ids.has(table)), committed: [] },
   };
 }
 

@@ -208,6 +208,8 @@ export interface AccountCatalog {
   deleteTable(name: TableName): Promise<void>;
   /** Permanently removes a soft-deleted table. */
   removeDroppedTable(id: TableId): Promise<void>;
+  /** Deletes a table so that it cannot be restored, unless a materialized view reads it. */
+  discardTable(id: TableId): Promise<void>;
   /** Creates a hidden table for the objects of a backup (decide-table-restore.ts). */
   startTableRestore(request: StartTableRestore): Promise<TableEntry>;
   completeTableRestore(id: TableId): Promise<void>;

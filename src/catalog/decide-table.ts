@@ -160,6 +160,12 @@ export function decideForgetTable(state: AccountState, id: TableId): Decision {
   return isDropped ? { v: 1, kind: 'table-deleted', id } : undefined;
 }
 
+export function decideDiscardTable(state: AccountState, id: TableId): Decision {
+  const table = state.tables.get(id);
+  if (table === undefined || dependencyError(state, { before: table }, '')) return undefined;
+  return { v: 1, kind: 'table-deleted', id };
+}
+
 /**
  * Returns the table, or the error that names what is missing: the database first, then the table.
  */

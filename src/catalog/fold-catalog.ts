@@ -24,6 +24,7 @@ import { changedAccount } from './fold-account.ts';
 import { foldExpiry } from './fold-expiry.ts';
 import { foldTiles } from './fold-tiles.ts';
 import { foldViews } from './fold-views.ts';
+import { withInsertStep, withoutInsertsInto } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
 import type {
   AccountRecord,
@@ -131,7 +132,9 @@ function withBookkeeping(state: CatalogState, record: RowsChanged): CatalogState
   }
   if (purged !== undefined) erasures = withRequest(erasures, purged, atMs);
   if (erasure !== undefined) erasures = withProgress(erasures, erasure);
-  const after = { ...state, changes, erasures };
+  const { insertStep } = record;
+  const inserts = insertStep ? withInsertStep(state.inserts, insertStep) : state.inserts;
+  const after = { ...state, changes, erasures, inserts };
   return fence === undefined ? after : withEpoch(after, `table ${fence.table}`, fence.epoch);
 }
 
@@ -152,9 +155,9 @@ function foldAccount(
   const isSeparate = record.kind === 'database-created' && record.isSeparate === true;
   const areSeparate = state.areSeparate || isSeparate;
   const folded = withAccount({ ...state, areSeparate, tables, tiles, shards, owners, next }, after);
-  return record.kind === 'table-deleted'
-    ? withEpoch(folded, `table ${record.id}`, undefined)
-    : folded;
+  if (record.kind !== 'table-deleted') return folded;
+  const inserts = withoutInsertsInto(folded.inserts, record.id);
+  return withEpoch({ ...folded, inserts }, `table ${record.id}`, undefined);
 }
 
 /** Transfers all state of the default account to another account, which must have none. */

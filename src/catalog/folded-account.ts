@@ -61,6 +61,7 @@ import {
 import {
   decideCreateTable,
   decideDeleteTable,
+  decideDiscardTable,
   decideForgetTable,
   decideUpdateTable,
   requireTable,
@@ -201,6 +202,10 @@ export class FoldedAccount implements AccountCatalog {
 
   async removeDroppedTable(id: TableId): Promise<void> {
     await this.#change((state) => decideForgetTable(state, id));
+  }
+
+  async discardTable(id: TableId): Promise<void> {
+    await this.#change((state) => decideDiscardTable(state, id));
   }
 
   async startTableRestore(request: StartTableRestore): Promise<TableEntry> {

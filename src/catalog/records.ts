@@ -19,6 +19,7 @@ import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
+import type { InsertStep } from './inserts.ts';
 import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
@@ -349,6 +350,8 @@ export interface RowsChanged extends Omit<TileCommit<'rows-changed'>, 'v'> {
   readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
   /** All objects have values of the new type afterwards. The table must have no generation. */
   readonly typeChange?: TypeChange;
+  /** Opens or ends the run of an INSERT. Such a record changes no tile. */
+  readonly insertStep?: InsertStep;
   /**
    * The following garbage collection steps change no rows. They reuse this record kind to allow a
    * rollback: earlier releases ignore unknown fields, but not unknown kinds.

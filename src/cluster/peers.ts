@@ -158,7 +158,8 @@ export class Peers implements OtherOwners {
     const member = owner === undefined ? undefined : members.find(owner);
     if (member === undefined) return undefined;
     const { body, records } = forwardedWrite(decoded, wanted);
-    const load = (decoded.isLoad ? '&load=1' : '') + (decoded.load && `&id=${decoded.load}`);
+    const origin = decoded.isLoad ? '&load=1' : decoded.isInsert ? '&insert=1' : '';
+    const load = origin + (decoded.load && `&id=${decoded.load}`);
     const reportFlag = decoded.isReported ? '&told=1' : '';
     const taken = decoded.takenMs === undefined ? '' : `&taken=${decoded.takenMs}`;
     const again = `${decoded.isSentAgain ? '&again=1' : ''}&invocation=${decoded.invocation}`;

@@ -11,10 +11,13 @@
  * stays deleted and counts as stored if an earlier attempt preceded the deletion, and is rejected
  * if that is unknown (write-attempts.ts).
  *
+ * While an INSERT into the table has not finished, the rows of all callers are checked for its locks.
+ *
  * Without this check, conflicting rows are stored and then dropped when their tile is compacted. If
  * the tile is sealed during the check, its new objects are checked too, so no conflict is missed.
  */
 import type { GenerationId, TileId } from '../base/brand.ts';
+import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { RowOfBatch, RowOutcome, SeriesDefinition, WouldMerge } from '../memory/api.ts';
 import type { Tile, TileObject } from '../tiles/api.ts';
@@ -90,7 +93,9 @@ export class ConflictChecker {
       };
       const deleted = (isSentAgain && tile.deleted) || [];
       return [
-        ...(isReported ? opened(tile.objects, tile.frozen) : []),
+        ...(isReported || batch.lockedLoads
+          ? opened(isReported ? tile.objects : tile.objects.filter(hasLoads), tile.frozen)
+          : []),
         // A row may have been deleted in several versions, and one that is equal is enough.
         ...deleted.flatMap((deletion) => {
           orderOf ??= this.#attempts.orderOf(this.#mode, table);
@@ -108,14 +113,16 @@ export class ConflictChecker {
     for (const { batch, sources, order } of open) {
       const candidates: CheckedRow[] = [];
       for (let row = 0; row < batch.rows; row++) {
-        // Rows that amend existing rows (version 0) never lose a conflict.
-        if (batch.version.i64[row] === 0n) continue;
+        if (amends(batch, row) && (batch.lockedLoads === undefined || order !== undefined))
+          continue;
         const series = seriesDefinition(rows, batch.recordIndex[row]!, sources.table);
         candidates.push({ batch, row, series });
       }
       const outcomes = await this.#earlier.outcomesOf(candidates, sources);
       for (const [at, outcome] of outcomes.entries()) {
-        const record = batch.recordIndex[candidates[at]!.row]!;
+        const { row } = candidates[at]!;
+        if (amends(batch, row) || (order === undefined && !this.#mode.isReported)) continue;
+        const record = batch.recordIndex[row]!;
         if (outcome === 'repeat' && order === 'unknown') doubtful.push(record);
         else if (outcome === 'repeat') rows.noteRepeat(record);
         else if (outcome !== undefined && order === undefined) {
@@ -129,6 +136,15 @@ export class ConflictChecker {
       if (rows.isRepeat[record] === 0) rows.rejection[record] ??= DELETED_MEANWHILE;
     }
   }
+}
+
+/** Rows that amend existing rows have version 0, and never lose a conflict. */
+function amends(batch: RowOfBatch['batch'], row: number): boolean {
+  return batch.version.i64[row] === 0n;
+}
+
+function hasLoads({ columns }: TileObject): boolean {
+  return columns.includes(LOAD_COLUMN_ID);
 }
 
 /**

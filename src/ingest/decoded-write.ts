@@ -71,6 +71,8 @@ export class DecodedWrite {
   isLoad = false;
   /** The id of the import or batch load that the records belong to; empty if there is none. */
   load = '';
+  /** Whether `load` is the run of an INSERT, which must not have ended (catalog/inserts.ts). */
+  isInsert = false;
   /**
    * The caller wants exact per-record outcomes: late records that lose by the version rule are
    * rejected, also against sealed rows, and duplicates of stored rows are counted.
@@ -152,6 +154,7 @@ export class DecodedWrite {
     this.dimensionsMax = DIMENSIONS_PER_TABLE_MAX;
     this.isLoad = false;
     this.load = '';
+    this.isInsert = false;
     this.isReported = false;
     this.isSentAgain = false;
     this.invocation = 0;

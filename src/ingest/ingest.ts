@@ -29,7 +29,7 @@ import {
   WRITES_IN_FLIGHT_MAX,
 } from '../base/limits/write.ts';
 import { Shares } from '../base/shares.ts';
-import { type Catalog, missingTable, type TableEntry } from '../catalog/api.ts';
+import { type Catalog, missingTable, openInsert, type TableEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
@@ -189,7 +189,10 @@ export class Ingest {
     const owner = this.#catalog.tableById(table)?.account;
     const { accountId } = owner === undefined ? this.#catalog.own : this.#catalog.forAccount(owner);
     return this.#withBackpressure(accountId, async () => {
-      if (this.#catalog.tableById(table) === undefined) await this.#catalog.catchUp();
+      const isBehind =
+        this.#catalog.tableById(table) === undefined ||
+        (decoded.isInsert && !openInsert(this.#catalog.state.inserts, decoded.load));
+      if (isBehind) await this.#catalog.catchUp();
       const entry = presentTable(this.#catalog, table);
       if (entry === undefined) throw missingTable(decoded.tableName);
       // The other process may have received the request by line protocol or remote write.

@@ -42,6 +42,7 @@ import { type Manifest, ManifestsNeeded, shardOf, type Tile } from '../tiles/api
 import { ConflictChecker, type EarlierRows, losesElsewhere } from './conflict-checker.ts';
 import type { DecodedWrite } from './decoded-write.ts';
 import { fillBatches } from './fill-batch.ts';
+import { lockedLoadsOf } from './insert-locks.ts';
 import type { MergedRows } from './merged-rows.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileHolds } from './tile-holds.ts';
@@ -89,17 +90,14 @@ export async function storeRows(
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
   let isPartlyStored = false;
-  const needsCheck = decoded.isReported || decoded.isSentAgain;
-  const checker =
-    needsCheck && earlier !== undefined
-      ? new ConflictChecker(earlier, attempts, decoded)
-      : undefined;
+  let checker: ConflictChecker | undefined;
   let mergeable = NO_RECORDS;
   for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX; attempt++) {
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
     if (writes.isOutdated) throw renamedMeanwhile();
     store.fence?.checkFence(decoded);
+    const lockedLoads = lockedLoadsOf(catalog.state.inserts, decoded, table.id);
     let unready: Tile | undefined;
     try {
       unready = fillBatches(decoded, rows, {
@@ -118,12 +116,15 @@ export async function storeRows(
       await (holds.released(unready.id) ?? openGeneration(catalog, unready.id));
       continue;
     }
+    const { used } = rows.batches;
+    for (const { batch } of used) batch.lockedLoads = lockedLoads;
+    if (earlier !== undefined && (decoded.isReported || decoded.isSentAgain || lockedLoads))
+      checker ??= new ConflictChecker(earlier, attempts, decoded);
     const checking = checker?.check(rows, table);
     if (checking !== undefined) {
       await checking;
       continue;
     }
-    const { used } = rows.batches;
     attempts.add(decoded, used);
     for (const { tile, batch } of used) {
       const hasEarlier = earlier !== undefined && tile.objects.length + tile.frozen.length > 0;

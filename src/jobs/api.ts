@@ -10,4 +10,5 @@ export { QueryNotifications } from './notifications/query-notifications.ts';
 export { targetError } from './schedules/check-target.ts';
 export { QueryScheduler, type QuerySchedulerOptions } from './schedules/query-scheduler.ts';
 export { type ViewRowsDeps, viewRows } from './schedules/view-rows.ts';
-export { tableStatements } from './statements/table-statements.ts';
+export { InsertRollbacks } from './statements/insert-rollbacks.ts';
+export { type StatementDeps, tableStatements } from './statements/table-statements.ts';

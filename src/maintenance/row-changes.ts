@@ -15,7 +15,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { TileId } from '../base/brand.ts';
-import { ServiceError, validation } from '../base/errors.ts';
+import { lockedByInsert, ServiceError, validation } from '../base/errors.ts';
 import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
 import {
   CHANGE_BYTES_MAX,
@@ -28,6 +28,7 @@ import {
   type Catalog,
   type CatalogState,
   COMMIT_PROTOCOL_FORMAT,
+  insertsInto,
   missingTable,
   type ReadSet,
   readSetOf,
@@ -182,9 +183,12 @@ class Mutation {
 
   /** Throws ValidationException if a column or a mutation that the statement names is gone. */
   #checkTargets(state: CatalogState): void {
-    const { table, steps, reverts, replacement, typeChange } = this.#change;
+    const { kind, table, steps, reverts, replacement, typeChange } = this.#change;
     if (typeChange !== undefined) checkTypeChange(state, this.#change, typeChange);
     if (replacement !== undefined) checkReplacement(state, replacement);
+    // An updated row no longer has the id by which a rollback finds it.
+    if (kind === 'update' && insertsInto(state.inserts, table.id).length > 0)
+      throw lockedByInsert();
     const schema = state.tables.get(table.id)?.schema;
     // Compactions remove the values of a dropped column, so even reading one would be wrong.
     const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));

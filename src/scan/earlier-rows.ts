@@ -12,6 +12,7 @@
 import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
+import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import {
@@ -37,6 +38,8 @@ import { RunFailure } from './run-failure.ts';
 
 /** Memory for decoding an object with many strings, as a multiple of its compressed size. */
 const TEXT_GROWTH = 5;
+
+const LOAD_COLUMN = { id: LOAD_COLUMN_ID, type: 'varchar' } as const;
 
 export interface EarlierRowsOptions {
   readonly memory: MemoryStore;
@@ -135,7 +138,9 @@ export class EarlierRows {
   ): Promise<void> {
     const { magnetic, objectCache, onFailed } = this.#options;
     const { rows, met: candidates, outcomes, table } = check;
-    const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
+    const hasLocks = rows.some(({ batch }) => batch.lockedLoads !== undefined);
+    const columns = hasLocks ? [...measuresOf(table), LOAD_COLUMN] : measuresOf(table);
+    const decodable = decodableObject(object, { table, magnetic, columns });
     const textBytes = object.largeColumns === undefined ? 0 : object.bytes * TEXT_GROWTH;
     const fits = chunkBytes(decodable.resident) + textBytes <= objectCache.bytesMax;
     const compare = (tile: RemoteTile): void => {

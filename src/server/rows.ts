@@ -110,6 +110,11 @@ export function isFirst(memory: MemoryStore): boolean {
   return memory.isOwned(FIRST_SHARD);
 }
 
+export function runningMembers(rows: Pick<Rows, 'members'>): readonly string[] {
+  const running = rows.members().filter(({ state }) => state === 'running' || state === 'leaving');
+  return running.map(({ name }) => name);
+}
+
 export async function ownRows(
   logs: Logs,
   { catalog, memoryLimitBytes, registry, url }: RowsOptions & { readonly url: string },

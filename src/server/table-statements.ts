@@ -1,28 +1,37 @@
 /** Builds what executes CREATE, DROP and INSERT. */
 import { AuditLog } from '../access/api.ts';
-import { tableStatements } from '../jobs/api.ts';
+import { InsertRollbacks, type StatementDeps, tableStatements } from '../jobs/api.ts';
 import type { TableStatements } from '../query/execute/api.ts';
 import type { ServerDeps } from './deps.ts';
+import { isFirst, runningMembers } from './rows.ts';
 import type { Stores } from './stores.ts';
 
 export function newTableStatements(
   context: ServerDeps,
-  { catalog, rows: { catalogBarrier, olderMembers } }: Stores,
-  writes: Pick<
-    Parameters<typeof tableStatements>[0],
-    'ingest' | 'hasCapacity' | 'queries' | 'creatorOf'
-  >,
-): TableStatements {
-  const { clock, config, platform } = context;
+  { catalog, rows }: Stores,
+  writes: Pick<StatementDeps, 'ingest' | 'hasCapacity' | 'queries' | 'creatorOf'>,
+): { readonly statements: TableStatements; readonly rollbacks: InsertRollbacks } {
+  const { clock, config, platform, logger } = context;
   const auditLog = new AuditLog({ ...context, clock: platform.clock });
-  return tableStatements({
+  const deps = {
     ...writes,
     catalog,
     clock,
     timers: platform.timers,
+    member: rows.name,
+    catalogBarrier: async () => await rows.catalogBarrier?.pass(),
+  };
+  const rollbacks = new InsertRollbacks({
+    ...deps,
+    logger,
+    runningMembers: rows.peers && (() => runningMembers(rows)),
+    isOurs: () => isFirst(rows.memory),
+  });
+  const statements = tableStatements({
+    ...deps,
+    rollbacks,
     region: config.region,
-    olderMembers,
-    catalogBarrier: async () => await catalogBarrier?.pass(),
+    olderMembers: rows.olderMembers,
     audit(change, { caller: { accountId, accessKeyId }, sentBy }, error) {
       const { address, requestId } = sentBy ?? {};
       const event = { ...change, accountId, accessKeyId, address, requestId };
@@ -30,4 +39,5 @@ export function newTableStatements(
       else auditLog.refused(event, error);
     },
   });
+  return { statements, rollbacks };
 }

@@ -10,7 +10,12 @@ import type { AlterTable } from '../catalog/api.ts';
 import { EXPIRY_FORMAT } from '../catalog/api.ts';
 import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
-import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from '../jobs/api.ts';
+import {
+  BatchLoadScheduler,
+  type InsertRollbacks,
+  type QueryNotifications,
+  type QueryScheduler,
+} from '../jobs/api.ts';
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
 import {
   Erasures,
@@ -39,7 +44,7 @@ import { shardOf } from '../tiles/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { Notifying } from './notifications.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
-import { isFirst } from './rows.ts';
+import { isFirst, runningMembers } from './rows.ts';
 import { newSchedules } from './schedules.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
@@ -117,6 +122,11 @@ export function startWriting(
     timers: context.platform.timers,
     hasCapacity,
   });
+  const { statements, rollbacks } = newTableStatements(context, stores, {
+    ...deps,
+    queries,
+    hasCapacity,
+  });
   return {
     ingest,
     sealer,
@@ -125,12 +135,7 @@ export function startWriting(
     notifications,
     changeRows: newRowChanges(context, stores, scheduler),
     changeTable: newTableChanges(context, stores),
-    tableStatements: newTableStatements(context, stores, {
-      ingest,
-      hasCapacity,
-      queries: stores.queries,
-      creatorOf: deps.creatorOf,
-    }),
+    tableStatements: statements,
     tableRestores: newTableRestores(context, storage, stores),
     makeSpace: () => scheduler.makeSpace(),
     async begin() {
@@ -139,6 +144,7 @@ export function startWriting(
       loads.start();
       erasures.start();
       await waitForRepair({ catalog, memory, timers: context.platform.timers });
+      await rollbacks.start();
       offloader.start();
     },
     async settle() {
@@ -151,6 +157,7 @@ export function startWriting(
     stop: () =>
       stopWriting({
         loads,
+        rollbacks,
         schedules,
         notifying,
         losses,
@@ -163,6 +170,7 @@ export function startWriting(
 
 interface WritingComponents {
   readonly loads: BatchLoadScheduler;
+  readonly rollbacks: InsertRollbacks;
   readonly schedules: QueryScheduler;
   readonly notifying: Notifying;
   readonly losses: ReportQueue;
@@ -173,6 +181,7 @@ interface WritingComponents {
 
 async function stopWriting(all: WritingComponents): Promise<void> {
   await all.loads.stop();
+  await all.rollbacks.stop();
   await all.schedules.stop();
   const notified = all.notifying.stop();
   // Flush reports first: a seal in progress may outlast the shutdown timeout.
@@ -311,15 +320,14 @@ function newTileScheduler(
 }
 
 function newErasures(context: ServerDeps, stores: Stores, scheduler: TileScheduler): Erasures {
-  const { name, memory, members, catalogBarrier } = stores.rows;
-  const running = () => members().filter(({ state }) => state === 'running' || state === 'leaving');
+  const { name, memory, catalogBarrier } = stores.rows;
   return new Erasures({
     ...context,
     ...stores,
     memory,
     scheduler,
     member: name,
-    runningMembers: () => running().map((member) => member.name),
+    runningMembers: () => runningMembers(stores.rows),
     timers: context.platform.timers,
     keptMs: context.config.keepDeletedMs,
     isOurs: () => isFirst(memory),

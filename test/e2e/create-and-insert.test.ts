@@ -6,7 +6,6 @@ import {
   PutUserPolicyCommand,
 } from '@aws-sdk/client-iam';
 import {
-  CancelQueryCommand,
   PrepareQueryCommand,
   QueryCommand,
 } from '@aws-sdk/client-timestream-query';
@@ -321,18 +320,6 @@ describe('INSERT', () => {
     const [first, second] = [await send(), await send()];
     expect(second.Rows).toEqual(first.Rows);
     expect(await count(name)).toBe('1');
-  });
-
-  test('stops when it is cancelled, and says how to undo its rows', async () => {
-    const name = await newTable();
-    const failure = errorOf(`INSERT INTO ${name} ${generated(10_000)}`);
-    await expect.poll(() => count(name), SOON).not.toBe('0');
-    const running = (await rows('SHOW QUERIES')).find((row) => row.join().includes('INSERT'));
-    await server.query.send(new CancelQueryCommand({ QueryId: String(running?.[0]) }));
-    const [, undo = ''] =
-      /cancelled query\. Some rows .* run: (.*)$/.exec((await failure).message) ?? [];
-    await rows(undo);
-    expect(await count(name)).toBe('0');
   });
 
   test('is only validated by PrepareQuery, and refused by the read-only endpoint', async () => {

@@ -53,6 +53,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
       const shards = new Set(query.get('shards')?.split(',').map(Number) as ShardId[]);
       const decoded = decoder.decode(body);
       decoded.isLoad = query.has('load');
+      decoded.isInsert = query.has('insert');
       decoded.isReported = query.has('told') || decoded.isLoad;
       decoded.isSentAgain = query.has('again');
       decoded.invocation = Number(query.get('invocation')) || 0;

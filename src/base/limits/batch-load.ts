@@ -68,6 +68,11 @@ export const COLUMN_BATCH_NAME_BYTES_MAX = 1024;
 export const INSERT_PAGE_BYTES_MAX = 256 * 1024;
 /** Time for which an INSERT retries writes that are throttled or fail, before it stops. @public */
 export const INSERT_RETRY_MS_MAX = 60_000;
+/**
+ * Time for which a cluster member must be absent before another rolls back its INSERTs. It lets a
+ * statement outlast a pause that only costs the member its shards. @public
+ */
+export const INSERT_ABANDONED_MS = 10_000;
 /** New measure names that a failed INSERT removes again. Further ones stay, without rows. */
 export const INSERT_UNDONE_MEASURES_MAX = 100;
 /** Memory in which an INSERT keeps its most recent series, so that each is validated once. */

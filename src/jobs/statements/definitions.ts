@@ -43,6 +43,8 @@ export interface DefinitionDeps {
   readonly audit: (change: AuditedChange, sender: StatementSender, error?: string) => void;
 }
 
+type WhileHidden = (table: TableEntry) => Promise<void>;
+
 const OPERATIONS: Readonly<Record<Definition['kind'], string>> = {
   'create-database': 'CreateDatabase',
   'drop-database': 'DeleteDatabase',
@@ -68,25 +70,12 @@ export class Definitions {
     await this.#logged(definition, () => this.#change(definition));
   }
 
-  /** Resolves with undefined if the table exists and the statement has IF NOT EXISTS. */
-  createTable(definition: NewTable): Promise<TableEntry | undefined> {
-    return this.#logged(definition, () => this.#createTable(definition));
-  }
-
   /**
-   * Removes a table whose statement has failed. It is removed for good, so that UNDELETE TABLE
-   * still finds an earlier table of that name.
+   * Resolves with undefined if the table exists and the statement has IF NOT EXISTS. `whileHidden`
+   * runs before the table gets its name.
    */
-  async discard({ id }: TableEntry): Promise<void> {
-    const { catalog, audit, catalogBarrier } = this.#deps;
-    await catalog.catchUp();
-    const table = catalog.tableById(id);
-    if (table === undefined || table.droppedMs !== undefined) return;
-    const name = { database: table.database, table: table.name };
-    await this.#account.deleteTable(name);
-    await this.#account.removeDroppedTable(id);
-    audit({ operation: 'DeleteTable', resource: tableResource(name) }, this.#sender);
-    await catalogBarrier();
+  createTable(definition: NewTable, whileHidden: WhileHidden): Promise<TableEntry | undefined> {
+    return this.#logged(definition, () => this.#createTable(definition, whileHidden));
   }
 
   /** `change` resolves with undefined if there is nothing to do. */
@@ -139,7 +128,7 @@ export class Definitions {
     }
   }
 
-  async #createTable(newTable: NewTable): Promise<TableEntry> {
+  async #createTable(newTable: NewTable, whileHidden?: WhileHidden): Promise<TableEntry> {
     const { table: name, properties } = newTable;
     const { magneticWrites = true, partitionKey, isPartitionKeyRequired = true } = properties;
     const keyError = partitionKey === undefined ? undefined : dimensionNameError(partitionKey);
@@ -152,6 +141,7 @@ export class Definitions {
       magneticWrites: { enabled: magneticWrites },
       ...(partitionKey && { partitionKey: dimensionKey(partitionKey, isPartitionKeyRequired) }),
     });
+    await whileHidden?.(table);
     // If another statement takes the name first, the hidden table expires by itself.
     await this.#account.completeTableRestore(table.id);
     return table;

@@ -4,38 +4,27 @@
  *   page of the query ─► records (value-records.ts) ─► RecordWriter ─► ingest
  *
  * The next page is requested when the writer has taken the last one, and the writer waits while the
- * memory store is short of space. The first rejected row stops the run. Rows have version 1, so a
- * retry finds its own rows as duplicates and stores nothing twice.
+ * memory store is short of space. The first rejected row stops the run. Rows have version 1, so
+ * they never replace a stored row, and deleting them undoes the run.
  */
 
-import { assertDefined } from '../../base/assert.ts';
-import type { CreatorOf } from '../../base/caller.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
-import { LOAD_COLUMN_NAME } from '../../base/load-column.ts';
-import { msRangeOf } from '../../base/ms-ranges.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
-import type { Catalog, TableEntry } from '../../catalog/api.ts';
+import { type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
+import { isRunning, openInsert, type TableEntry } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import { nextTurn, type Timers } from '../../host/timers.ts';
 import type { DecodedWrite, Ingest } from '../../ingest/api.ts';
-import {
-  type InsertRequest,
-  inRange,
-  type QueryService,
-  qualifiedName,
-} from '../../query/execute/api.ts';
+import type { InsertRequest } from '../../query/execute/api.ts';
 import { LoadStopped } from '../batch-load/load-stopped.ts';
 import { RecordWriter } from '../batch-load/record-writer.ts';
-import { pagesOf } from '../server-step.ts';
+import { InsertLog, interrupted } from './insert-log.ts';
+import { onRowsOf, runStep, type StepDeps } from './insert-steps.ts';
 import { ValueRecords } from './value-records.ts';
 
-export interface InsertDeps {
-  readonly catalog: Catalog;
+export interface InsertDeps extends StepDeps {
   readonly ingest: Pick<Ingest, 'write'>;
-  readonly queries: QueryService;
-  readonly creatorOf: CreatorOf;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'sleep'>;
   /** Whether the memory store has capacity beyond the share reserved for clients. */
@@ -53,17 +42,15 @@ const VALUES_PER_TURN = 5000;
 export class InsertRun {
   /** Rows that are durable, including those that were equal to stored ones. */
   rows = 0;
-  /** Those of them that were equal to stored ones, which may be of an earlier attempt. */
-  repeated = 0;
-  /** Whether a write has failed, of which any part may have been stored. */
-  isInDoubt = false;
+  /** Those of them that were equal to stored ones, which may be the run's own. */
+  #repeated = 0;
   readonly #deps: InsertDeps;
   readonly #table: TableEntry;
   readonly #request: InsertRequest;
+  /** Ends the retries of writes when another process has aborted the run. */
+  readonly #aborted = new AbortController();
   readonly #signal: AbortSignal;
   readonly #writer: RecordWriter;
-  /** The measure names that the rows add to the table. */
-  readonly #newMeasures = new Set<string>();
   #times: { first: bigint; last: bigint } | undefined;
   #rejection: ServiceError | undefined;
 
@@ -71,17 +58,17 @@ export class InsertRun {
     this.#deps = deps;
     this.#table = table;
     this.#request = request;
-    this.#signal = signal;
+    this.#signal = AbortSignal.any([signal, this.#aborted.signal]);
     this.#writer = new RecordWriter({
       ...request.table,
       accountId: deps.catalog.forAccount(table.account).accountId,
       ingest: { write: (decoded, accountId) => this.#write(decoded, accountId) },
-      backoff: new Backoff(RETRY_POLICY, { ...deps, signal }),
+      backoff: new Backoff(RETRY_POLICY, { ...deps, signal: this.#signal }),
       hasCapacity: deps.hasCapacity,
       load: request.loadId,
       isTask: false,
       onStored: (records, repeated) => {
-        this.repeated += repeated;
+        this.#repeated += repeated;
         this.rows += records;
       },
       onRefused: (reason, _, [row]) => this.#reject(reason, row),
@@ -103,45 +90,16 @@ export class InsertRun {
     }
   }
 
-  /** Resolves with the number of rows that this statement has added, in any of its attempts. */
+  /** Contains the times of all rows that may have been written. Undefined if there are none. */
+  get times(): MsRange | undefined {
+    return this.#times && msRangeOf(this.#times.first, this.#times.last);
+  }
+
+  /** Resolves with the number of rows that the run has added to the table. */
   async addedRows(): Promise<number> {
-    return this.repeated === 0 ? this.rows : await this.#onOwnRows('EXPLAIN DELETE');
-  }
-
-  async rollBack(): Promise<void> {
-    if (this.rows > 0) await this.#onOwnRows('DELETE');
-    const now = this.#deps.catalog.tableById(this.#table.id)?.schema.measures;
-    try {
-      for (const name of [...this.#newMeasures].filter((each) => now?.has(each))) {
-        await this.#step(
-          `ALTER TABLE ${qualifiedName(this.#table)} DROP MEASURE ${quotedName(name)}`,
-        );
-      }
-    } catch {
-      // Other clients are writing, and may use these names too.
-    }
-  }
-
-  async #onOwnRows(verb: 'DELETE' | 'EXPLAIN DELETE'): Promise<number> {
-    const { first, last } = assertDefined(this.#times, 'the times of the rows');
-    const { loadId } = this.#request;
-    const condition = `${LOAD_COLUMN_NAME} = '${loadId}' AND ${inRange('time', msRangeOf(first, last))}`;
-    return await this.#step(`${verb} FROM ${qualifiedName(this.#table)} WHERE ${condition}`);
-  }
-
-  /** Resolves with the number in the statement's result. */
-  async #step(sql: string): Promise<number> {
-    const { catalog, queries, creatorOf } = this.#deps;
-    const { accountId } = catalog.forAccount(this.#table.account);
-    const pages = pagesOf(queries, {
-      sql,
-      caller: creatorOf(accountId, undefined, `INSERT ${this.#request.loadId}`),
-      serverStep: { table: this.#table.id },
-      signal: this.#signal,
-    });
-    let count = 0;
-    for await (const rows of pages) count += Number(rows[0]?.[0] ?? 0);
-    return count;
+    if (this.#repeated === 0) return this.rows;
+    const step = { id: this.#request.loadId, table: this.#table, signal: this.#signal };
+    return await runStep(`EXPLAIN DELETE ${onRowsOf(step, this.times)}`, step, this.#deps);
   }
 
   #noteTime(time: bigint): void {
@@ -179,16 +137,24 @@ export class InsertRun {
     if (catalog.forAccount(accountId).findTable(this.#request.table)?.id !== this.#table.id) {
       throw tableGone();
     }
-    for (const name of decoded.measureName.slice(0, decoded.records)) {
-      const isNew = name !== undefined && !this.#table.schema.measures.has(name);
-      if (isNew && this.#newMeasures.size < INSERT_UNDONE_MEASURES_MAX) this.#newMeasures.add(name);
-    }
-    try {
-      return await ingest.write(decoded, accountId);
-    } catch (error) {
-      this.isInDoubt = true;
-      throw error;
-    }
+    if (!isRunning(catalog.state.inserts, this.#request.loadId)) this.#aborted.abort(interrupted());
+    this.#signal.throwIfAborted();
+    const names = this.#unrecordedMeasures(decoded);
+    if (names.length > 0) await new InsertLog(this.#deps).addMeasures(this.#request.loadId, names);
+    decoded.isInsert = true;
+    return await ingest.write(decoded, accountId);
+  }
+
+  /** Returns the measure names that the batch adds to the table, which a rollback has to know. */
+  #unrecordedMeasures({ measureName, records }: DecodedWrite): readonly string[] {
+    const { inserts } = this.#deps.catalog.state;
+    const recorded = openInsert(inserts, this.#request.loadId)?.newMeasures ?? [];
+    if (recorded.length >= INSERT_UNDONE_MEASURES_MAX) return [];
+    const { measures } = this.#table.schema;
+    return [...new Set(measureName.slice(0, records))].filter(
+      (name): name is string =>
+        name !== undefined && !measures.has(name) && !recorded.includes(name),
+    );
   }
 
   #reject(reason: string, row: number): void {

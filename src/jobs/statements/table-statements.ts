@@ -1,68 +1,129 @@
 /**
- * Executes the statements that define tables or insert rows, and decides what a failed one leaves
- * behind:
- *
- *   INSERT               nothing if its input was invalid; after an outage or a cancellation, the
- *                        rows stored so far, which the error counts and says how to undo
- *   CREATE TABLE … AS    nothing, because the table is removed
+ * Executes the statements that define tables or insert rows. A failed INSERT leaves no rows, and a
+ * failed CREATE TABLE … AS no table (insert-rollbacks.ts).
  */
 import { tableResource } from '../../base/caller.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
-import type { TableEntry } from '../../catalog/api.ts';
-import {
-  type InsertRequest,
-  type StatementSender,
-  type TableStatements,
-  undoAdvice,
+import type { OpenInsert, TableEntry } from '../../catalog/api.ts';
+import type {
+  InsertRequest,
+  InsertResult,
+  StatementSender,
+  TableStatements,
 } from '../../query/execute/api.ts';
 import { type DefinitionDeps, Definitions, requireUpgraded } from './definitions.ts';
+import { InsertLog } from './insert-log.ts';
+import type { InsertRollbacks } from './insert-rollbacks.ts';
 import { type InsertDeps, InsertRun, tableGone } from './insert-run.ts';
 
-const NOTHING_STORED = 'No rows were stored.';
+export interface StatementDeps extends DefinitionDeps, InsertDeps {
+  readonly rollbacks: Pick<InsertRollbacks, 'rollBack' | 'executing'>;
+  /** The name of this process. */
+  readonly member: string;
+}
 
-export function tableStatements(deps: DefinitionDeps & InsertDeps): TableStatements {
+export function tableStatements(deps: StatementDeps): TableStatements {
   return {
     define: (definition, sender) => new Definitions(deps, sender).run(definition),
     async insert(request, sender, signal) {
       signal.throwIfAborted();
       // Older members would store the rows without the id that undoes them.
       requireUpgraded(deps.olderMembers());
-      const { creates } = request;
-      const definitions = new Definitions(deps, sender);
-      const table = creates ? await definitions.createTable(creates) : targetOf(request, deps);
-      if (table === undefined) return 0;
-      const run = new InsertRun(deps, table, request, signal);
+      deps.rollbacks.executing.add(request.loadId);
       try {
-        await run.run(sender.sentBy?.fencingTokens);
-        const rows = await run.addedRows();
-        if (creates && rows < run.rows) throw equalRowsError(run.rows - rows);
-        logRows({ rows }, request, sender, deps);
-        return rows;
-      } catch (thrown) {
-        const error = request.clientError(thrown);
-        if (run.rows > 0 || run.isInDoubt) logRows(run, request, sender, deps);
-        if (creates === undefined) throw await afterFailure(error, run, request);
-        await definitions.discard(table);
-        throw withSentence(error, 'The table was not created.');
+        return await new InsertStatement(deps, request, sender).run(signal);
+      } finally {
+        deps.rollbacks.executing.delete(request.loadId);
       }
     },
   };
 }
 
-function targetOf({ tableId }: InsertRequest, { catalog }: InsertDeps): TableEntry {
-  const table = tableId === undefined ? undefined : catalog.tableById(tableId);
-  if (table === undefined) throw tableGone();
-  return table;
-}
+class InsertStatement {
+  readonly #deps: StatementDeps;
+  readonly #request: InsertRequest;
+  readonly #sender: StatementSender;
+  readonly #log: InsertLog;
+  /** Present from the moment at which the metadata log may have the run. */
+  #insert: OpenInsert | undefined;
+  #run: InsertRun | undefined;
 
-function logRows(
-  { rows }: Pick<InsertRun, 'rows'>,
-  { table, loadId }: InsertRequest,
-  sender: StatementSender,
-  { audit }: DefinitionDeps,
-): void {
-  const resource = tableResource(table);
-  audit({ operation: 'WriteRecords', resource, rows, mutationId: loadId }, sender);
+  constructor(deps: StatementDeps, request: InsertRequest, sender: StatementSender) {
+    this.#deps = deps;
+    this.#request = request;
+    this.#sender = sender;
+    this.#log = new InsertLog(deps);
+  }
+
+  async run(signal: AbortSignal): Promise<InsertResult> {
+    const { creates, loadId: id, clientError } = this.#request;
+    const earlier = await this.#earlierResult();
+    if (earlier !== undefined) return earlier;
+    try {
+      const table = await this.#open();
+      if (table === undefined) {
+        if (this.#insert !== undefined) await this.#deps.rollbacks.rollBack(id, null);
+        return { id, rows: 0 };
+      }
+      const run = new InsertRun(this.#deps, table, this.#request, signal);
+      this.#run = run;
+      await run.run(this.#sender.sentBy?.fencingTokens);
+      const rows = await run.addedRows();
+      if (creates && rows < run.rows) throw equalRowsError(run.rows - rows);
+      signal.throwIfAborted();
+      await this.#log.commit(this.#insert!, rows);
+      this.#audit({ operation: 'WriteRecords', rows, mutationId: id });
+      return { id, rows };
+    } catch (error) {
+      throw await this.#afterFailure(clientError(error));
+    }
+  }
+
+  /** Rolls back the earlier attempts of the statement, unless one of them has succeeded. */
+  async #earlierResult(): Promise<InsertResult | undefined> {
+    const { key } = this.#request;
+    if (key === undefined) return undefined;
+    await this.#deps.catalog.catchUp();
+    for (const { id } of this.#log.attempts(key)) await this.#deps.rollbacks.rollBack(id);
+    return this.#log.committed(key);
+  }
+
+  /** Resolves with undefined if the table exists and the statement has IF NOT EXISTS. */
+  async #open(): Promise<TableEntry | undefined> {
+    const { creates, loadId: id, key, tableId } = this.#request;
+    const { catalog, member } = this.#deps;
+    const open = ({ id: table }: TableEntry): Promise<void> => {
+      const optional = { ...(key && { key }), ...(creates && { createsTable: true as const }) };
+      this.#insert = { id, table, member, ...optional };
+      return this.#log.open(this.#insert);
+    };
+    if (creates) return await new Definitions(this.#deps, this.#sender).createTable(creates, open);
+    const table = tableId === undefined ? undefined : catalog.tableById(tableId);
+    if (table === undefined) throw tableGone();
+    await open(table);
+    return table;
+  }
+
+  /** Rolls back, and adds to the error what remains of the statement. */
+  async #afterFailure(error: unknown): Promise<unknown> {
+    if (this.#insert === undefined) return error;
+    const { creates, loadId } = this.#request;
+    const isDone = await this.#deps.rollbacks
+      .rollBack(loadId, this.#run?.times ?? null)
+      .then(() => true)
+      // The background task continues, and logs its failures.
+      .catch(() => false);
+    if (this.#run === undefined) return error;
+    if (creates) this.#audit({ operation: 'DeleteTable' });
+    // After such an error, this attempt or another may have been committed.
+    if (error instanceof ServiceError && error.name === 'ServiceUnavailableException') return error;
+    if (!isDone) return withSentence(error, 'What it has stored is being removed.');
+    return withSentence(error, creates ? 'The table was not created.' : 'No rows were stored.');
+  }
+
+  #audit(change: Omit<Parameters<DefinitionDeps['audit']>[0], 'resource'>): void {
+    this.#deps.audit({ ...change, resource: tableResource(this.#request.table) }, this.#sender);
+  }
 }
 
 function equalRowsError(count: number): ServiceError {
@@ -72,37 +133,8 @@ function equalRowsError(count: number): ServiceError {
   );
 }
 
-/**
- * Rolls back only after an error that every attempt meets. After any other, a retry with the same
- * id may have succeeded on another member.
- */
-async function afterFailure(
-  error: unknown,
-  run: InsertRun,
-  request: InsertRequest,
-): Promise<unknown> {
-  if (!isInvalid(error) || run.isInDoubt) return withStoredRows(error, run, request);
-  return await run.rollBack().then(
-    () => withSentence(error, NOTHING_STORED),
-    () => withStoredRows(error, run, request),
-  );
-}
-
-function isInvalid(error: unknown): boolean {
-  return error instanceof ServiceError && error.name === 'ValidationException';
-}
-
-/** Once rows may be stored, SDKs must not retry by themselves: the query may return other rows. */
-function withStoredRows(error: unknown, run: InsertRun, { loadId, table }: InsertRequest): unknown {
-  const { rows, isInDoubt } = run;
-  if (rows === 0 && !isInDoubt) return withSentence(error, NOTHING_STORED);
-  const count = `${isInDoubt ? 'At least ' : ''}${rows} ${rows === 1 ? 'row was' : 'rows were'}`;
-  const name = isInvalid(error) ? 'ValidationException' : 'QueryExecutionException';
-  return withSentence(error, `${count} stored. ${undoAdvice(loadId, table)}`, name);
-}
-
-function withSentence(error: unknown, sentence: string, name?: ServiceError['name']): unknown {
+function withSentence(error: unknown, sentence: string): unknown {
   if (!(error instanceof ServiceError)) return error;
   const message = `${error.message.replace(/\.?$/, '.')} ${sentence}`;
-  return new ServiceError(name ?? error.name, message, { cause: error });
+  return new ServiceError(error.name, message, { cause: error });
 }

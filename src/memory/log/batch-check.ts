@@ -9,12 +9,15 @@
  *
  * A row of an import or batch load never replaces a stored row here, as that row would be lost.
  *
+ * A batch that meets a row of an unfinished INSERT is throttled, since a rollback may delete that row.
+ *
  * Rows that amend others are written to the WAL as complete rows (amendments.ts).
  *
  * The check and the append run in the same tick, and only while no in-flight row has the same
  * series and time as a row of the batch (tile-writer.ts ensures both).
  */
 
+import { lockedByInsert } from '../../base/errors.ts';
 import type { Chunks } from '../chunks/chunk.ts';
 import { bigintOf, isLess } from '../chunks/halves.ts';
 import type { RejectedRow, RowOfBatch, RowOutcome } from '../contract.ts';
@@ -30,10 +33,10 @@ import {
   versionToBeat,
 } from '../tile/version-rule.ts';
 import {
-  belongsToLoad,
   hasStoredCells,
   isSameInBatch,
   isStoredValue,
+  loadCodeOf,
   type StoredRow,
 } from './stored-value.ts';
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
@@ -178,18 +181,25 @@ function earlierRow({ tile, batch, points }: RowContext, row: number): EarlierRo
   return other >= 0 ? other : storedRow(tile, batch.seriesId[row]!, { batch, row });
 }
 
-/** The row that the series has in the tile for the time of a row of the batch. */
+/**
+ * The row that the series has in the tile for the time of a row of the batch. Throws
+ * ThrottlingException if that row is locked.
+ */
 function storedRow(
-  { chunks }: TileRows,
+  tile: TileRows,
   series: number,
   { batch, row }: Pick<RowOfBatch, 'batch' | 'row'>,
 ): StoredRow | undefined {
+  const { chunks, dictionary } = tile;
   const lo = batch.time.i32[row * 2]!;
   const hi = batch.time.i32[row * 2 + 1]!;
   const chunk = chunks.chunkFor(series, lo, hi);
   if (chunk < 0) return undefined;
-  const storedRow = chunks.lowerBound(chunk, lo, hi);
-  return chunks.isTime(chunk, storedRow, lo, hi) ? { chunk, row: storedRow } : undefined;
+  const stored = { chunk, row: chunks.lowerBound(chunk, lo, hi) };
+  if (!chunks.isTime(chunk, stored.row, lo, hi)) return undefined;
+  if (batch.lockedLoads?.some((load) => dictionary.codeOf(load) === loadCodeOf(stored, tile)))
+    throw lockedByInsert();
+  return stored;
 }
 
 function decideRow(
@@ -201,7 +211,7 @@ function decideRow(
   const incoming = versionOf(batch, row);
   if (amends(incoming)) {
     // Even equal values detach the row from its load, as they do when the row is sealed.
-    if (typeof earlier === 'number' || belongsToLoad(earlier, tile)) return 'amend';
+    if (typeof earlier === 'number' || loadCodeOf(earlier, tile) !== undefined) return 'amend';
     return hasStoredCells(earlier, { batch, row }, tile) ? 'repeat' : 'amend';
   }
   return decideVersion(incoming, earlierVersion(context, earlier), () =>

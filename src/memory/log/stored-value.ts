@@ -51,11 +51,14 @@ export function isStoredValue(
   return filled === cells && hasStoredCells(stored, incoming, tile);
 }
 
-/** Whether an import or a batch load has stored the row. */
-export function belongsToLoad({ chunk, row }: StoredRow, { chunks }: StoredTexts): boolean {
+/** The dictionary code of the load that has stored the row, or undefined if none has. */
+export function loadCodeOf({ chunk, row }: StoredRow, { chunks }: StoredTexts): number | undefined {
+  const { slabs } = chunks.arena;
   const block = chunks.block(chunk);
   const slot = block.layout.slotOf(LOAD_COLUMN_ID);
-  return slot >= 0 && !isNull(chunks.arena.slabs, block, slot, row);
+  if (slot < 0 || isNull(slabs, block, slot, row)) return undefined;
+  const firstByte = byteOf(block.address) + block.layout.columnByte(block.capacity, slot);
+  return slabs.i32[slabOf(block.address)]![(firstByte >>> 2) + row];
 }
 
 /** Whether the stored row has all measures of the other one, with equal values. */

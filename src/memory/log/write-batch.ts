@@ -72,6 +72,8 @@ export class WriteBatch {
    * may then join an amendment and a record of the same point (`WouldMerge` in batch-check.ts).
    */
   mergeable: ReadonlySet<number> | undefined = undefined;
+  /** The ids of unfinished INSERTs. A row of the batch must not meet a row of one of them. */
+  lockedLoads: readonly string[] | undefined = undefined;
   /** Stored rows may still have values of dropped columns, which comparisons must ignore. */
   schema: { isDropped(columnId: number): boolean } | undefined = undefined;
 
@@ -90,6 +92,7 @@ export class WriteBatch {
     this.cellCount = 0;
     if (this.texts.length > 0) this.texts.length = 0;
     this.loadText = undefined;
+    this.lockedLoads = undefined;
     this.schema = undefined;
     this.cellStart[0] = 0;
   }

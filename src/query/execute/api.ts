@@ -34,7 +34,6 @@ export type {
   ViewObjects,
   ViewReplacement,
 } from './service/change-rows.ts';
-export { undoAdvice } from './service/insert-pages.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
@@ -45,6 +44,7 @@ export {
 } from './service/query-service.ts';
 export type {
   InsertRequest,
+  InsertResult,
   StatementSender,
   TableStatements,
 } from './service/table-statements.ts';

@@ -1,13 +1,15 @@
 /**
  * Tables of a simulated cell that are created and filled with SQL. A table is never visible without
  * its columns, the rows of an acknowledged INSERT are there exactly once however often it was sent,
- * and its id undoes all of them. One with an invalid row leaves none.
+ * and its id undoes all of them. One with an invalid row leaves none, and one that is interrupted
+ * leaves all or none once the cell has recovered.
  */
+import { INSERT_ABANDONED_MS } from '../../../src/base/limits/batch-load.ts';
 import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
 
 const BATCHES_PER_TABLE = 4;
 /** The ways in which faults may stop a statement. Its rows are then in doubt. */
-const STOPPED = /stored\. To remove them|cancelled query|was stopped|ran for more than/;
+const STOPPED = /being removed|No rows were stored|cancelled query|was stopped|ran for more than/;
 
 interface Batch {
   readonly rows: number;
@@ -51,7 +53,8 @@ export class InsertedTable {
 
   async check(): Promise<void> {
     await this.#working;
-    for (const index of this.#tables.keys()) await this.#checkTable(index);
+    await this.#sdk.sleep(2 * INSERT_ABANDONED_MS);
+    for (const index of this.#tables.keys()) await this.#checkTable(index, true);
   }
 
   async #insert(): Promise<void> {
@@ -74,7 +77,7 @@ export class InsertedTable {
   }
 
   async #insertInvalid(): Promise<void> {
-    const batch: Batch = { rows: 200, state: 'in doubt' };
+    const batch: Batch = { rows: 201, state: 'in doubt' };
     const number = this.#tables.at(-1)!.push(batch) - 1;
     const sql = `INSERT INTO ${nameOf(this.#tables.length - 1)}
       SELECT from_milliseconds(${Math.floor(this.#sdk.nowMs)} - n), IF(n <= 200, '${number}'), ${number}
@@ -104,14 +107,15 @@ export class InsertedTable {
     }
   }
 
-  async #checkTable(index: number): Promise<void> {
+  async #checkTable(index: number, isRecovered = false): Promise<void> {
     const sql = `SELECT batch, count(*) FROM ${nameOf(index)} GROUP BY 1`;
     const counts = new Map((await this.#sdk.query(sql)).map(([of, count]) => [of, Number(count)]));
     for (const [number, { rows, state }] of this.#tables[index]!.entries()) {
       const count = counts.get(`${number}`) ?? 0;
       const [least, most] = [state === 'stored' ? rows : 0, state === 'undone' ? 0 : rows];
       this.rowsCompared += least;
-      if (count >= least && count <= most) continue;
+      const isPartial = count > 0 && count < rows;
+      if (count >= least && count <= most && !(isRecovered && isPartial)) continue;
       this.violations.push(`batch ${number} is ${state}, but has ${count} of ${rows} rows: ${sql}`);
     }
   }

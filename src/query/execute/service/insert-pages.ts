@@ -5,9 +5,7 @@
 import { createHash } from 'node:crypto';
 import { ServiceError } from '../../../base/errors.ts';
 import { INSERT_PAGE_BYTES_MAX } from '../../../base/limits/batch-load.ts';
-import { quotedName } from '../../../base/sql-quotes.ts';
 import { RunFailure } from '../../../scan/api.ts';
-import type { TableRef } from '../../analyse/api.ts';
 import { insertColumns } from '../prepare/plan-mutation.ts';
 import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
@@ -16,8 +14,8 @@ import type { InsertRequest, StatementSender, TableStatements } from './table-st
 
 export interface InsertPagesOptions {
   readonly request: Omit<InsertRequest, 'pages' | 'loadId'>;
-  /** The load id is derived from it, so that a retry has the same id on every member. */
-  readonly idempotencyKey: string;
+  /** The load id is derived from it. */
+  readonly queryId: string;
   readonly sender: StatementSender;
   readonly statements: TableStatements;
 }
@@ -42,17 +40,16 @@ export class InsertPages implements PageSource {
   constructor(source: PageSource, options: InsertPagesOptions) {
     this.#source = source;
     this.#options = options;
-    const hash = createHash('sha256').update(options.idempotencyKey).digest('hex');
+    const hash = createHash('sha256').update(options.queryId).digest('hex');
     this.#loadId = hash.slice(0, ID_LENGTH).toUpperCase();
   }
 
   async page(pageRequest: PageRequest): Promise<EncodedPage> {
     const { request, sender, statements } = this.#options;
-    const loadId = this.#loadId;
     try {
-      const insert = { ...request, loadId, pages: this.#pages() };
-      const rows = await statements.insert(insert, sender, this.#cancelling.signal);
-      const row = request.returnsId ? [String(rows), loadId] : [String(rows)];
+      const insert = { ...request, loadId: this.#loadId, pages: this.#pages() };
+      const { id, rows } = await statements.insert(insert, sender, this.#cancelling.signal);
+      const row = request.returnsId ? [String(rows), id] : [String(rows)];
       const result = new FixedPages({ columns: insertColumns(request), rows: [row] });
       return await result.page(pageRequest);
     } catch (error) {
@@ -73,9 +70,9 @@ export class InsertPages implements PageSource {
   }
 
   cancelNotice(): string {
-    const { table, creates } = this.#options.request;
-    if (creates !== undefined) return 'The new table is dropped, unless it was complete.';
-    return `Some rows may have been stored. ${undoAdvice(this.#loadId, table)}`;
+    return this.#options.request.creates === undefined
+      ? 'Its rows are being removed, unless it was complete.'
+      : 'The new table is dropped, unless it was complete.';
   }
 
   #stopReading(): void {
@@ -93,9 +90,4 @@ export class InsertPages implements PageSource {
       yield valuesOf(page.rows);
     }
   }
-}
-
-export function undoAdvice(loadId: string, { database, table }: TableRef): string {
-  const name = `${quotedName(database)}.${quotedName(table)}`;
-  return `To remove them, run: UNDO IMPORT '${loadId}' FROM ${name}`;
 }

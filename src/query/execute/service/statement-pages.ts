@@ -223,8 +223,8 @@ export class StatementPages {
     const tableId = planned.lookup.entry(insertion.table)?.id;
     const clientError = (error: unknown) => this.#options.clientError(error, queryId);
     return new InsertPages(source, {
-      request: { ...insertion, tableId, clientError },
-      idempotencyKey: idempotencyKey(sender) ?? queryId,
+      request: { ...insertion, tableId, clientError, key: idempotencyKey(sender) },
+      queryId,
       sender,
       statements: assertDefined(this.#options.tableStatements, 'what inserts rows'),
     });

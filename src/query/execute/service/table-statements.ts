@@ -15,20 +15,29 @@ export interface StatementSender {
 export interface InsertRequest extends Insertion {
   /** The table that the statement was analysed against. It is ignored if a table is created. */
   readonly tableId: TableId | undefined;
-  /** The id by which UNDO IMPORT finds the rows. */
+  /** The id of this attempt, by which a rollback and UNDO IMPORT find the rows. */
   readonly loadId: string;
+  /** The idempotency key, which all attempts share. Undefined if the client gave no token. */
+  readonly key: string | undefined;
   /** The query's rows. The next page is computed only when it is requested. */
   readonly pages: AsyncIterable<readonly ResultRow[]>;
   /** Converts a failure of the query or of a write to the error that a client would get. */
   readonly clientError: (error: unknown) => unknown;
 }
 
+export interface InsertResult {
+  /** The `loadId` of the attempt that has stored the rows. */
+  readonly id: string;
+  readonly rows: number;
+}
+
 export interface TableStatements {
   /** Resolves when the change is durable and visible on all members. */
   define(definition: Definition, sender: StatementSender): Promise<void>;
-  /**
-   * Resolves with the number of rows when all of them are durable. The message of a rejection says
-   * what remains of the statement.
-   */
-  insert(request: InsertRequest, sender: StatementSender, signal: AbortSignal): Promise<number>;
+  /** Resolves when all rows are durable. After a rejection, none of them stays. */
+  insert(
+    request: InsertRequest,
+    sender: StatementSender,
+    signal: AbortSignal,
+  ): Promise<InsertResult>;
 }

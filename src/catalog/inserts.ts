@@ -1,0 +1,81 @@
+/**
+ * Tracks the runs of INSERT and CREATE TABLE … AS, whose rows reach the WAL in many batches
+ * (docs/decisions/0038-inserts-are-rolled-back.md):
+ *
+ *     opened ─► rows are written ─► committed
+ *        └────► aborted ─► rows are deleted ─► closed
+ *
+ * Every row has the id of its run in the hidden column `ts_load`. Until the run is committed or
+ * closed, no other write may rely on such a row or change it.
+ */
+import type { TableId } from '../base/brand.ts';
+import { CHANGES_REMEMBERED_MAX } from '../base/limits/write.ts';
+
+/** A run that is neither committed nor closed. */
+export interface OpenInsert {
+  /** It differs for each attempt of a statement, so a rollback never deletes rows of another. */
+  readonly id: string;
+  readonly table: TableId;
+  /** The process that runs it. */
+  readonly member: string;
+  /** The idempotency key, which all attempts share. Absent if the client gave no token. */
+  readonly key?: string;
+  /** Present if the statement has created the table. */
+  readonly createsTable?: true;
+  /** The measure names that its rows add to the table. */
+  readonly newMeasures?: readonly string[];
+  /** Present once it can no longer write rows or be committed. */
+  readonly isAborted?: true;
+}
+
+export interface CommittedInsert {
+  readonly id: string;
+  readonly key: string;
+  readonly rows: number;
+  readonly atMs: number;
+}
+
+export interface Inserts {
+  readonly open: readonly OpenInsert[];
+  /** The latest runs that had a key, used to deduplicate retries. */
+  readonly committed: readonly CommittedInsert[];
+}
+
+export type InsertStep =
+  /** Opens a run, or replaces the entry with its id. */
+  | { readonly kind: 'open'; readonly insert: OpenInsert }
+  /** Ends a run, after a commit or a rollback. */
+  | { readonly kind: 'end'; readonly id: string; readonly committed?: CommittedInsert };
+
+export const NO_INSERTS: Inserts = { open: [], committed: [] };
+
+/** A step always applies, because a snapshot of 0.4.0 may have lost the run that it refers to. */
+export function withInsertStep({ open, committed }: Inserts, step: InsertStep): Inserts {
+  if (step.kind === 'open') {
+    return { open: [...open.filter(({ id }) => id !== step.insert.id), step.insert], committed };
+  }
+  return {
+    open: open.filter(({ id }) => id !== step.id),
+    committed: step.committed
+      ? [...committed, step.committed].slice(-CHANGES_REMEMBERED_MAX)
+      : committed,
+  };
+}
+
+export function withoutInsertsInto(inserts: Inserts, table: TableId): Inserts {
+  return { ...inserts, open: inserts.open.filter((insert) => insert.table !== table) };
+}
+
+export function insertsInto({ open }: Inserts, table: TableId): readonly OpenInsert[] {
+  return open.filter((insert) => insert.table === table);
+}
+
+export function openInsert({ open }: Inserts, id: string): OpenInsert | undefined {
+  return open.find((insert) => insert.id === id);
+}
+
+/** Whether the run may still write rows and be committed. */
+export function isRunning(inserts: Inserts, id: string): boolean {
+  const insert = openInsert(inserts, id);
+  return insert !== undefined && !insert.isAborted;
+}

@@ -1,0 +1,101 @@
+/**
+ * Records the steps of INSERT runs in the metadata log (catalog/inserts.ts). Each step is decided
+ * against the state to which its record is appended, so a run is never both committed and aborted.
+ */
+import { ServiceError } from '../../base/errors.ts';
+import { INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
+import { CHANGE_REPEATED_MS_MAX } from '../../base/limits/write.ts';
+import {
+  type Catalog,
+  type CommittedInsert,
+  type InsertStep,
+  type Inserts,
+  isRunning,
+  type OpenInsert,
+  openInsert,
+} from '../../catalog/api.ts';
+import type { Clock } from '../../host/clock.ts';
+
+export class InsertLog {
+  readonly #catalog: Catalog;
+  readonly #clock: Clock;
+
+  constructor({ catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock }) {
+    this.#catalog = catalog;
+    this.#clock = clock;
+  }
+
+  /** Returns the attempt of the statement that has succeeded, if one has. */
+  committed(key: string | undefined, inserts = this.#catalog.state.inserts) {
+    const sinceMs = this.#clock.nowMs() - CHANGE_REPEATED_MS_MAX;
+    return inserts.committed.findLast((insert) => insert.key === key && insert.atMs > sinceMs);
+  }
+
+  /** Returns the attempts of the statement that are still open. */
+  attempts(key: string | undefined, inserts = this.#catalog.state.inserts): readonly OpenInsert[] {
+    return key === undefined ? [] : inserts.open.filter((insert) => insert.key === key);
+  }
+
+  /** Throws a retryable error if another attempt of the statement is open or has succeeded. */
+  async open(insert: OpenInsert): Promise<void> {
+    const { key } = insert;
+    const isOpened = await this.#append((inserts) => {
+      const isTaken = this.attempts(key, inserts).length > 0 || this.committed(key, inserts);
+      return isTaken ? undefined : { kind: 'open', insert };
+    });
+    if (!isOpened) throw interrupted();
+  }
+
+  /** Must precede the write of rows with these measure names. */
+  async addMeasures(id: string, names: readonly string[]): Promise<void> {
+    await this.#append((inserts) => {
+      const insert = openInsert(inserts, id);
+      if (insert === undefined || insert.isAborted) return undefined;
+      const { newMeasures: before = [] } = insert;
+      const newMeasures = [...new Set([...before, ...names])].slice(0, INSERT_UNDONE_MEASURES_MAX);
+      if (newMeasures.length === before.length) return undefined;
+      return { kind: 'open', insert: { ...insert, newMeasures } };
+    });
+  }
+
+  /** Throws a retryable error if the run has been aborted. */
+  async commit({ id, key }: OpenInsert, rows: number): Promise<void> {
+    const isCommitted = await this.#append((inserts) => {
+      if (!isRunning(inserts, id)) return undefined;
+      if (key === undefined) return { kind: 'end', id };
+      const committed: CommittedInsert = { id, key, rows, atMs: this.#clock.nowMs() };
+      return { kind: 'end', id, committed };
+    });
+    if (!isCommitted) throw interrupted();
+  }
+
+  /** Resolves with the run, or with undefined if it has ended. */
+  async abort(id: string): Promise<OpenInsert | undefined> {
+    await this.#append((inserts) => {
+      const insert = openInsert(inserts, id);
+      if (insert === undefined || insert.isAborted) return undefined;
+      return { kind: 'open', insert: { ...insert, isAborted: true } };
+    });
+    return openInsert(this.#catalog.state.inserts, id);
+  }
+
+  /** Ends an aborted run whose rows have been deleted. */
+  async close(id: string): Promise<void> {
+    await this.#append((inserts) => openInsert(inserts, id) && { kind: 'end', id });
+  }
+
+  #append(decide: (inserts: Inserts) => InsertStep | undefined): Promise<boolean> {
+    return this.#catalog.changeTiles(({ inserts }) => {
+      const insertStep = decide(inserts);
+      const atMs = this.#clock.nowMs();
+      return insertStep && { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles: [], insertStep };
+    });
+  }
+}
+
+export function interrupted(): ServiceError {
+  return new ServiceError(
+    'ServiceUnavailableException',
+    'The statement was interrupted by a failover or by another attempt of it. Retry the request.',
+  );
+}
