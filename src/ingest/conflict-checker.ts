@@ -11,7 +11,7 @@
  * stays deleted and counts as stored if an earlier attempt preceded the deletion, and is rejected
  * if that is unknown (write-attempts.ts).
  *
- * While an INSERT into the table has not finished, the rows of all callers are checked for its locks.
+ * While an INSERT into the table is unfinished, the rows of all callers are checked for its locks.
  *
  * Without this check, conflicting rows are stored and then dropped when their tile is compacted. If
  * the tile is sealed during the check, its new objects are checked too, so no conflict is missed.

@@ -54,6 +54,7 @@ describe('an exact number that a double cannot hold', () => {
     `${BIG}e0`,
     `DOUBLE '${BIG}'`,
     `CAST(${BIG} AS double)`,
+    '3.14159265358979323846',
     '2 * 3.14159265358979323846',
     '9007199254740991 + 1',
   ])('is not seen in %s', async (value) => {

@@ -9,7 +9,7 @@
  *
  * A row of an import or batch load never replaces a stored row here, as that row would be lost.
  *
- * A batch that meets a row of an unfinished INSERT is throttled, since a rollback may delete that row.
+ * A batch that meets a row of an unfinished INSERT is throttled, as a rollback may delete that row.
  *
  * Rows that amend others are written to the WAL as complete rows (amendments.ts).
  *

@@ -12,10 +12,12 @@ export function literal(value: LiteralValue, type: SqlType, at?: Position): Expr
   return { kind: 'literal', type, value, at };
 }
 
-/** The double that is nearest to a number in SQL syntax. */
-export function nearestDouble(text: string, at?: Position): Expression {
+/** The double that is nearest to a number in SQL syntax, of which `scale` decimals are exact. */
+export function nearestDouble(text: string, at?: Position, scale?: number): Expression {
   const nearest = { kind: 'literal', type: DOUBLE, value: Number(text), at } as const;
-  return losesDigits(text) ? { ...nearest, roundedFrom: text.replace(/^[+-]/, '') } : nearest;
+  return losesDigits(text, scale)
+    ? { ...nearest, roundedFrom: text.replace(/^[+-]/, '') }
+    : nearest;
 }
 
 /** The expression as a value of another type, which it must be coercible to (coercion.ts). */

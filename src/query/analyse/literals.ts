@@ -43,7 +43,9 @@ function wholeNumber(value: bigint, { text, at }: ast.NumberLiteral) {
 }
 
 export function doubleLiteral({ text }: ast.NumberLiteral): Expression {
-  return nearestDouble(text);
+  // Amounts and ids have few decimals, whereas a constant such as π is approximate with any number.
+  const exactDecimals = 6;
+  return nearestDouble(text, undefined, exactDecimals);
 }
 
 const READERS = { date: parseDate, time: parseTime, timestamp: parseTimestamp };
