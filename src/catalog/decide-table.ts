@@ -18,6 +18,11 @@ import { retentionHorizonMs } from './retention.ts';
 import { checkTags } from './tags.ts';
 import { dependencyError, restoredViewError } from './view-dependencies.ts';
 
+export const DEFAULT_RETENTION: Retention = {
+  memoryHours: MEMORY_RETENTION_HOURS_DEFAULT,
+  magneticDays: MAGNETIC_RETENTION_DAYS_DEFAULT,
+};
+
 export function decideCreateTable(
   state: AccountState,
   request: CreateTable,
@@ -36,10 +41,7 @@ export function decideCreateTable(
     id: state.next.table,
     database: database.id,
     name,
-    retention: request.retention ?? {
-      memoryHours: MEMORY_RETENTION_HOURS_DEFAULT,
-      magneticDays: MAGNETIC_RETENTION_DAYS_DEFAULT,
-    },
+    retention: request.retention ?? DEFAULT_RETENTION,
     magneticWrites: request.magneticWrites ?? { enabled: false },
     partitionKey: newPartitionKey(request.partitionKey),
     tags,

@@ -7,12 +7,14 @@ import { COMMENT_CHARS_MAX } from '../base/limits/catalog.ts';
 import {
   MATERIALIZED_VIEW_DEPTH_MAX,
   MATERIALIZED_VIEWS_PER_TABLE_MAX,
+  STALE_RANGES_MAX,
   VIEW_CHARS_MAX,
   VIEW_COLUMNS_MAX,
 } from '../base/limits/views.ts';
 import { DIMENSIONS_PER_TABLE_MAX } from '../base/limits/write.ts';
 import {
   EARLIEST_MS,
+  intersectionOf,
   type MsRange,
   unionOf,
   wholeBins,
@@ -23,6 +25,7 @@ import type { TableName } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
 import {
+  DEFAULT_RETENTION,
   decideCreateTable,
   decideDeleteTable,
   requireTable,
@@ -97,7 +100,7 @@ function replaced(
     const change = { kind: 'define-view', view, comment } as const;
     return { v: 1, kind: 'table-altered', id: existing.id, change, atMs };
   }
-  const { retention = existing.retention } = materialized;
+  const { retention = DEFAULT_RETENTION } = materialized;
   const isSame = existing.view?.sql === view.sql && existing.view.schema === view.schema;
   if (isSame)
     return {
@@ -105,6 +108,7 @@ function replaced(
       kind: 'table-updated',
       id: existing.id,
       ...retentionChange(existing, retention, atMs),
+      comment: comment ?? '',
       atMs,
     };
   return validation(
@@ -140,6 +144,11 @@ function newMaterialization(
     bins([-Infinity, retentionHorizonMs(retention, atMs)]),
   ]);
   const finality = finalityOf(lost, binMs);
+  const backfilled = intersectionOf(
+    sealedSpans(state, source.id).map(({ range }) => range),
+    without(source.expired ?? [], [-Infinity, retentionHorizonMs(source.retention, atMs)]),
+  );
+  const ignored = unionOf(intersectionOf(backfilled.map(bins), lost), STALE_RANGES_MAX);
   const { sourceColumns, sourceMeasures } = reads;
   return {
     materialization: {
@@ -150,6 +159,7 @@ function newMaterialization(
       sinceMs: finality.finalBeforeMs,
       ...finality,
       ...(partial.length > 0 && { partial }),
+      ...(ignored.length > 0 && { ignored }),
       stale,
       refreshes: 0,
     },

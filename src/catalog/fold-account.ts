@@ -188,6 +188,7 @@ function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {
         materialization: withStale(materialization, revived),
         expired: expired && withoutAll(expired, revived),
       }),
+    ...(record.comment !== undefined && { comment: record.comment || undefined }),
     retention: record.retention ?? table.retention,
     magneticWrites: record.magneticWrites ?? table.magneticWrites,
     partitionKey: record.partitionKey ?? table.partitionKey,

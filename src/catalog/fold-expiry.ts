@@ -3,7 +3,7 @@
  * its materialized views. It is part of applying the record that deletes them.
  */
 import { assertDefined } from '../base/assert.ts';
-import { EXPIRED_RANGES_MAX, FINAL_RANGES_MAX } from '../base/limits/views.ts';
+import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
 import { EARLIEST_MS, type MsRange, overlaps, unionOf } from '../base/ms-ranges.ts';
 import { type CatalogState, tableOf, withTable } from './catalog-state.ts';
 import { withStale } from './fold-views.ts';
@@ -32,7 +32,7 @@ export function foldExpiry(
   const earlier = table.expired ?? [
     [EARLIEST_MS, Math.max(first[0], table.materialization?.sinceMs ?? -Infinity)],
   ];
-  const expired = bounded([...earlier, ...times], EXPIRED_RANGES_MAX, hasRows);
+  const expired = bounded([...earlier, ...times], hasRows);
   return allViewsOf(state, table).reduce(
     (all, view) => {
       const isInUse = (gap: MsRange) => hasRows(gap) || overlaps(liveBins(state, view), gap);
@@ -59,7 +59,7 @@ function finalized(
   const { materialization: before } = view;
   const { binMs, refreshing } = before;
   const all = finalBins(finalityOf([...finalBins(before), ...times], binMs));
-  const final = bounded(all, FINAL_RANGES_MAX, isInUse);
+  const final = bounded(all, isInUse);
   const isCutShort = refreshing !== undefined && overlaps(final, refreshing);
   const left = isCutShort
     ? { ...before, stale: pendingBins(before), refreshing: undefined }
@@ -73,12 +73,11 @@ function finalized(
 /** Returns the union. If it has too many ranges, the smallest gaps that are not in use are filled. */
 function bounded(
   ranges: readonly MsRange[],
-  countMax: number,
   isInUse: (gap: MsRange) => boolean,
 ): readonly MsRange[] {
   const union = unionOf(ranges);
-  if (union.length <= countMax) return union;
+  if (union.length <= EXPIRED_RANGES_MAX) return union;
   const gaps = union.slice(1).map(([from], at): MsRange => [union[at]![1], from]);
   const unused = gaps.filter((gap) => !isInUse(gap)).sort((a, b) => a[1] - a[0] - (b[1] - b[0]));
-  return unionOf([...union, ...unused.slice(0, union.length - countMax)]);
+  return unionOf([...union, ...unused.slice(0, union.length - EXPIRED_RANGES_MAX)]);
 }

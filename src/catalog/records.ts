@@ -134,6 +134,8 @@ export interface TableUpdated extends RecordOf<'table-updated'> {
   readonly partitionKey?: PartitionKey;
   /** Expired bins that a materialized view computes again, because it keeps them longer now. */
   readonly revived?: readonly MsRange[];
+  /** The comment of a materialized view that is replaced; empty if it has none. */
+  readonly comment?: string;
   readonly atMs: number;
 }
 

@@ -1,8 +1,9 @@
 /**
  * Determines the times from which an expiry deletes rows. The metadata has only the first and the
  * last time of an object, so the object is read if a bin of a materialized view fits in between.
+ * A small object is likely to have gaps, so it is also read for the sake of future views.
  */
-import { FINAL_RANGES_MAX } from '../base/limits/views.ts';
+import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import { allViewsOf, type Catalog, type TableEntry } from '../catalog/api.ts';
 import { type ObjectPin, objectTimes } from '../magnetic/api.ts';
@@ -14,6 +15,9 @@ type Deps = Pick<WritingDeps, 'magnetic' | 'sealer'> & {
   readonly catalog: Pick<Catalog, 'state'>;
 };
 
+const SMALL_ROWS_MAX = 100_000;
+const FUTURE_BIN_MS = 3_600_000;
+
 /** Returns ranges that contain all rows of the object before this time. */
 export async function expiredTimes(
   { catalog, magnetic, sealer }: Deps,
@@ -23,14 +27,17 @@ export async function expiredTimes(
 ): Promise<readonly MsRange[]> {
   const span = timesBefore(object, before);
   const views = allViewsOf(catalog.state, table);
-  const gapMs = Math.min(...views.map(({ materialization }) => materialization.binMs));
+  const gapMs = Math.min(
+    object.rows <= SMALL_ROWS_MAX ? FUTURE_BIN_MS : Infinity,
+    ...views.map(({ materialization }) => materialization.binMs),
+  );
   const select = sealer.select?.bind(sealer);
   if (select === undefined || span[1] - span[0] <= gapMs) return [span];
   let pin: ObjectPin | undefined;
   try {
     pin = magnetic.pin([object]);
     await pin.fetch?.();
-    const request = { before, gapMs, rangesMax: FINAL_RANGES_MAX };
+    const request = { before, gapMs, rangesMax: EXPIRED_RANGES_MAX };
     return await objectTimes(select, magnetic.readable(object), request);
   } catch {
     // An object that is damaged or missing must expire too.

@@ -92,6 +92,27 @@ test.each([
   expect(await stateOf(`${table}_days`, 'warning')).toBeNull();
 });
 
+test('a new view has the bins that lost no rows, and reports a backfill into the others', async () => {
+  const view = (name: string) =>
+    one(`CREATE MATERIALIZED VIEW life.${name} AS
+      SELECT bin(time, 1h) AS time, sum(v) AS v FROM life.sparse GROUP BY 1`);
+  const write = (hours: number, host: string) =>
+    one(`INSERT INTO life.sparse VALUES (from_milliseconds(${startMs}) - ${hours}h, '${host}', 1)`);
+  const startMs = await life.now();
+  await create('sparse', '2d');
+  for (const hours of [0, 20]) await write(hours, 'a');
+  await pass('10d');
+  await keep('sparse', '100d');
+  await write(10, 'b');
+  await view('sparse_whole');
+  expect(await one('SELECT sum(v) FROM life.sparse_whole')).toBe('1');
+  await write(20, 'b');
+  await pass('1h');
+  await view('sparse_late');
+  expect(await stateOf('sparse_late', 'warning')).toMatch(/ignore rows/);
+  for (const name of ['whole', 'late']) await one(`DROP MATERIALIZED VIEW life.sparse_${name}`);
+});
+
 test('a backfill into a final bin is reported until the view has been corrected', async () => {
   await create('late', '3d', 'sum(v)');
   await fill('late', 0, 0);

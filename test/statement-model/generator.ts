@@ -81,12 +81,7 @@ export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Ste
   'undo-import': undoImport,
 };
 
-/** A crash can leave these half done, so they are not interrupted. */
-const NOT_CRASH_SAFE: readonly string[] = ['insert', 'create-table-as'];
-
-const CRASHING_KINDS = (Object.keys(STATEMENTS) as (keyof typeof STATEMENTS)[]).filter(
-  (kind) => !NOT_CRASH_SAFE.includes(kind),
-);
+const CRASHING_KINDS = Object.keys(STATEMENTS) as (keyof typeof STATEMENTS)[];
 
 /** Not every step sends a statement that can be interrupted, so this tries until one does. */
 const crash: Step = async (context) => {
@@ -102,8 +97,7 @@ const crash: Step = async (context) => {
 
 /** Starting the server is the slowest part of a run, so a run has only one of these two. */
 const restartOrBulkCrash: Step = async (context) => {
-  const isBulk = context.oneIn(2) && !NOT_CRASH_SAFE.includes('insert');
-  await (isBulk ? crashDuringBulkInsert : restart)(context);
+  await (context.oneIn(2) ? crashDuringBulkInsert : restart)(context);
 };
 
 /** The steps that a run has in addition to one of each kind, and how many of them. */

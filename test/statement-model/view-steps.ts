@@ -137,7 +137,12 @@ export const recreateMaterializedView: Step = async (context) => {
     await server.execute(`${replace} ${definitionOf(other)}`, true);
   } else {
     // A replacement takes the clauses of the new statement.
-    const changes: Partial<View>[] = [{}, { retention: drawRetention(context) }];
+    const changes: Partial<View>[] = [
+      {},
+      { retention: drawRetention(context) },
+      { retention: DEFAULT_RETENTION },
+      { comment: context.newName('note') },
+    ];
     const change = context.pick(changes);
     await server.execute(`${replace} ${definitionOf({ ...view, ...change })}`);
     Object.assign(view, change);

@@ -44,13 +44,10 @@ export const REFRESH_ROWS_MAX = 4_000_000;
 export const VIEW_STRING_BYTES_MAX = 2048;
 
 /**
- * Separate ranges of expired times that are tracked for a table. Beyond this, the closest ranges
- * without rows between them are joined.
+ * Separate ranges that are tracked of a table's expired times, and of a view's final bins. Beyond
+ * this, the closest ranges without rows between them are joined.
  */
-export const EXPIRED_RANGES_MAX = 8;
-
-/** The same for the final bins of a materialized view. The empty bins in between become final. */
-export const FINAL_RANGES_MAX = 64;
+export const EXPIRED_RANGES_MAX = 64;
 
 /** Failing bins that the refreshes of a view leave out, so that its other bins are stored. */
 export const FAILING_BINS_MAX = 16;
