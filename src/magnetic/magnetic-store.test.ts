@@ -130,13 +130,21 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(metrics).toContain('tessera_magnetic_objects_deleted_total 3');
   });
 
-  it('rejects reading a deleted object, and releasing twice', async () => {
+  it('keeps a retired object readable while it is held, and rejects releasing twice', async () => {
     const parts = await open(create);
+    const { store, objects } = parts;
     const stored = await put(parts, 'a');
-    const { release } = parts.store.pin([stored]);
-    parts.store.retire([stored.key]);
-    expect(() => parts.store.pin([stored])).toThrow('a retired object is not pinned again');
+    const { release } = store.hold([stored]);
+    store.retire([stored.key]);
+    const pin = store.pin([stored]);
+    await pin.fetch?.();
+    expect(await readFile(store.path(stored.key), 'utf8')).toBe('a');
+    pin.release();
+    await store.settled();
+    expect(await keysOf(objects)).toEqual([stored.key]);
     release();
+    await store.settled();
+    expect(await keysOf(objects)).toEqual([]);
     expect(release).toThrow('released once');
   });
 

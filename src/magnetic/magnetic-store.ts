@@ -12,8 +12,8 @@
  *
  * An object is durable when put() resolves. The caller must then either commit a record that refers
  * to it, or retire it. A crash in between leaves an orphan, which collectGarbage() finds at the
- * next start. A retired object is set aside (garbage-collector.ts) when its last pin is released,
- * and must not be pinned again.
+ * next start. A retired object is set aside (garbage-collector.ts) when its last hold is released,
+ * and must not be held again. A pin is a hold that also keeps the object's file readable.
  */
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
@@ -254,17 +254,28 @@ export class MagneticStore {
       files === undefined
         ? objects.filter((one) => forceVerify || !this.isAvailableLocally(one))
         : [];
-    for (const { key } of objects) {
-      assert(!this.#retired.has(key), 'a retired object is not pinned again');
-      this.#pins.set(key, (this.#pins.get(key) ?? 0) + 1);
-    }
-    let isHeld = true;
+    const hold = this.hold(pinned);
     return {
       fetch: unverified.length === 0 ? files?.fetch : () => this.#check(unverified),
       release: () => {
-        assert(isHeld, 'a pin is released once');
-        isHeld = false;
         files?.release();
+        hold.release();
+      },
+    };
+  }
+
+  /**
+   * Protects the objects and their bases from deletion until the hold is released, without
+   * reserving or fetching their files. They may be pinned meanwhile, even if they are retired.
+   */
+  hold(held: readonly StoredFile[]): { release(): void } {
+    const objects = held.flatMap(withBase);
+    for (const { key } of objects) this.#pins.set(key, (this.#pins.get(key) ?? 0) + 1);
+    let isHeld = true;
+    return {
+      release: () => {
+        assert(isHeld, 'a hold is released once');
+        isHeld = false;
         this.#unpin(objects);
       },
     };

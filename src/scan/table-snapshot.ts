@@ -43,7 +43,7 @@ import { prunedTiles, type SourcesDeps, type TileSources, tileSources } from './
 export interface SnapshotDeps {
   readonly catalog: { readonly state: Pick<CatalogState, 'tables' | 'tiles'> };
   readonly memory: Pick<MemoryStore, 'snapshot'>;
-  readonly magnetic: Pick<MagneticStore, 'pin' | 'manifests'>;
+  readonly magnetic: Pick<MagneticStore, 'pin' | 'hold' | 'manifests'>;
 }
 
 /** What a cluster member needs to fetch the hot rows that other members hold. */
@@ -186,7 +186,12 @@ export class TableSnapshot {
     return this.#remoteRows?.groupsOf(scanId);
   }
 
-  /** Protects objects and their deletion lists from garbage collection. Throws as pin() does. */
+  /** Protects objects and their deletion lists from garbage collection, without their files. */
+  hold(objects: readonly TileObject[]): Resource {
+    return this.#hold(this.#deps.magnetic.hold(objects));
+  }
+
+  /** Like hold(), and keeps their files readable. */
   pin(objects: readonly TileObject[]): ObjectPin {
     return this.#hold(this.#deps.magnetic.pin(objects));
   }
