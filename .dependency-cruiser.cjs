@@ -6,6 +6,7 @@
 const LAYERS = [
   ['base'],
   ['host'],
+  ['codecs'],
   ['substrate', 'engine'],
   ['tiles', 'formats'],
   ['catalog'],
@@ -46,7 +47,8 @@ const entryPoints = LAYERS.flat()
     to: { path: `^src/${directory}/`, pathNot: ['/api\\.ts$'] },
   }));
 
-const PURE = '^src/(base|tiles|formats|query/(parse|analyse|plan|lower))/';
+const PURE =
+  '^src/(base|codecs/(compression|parquet/untrusted)|tiles|formats|query/(parse|analyse|plan|lower))/';
 
 module.exports = {
   forbidden: [

@@ -13,6 +13,8 @@
  * Other modules import only this file. The types are documented where they are declared.
  */
 
+export type { EncodedTexts } from '../base/vector-view.ts';
+export { Validity, type VectorView, type ViewOf, viewOf } from '../base/vector-view.ts';
 export { type Engine, openEngine, type RunOptions } from './engine.ts';
 export { EngineError, type EngineErrorKind } from './engine-error.ts';
 export type { EngineOptions } from './open-database.ts';
@@ -30,5 +32,4 @@ export {
   type ScanSource,
   scanDictionary,
 } from './scan-source.ts';
-export type { EncodedTexts, ScalarType, VectorType } from './vector.ts';
-export { type ResultVector, Validity, type VectorView, type ViewOf, viewOf } from './vector.ts';
+export type { ResultVector, ScalarType, VectorType } from './vector.ts';

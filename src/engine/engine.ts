@@ -10,6 +10,7 @@ import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
 import { ENGINE_STATEMENTS_MAX } from '../base/limits/query.ts';
 import { TEXT_TOO_LARGE } from '../base/too-large.ts';
+import type { VectorView } from '../base/vector-view.ts';
 import { EngineError, interruptedError, ThrownErrors, toEngineError } from './engine-error.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { EngineResources } from './engine-resources.ts';
@@ -19,7 +20,6 @@ import { readVector } from './read-vector.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import type { ScanSource } from './scan-source.ts';
 import { TileScans } from './tile-scan.ts';
-import type { VectorView } from './vector.ts';
 import { fromLogicalType, toLogicalType, type VectorType } from './vector.ts';
 import { VectorWriter } from './write-vector.ts';
 

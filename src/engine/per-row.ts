@@ -4,9 +4,10 @@
  * they read the vectors directly.
  */
 import { assert, assertNever } from '../base/assert.ts';
+import type { VectorView } from '../base/vector-view.ts';
 import type { Engine, RunOptions } from './engine.ts';
 import type { ScalarFunction, VectorValue } from './scalar-function.ts';
-import type { ResultVector, VectorType, VectorView } from './vector.ts';
+import type { ResultVector, VectorType } from './vector.ts';
 
 /**
  * `Args` are the types of the values that the parameters have. They include null if `nulls` is

@@ -11,9 +11,9 @@
 
 import duckdb from '@duckdb/node-bindings';
 import { assert, assertDefined } from '../base/assert.ts';
+import type { VectorView } from '../base/vector-view.ts';
 import { EngineError, interruptedError, type ThrownErrors, toEngineError } from './engine-error.ts';
 import { readVector } from './read-vector.ts';
-import type { VectorView } from './vector.ts';
 import { fromLogicalType, type VectorType } from './vector.ts';
 
 export interface ResultStream {

@@ -8,8 +8,9 @@
  */
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
+import { Validity, type VectorView } from '../base/vector-view.ts';
 import { TextView } from './text-view.ts';
-import { cellBytes, Validity, type VectorType, type VectorView } from './vector.ts';
+import { cellBytes, type VectorType } from './vector.ts';
 
 interface VectorSource {
   readonly vector: duckdb.Vector;

@@ -8,6 +8,8 @@
  */
 import type { StoredType } from '../base/types.ts';
 
+export type { StoredFile } from '../base/bytes.ts';
+
 export interface SourceRow {
   /** The 1-based line on which the row starts. */
   readonly line: number;
@@ -79,13 +81,6 @@ export class TooManyColumns extends Error {
 
 /** Returns the type that the cells below a sheet's header have in each CSV field, if any. */
 export type FieldTypes = (headerLine: number) => Promise<readonly (StoredType | undefined)[]>;
-
-/** A browser `File`, or an equivalent for a file on disk. */
-export interface StoredFile {
-  readonly name: string;
-  readonly size: number;
-  slice(from: number, until?: number): { arrayBuffer(): Promise<ArrayBuffer> };
-}
 
 /** A file inside a container. Workbook sheets are exposed as CSV, with one line per row. */
 export interface InnerFile {

@@ -1,11 +1,11 @@
 /** Unpacks container files (packed-file.ts). All tables are streamed. */
-import { joined, readRange } from './bytes.ts';
+import { joined, readRange } from '../base/bytes.ts';
+import { ZstandardDecoder } from '../codecs/compression/api.ts';
 import { whyIgnored } from './file-names.ts';
 import type { IgnoredInput, InnerFile, StoredFile } from './rows.ts';
 import { withinUnpackedSize } from './unpacked-size.ts';
 import { isWorkbook, sheetsOf } from './workbook/workbook.ts';
 import { entriesOf } from './zip-archive.ts';
-import { ZstandardDecoder } from './zstandard.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const ZIP_BEGIN = 0x50;

@@ -7,13 +7,14 @@
  *
  * The tile index records which objects exist; this module writes, reads and deletes them.
  */
+
+export { BloomFilter, zstdDecoder } from '../codecs/parquet/api.ts';
 export {
   assembleObject,
   type StoredChunk,
   type StoredGroup,
   storedGroupsOf,
 } from './assemble-object.ts';
-export { BloomFilter } from './bloom-filter.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
@@ -120,4 +121,3 @@ export {
   type WritePlan,
   writeParquet,
 } from './write-object.ts';
-export { zstdDecoder } from './zstd.ts';

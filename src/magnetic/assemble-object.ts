@@ -12,9 +12,16 @@
  */
 import type { ColumnChunk, ColumnMetaData, FileMetaData, SchemaElement } from 'hyparquet';
 import { assert, assertDefined } from '../base/assert.ts';
+import {
+  footerBytes,
+  footerOf,
+  hasValues,
+  MAGIC,
+  movedBy,
+  pagesOf,
+} from '../codecs/parquet/api.ts';
 import { createWhole, type Disk, type DiskFile } from '../host/disk.ts';
 import type { ObjectLayout } from './object-layout.ts';
-import { footerBytes, footerOf, hasValues, movedBy, pagesOf } from './parquet-footer.ts';
 
 /** The values of one column in one row group of a file. */
 export interface StoredChunk {
@@ -33,7 +40,6 @@ export interface StoredGroup {
   readonly chunks: Map<number, StoredChunk>;
 }
 
-const MAGIC = Buffer.from('PAR1');
 /** Small chunks are collected and written together. */
 const WRITE_BYTES = 1024 * 1024;
 const WRITE_BUFFERS_MAX = 512;

@@ -15,10 +15,10 @@ import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import { textLiteral } from '../base/sql-quotes.ts';
+import { type Footer, footerBytes, footerOf, movedBy } from '../codecs/parquet/api.ts';
 import { createWhole, type Disk, readWhole, removeIfThere } from '../host/disk.ts';
 import type { NamedColumn } from './object-layout.ts';
 import { MEASURE_FIELD_FIRST, objectColumn } from './object-layout.ts';
-import { type Footer, footerBytes, footerOf, movedBy } from './parquet-footer.ts';
 import { listedRows, objectSource, objectsRelation, type ReadableObject } from './read-objects.ts';
 import { identifier, plainLiteral, timeLiteral } from './sql-text.ts';
 

@@ -1,18 +1,24 @@
 /**
  * Reads columns of an object without an engine, one row group after the other:
  *
- *     footer ─► where the pages of each column are ─► decompressed ─► decoded (column-chunk.ts)
+ *     footer ─► where the pages of each column are ─► decompressed ─► decoded (codecs/parquet)
  */
 import { type ColumnMetaData, parquetMetadata } from 'hyparquet';
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
+import {
+  type Decompress,
+  decodeChunk,
+  hasValues,
+  pagesOf,
+  ROW_BYTES,
+  type RowRange,
+  readTail,
+  zstdDecoder,
+} from '../codecs/parquet/api.ts';
 import type { VectorView } from '../engine/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
-import { type Decompress, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
-import { readTail } from './file-tail.ts';
 import { type ColumnContent, objectColumn } from './object-layout.ts';
-import { hasValues, pagesOf } from './parquet-footer.ts';
-import { zstdDecoder } from './zstd.ts';
 
 export interface RowGroup {
   /** Its rows among those of the object. */

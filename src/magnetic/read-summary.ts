@@ -17,8 +17,8 @@
 import { floorDiv } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
+import { readTail } from '../codecs/parquet/api.ts';
 import type { Disk } from '../host/disk.ts';
-import { readTail } from './file-tail.ts';
 import { objectColumn } from './object-layout.ts';
 import type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 import {

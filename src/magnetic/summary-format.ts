@@ -16,7 +16,7 @@
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { assert, assertDefined } from '../base/assert.ts';
-import { uniteBytes } from './packed-integers.ts';
+import { uniteBytes } from '../codecs/parquet/api.ts';
 
 export type ArrayType = 'i32' | 'i64' | 'f64';
 export type SummaryArray = Int32Array | BigInt64Array | Float64Array;

@@ -7,7 +7,7 @@
  * row. At the first declined block, the caller continues with the sequential reader.
  */
 import { assertDefined } from '../../base/assert.ts';
-import { joined } from '../bytes.ts';
+import { joined } from '../../base/bytes.ts';
 import type { Mapping } from '../mapping.ts';
 import type { Cells } from '../record-builder.ts';
 import { TextDecoding } from '../text-encoding.ts';

@@ -8,7 +8,7 @@
  * one of them.
  */
 
-import { joined } from '../bytes.ts';
+import { joined } from '../../base/bytes.ts';
 import { type CsvHints, findCsvLayout } from '../csv-layout.ts';
 import { type FileKind, isParquet, otherFile, textKind } from '../file-kind.ts';
 import { hasDataExtension } from '../file-names.ts';

@@ -1,6 +1,7 @@
 /** Reads an import file as bytes, text or rows, decompressing it if necessary. */
+
+import { joined } from '../../base/bytes.ts';
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
-import { joined } from '../bytes.ts';
 import { withSpellings } from '../column-spellings.ts';
 import type { CsvLayout } from '../csv-layout.ts';
 import { CsvRows } from '../csv-rows.ts';
@@ -148,7 +149,7 @@ async function parquetRows(
   { path, inner, bytes }: SourceFile,
   onBytes?: OnBytes,
 ): Promise<ReadRows> {
-  const { openParquet } = await import('../parquet/api.ts');
+  const { openParquet } = await import('../parquet-reader.ts');
   const file =
     inner === undefined ? await store.open(path) : await inMemory(store, { path, inner });
   const refuse = (error: unknown): never => {

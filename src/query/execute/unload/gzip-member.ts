@@ -9,7 +9,7 @@
 import { constants, crc32, deflateRawSync } from 'node:zlib';
 
 /** Half the time of zlib's default level, for files that are about 5 % larger. */
-export const COMPRESSION_LEVEL = 4;
+const COMPRESSION_LEVEL = 4;
 
 const HEADER = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff);
 /** A last block with no bytes in it. */

@@ -8,52 +8,21 @@
  *     array(T)                             LIST of T
  *     row(a T, …)                          group with the fields
  *     timeseries(T)                        LIST of groups with `time` and `value`
- *
- * Only the leaves of the schema are stored. With each value come two numbers (levels), which say
- * how much of its path exists, and where a new list begins.
  */
-import type { writeMetadata } from 'hyparquet-writer/src/metadata.js';
+import {
+  Int96Values,
+  type Leaf,
+  type PageValues,
+  type ParquetSchema,
+  type ParquetType,
+  PlainValues,
+  type SchemaElement,
+  type SchemaNode,
+  TextValues,
+} from '../../../codecs/parquet/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
-
-/** The metadata at the end of a file. */
-export type FileMetadata = Parameters<typeof writeMetadata>[1];
-
-type SchemaElement = FileMetadata['schema'][number];
-
-export type ParquetType = NonNullable<SchemaElement['type']>;
-
-export interface Leaf {
-  readonly path: string[];
-  readonly type: SqlType;
-  readonly physical: ParquetType;
-  /** The level of a value that exists. */
-  readonly definitionMax: number;
-  /** The number of lists around the value. */
-  readonly repetitionMax: number;
-}
-
-/** `leaves` are the numbers of all leaves below the node. */
-export type SchemaNode =
-  | { readonly kind: 'leaf'; readonly leaves: readonly [number] }
-  | {
-      readonly kind: 'list';
-      readonly element: SchemaNode;
-      readonly leaves: readonly number[];
-      /** The level that marks a further element of the same list. */
-      readonly repetition: number;
-    }
-  | {
-      readonly kind: 'group';
-      readonly fields: readonly SchemaNode[];
-      readonly leaves: readonly number[];
-    };
-
-export interface ParquetSchema {
-  readonly elements: SchemaElement[];
-  readonly leaves: readonly Leaf[];
-  /** One node for each column of the result. */
-  readonly columns: readonly SchemaNode[];
-}
+import { splitCells } from '../../functions/calendar.ts';
+import { valueText } from './value-text.ts';
 
 interface SchemaPosition {
   readonly path: string[];
@@ -122,7 +91,7 @@ class SchemaBuilder {
         }),
     });
     const levels = { definitionMax: definition, repetitionMax: repetition };
-    this.leaves.push({ path, type, physical, ...levels });
+    this.leaves.push({ path, physical, ...levels, values: () => valuesOf(type, physical) });
     return { kind: 'leaf', leaves: [this.leaves.length - 1] };
   }
 
@@ -157,6 +126,13 @@ class SchemaBuilder {
     const nodes = fields.map(({ type }, at) => this.add(names[at] ?? '', type, position));
     return { kind: 'group', fields: nodes, leaves: nodes.flatMap((node) => node.leaves) };
   }
+}
+
+function valuesOf(type: SqlType, physical: ParquetType): PageValues {
+  if (physical === 'BYTE_ARRAY') return new TextValues((view) => valueText(view, type));
+  return physical === 'INT96'
+    ? new Int96Values(splitCells)
+    : new PlainValues(physical === 'BOOLEAN');
 }
 
 /** A field without a name, or with that of an earlier field, is named after its position. */

@@ -9,10 +9,9 @@
 import { sumOf } from '../../../../base/arithmetic.ts';
 import { ServiceError } from '../../../../base/errors.ts';
 import { PARQUET_RESULT_CHUNKS_MAX } from '../../../../base/limits/query.ts';
+import { MAGIC, ParquetFooter, RowGroupWriter } from '../../../../codecs/parquet/api.ts';
 import { movable } from '../../../../host/thread-messages.ts';
 import type { ResultColumn } from '../../../analyse/types.ts';
-import { MAGIC, ParquetFooter } from '../../unload/parquet-file.ts';
-import { RowGroupWriter } from '../../unload/parquet-row-group.ts';
 import { parquetSchema } from '../../unload/parquet-schema.ts';
 import { columnarEncoder, type ResultFraming, rowsThatFit } from './columnar-encoder.ts';
 

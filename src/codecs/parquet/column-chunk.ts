@@ -9,8 +9,8 @@
  * on their way to shared memory and create a lot of garbage. Pure.
  */
 import type { ColumnMetaData, Encoding } from 'hyparquet';
-import { assert } from '../base/assert.ts';
-import { Validity, type VectorView } from '../engine/api.ts';
+import { assert } from '../../base/assert.ts';
+import { Validity, type VectorView } from '../../base/vector-view.ts';
 import {
   BYTES_BEHIND,
   isOneRun,

@@ -7,11 +7,7 @@
  */
 import { ByteWriter } from 'hyparquet-writer';
 import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
-import { type VectorView, viewOf } from '../../../engine/api.ts';
-import type { SqlType } from '../../analyse/api.ts';
-import { SECONDS_PER_DAY, splitCells } from '../../functions/calendar.ts';
-import type { ParquetType } from './parquet-schema.ts';
-import { valueText } from './value-text.ts';
+import { type VectorView, viewOf } from '../../../base/vector-view.ts';
 
 export interface PageValues {
   readonly encoding: 'PLAIN' | 'RLE_DICTIONARY';
@@ -26,44 +22,59 @@ export interface PageValues {
 }
 
 const JULIAN_DAY_OF_EPOCH = 2_440_588;
+const SECONDS_PER_DAY = 86_400;
 const INT96_BYTES = 12;
 const TWO_32 = 2 ** 32;
 
 export class PlainValues implements PageValues {
   readonly encoding = 'PLAIN';
-  readonly #out = new GrowingBytes();
-  readonly #physical: ParquetType;
+  protected readonly out = new GrowingBytes();
+  readonly #isBoolean: boolean;
 
-  constructor(physical: ParquetType) {
-    this.#physical = physical;
+  constructor(isBoolean: boolean) {
+    this.#isBoolean = isBoolean;
   }
 
   get heldBytes(): number {
-    return this.#out.bytes.length;
+    return this.out.bytes.length;
   }
 
   get pageBytes(): number {
-    return this.#out.at;
+    return this.out.at;
   }
 
   add(view: VectorView, from: number, until: number): void {
-    if (this.#physical === 'INT96') this.#addTimes(view, from, until);
-    else this.#out.append(cellsOf(view, from, until));
+    this.out.append(cellsOf(view, from, until));
   }
 
   takePage(): Uint8Array {
-    const { written } = this.#out;
-    this.#out.at = 0;
-    return this.#physical === 'BOOLEAN' ? packed(written) : written;
+    const { written } = this.out;
+    this.out.at = 0;
+    return this.#isBoolean ? packed(written) : written;
+  }
+}
+
+/** Splits the halves of a time in nanoseconds. */
+type SplitTime = (
+  low: number,
+  high: number,
+) => { readonly seconds: number; readonly nanos: number };
+
+export class Int96Values extends PlainValues {
+  readonly #split: SplitTime;
+
+  constructor(split: SplitTime) {
+    super(false);
+    this.#split = split;
   }
 
-  #addTimes(view: VectorView, from: number, until: number): void {
+  override add(view: VectorView, from: number, until: number): void {
     const { cells32 } = viewOf(view, 'bigint');
-    const out = this.#out;
+    const out = this.out;
     out.reserve((until - from) * INT96_BYTES);
     const { bytes } = out;
     for (let row = from; row < until; row++) {
-      const { seconds, nanos } = splitCells(cells32[row * 2]!, cells32[row * 2 + 1]!);
+      const { seconds, nanos } = this.#split(cells32[row * 2]!, cells32[row * 2 + 1]!);
       const days = Math.floor(seconds / SECONDS_PER_DAY);
       const nanosOfDay = (seconds - days * SECONDS_PER_DAY) * 1_000_000_000 + nanos;
       const high = Math.floor(nanosOfDay / TWO_32);
@@ -108,6 +119,8 @@ function packed(booleans: Uint8Array): Uint8Array {
   return bits;
 }
 
+type TextsOf = (view: VectorView) => (row: number) => string;
+
 const DICTIONARY_BYTES_MAX = 1024 * 1024;
 const DICTIONARY_TEXTS_MAX = 64 * 1024;
 /** What an entry of a Map takes besides its text. */
@@ -121,14 +134,14 @@ const ENTRY_BYTES = 64;
  *     PLAIN page, dictionary:   length │ bytes │ length │ bytes …
  */
 export class TextValues implements PageValues {
-  readonly #type: SqlType;
+  readonly #textsOf: TextsOf;
   readonly #numbers = new Map<string, number>();
   readonly #dictionary = new GrowingBytes();
   readonly #page = new GrowingBytes();
   #isPlain = false;
 
-  constructor(type: SqlType) {
-    this.#type = type;
+  constructor(textsOf: TextsOf) {
+    this.#textsOf = textsOf;
   }
 
   get encoding(): PageValues['encoding'] {
@@ -145,7 +158,7 @@ export class TextValues implements PageValues {
   }
 
   add(view: VectorView, from: number, until: number): void {
-    const text = valueText(view, this.#type);
+    const text = this.#textsOf(view);
     if (this.#isPlain) {
       for (let row = from; row < until; row++) putText(this.#page, text(row));
       return;

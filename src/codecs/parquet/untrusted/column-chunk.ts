@@ -16,10 +16,10 @@ import {
   isFlatColumn,
 } from 'hyparquet/src/schema.js';
 import { flatten } from 'hyparquet/src/utils.js';
-import { PARQUET_PAGE_BYTES_MAX } from '../../base/limits/formats.ts';
-import { STRUCTURE, ThriftReader } from '../../base/thrift-reader.ts';
-import { readRange } from '../bytes.ts';
-import type { StoredFile } from '../rows.ts';
+import type { StoredFile } from '../../../base/bytes.ts';
+import { readRange } from '../../../base/bytes.ts';
+import { PARQUET_PAGE_BYTES_MAX } from '../../../base/limits/formats.ts';
+import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { decimalScale } from './decimals.ts';
 import {

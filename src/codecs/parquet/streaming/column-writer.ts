@@ -7,13 +7,14 @@ import { gzipSync } from 'node:zlib';
 import { ByteWriter } from 'hyparquet-writer';
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js';
 import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
-import type { VectorView } from '../../../engine/api.ts';
-import { COMPRESSION_LEVEL } from './gzip-member.ts';
-import type { Leaf } from './parquet-schema.ts';
-import { GrowingBytes, type PageValues, PlainValues, TextValues } from './parquet-values.ts';
+import type { VectorView } from '../../../base/vector-view.ts';
+import { GrowingBytes, type PageValues, TextValues } from './page-values.ts';
+import type { Leaf } from './schema.ts';
 
 type PageHeader = Parameters<typeof writePageHeader>[1];
 
+/** Half the time of zlib's default level, for files that are about 5 % larger. */
+const COMPRESSION_LEVEL = 4;
 /** Values of a page: 256 KB of doubles. */
 const PAGE_VALUES_MAX = 32 * 1024;
 const PAGE_BYTES_MAX = 1024 * 1024;
@@ -43,8 +44,7 @@ export class ParquetColumn {
   constructor(leaf: Leaf, isCompressed: boolean) {
     this.#leaf = leaf;
     this.#isCompressed = isCompressed;
-    const isText = leaf.physical === 'BYTE_ARRAY';
-    this.#values = isText ? new TextValues(leaf.type) : new PlainValues(leaf.physical);
+    this.#values = leaf.values();
   }
 
   get heldBytes(): number {

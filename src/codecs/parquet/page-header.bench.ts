@@ -8,10 +8,10 @@
 import { readFile } from 'node:fs/promises';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import { afterAll, bench, describe } from 'vitest';
-import { CPU_TIME } from '../../test/support/cpu-time.ts';
-import { heldBy, LAYOUT, openWorkbench, writeObject } from '../../test/support/objects.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { ObjectColumns } from './api.ts';
+import { CPU_TIME } from '../../../test/support/cpu-time.ts';
+import { heldBy, LAYOUT, openWorkbench, writeObject } from '../../../test/support/objects.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import { ObjectColumns } from '../../magnetic/api.ts';
 import { readPageHeader } from './page-header.ts';
 
 const workbench = await openWorkbench();

@@ -3,10 +3,10 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { withEngine } from '../../cli/transfer/local-engine.ts';
-import { readRows } from '../../engine/api.ts';
-import type { SourceRow } from '../rows.ts';
-import { openParquet } from './api.ts';
+import { withEngine } from '../cli/transfer/local-engine.ts';
+import { readRows } from '../engine/api.ts';
+import { openParquet } from './parquet-reader.ts';
+import type { SourceRow } from './rows.ts';
 
 const VALUES = `SELECT
   TIMESTAMP '2026-12-18 08:00:00.25' + i * INTERVAL 1 SECOND AS micros,

@@ -6,9 +6,9 @@ import {
   decompressLz4,
   decompressLz4Raw,
 } from 'hyparquet-compressors';
-import { decodeSnappy } from '../../base/snappy.ts';
-import { joined } from '../bytes.ts';
-import { ZstandardDecoder } from '../zstandard.ts';
+import { joined } from '../../../base/bytes.ts';
+import { decodeSnappy } from '../../../base/snappy.ts';
+import { ZstandardDecoder } from '../../compression/api.ts';
 
 interface Codec {
   /** An upper bound of the compression ratio that the format can achieve. */

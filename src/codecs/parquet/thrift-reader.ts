@@ -8,7 +8,7 @@
  * Integers are zigzag varints. Corrupt input throws, after time linear in its length, and nothing
  * is allocated for a declared length.
  */
-import { THRIFT_DEPTH_MAX } from './limits/formats.ts';
+import { THRIFT_DEPTH_MAX } from '../../base/limits/formats.ts';
 
 const [BYTE, DOUBLE, BINARY, LIST, SET, MAP] = [3, 7, 8, 9, 10, 11] as const;
 export const STRUCTURE = 12;

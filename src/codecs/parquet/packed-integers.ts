@@ -9,7 +9,7 @@
  * Numbers are little-endian. Corruption is detected by the file's checksum, so on invalid input the
  * loops only need to terminate. Pure.
  */
-import { assert } from '../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 
 /**
  * Up to this bit width, a value spans at most three bytes. Row groups have fewer than 2^17 distinct

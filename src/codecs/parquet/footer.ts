@@ -10,8 +10,11 @@ import {
 } from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer';
 import { writeMetadata } from 'hyparquet-writer/src/metadata.js';
-import type { Disk } from '../host/disk.ts';
+import type { Disk } from '../../host/disk.ts';
 import { readTail } from './file-tail.ts';
+
+/** The first and the last bytes of a file. */
+export const MAGIC = Buffer.from('PAR1');
 
 export interface Footer extends FileMetaData {
   readonly bytes: number;
@@ -38,13 +41,14 @@ export async function footerOf(disk: Disk, path: string): Promise<Footer> {
   }
 }
 
+/** The writer declares its own types for the same structure. */
+type WrittenMetadata = Parameters<typeof writeMetadata>[1];
+
 /** Returns the last bytes of a file: the footer, its length and the magic bytes. */
-export function footerBytes(metadata: FileMetaData): readonly Uint8Array[] {
+export function footerBytes(metadata: FileMetaData | WrittenMetadata): readonly Uint8Array[] {
   const writer = new ByteWriter();
-  // The writer declares its own types for the same structure.
-  const written = metadata as Parameters<typeof writeMetadata>[1];
-  writeMetadata(writer, written, Number.POSITIVE_INFINITY);
-  return [new Uint8Array(writer.getBuffer()), Buffer.from('PAR1')];
+  writeMetadata(writer, metadata as WrittenMetadata, Number.POSITIVE_INFINITY);
+  return [new Uint8Array(writer.getBuffer()), MAGIC];
 }
 
 /** Returns the column chunk's metadata with all offsets moved by `shift` bytes. */

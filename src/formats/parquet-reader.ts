@@ -5,12 +5,16 @@
  * All columns of a row group are decoded at once. Files with millions of rows have several groups.
  */
 import { parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
-import { ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
-import type { StoredType } from '../../base/types.ts';
-import type { DeclaredColumn, SourceRow, StoredFile } from '../rows.ts';
-import { decimalScale, decimalText } from './decimals.ts';
-import { readFooter } from './footer.ts';
-import { readRowGroup, reasonOf } from './row-group.ts';
+import { ROW_BATCH_CELLS } from '../base/limits/formats.ts';
+import type { StoredType } from '../base/types.ts';
+import {
+  decimalScale,
+  decimalText,
+  readFooter,
+  readRowGroup,
+  reasonOf,
+} from '../codecs/parquet/untrusted/api.ts';
+import type { DeclaredColumn, SourceRow, StoredFile } from './rows.ts';
 
 type TextOf = (value: unknown) => string;
 

@@ -1,8 +1,8 @@
 /** Collects the rows of a Parquet row group, compressed, in a chunk for each leaf column. */
 import { assertDefined } from '../../../base/assert.ts';
-import type { VectorView } from '../../../engine/api.ts';
-import { type EncodedColumn, ParquetColumn } from './parquet-column.ts';
-import type { ParquetSchema, SchemaNode } from './parquet-schema.ts';
+import type { VectorView } from '../../../base/vector-view.ts';
+import { type EncodedColumn, ParquetColumn } from './column-writer.ts';
+import type { ParquetSchema, SchemaNode } from './schema.ts';
 
 export type ChunkSizes = Omit<EncodedColumn, 'bytes'>;
 

@@ -3,15 +3,14 @@
  * its structure is checked before it is parsed, and its counts before any row is read.
  */
 import { type FileMetaData, parquetMetadata, type RowGroup } from 'hyparquet';
+import type { StoredFile } from '../../../base/bytes.ts';
+import { readRange } from '../../../base/bytes.ts';
 import {
   PARQUET_CHUNK_VALUES_MAX,
   PARQUET_FOOTER_BYTES_MAX,
   PARQUET_GROUP_VALUES_MAX,
-} from '../../base/limits/formats.ts';
-import { STRUCTURE, ThriftReader } from '../../base/thrift-reader.ts';
-import { readRange } from '../bytes.ts';
-import { isParquet } from '../file-kind.ts';
-import type { StoredFile } from '../rows.ts';
+} from '../../../base/limits/formats.ts';
+import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 
 /** The file ends with the length of the footer and the magic bytes. */
 const TRAILER_BYTES = 8;
@@ -19,7 +18,7 @@ const TRAILER_BYTES = 8;
 export async function readFooter(file: StoredFile): Promise<FileMetaData> {
   const end = file.size - TRAILER_BYTES;
   const trailer = await readRange(file, Math.max(0, end), file.size);
-  if (end < 0 || !isParquet(trailer.subarray(4))) {
+  if (end < 0 || String.fromCharCode(...trailer.subarray(4)) !== 'PAR1') {
     throw new Error('it does not end like a Parquet file, so it may be truncated');
   }
   const length = new DataView(trailer.buffer).getUint32(0, true);

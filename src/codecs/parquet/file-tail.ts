@@ -1,5 +1,5 @@
 /** Reads the end of a Parquet file, where its footer is, with few accesses to the disk. */
-import type { DiskFile } from '../host/disk.ts';
+import type { DiskFile } from '../../host/disk.ts';
 
 /** Size of the initial read, which usually covers everything that is needed. */
 const TAIL_BYTES = 64 * 1024;

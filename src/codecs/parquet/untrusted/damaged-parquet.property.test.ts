@@ -7,10 +7,10 @@ import { compressors } from 'hyparquet-compressors';
 import { ByteWriter, parquetWriteBuffer } from 'hyparquet-writer';
 import { writeMetadata } from 'hyparquet-writer/src/metadata.js';
 import { afterAll, expect, test } from 'vitest';
-import { damagedCopies, errorOf } from '../../../test/support/damaged-files.ts';
-import { storeOf } from '../../../test/support/packed-files.ts';
-import { withEngine } from '../../cli/transfer/local-engine.ts';
-import { openParquet } from './api.ts';
+import { damagedCopies, errorOf } from '../../../../test/support/damaged-files.ts';
+import { storeOf } from '../../../../test/support/packed-files.ts';
+import { withEngine } from '../../../cli/transfer/local-engine.ts';
+import { openParquet } from '../../../formats/parquet-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { checkRuns, readerOf } from './page-values.ts';
 

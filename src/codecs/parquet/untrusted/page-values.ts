@@ -10,7 +10,7 @@ import type { DataReader, Encoding } from 'hyparquet';
 import { deltaBinaryUnpack } from 'hyparquet/src/delta.js';
 import { readRleBitPackedHybrid } from 'hyparquet/src/encoding.js';
 import { readVarInt } from 'hyparquet/src/thrift.js';
-import { PARQUET_PAGE_BYTES_MAX } from '../../base/limits/formats.ts';
+import { PARQUET_PAGE_BYTES_MAX } from '../../../base/limits/formats.ts';
 
 /** Writers pad the last run of a page, DuckDB to 256 values. */
 const PADDING_VALUES_MAX = 4096;

@@ -9,8 +9,8 @@
  * time to decode an object (page-header.bench.ts).
  */
 import type { Encoding } from 'hyparquet';
-import { AssertionError, assert, assertDefined } from '../base/assert.ts';
-import { INTEGERS, STRUCTURE, ThriftReader } from '../base/thrift-reader.ts';
+import { AssertionError, assert, assertDefined } from '../../base/assert.ts';
+import { INTEGERS, STRUCTURE, ThriftReader } from './thrift-reader.ts';
 
 export interface PageHeader {
   /** Length of the page without compression. */

@@ -1,5 +1,11 @@
 /** Helpers for byte arrays that also work in a browser. */
-import type { StoredFile } from './rows.ts';
+
+/** A browser `File`, or an equivalent for a file on disk. */
+export interface StoredFile {
+  readonly name: string;
+  readonly size: number;
+  slice(from: number, until?: number): { arrayBuffer(): Promise<ArrayBuffer> };
+}
 
 export async function readRange(
   file: StoredFile,

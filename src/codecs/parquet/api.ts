@@ -1,0 +1,31 @@
+/**
+ * Public interface of the Parquet codec, which knows nothing of tables, SQL types or the engine.
+ *
+ *     this directory   the pages, footers and Bloom filters of objects, whose bytes are verified
+ *     streaming/       writes query results of any type, one row group after the other
+ *     untrusted/       reads users' files, also in a browser; it has its own api.ts
+ */
+export { BloomFilter } from './bloom-filter.ts';
+export { type Decompress, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
+export { readTail } from './file-tail.ts';
+export {
+  type Footer,
+  footerBytes,
+  footerOf,
+  hasValues,
+  MAGIC,
+  movedBy,
+  pagesOf,
+} from './footer.ts';
+export { uniteBytes } from './packed-integers.ts';
+export { ParquetFooter } from './streaming/footer-writer.ts';
+export { Int96Values, type PageValues, PlainValues, TextValues } from './streaming/page-values.ts';
+export { RowGroupWriter } from './streaming/row-group-writer.ts';
+export type {
+  Leaf,
+  ParquetSchema,
+  ParquetType,
+  SchemaElement,
+  SchemaNode,
+} from './streaming/schema.ts';
+export { zstdDecoder } from './zstd.ts';

@@ -1,0 +1,7 @@
+/**
+ * Reads Parquet files of any writer, without trusting what they declare. It has its own entry point
+ * because it also runs in the console, which must not load the rest of the module.
+ */
+export { decimalScale, decimalText } from './decimals.ts';
+export { readFooter } from './footer.ts';
+export { readRowGroup, reasonOf } from './row-group.ts';
