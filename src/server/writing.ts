@@ -272,16 +272,12 @@ function newSealer(
 }
 
 /** When tiles are cut and sealed. */
-export function tileSettingsOf(
-  { config }: ServerDeps,
-  { catalog, magnetic }: Stores,
-): TileSettings {
+export function tileSettingsOf({ config }: ServerDeps, { catalog }: Stores): TileSettings {
   const current = () =>
     tileSettings({
       hotRowsMax: config.tileRows,
       shards: catalog.state.shards,
       storeBytesMax: config.memoryStoreBytesMax,
-      diskCacheBytes: magnetic.pinnedBytesMax,
       keepDeletedMs: config.keepDeletedMs,
     });
   return {
