@@ -54,7 +54,8 @@ export function expiredBins({ source, widthMs }: View): number[] {
 }
 
 export function mayBeFinal(view: View, binMs: number): boolean {
-  if (binMs >= view.finalBeforeMs) return false;
+  // The server does not show which bins of a dropped view are final.
+  if (isLive(view) && binMs >= view.finalBeforeMs) return false;
   const bins = expiredBins(view);
   return bins.length > FINAL_PERIODS_MAX ? binMs >= Math.min(...bins) : bins.includes(binMs);
 }
