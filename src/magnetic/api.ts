@@ -121,3 +121,4 @@ export {
   type WritePlan,
   writeParquet,
 } from './write-object.ts';
+export { canWritePages, writePages } from './write-pages.ts';

@@ -12,8 +12,10 @@ import {
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
+import { SETTLED } from '../tiles/api.ts';
 import { ALL_TIMES_NANOS, type ObjectSummary, readSummary, SummaryCache } from './api.ts';
 import { addSummary } from './read-summary.ts';
+import { decodeDirectory, decodeTrailer, spanOfSummary, TRAILER_BYTES } from './summary-format.ts';
 
 const HOUR = 3_600_000_000_000n;
 const ALL = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
@@ -93,6 +95,34 @@ async function expectedCells(path: string, column: string): Promise<readonly Cel
 const sorted = (cells: readonly Cell[]) => cells.map((cell) => cell.map(String).join(' ')).sort();
 
 describe('the summary of an object', () => {
+  it('stores the extremes of a counter once, as its first and last values', async () => {
+    const relation = `SELECT * REPLACE (CAST("time" // 1000000000 AS DOUBLE) AS c4)
+      FROM (${relationOf(0n)})`;
+    const { path, plain, summary } = await summarised(relation);
+    const found = await readSummary(nodeDisk, path, { ...ALL, columns: [4] });
+    expect(sorted(cellsOf(found!, 4))).toEqual(sorted(await expectedCells(plain, 'idle')));
+    const { directoryBytes } = decodeTrailer(summary!.subarray(-TRAILER_BYTES))!;
+    const { arrays } = decodeDirectory(
+      summary!.subarray(-TRAILER_BYTES - directoryBytes, -TRAILER_BYTES),
+    );
+    expect([arrays['4 minima'], arrays['4 maxima']]).toEqual([
+      arrays['4 firsts'],
+      arrays['4 lasts'],
+    ]);
+  });
+
+  it('has one cell for each of many short series that cross the end of a long span', async () => {
+    const relation = `SELECT * REPLACE ('h' || (row_number() OVER (ORDER BY "time") % 80) AS d1,
+      'r' AS d0, 'cpu' AS measure_name, "time" * 6 + ${160n * HOUR} AS "time")
+      FROM (${relationOf(0n)})`;
+    const path = `${bench.directory}/crossing.parquet`;
+    const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
+    const series = { count: 80, ranges: [], sample: [], slot: SETTLED };
+    const contents = { ...(await writeObject(bench.engine, plan))!, series };
+    const summary = await summaryOf({ path, contents, layout: LAYOUT });
+    expect(spanOfSummary(summary!)).toBe(4096n * 24n * HOUR);
+  });
+
   it.each([
     ['of today', 1_700_000_000_123_456_789n],
     ['around 1970', -5n * HOUR - 7n],

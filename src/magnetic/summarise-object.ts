@@ -5,6 +5,7 @@
  * The span is the shortest one whose cells have enough rows on average, so that a summary takes a
  * few percent of the object's size. An object whose series have few rows gets no summary.
  */
+import { floorDiv } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { SUMMARY_STATISTICS_MAX } from '../base/limits/store.ts';
 import { type VectorView, viewOf } from '../engine/api.ts';
@@ -26,7 +27,7 @@ const HOUR = 3_600_000_000_000n;
  */
 export const SUMMARY_SPANS_NANOS = [HOUR / 12n, HOUR, 6n * HOUR, 24n * HOUR] as const;
 /** With many series, a summary pays even if a day has too few rows for a cell. */
-const LONG_SPANS_NANOS = [8n * 24n * HOUR, 4096n * 24n * HOUR] as const;
+const LONG_SPANS_NANOS = [8n * 24n * HOUR, 4096n * 24n * HOUR];
 /**
  * With fewer rows in a cell a summary takes up to a fifth of its object
  * (docs/internals/magnetic-store.md).
@@ -92,7 +93,12 @@ export async function summariseObject(
 
 /** Upper bound on the number of cells: a series has at most one per span and one per row. */
 function cellsMax({ minTime, maxTime }: ObjectContents, counts: Int32Array, span: bigint): number {
-  const spans = Number((maxTime - minTime) / span) + 1;
+  // An object that is shorter than eight days has twice the cells if it crosses a span's end.
+  const isLong = span === LONG_SPANS_NANOS[0];
+  const ends = isLong
+    ? floorDiv(maxTime, span) - floorDiv(minTime, span)
+    : (maxTime - minTime) / span;
+  const spans = Number(ends) + 1;
   return counts.reduce((sum, rows) => sum + Math.min(rows, spans), 0);
 }
 

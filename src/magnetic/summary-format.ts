@@ -45,12 +45,15 @@ export function encodeSummary(
   const parts: Uint8Array[] = [];
   const entries: Record<string, SummaryDirectory['arrays'][string]> = {};
   let offset = 0;
+  const twins = twinsOf(arrays);
   for (const [name, array] of arrays) {
+    if (twins.has(name)) continue;
     const bytes = deflateRawSync(planesOf(array));
     entries[name] = [typeOf(array), array.length, offset, bytes.length];
     offset += bytes.length;
     parts.push(bytes);
   }
+  for (const [name, twin] of twins) entries[name] = entries[twin]!;
   const directory: SummaryDirectory = { ...head, arrays: entries };
   const packed = deflateRawSync(JSON.stringify(directory));
   const trailer = new Uint8Array(TRAILER_BYTES);
@@ -59,6 +62,22 @@ export function encodeSummary(
   view.setUint32(4, offset, true);
   trailer.set(MAGIC, 8);
   return Buffer.concat([...parts, packed, trailer]);
+}
+
+/**
+ * The minima of a counter are its first values, and its maxima are its last ones, so these arrays
+ * share their bytes. Readers fetch a measure from its `counts` to its `lasts`, which must stay.
+ */
+function twinsOf(arrays: ReadonlyMap<string, SummaryArray>): ReadonlyMap<string, string> {
+  const bytesOf = ({ buffer, byteOffset, byteLength }: SummaryArray) =>
+    Buffer.from(buffer, byteOffset, byteLength);
+  const twins = new Map<string, string>();
+  for (const [name, array] of arrays) {
+    const twin = name.replace(/ minima$/, ' firsts').replace(/ maxima$/, ' lasts');
+    const other = twin === name ? undefined : arrays.get(twin);
+    if (other !== undefined && bytesOf(array).equals(bytesOf(other))) twins.set(name, twin);
+  }
+  return twins;
 }
 
 /** Returns undefined when the bytes are not the trailer of a summary. */

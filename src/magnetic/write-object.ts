@@ -38,8 +38,6 @@ export interface WritePlan {
   /** The path of the new file. */
   readonly path: string;
   readonly groupRows?: number;
-  /** Whether values without a dictionary are compressed as they are. */
-  readonly isPlain?: boolean;
 }
 
 /** Returns the number of rows written. Throws EngineError, which may leave a file behind. */
@@ -50,7 +48,7 @@ export async function writeParquet(engine: Engine, plan: WritePlan): Promise<num
 }
 
 function copyStatement(plan: WritePlan): string {
-  const { layout, relation, path, groupRows = OBJECT_ROW_GROUP_ROWS, isPlain } = plan;
+  const { layout, relation, path, groupRows = OBJECT_ROW_GROUP_ROWS } = plan;
   const items = layout.map(
     (column) => `${writtenText(column)} AS ${identifier(column.nameInFile)}`,
   );
@@ -59,7 +57,7 @@ function copyStatement(plan: WritePlan): string {
     'FORMAT parquet',
     'CODEC zstd',
     `COMPRESSION_LEVEL ${COMPRESSION_LEVEL}`,
-    `PARQUET_VERSION ${isPlain ? 'v1' : 'v2'}`,
+    'PARQUET_VERSION v2',
     `ROW_GROUP_SIZE ${groupRows}`,
     `FIELD_IDS {${fieldIds.join(', ')}}`,
     'USE_TMP_FILE false',

@@ -3,6 +3,7 @@
  * skipped test with the requirement that was not met (scripts/tests/verdict.mjs).
  */
 import { spawnSync } from 'node:child_process';
+import { zstdEncoder } from '../../src/codecs/parquet/api.ts';
 import { canPostSockets } from '../../src/host/thread-messages.ts';
 import { newMemoryGroup } from '../support/memory-group.ts';
 import { hasNewNats } from '../support/new-nats.ts';
@@ -17,6 +18,7 @@ const REQUIREMENTS = {
     () => runs('prlimit', '--version') && runs('script', '--version'),
   ],
   'request-threads': ['a Node.js that can move sockets between threads', canPostSockets],
+  zstd: ['a Node.js with built-in Zstandard', () => zstdEncoder() !== undefined],
   python: [
     'Python 3.11 with pip',
     () => runs('python3', '-c', 'import pip, sys; sys.exit(sys.version_info < (3, 11))'),

@@ -6,7 +6,8 @@
  *     untrusted/       reads users' files, also in a browser; it has its own api.ts
  */
 export { BloomFilter } from './bloom-filter.ts';
-export { type Decompress, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
+export { decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
+export { encodeChunk } from './encode-chunk.ts';
 export { readTail } from './file-tail.ts';
 export {
   type Footer,
@@ -28,4 +29,4 @@ export type {
   SchemaElement,
   SchemaNode,
 } from './streaming/schema.ts';
-export { zstdDecoder } from './zstd.ts';
+export { type Decompress, zstdDecoder, zstdEncoder } from './zstd.ts';

@@ -21,11 +21,16 @@ import {
 } from './packed-integers.ts';
 import { type PageHeader, readPageHeader } from './page-header.ts';
 import { PageTexts } from './page-texts.ts';
-
-export type Decompress = (bytes: Uint8Array, length: number) => Uint8Array;
+import type { Decompress } from './zstd.ts';
 
 /** Buffer bytes per row, for any column type. */
 export const ROW_BYTES = 8;
+
+/** Enough for a page that has a whole row group of numbers. */
+const SCRATCH_BYTES_MAX = 1024 * 1024;
+
+/** Holds each page whose bytes are not needed after it has been decoded. */
+let scratch = new Uint8Array(0);
 
 /** A half-open range of rows. */
 export interface RowRange {
@@ -40,7 +45,10 @@ interface Pages {
   readonly rows: number;
   /** The output buffer. The returned view is valid until it is overwritten. */
   readonly memory: ArrayBuffer;
-  /** The rows that will be read, by default all. The values of other rows are undefined. */
+  /**
+   * The rows that will be read, by default all. The values of other rows are undefined, and pages
+   * without any of these rows are not decompressed.
+   */
   readonly needed?: RowRange | undefined;
 }
 
@@ -53,20 +61,35 @@ export function decodeChunk(
   const chunk = chunkOf(type, rows, memory);
   for (let at = 0; chunk.filled < needed.until; ) {
     const header = readPageHeader(bytes, at);
-    const { length } = header;
+    const { length, values, kind } = header;
     at = header.end + header.compressedLength;
-    const packed = bytes.subarray(header.end, at);
-    const unpacked = codec === 'ZSTD' ? decompress(packed, length) : packed;
-    // On Node 20 the decompressor reports a failure only by returning fewer bytes.
-    assert(unpacked.length === length, 'a page of an object has its length');
-    const page = new Uint8Array(length + BYTES_BEHIND);
-    page.set(unpacked);
     // A dictionary value takes at least four bytes.
-    const valuesMax = header.kind === 'dictionary' ? length / 4 : rows - chunk.filled;
-    assert(header.values <= valuesMax, 'a page of an object has too many values');
+    const valuesMax = kind === 'dictionary' ? length / 4 : rows - chunk.filled;
+    assert(values <= valuesMax, 'a page of an object has too many values');
+    if (kind === 'data' && chunk.filled + values <= needed.from) {
+      chunk.filled += values;
+      continue;
+    }
+    const packed = bytes.subarray(header.end, at);
+    const isStored = codec === 'UNCOMPRESSED';
+    assert(!isStored || packed.length === length, 'a page of an object has its length');
+    const allocate = (): Uint8Array => bufferFor(chunk, header);
+    const page = isStored ? allocate() : decompress(packed, length, allocate);
+    if (isStored) page.set(packed);
     decodePage(chunk, page, header, needed);
   }
   return chunk.view();
+}
+
+/** Returns memory for a page and its padding. Strings stay in their pages, which are not reused. */
+function bufferFor(chunk: Chunk, { kind, encoding, length }: PageHeader): Uint8Array {
+  const bytes = length + BYTES_BEHIND;
+  const hasIndexes = kind === 'data' && encoding.endsWith('_DICTIONARY');
+  if (bytes > SCRATCH_BYTES_MAX || (chunk instanceof TextChunk && !hasIndexes)) {
+    return new Uint8Array(bytes);
+  }
+  if (scratch.length < bytes) scratch = new Uint8Array(2 ** Math.ceil(Math.log2(bytes)));
+  return scratch.subarray(0, bytes).fill(0, length);
 }
 
 /** The loops over values have no bounds checks of their own, and rely on those of the runtime. */
@@ -180,7 +203,7 @@ class NumberChunk extends Chunk<BigInt64Array<ArrayBuffer>> {
         return;
       }
       case 'PLAIN':
-        copyBytes(page, into);
+        copyBytes(page.subarray(needed.from * 8), into.subarray(needed.from));
         return;
       case 'BYTE_STREAM_SPLIT':
         uniteBytes(page, 8, halvesOf(all), needed);

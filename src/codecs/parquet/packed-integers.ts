@@ -21,7 +21,6 @@ const RUN_BITS_MAX = 17;
  * down the whole loop.
  */
 export const BYTES_BEHIND = 4;
-const HIGH = 2 ** 32;
 
 /** Whether the data at byte `from` starts with one run of at least `count` times `value`. */
 export function isOneRun(
@@ -165,27 +164,29 @@ export function unpackDeltas(bytes: Uint8Array, from: number, into: Int32Array):
   const blockValues = reader.next();
   const miniblocks = reader.next();
   const count = Math.min(reader.next(), into.length / 2);
-  let [low, high] = reader.signed();
+  const [firstLow, firstHigh] = reader.signed();
   const miniblockValues = blockValues / miniblocks;
   assert(miniblocks > 0 && miniblockValues >= 1, 'deltas come in blocks');
-  for (let row = 0; row < count; ) {
-    if (row === 0) {
-      into[0] = low;
-      into[1] = high;
-      row = 1;
-      continue;
-    }
+  into[0] = firstLow;
+  into[1] = firstHigh;
+  for (let row = 1; row < count; ) {
     const [minLow, minHigh] = reader.signed();
-    const widths = bytes.subarray(reader.at, reader.at + miniblocks);
+    const widthsAt = reader.at;
     reader.at += miniblocks;
     for (let miniblock = 0; miniblock < miniblocks && row < count; miniblock++) {
-      const width = widths[miniblock]!;
+      const width = bytes[widthsAt + miniblock]!;
       const until = Math.min(count, row + miniblockValues);
+      let low = into[row * 2 - 2]!;
+      let high = into[row * 2 - 1]!;
       for (let bit = reader.at * 8; row < until; row++, bit += width) {
-        const sum = low + minLow + bitsAt(bytes, bit, Math.min(width, 32));
-        low = sum >>> 0;
-        const rest = width > 32 ? bitsAt(bytes, bit + 32, width - 32) : 0;
-        high = (high + minHigh + rest + (sum - low) / HIGH) | 0;
+        high = (high + minHigh + carryOf(low, minLow)) | 0;
+        low = (low + minLow) | 0;
+        if (width > 0) {
+          const bits = bitsAt(bytes, bit, Math.min(width, 32));
+          const rest = width > 32 ? bitsAt(bytes, bit + 32, width - 32) : 0;
+          high = (high + rest + carryOf(low, bits)) | 0;
+          low = (low + bits) | 0;
+        }
         into[row * 2] = low;
         into[row * 2 + 1] = high;
       }
@@ -195,14 +196,19 @@ export function unpackDeltas(bytes: Uint8Array, from: number, into: Int32Array):
   return reader.at;
 }
 
-/** Returns up to 32 bits as a positive number. */
+/** Returns 1 if the sum of two halves, taken as unsigned, overflows. */
+function carryOf(a: number, b: number): number {
+  return ((a & b) | ((a | b) & ~(a + b))) >>> 31;
+}
+
+/** Returns up to 32 bits. */
 function bitsAt(bytes: Uint8Array, bit: number, width: number): number {
   const at = bit >>> 3;
   const shift = bit & 7;
   const first =
     bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
   const word = shift === 0 ? first : (first >>> shift) | (bytes[at + 4]! << (32 - shift));
-  return width === 32 ? word >>> 0 : word & ((1 << width) - 1);
+  return width === 32 ? word : word & ((1 << width) - 1);
 }
 
 class VarintReader {
@@ -230,17 +236,20 @@ class VarintReader {
     return value;
   }
 
-  /** Returns the halves of a signed integer: the low one as a positive number. */
+  /** Returns the halves of a signed integer. */
   signed(): [low: number, high: number] {
-    let zigzag = 0n;
-    for (let shift = 0n; ; shift += 7n) {
+    let low = 0;
+    let high = 0;
+    for (let shift = 0; ; shift += 7) {
       const byte = this.#bytes[this.at++]!;
-      assert(shift < 70n, 'packed integers have a varint of more than 64 bits');
-      zigzag |= BigInt(byte & 0x7f) << shift;
+      assert(shift < 70, 'packed integers have a varint of more than 64 bits');
+      if (shift < 32) low |= (byte & 0x7f) << shift;
+      if (shift === 28) high = (byte & 0x7f) >>> 4;
+      else if (shift > 32) high |= (byte & 0x7f) << (shift - 32);
       if (!(byte & 0x80)) break;
     }
-    const value = (zigzag >> 1n) ^ -(zigzag & 1n);
-    return [Number(BigInt.asUintN(32, value)), Number(BigInt.asIntN(32, value >> 32n))];
+    const sign = -(low & 1);
+    return [((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign];
   }
 }
 

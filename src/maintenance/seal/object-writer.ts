@@ -5,6 +5,8 @@
  *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
  *     unchanged row group of an existing object ──────────────────┘
  *
+ * The numbers of an object with many series are encoded by writePages() instead of the engine.
+ *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.
  */
@@ -15,12 +17,14 @@ import { nodeDisk } from '../../host/node-disk.ts';
 import {
   assembleObject,
   type ColumnContent,
+  canWritePages,
   type NamedColumn,
   OBJECT_ROW_GROUP_ROWS,
   type ObjectLayout,
   type StoredGroup,
   storedGroupsOf,
   type WritePlan,
+  writePages,
   writeParquet,
 } from '../../magnetic/api.ts';
 import { ChunkFilters, type GatheredColumn } from './chunk-filters.ts';
@@ -35,27 +39,34 @@ const PIECE_COLUMNS_MAX = 32;
 /** The size of DuckDB's largest cell, which is that of a string. */
 const ENGINE_CELL_BYTES = 16;
 
-/** A lookup of one series decompresses a whole row group. */
+/** With this many series, one of them is a small part of a row group, and is read by its pages. */
+const PAGED_SERIES_MIN = 2048;
+/** When the engine looks up one series, it decompresses a whole row group. */
 const RETILED_GROUP_ROWS = OBJECT_ROW_GROUP_ROWS / 2;
 
 interface ObjectFile {
   readonly layout: ObjectLayout;
   readonly path: string;
   readonly isRetiled?: boolean;
+  /** The number of its series. */
+  readonly series?: number;
 }
 
 export class ObjectWriter {
   readonly #context: SealContext;
   readonly #layout: ObjectLayout;
   readonly #path: string;
-  readonly #isRetiled: boolean;
+  readonly #hasSmallPages: boolean;
   readonly #groupRows: number;
   readonly #groups: StoredGroup[] = [];
   readonly #temporaryPaths: string[] = [];
   readonly #filters = new ChunkFilters();
 
-  private constructor(context: SealContext, { layout, path, isRetiled = false }: ObjectFile) {
-    this.#isRetiled = isRetiled;
+  private constructor(
+    context: SealContext,
+    { layout, path, isRetiled = false, series = 0 }: ObjectFile,
+  ) {
+    this.#hasSmallPages = isRetiled || series >= PAGED_SERIES_MIN;
     this.#groupRows = isRetiled ? RETILED_GROUP_ROWS : OBJECT_ROW_GROUP_ROWS;
     this.#context = context;
     this.#layout = layout;
@@ -128,7 +139,19 @@ export class ObjectWriter {
     piece: readonly GatheredColumn[],
     groups: readonly StoredGroup[],
   ): Promise<void> {
-    if (piece.length === 0) return;
+    const paged = piece.filter(({ column }) => this.#hasSmallPages && canWritePages(column));
+    const others = piece.filter((column) => !paged.includes(column));
+    if (others.length > 0) await this.#encodeInEngine(others, groups);
+    if (paged.length > 0) {
+      await writePages(nodeDisk, { path: this.#newTemporaryPath(), columns: paged }, groups);
+    }
+    for (const column of piece) await this.#filters.add(column, groups);
+  }
+
+  async #encodeInEngine(
+    piece: readonly GatheredColumn[],
+    groups: readonly StoredGroup[],
+  ): Promise<void> {
     const { engine } = this.#context;
     const scan = engine.addScan(scanOf(piece));
     try {
@@ -136,7 +159,6 @@ export class ObjectWriter {
       const layout = this.#layout.filter((column) => inPiece.has(column));
       const relation = `SELECT * FROM ${engine.tableOf(scan)}`;
       const written = await this.#encode({ layout, relation, groupRows: this.#groupRows });
-      if (this.#isRetiled) await this.#tryPlain({ layout, relation }, written);
       const sizesOf = (all: readonly StoredGroup[]): string => all.map(({ rows }) => rows).join();
       assert(
         sizesOf(written) === sizesOf(groups),
@@ -145,46 +167,21 @@ export class ObjectWriter {
       for (const [at, { chunks }] of written.entries()) {
         for (const [fieldId, chunk] of chunks) groups[at]!.chunks.set(fieldId, chunk);
       }
-      for (const column of piece) await this.#filters.add(column, groups);
     } finally {
       engine.dropScan(scan);
     }
   }
 
-  /**
-   * The engine splits doubles into byte streams, but short decimals compress better as they are,
-   * because their mantissas repeat. Each chunk keeps the smaller encoding.
-   */
-  async #tryPlain(
-    { layout: all, relation }: Omit<WritePlan, 'path'>,
-    groups: readonly StoredGroup[],
-  ): Promise<void> {
-    const layout = all.filter(({ fieldId }) =>
-      groups.some(({ chunks }) =>
-        chunks.get(fieldId)?.metadata.encodings.includes('BYTE_STREAM_SPLIT'),
-      ),
-    );
-    if (layout.length === 0) return;
-    const plain = await this.#encode({
-      layout,
-      relation,
-      groupRows: this.#groupRows,
-      isPlain: true,
-    });
-    for (const [at, { rows, chunks }] of groups.entries()) {
-      assert(plain[at]?.rows === rows, 'both encodings have the same row groups');
-      for (const [fieldId, chunk] of plain[at].chunks) {
-        const bytes = chunks.get(fieldId)!.metadata.total_compressed_size;
-        if (chunk.metadata.total_compressed_size < bytes) chunks.set(fieldId, chunk);
-      }
-    }
-  }
-
   async #encode(plan: Omit<WritePlan, 'path'>): Promise<readonly StoredGroup[]> {
-    const path = `${this.#path}.${this.#temporaryPaths.length}`;
-    this.#temporaryPaths.push(path);
+    const path = this.#newTemporaryPath();
     await writeParquet(this.#context.engine, { ...plan, path });
     return await storedGroupsOf(nodeDisk, path);
+  }
+
+  #newTemporaryPath(): string {
+    const path = `${this.#path}.${this.#temporaryPaths.length}`;
+    this.#temporaryPaths.push(path);
+    return path;
   }
 
   async #finish(): Promise<void> {

@@ -202,7 +202,8 @@ class SealRun {
       bytesMax: pieceBytes,
     });
     const { mapping, conflicts } = await mergeRows(inputs, order, onMatch);
-    await this.#writeObject(part, slot, (writer) =>
+    const series = order.isFirst.reduce((sum, isFirst) => sum + isFirst, 0);
+    await this.#writeObject(part, { slot, series }, (writer) =>
       writer.addRows({ from: 0, until: mapping.rows }, this.#readerOf(mapping)),
     );
     const ofGenerations = conflicts.slice(inputs.length - this.#generations.length);
@@ -221,7 +222,7 @@ class SealRun {
     const { mapping } = await mergeRows([rows], sourceOrder([rows]));
     const read = this.#readerOf(mapping);
     const groups = await storedGroupsOf(nodeDisk, source.path);
-    await this.#writeObject(0, slot, async (writer) => {
+    await this.#writeObject(0, { slot, series: source.runStarts.length - 1 }, async (writer) => {
       let written = 0;
       let end = 0;
       for (const group of groups) {
@@ -244,13 +245,14 @@ class SealRun {
 
   async #writeObject(
     part: number,
-    slot: Slot,
+    { slot, series: count }: { readonly slot: Slot; readonly series: number },
     fill: (writer: ObjectWriter) => Promise<void>,
   ): Promise<void> {
     const { layout, staging, decoded, objectRowsMax } = this.#job;
     const path = assertDefined(staging[part], 'a staging path for each object');
     const isRetiled = slot !== UNSPLIT;
-    if (!(await ObjectWriter.write(this.#context, { layout, path, isRetiled }, fill))) return;
+    const target = { layout, path, isRetiled, series: count };
+    if (!(await ObjectWriter.write(this.#context, target, fill))) return;
     await ObjectColumns.with(nodeDisk, path, async (file) => {
       const listedCharsMax = isRetiled ? RETILED_LISTED_CHARS_MAX : undefined;
       const statistics = await objectContents(file, layout, listedCharsMax);
