@@ -11,18 +11,27 @@ export interface Outcome {
   readonly bytes: number;
 }
 
-const RUNS = 21;
+/** A query that has taken QUERY_MS in total is not run more than RUNS_MIN times. */
+const RUNS_MIN = 3;
+const RUNS_MAX = 41;
+const QUERY_MS = 1500;
+
+export async function repeat(
+  execute: (run: number) => Promise<TimedRows>,
+): Promise<readonly TimedRows[]> {
+  const runs: TimedRows[] = [];
+  for (let ms = 0; runs.length < (ms < QUERY_MS ? RUNS_MAX : RUNS_MIN); ms += runs.at(-1)!.ms) {
+    runs.push(await execute(runs.length));
+  }
+  return runs;
+}
 
 export async function measure(
   queries: readonly FleetQuery[],
   execute: (query: FleetQuery, run: number) => Promise<TimedRows>,
 ): Promise<Outcome['runs']> {
-  const all = new Map<string, TimedRows[]>();
-  for (const query of queries) {
-    const runs = [];
-    for (let run = 0; run < RUNS; run++) runs.push(await execute(query, run));
-    all.set(query.name, runs);
-  }
+  const all = new Map<string, readonly TimedRows[]>();
+  for (const query of queries) all.set(query.name, await repeat((run) => execute(query, run)));
   return all;
 }
 
@@ -30,14 +39,19 @@ export function medianMs({ runs }: Outcome, { name }: FleetQuery): number {
   return median(runs.get(name)?.map(({ ms }) => ms) ?? []);
 }
 
-/** Returns the peer's time and Tessera's ratio to it. Throws if any result differs. */
-export function comparison(query: FleetQuery, own: Outcome, peer: Outcome): string {
-  const expected = peer.runs.get(query.name);
-  if (expected === undefined) return '';
-  for (const [run, { rows }] of expected.entries()) {
-    const difference = differenceOf(query, rows, own.runs.get(query.name)?.[run]?.rows ?? []);
-    if (difference) throw new Error(`${query.name} differs from ${peer.name}: ${difference}`);
-  }
+/** Returns the peer's time and Tessera's ratio to it, or undefined if the peer lacks the query. */
+export function comparison(query: FleetQuery, own: Outcome, peer: Outcome): string | undefined {
+  if (!peer.runs.has(query.name)) return undefined;
+  checkResults(query, own, peer);
   const ms = medianMs(peer, query);
   return `${peer.name} ${ms.toFixed(1)} ms, ratio ${(medianMs(own, query) / ms).toFixed(2)}`;
+}
+
+/** Throws if the result of any run that both systems have made differs. */
+export function checkResults(query: FleetQuery, own: Outcome, peer: Omit<Outcome, 'bytes'>): void {
+  for (const [run, { rows }] of (peer.runs.get(query.name) ?? []).entries()) {
+    const actual = own.runs.get(query.name)?.[run];
+    const difference = actual && differenceOf(query, rows, actual.rows);
+    if (difference) throw new Error(`${query.name} differs from ${peer.name}: ${difference}`);
+  }
 }

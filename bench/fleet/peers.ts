@@ -1,30 +1,41 @@
 /** Runs the queries of a fleet on ClickHouse and VictoriaMetrics. */
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Harness } from '../lib/harness.ts';
 import { objectFiles } from '../lib/object-reader.ts';
 import { CHDB, EmbeddedPeer } from '../lib/peers/embedded-peer.ts';
 import { VictoriaMetrics } from '../lib/peers/victoria-metrics.ts';
 import { disableResultCaches } from '../questions/peers.ts';
+import { bodiesOf } from './lines.ts';
 import { measure, type Outcome } from './measure.ts';
-import { linesOf, type Scope, TABLE, type Workload } from './workloads.ts';
+import { Home, type Scenario, tesseraData } from './scenario.ts';
+import { TABLE } from './workloads.ts';
 
-/** Loads the objects that Tessera wrote into one part, with Delta and ZSTD codecs. */
-export async function measureClickHouse(
-  harness: Harness,
-  dataDir: string,
-  workload: Workload,
-  scope: Scope,
-): Promise<Outcome> {
-  const { keys, measures } = workload;
-  const chdb = await EmbeddedPeer.install(harness.directory, CHDB);
+export async function measureClickHouse(harness: Harness, scenario: Scenario): Promise<Outcome> {
+  const home = new Home(join(scenario.directory, 'clickhouse'));
+  const chdb = await EmbeddedPeer.install(home.path, CHDB, scenario.root);
   await harness.start(chdb);
   await disableResultCaches(chdb);
+  if (!home.isLoaded) await loadClickHouse(chdb, scenario);
+  home.markLoaded();
+  const dialect = { ...CHDB.dialect, maxBy: 'argMax', regexpLike: 'match' };
+  const runs = await measure(scenario.queries, ({ sql }, run) =>
+    chdb.executeSql(sql(run, dialect)),
+  );
+  const bytes = await chdb.diskBytes();
+  await harness.stop();
+  return { name: 'ClickHouse', runs, bytes };
+}
+
+/** Loads the objects that Tessera wrote into one part, with Delta and ZSTD codecs. */
+async function loadClickHouse(chdb: EmbeddedPeer, scenario: Scenario): Promise<void> {
+  const { keys } = scenario.workload;
+  const measures = scenario.workload.measures.map(({ name }) => name);
   const columns = [
     ...keys.map((name) => `${name} LowCardinality(String) CODEC(ZSTD)`),
     "time DateTime64(3, 'UTC') CODEC(Delta, ZSTD)",
     ...measures.map((name) => `${name} Float64 CODEC(Delta, ZSTD)`),
   ];
-  const files = `${dirname(objectFiles(dataDir)[0]?.[0] ?? '')}/*.parquet`;
+  const files = `${dirname(objectFiles(tesseraData(scenario))[0]?.[0] ?? '')}/*.parquet`;
   for (const sql of [
     `CREATE TABLE ${TABLE} (${columns}) ENGINE = MergeTree ORDER BY (${keys}, time)`,
     `INSERT INTO ${TABLE} SELECT ${keys}, time, ${measures} FROM file('${files}', 'Parquet')`,
@@ -32,32 +43,29 @@ export async function measureClickHouse(
   ]) {
     await chdb.executeSql(sql);
   }
-  const dialect = { maxBy: 'argMax', timestamp: CHDB.dialect.timestamp };
-  const runs = await measure(workload.queries(scope), ({ sql }, run) =>
-    chdb.executeSql(sql(run, dialect)),
-  );
-  const { rows } = await chdb.executeSql(
-    "SELECT sum(bytes_on_disk) FROM system.parts WHERE active AND table = 'fleet'",
-  );
-  await harness.stop();
-  return { name: 'ClickHouse', runs, bytes: Number(rows[0]?.[0]) };
 }
 
+/** Returns undefined if no query has a PromQL form. */
 export async function measureVictoriaMetrics(
   harness: Harness,
-  workload: Workload,
-  scope: Scope,
-): Promise<Outcome> {
-  const peer = await VictoriaMetrics.build(harness.directory);
+  scenario: Scenario,
+): Promise<Outcome | undefined> {
+  const { fromMs, readings, workload } = scenario;
+  const queries = scenario.queries.filter(({ promQl }) => promQl);
+  if (queries.length === 0) return undefined;
+  const home = new Home(join(scenario.directory, 'victoria-metrics'));
+  const peer = await VictoriaMetrics.build(home.path, scenario.root);
   await harness.start(peer);
-  await peer.loadLines(linesOf(workload, scope));
-  await peer.settle();
-  const untilMs = scope.fromMs + scope.readings * workload.intervalMs;
-  const runs = await measure(
-    workload.queries(scope).filter(({ promQl }) => promQl),
-    ({ promQl }, run) => peer.samples(promQl?.(run) ?? '', scope.fromMs, untilMs),
+  if (!home.isLoaded) {
+    await peer.streamLines(bodiesOf(scenario));
+    await peer.settle();
+  }
+  const untilMs = fromMs + readings * workload.intervalMs;
+  const runs = await measure(queries, ({ promQl }, run) =>
+    peer.samples(promQl?.(run) ?? '', fromMs, untilMs),
   );
-  const bytes = await peer.diskBytes();
+  // It has no WAL, so its rows are certain to be on disk only after it has stopped.
   await harness.stop();
-  return { name: 'VictoriaMetrics', runs, bytes };
+  home.markLoaded();
+  return { name: 'VictoriaMetrics', runs, bytes: await peer.diskBytes() };
 }

@@ -1,5 +1,4 @@
-/** Generates the rows and queries of two fleets: electricity meters, and scraped machines. */
-import { Random } from '../lib/random.ts';
+/** Defines the rows and queries of two fleets: electricity meters, and scraped machines. */
 
 export interface Scope {
   readonly series: number;
@@ -10,7 +9,9 @@ export interface Scope {
 
 export interface Dialect {
   readonly maxBy: string;
+  readonly regexpLike: string;
   timestamp(ms: number): string;
+  bin(ms: number): string;
 }
 
 export interface FleetQuery {
@@ -23,26 +24,28 @@ export interface FleetQuery {
   promQl?(run: number): string;
 }
 
+interface Measure {
+  readonly name: string;
+  readonly decimals: number;
+  /** Returns the value without its decimal point. */
+  digitsOf(series: number, counter: number, noise: number): number;
+}
+
 export interface Workload {
   readonly intervalMs: number;
   readonly partitionKey: string;
   /** The key columns, in ClickHouse's sort order. */
   readonly keys: readonly string[];
-  readonly measures: readonly string[];
-  /** Returns a line without its timestamp. `suffix` marks a device that replaced another. */
-  line(series: number, suffix: string, values: { counter: number; noise: number }): string;
+  readonly measures: readonly Measure[];
+  /** Returns the measurement and tags. `suffix` marks a device that replaced another. */
+  seriesKey(series: number, suffix: string): string;
   queries(scope: Scope): readonly FleetQuery[];
 }
 
 export const TABLE = 'bench.fleet';
 const METERS_PER_FEEDER = 100;
 const METRICS_PER_MACHINE = 100;
-const HOUR_MS = 3_600_000;
-/** One of this many series is replaced in the course of the history. */
-const CHURN_EVERY = 20;
-/** One of this many series delivers its rows LATE_READINGS intervals late. */
-const LATE_EVERY = 1009;
-const LATE_READINGS = 8;
+export const HOUR_MS = 3_600_000;
 
 const meterOf = (number: number): string => `m${String(number).padStart(7, '0')}`;
 const pick = (run: number, count: number): number => ((run + 1) * 104_729) % count;
@@ -52,14 +55,18 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
   const one = (run: number): string => `'${meterOf(pick(run, series))}'`;
   const ten = (run: number): string =>
     Array.from({ length: 10 }, (_, at) => one(1000 + run * 10 + at)).join();
+  const prefix = (run: number): string => meterOf(pick(run + 2000, series)).slice(0, -1);
+  const averages = `SELECT meter, avg(volts) FROM ${TABLE} WHERE`;
   return {
     intervalMs: 15 * 60_000,
     partitionKey: 'meter',
     keys: ['meter', 'feeder'],
-    measures: ['kwh', 'volts'],
-    line: (number, suffix, { counter, noise }) =>
-      `reading,feeder=f${number % feeders},meter=${meterOf(number)}${suffix} ` +
-      `kwh=${counter / 100},volts=${(2250 + noise) / 10}`,
+    measures: [
+      { name: 'kwh', decimals: 2, digitsOf: (_, counter) => counter },
+      { name: 'volts', decimals: 1, digitsOf: (_, __, noise) => 2250 + noise },
+    ],
+    seriesKey: (number, suffix) =>
+      `reading,feeder=f${number % feeders},meter=${meterOf(number)}${suffix}`,
     queries: ({ fromMs }) => [
       {
         name: 'one meter',
@@ -85,8 +92,20 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
           `SELECT meter, ${maxBy}(kwh, time) FROM ${TABLE} ` +
           `WHERE feeder = 'f${pick(run, feeders)}' GROUP BY meter`,
       },
+      {
+        name: 'meters by prefix',
+        keys: 1,
+        sql: (run) => `${averages} meter LIKE '${prefix(run)}%' GROUP BY meter`,
+      },
+      {
+        name: 'meters by regexp',
+        keys: 1,
+        sql: (run, { regexpLike }) =>
+          `${averages} ${regexpLike}(meter, '^${prefix(run + 500)}[0-4]b?$') GROUP BY meter`,
+      },
       { name: 'drop-down', keys: 1, sql: () => `SELECT DISTINCT feeder FROM ${TABLE}` },
-      ...scansOf('volts', fromMs),
+      { name: 'cardinality', keys: 0, sql: () => `SELECT count(DISTINCT meter) FROM ${TABLE}` },
+      ...scansOf('volts', 'feeder', fromMs),
     ],
   };
 }
@@ -98,13 +117,17 @@ export function scrapes({ series }: Pick<Scope, 'series'>): Workload {
     intervalMs: 30_000,
     partitionKey: 'instance',
     keys: ['measure_name', 'instance', 'job'],
-    measures: ['value'],
-    line(number, suffix, { counter, noise }) {
+    measures: [
+      {
+        name: 'value',
+        decimals: 0,
+        // A third of the series are counters, a third gauges, and a third constant.
+        digitsOf: (number, counter, noise) => [counter, noise, 1][number % 3]!,
+      },
+    ],
+    seriesKey(number, suffix) {
       const machine = Math.floor(number / METRICS_PER_MACHINE);
-      return (
-        `metric${number % METRICS_PER_MACHINE},instance=host${machine}${suffix},` +
-        `job=job${machine % 10} value=${[counter, noise, 1][number % 3]}`
-      );
+      return `metric${number % METRICS_PER_MACHINE},instance=host${machine}${suffix},job=job${machine % 10}`;
     },
     queries: ({ fromMs }) => [
       {
@@ -115,16 +138,33 @@ export function scrapes({ series }: Pick<Scope, 'series'>): Workload {
           `AND instance = '${machineOf(run)}' ORDER BY time`,
         promQl: (run) => `${metricOf(run)}_value{instance="${machineOf(run)}"}`,
       },
+      {
+        name: 'one machine',
+        keys: 1,
+        sql: (run, { maxBy }) =>
+          `SELECT measure_name, ${maxBy}(value, time) FROM ${TABLE} ` +
+          `WHERE instance = '${machineOf(run + 500)}' GROUP BY measure_name`,
+      },
       { name: 'drop-down', keys: 1, sql: () => `SELECT DISTINCT instance FROM ${TABLE}` },
-      ...scansOf('value', fromMs),
+      ...scansOf('value', 'job', fromMs),
     ],
   };
 }
 
-function scansOf(measure: string, fromMs: number): readonly FleetQuery[] {
+function scansOf(measure: string, group: string, fromMs: number): readonly FleetQuery[] {
   const all = `SELECT count(*), avg(${measure}) FROM ${TABLE}`;
   return [
     { name: 'whole table', keys: 0, sql: () => all },
+    {
+      name: 'whole table by hour',
+      keys: 1,
+      sql: (_, { bin }) => `SELECT ${bin(HOUR_MS)}, avg(${measure}) FROM ${TABLE} GROUP BY 1`,
+    },
+    {
+      name: 'whole table by group',
+      keys: 1,
+      sql: () => `SELECT ${group}, max(${measure}) FROM ${TABLE} GROUP BY 1`,
+    },
     {
       name: 'one old hour',
       keys: 0,
@@ -132,22 +172,4 @@ function scansOf(measure: string, fromMs: number): readonly FleetQuery[] {
         `${all} WHERE time >= ${timestamp(fromMs)} AND time < ${timestamp(fromMs + HOUR_MS)}`,
     },
   ];
-}
-
-/** Yields line protocol in the order of arrival. */
-export function* linesOf(workload: Workload, scope: Scope): Generator<string> {
-  const { series, readings, fromMs } = scope;
-  const random = new Random(1);
-  const counters = Float64Array.from({ length: series }, () => random.whole(0, 1_000_000));
-  for (let round = 0; round < readings + LATE_READINGS; round++) {
-    for (let number = 0; number < series; number++) {
-      const reading = number % LATE_EVERY === 0 ? round - LATE_READINGS : round;
-      if (reading < 0 || reading >= readings) continue;
-      const isReplaced = number % CHURN_EVERY === 0 && reading > (number / CHURN_EVERY) % readings;
-      counters[number]! += random.whole(0, 50);
-      const values = { counter: counters[number]!, noise: random.whole(0, 100) };
-      const line = workload.line(number, isReplaced ? 'b' : '', values);
-      yield `${line} ${fromMs + reading * workload.intervalMs}000000\n`;
-    }
-  }
 }

@@ -13,6 +13,11 @@ export function textFlag(name: string): string | undefined {
   return at < 0 ? undefined : process.argv[at + 1];
 }
 
+/** Returns the comma-separated values after `--name`. */
+export function listFlag(name: string): readonly string[] | undefined {
+  return textFlag(name)?.split(',');
+}
+
 /** Returns whether `--name` was given. */
 export function switchFlag(name: string): boolean {
   return process.argv.includes(`--${name}`);

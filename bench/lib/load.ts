@@ -48,6 +48,30 @@ export async function sendAll(
   return resultOf(startMs, timed);
 }
 
+/**
+ * Like sendAll, for bodies that are generated while earlier ones are in flight. Resolves with the
+ * seconds that both have taken.
+ */
+export async function sendStream(
+  port: number,
+  bodies: AsyncGenerator<Buffer>,
+  requestOf: (body: Buffer) => PreparedRequest,
+  connections: number,
+): Promise<number> {
+  const startMs = performance.now();
+  const work = async (): Promise<void> => {
+    let connection: Connection | undefined;
+    for await (const body of bodies) {
+      // Connect lazily, because the server may close an idle connection.
+      connection ??= await Connection.open(port);
+      await sendWithRetries(connection, requestOf(body));
+    }
+    connection?.close();
+  };
+  await Promise.all(Array.from({ length: connections }, work));
+  return (performance.now() - startMs) / 1000;
+}
+
 const RETRY_MS = 1000;
 
 /** Retries after a 503, as real clients do when the server is overloaded. */

@@ -39,6 +39,16 @@ export function mainThreadMs(pid: number): number {
   return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
 }
 
+/** The largest resident set that a process has had (Linux). */
+export function peakMemoryBytes(pid: number): number {
+  return Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1024;
+}
+
+/** Bytes that a process has read from files and sockets, even from the page cache (Linux). */
+export function readBytes(pid: number): number {
+  return Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
+}
+
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }

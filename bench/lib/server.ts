@@ -18,8 +18,6 @@ import { sign, type Target } from './signed-requests.ts';
 
 const PROGRAM = process.env['TESSERA_BENCH_PROGRAM'] ?? join(process.cwd(), 'bin', 'tessera.cjs');
 
-/** Timeout for advancing the clock. */
-const ADVANCE_MS_MAX = 600_000;
 /** Pino's info level. Log lines above it report a problem. */
 const INFO = 30;
 
@@ -99,12 +97,10 @@ export class BenchServer {
 
   /** Advances the manual clock and waits for the background work that becomes due. */
   async advance(by: string): Promise<void> {
-    const response = await fetch(`${this.url}/clock/advance`, {
-      method: 'POST',
-      body: JSON.stringify({ by }),
-      signal: AbortSignal.timeout(ADVANCE_MS_MAX),
-    });
-    if (!response.ok) throw new Error(await response.text());
+    // fetch() would give up after five minutes, which the compaction of a large load can take.
+    const body = Buffer.from(JSON.stringify({ by }));
+    const head = `POST /clock/advance HTTP/1.1\r\nhost: ${this.target.host}\r\ncontent-length: ${body.length}\r\n\r\n`;
+    await sendOne(this.port, { head: Buffer.from(head), body });
   }
 
   /** CPU seconds that the process has used, with all its threads. */

@@ -1,6 +1,6 @@
 /** Base class for the databases that are loaded and queried over HTTP. */
 
-import { Connection } from '../load.ts';
+import { Connection, sendStream } from '../load.ts';
 import { sendInBatches } from '../send-in-batches.ts';
 import type { PreparedRequest } from '../signed-requests.ts';
 import type { CpuRow } from '../tsbs/cpu-data.ts';
@@ -35,19 +35,22 @@ export abstract class HttpPeer implements System {
   }
 
   load(rows: Iterable<CpuRow>): Promise<number> {
-    return sendInBatches(this.#port, this.#writes(rows, lineOf), CONNECTIONS);
+    return sendInBatches(this.#port, this.#writes(rows), CONNECTIONS);
   }
 
-  loadLines(lines: Iterable<string>): Promise<number> {
-    return sendInBatches(this.#port, this.#writes(lines, String), CONNECTIONS);
+  streamLines(bodies: AsyncGenerator<Buffer>): Promise<number> {
+    return sendStream(this.#port, bodies, (body) => this.#write(body), CONNECTIONS);
   }
 
-  *#writes<Row>(rows: Iterable<Row>, write: (row: Row) => string): Generator<PreparedRequest> {
-    for (const lines of batches(rows, { count: LINES, write, separator: '' })) {
-      const body = Buffer.from(lines);
-      const head = `POST ${this.writePath} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${body.length}\r\n\r\n`;
-      yield { head: Buffer.from(head), body };
+  *#writes(rows: Iterable<CpuRow>): Generator<PreparedRequest> {
+    for (const lines of batches(rows, { count: LINES, write: lineOf, separator: '' })) {
+      yield this.#write(Buffer.from(lines));
     }
+  }
+
+  #write(body: Buffer): PreparedRequest {
+    const head = `POST ${this.writePath} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${body.length}\r\n\r\n`;
+    return { head: Buffer.from(head), body };
   }
 
   get http(): NonNullable<System['http']> {

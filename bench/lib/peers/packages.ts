@@ -1,11 +1,11 @@
 /**
  * Downloads the other databases: Debian packages, which are unpacked but not installed, and npm and
- * Maven packages. They go into a directory that is removed when the benchmark exits.
+ * Maven packages. An npm package or a Go program that an earlier run has left is used again.
  */
 import { execFile } from 'node:child_process';
-import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
@@ -42,9 +42,11 @@ export async function installNpm(
   directory: string,
   { name, version }: { readonly name: string; readonly version: string },
 ): Promise<NpmPackage> {
-  const into = join(directory, name.replaceAll('/', '-'));
-  mkdirSync(into, { recursive: true });
+  const into = join(directory, `${name.replaceAll('/', '-')}-${version}`);
   const from = join(into, 'package.json');
+  // npm writes this file last.
+  if (existsSync(join(into, 'package-lock.json'))) return { version, from };
+  mkdirSync(into, { recursive: true });
   writeFileSync(from, '{"private":true}');
   await install(into, 'npm', ['install', '--no-audit', '--no-fund', `${name}@${version}`]);
   return { version, from };
@@ -83,7 +85,8 @@ export async function buildGo(
   path: string,
   version: string,
 ): Promise<DebianPackage> {
-  const root = join(directory, 'go');
+  const root = join(directory, `${basename(path)}-${version}`);
+  if (existsSync(join(root, 'usr', 'bin', basename(path)))) return { root, version };
   const target = `GOBIN=${join(root, 'usr', 'bin')}`;
   await install(directory, 'env', [target, 'go', 'install', `${path}@v${version}`]);
   return { root, version };

@@ -6,6 +6,7 @@
  * before it. A negative offset of one bin minus a millisecond makes both match the semantics of
  * BIN.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { directoryBytes } from '../directory-size.ts';
 import { END_MS } from '../tsbs/cpu-data.ts';
@@ -37,10 +38,10 @@ export class VictoriaMetrics extends HttpPeer {
     return new VictoriaMetrics(directory, await unpackDebian(directory, 'victoria-metrics'));
   }
 
-  /** Builds a newer release than Debian has. */
-  static async build(directory: string): Promise<VictoriaMetrics> {
+  /** Builds a newer release than Debian has, into `programs`. */
+  static async build(directory: string, programs: string): Promise<VictoriaMetrics> {
     const path = 'github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics';
-    return new VictoriaMetrics(directory, await buildGo(directory, path, '1.151.0'));
+    return new VictoriaMetrics(directory, await buildGo(programs, path, '1.151.0'));
   }
 
   private constructor(directory: string, { root, version }: DebianPackage) {
@@ -116,7 +117,10 @@ export class VictoriaMetrics extends HttpPeer {
   }
 
   diskBytes(): Promise<number> {
-    return Promise.resolve(directoryBytes(join(this.#directory, 'victoria-metrics-data')));
+    const data = join(this.#directory, 'victoria-metrics-data');
+    // It saves its caches when it stops.
+    const caches = existsSync(join(data, 'cache')) ? directoryBytes(join(data, 'cache')) : 0;
+    return Promise.resolve(directoryBytes(data) - caches);
   }
 }
 

@@ -3,10 +3,11 @@
  * signed queries over HTTP. Rows stay in the memory store until `makeMagnetic` is called.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { queryArrow } from '../arrow-client.ts';
 import { directoryBytes } from '../directory-size.ts';
-import { Connection } from '../load.ts';
+import { Connection, sendStream } from '../load.ts';
 import { sendInBatches } from '../send-in-batches.ts';
 import { BenchServer, objectBytes } from '../server.ts';
 import { type PreparedRequest, sign } from '../signed-requests.ts';
@@ -48,16 +49,20 @@ export class Tessera implements System {
   readonly #memoryHours: number;
   readonly #takes: 'records' | 'lines';
   readonly #flags: readonly string[];
+  readonly #program: string | undefined;
   #server: BenchServer | undefined;
   #connection: Connection | undefined;
 
-  constructor({ dataDir, hours, takes, memoryHours = hours + 24, flags = [] }: TesseraOptions) {
+  constructor(options: TesseraOptions) {
+    const { dataDir, hours, takes, memoryHours = hours + 24, flags = [], program } = options;
     this.#dataDir = dataDir;
     this.#hours = hours;
     this.#memoryHours = memoryHours;
     this.#takes = takes;
     this.#flags = flags;
-    this.version = JSON.parse(readFileSync('package.json', 'utf8')).version;
+    this.#program = program;
+    const checkout = program === undefined ? '.' : join(program, '..', '..');
+    this.version = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')).version;
   }
 
   get #running(): BenchServer {
@@ -67,7 +72,8 @@ export class Tessera implements System {
 
   async start(): Promise<void> {
     const isNew = !existsSync(this.#dataDir);
-    this.#server = await BenchServer.start(this.#dataDir, ['--clock', 'manual', ...this.#flags]);
+    const flags = ['--clock', 'manual', ...this.#flags];
+    this.#server = await BenchServer.start(this.#dataDir, flags, this.#program);
     if (!isNew) return;
     await this.#server.call('CreateDatabase', { DatabaseName: 'bench' });
     await this.createTable('cpu', this.#memoryHours);
@@ -88,9 +94,13 @@ export class Tessera implements System {
     });
   }
 
-  /** Returns the value of a server metric. */
-  metric(name: string): Promise<number> {
-    return this.#running.metric(name);
+  get pid(): number {
+    return this.#running.pid;
+  }
+
+  /** Returns the sum of a metric's series that contain `labels`; 0 if the server has none. */
+  metric(name: string, labels?: string): Promise<number> {
+    return this.#running.metric(name, labels);
   }
 
   /** Preparing requests blocks this thread, so callers with concurrent work lower the limit. */
@@ -113,6 +123,12 @@ export class Tessera implements System {
       requests((body) => this.#lineRequest(body, bucket)),
       LINE_CONNECTIONS,
     );
+  }
+
+  /** Like `loadLines`, but the time includes that of generating the request bodies. */
+  streamLines(table: string, bodies: AsyncGenerator<Buffer>): Promise<number> {
+    const requestOf = (body: Buffer) => this.#lineRequest(body, `bench/${table}`);
+    return sendStream(this.#running.port, bodies, requestOf, LINE_CONNECTIONS);
   }
 
   /** Loads line protocol that a worker thread generates concurrently. */
@@ -286,4 +302,6 @@ export interface TesseraOptions {
   readonly takes: 'records' | 'lines';
   /** Additional server flags. */
   readonly flags?: readonly string[];
+  /** The bin/tessera.cjs of another checkout. */
+  readonly program?: string | undefined;
 }
