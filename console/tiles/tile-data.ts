@@ -4,7 +4,7 @@ import { secondsOf } from '../results/chart-data.ts';
 export interface TileFacts {
   readonly id: string;
   /** A row without an id stands for many offloaded tiles. */
-  readonly name: string;
+  readonly isOffloaded: boolean;
   /** Fractions of the series space, from 0 to 1. */
   readonly spaceFrom: number;
   readonly spaceUntil: number;
@@ -28,7 +28,7 @@ export function tileOf(row: readonly (string | null)[]): TileFacts {
     counts.map(Number);
   return {
     id: id ?? `${spaceFrom} ${timeFrom}`,
-    name: id ? `Tile ${id}` : 'Older tiles in manifests',
+    isOffloaded: !id,
     spaceFrom: Number(spaceFrom),
     spaceUntil: Number(spaceUntil),
     timeFrom: secondsOf(timeFrom ?? null),
@@ -50,6 +50,8 @@ export function storeOf({ hotRows, objects }: TileFacts): Store {
 
 export interface Box {
   readonly tile: TileFacts;
+  /** The time that the box covers. */
+  readonly span: TimeSpan;
   /** Fractions of the map's width and height, from 0 to 1. */
   readonly x: number;
   readonly y: number;
@@ -95,6 +97,7 @@ export function boxesOf(tiles: readonly TileFacts[], { from, until }: TimeSpan):
   const densest = Math.max(...boxes.map(({ density }) => density), 0);
   return boxes.map(({ tile, begin, end, density }) => ({
     tile,
+    span: { from: begin, until: end },
     x: (begin - from) / (until - from),
     y: tile.spaceFrom,
     width: Math.max(0.002, (end - begin) / (until - from)),

@@ -1,13 +1,22 @@
-/** The page that draws a table's tiles as rectangles in series space and time. */
+/** The page that draws a table's tiles and objects as rectangles in series space and time. */
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { quotedName } from '../../src/query/edit/api.ts';
 import { chosenTable, tab } from '../query/tabs.ts';
 import { isQuery } from '../server/query.ts';
-import { databases, tablesOf, viewKindOf } from '../server/schema.ts';
+import { columnsOf, databases, tablesOf, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
 import { minuteText } from '../times.ts';
+import type { ObjectFacts } from './object-data.ts';
+import {
+  Bands,
+  type Condition,
+  ObjectList,
+  type ObjectsByTile,
+  Pruning,
+  useObjects,
+} from './objects.tsx';
 import { type ReadTiles, readTiles } from './read-tiles.ts';
 import {
   type Box,
@@ -35,6 +44,7 @@ const EVERY_MS = 5000;
 export function Tiles() {
   const chosen = useSignal<string | undefined>(undefined);
   const last = useSignal(0);
+  const prunedBy = useSignal<Condition>({ column: '', value: '' });
   const names = (databases.value ?? []).flatMap((database) =>
     (tablesOf(database) ?? [])
       .filter((table) => viewKindOf(database, table) !== 'view')
@@ -49,6 +59,13 @@ export function Tiles() {
   const tiles = useMemo(() => (Array.isArray(rows) ? rows.map(tileOf) : undefined), [rows]);
   const read = useReadTiles(tableName);
   const all = tiles ?? [];
+  const columns = keyColumnsOf(tableName);
+  // A condition that was chosen for another table may name a column that this one lacks.
+  const condition = columns.includes(prunedBy.value.column)
+    ? prunedBy.value
+    : { column: columns[0] ?? '', value: '' };
+  const listing = useObjects(from, all, condition);
+  const objects = listing instanceof Error ? undefined : listing;
   const whole = spanOf(all);
   const seconds = LAST[last.value]?.seconds ?? Number.POSITIVE_INFINITY;
   const span = whole && { ...whole, from: Math.max(whole.from, whole.until - seconds) };
@@ -68,8 +85,12 @@ export function Tiles() {
       <h1>Tiles</h1>
       <Choices names={names} tableName={tableName} last={last} />
       {tiles !== undefined && span === undefined && <p class="hint">This table has no rows yet.</p>}
+      {all.some((tile) => tile.objects > 0) && (
+        <Pruning columns={columns} condition={condition} chosen={prunedBy} objects={listing} />
+      )}
       {span && (
         <TileMap
+          objects={objects}
           boxes={boxesOf(all, span)}
           read={read}
           chosen={chosen.value}
@@ -80,16 +101,28 @@ export function Tiles() {
       )}
       {span && <TimeAxis span={span} />}
       {selected ? (
-        <Facts tile={selected} />
+        <Facts tile={selected} objects={objects?.get(selected.id) ?? []} />
       ) : (
         <p class="hint">
           Series run from top to bottom, and time from left to right. A stronger colour means a
-          higher row density. Tiles that the last query read are outlined. Select a tile to see its
-          contents.
+          higher row density. The rectangles in a tile are its objects, and those of a re-tiled
+          window each have a range of series keys. Tiles that the last query read are outlined.
+          Select a tile to see its contents.
         </p>
       )}
     </main>
   );
+}
+
+function keyColumnsOf(name: TableName | undefined): readonly string[] {
+  return ((name && columnsOf(name.database, name.table)) ?? [])
+    .filter(({ kind }) => kind === 'dimension' || kind === 'measure_name')
+    .map((column) => column.name);
+}
+
+function nameOf({ id, isOffloaded }: TileFacts, objects: readonly ObjectFacts[] = []): string {
+  if (isOffloaded) return 'Older tiles in manifests';
+  return `${objects.some(({ isRetiled }) => isRetiled) ? 'Window' : 'Tile'} ${id}`;
 }
 
 /**
@@ -167,22 +200,23 @@ function TimeAxis({ span: { from, until } }: { span: TimeSpan }) {
 
 interface TileMapProps {
   readonly boxes: readonly Box[];
+  readonly objects: ObjectsByTile | undefined;
   readonly read: ReadTiles | undefined;
   readonly chosen: string | undefined;
   readonly choose: (id: string) => void;
 }
 
-function TileMap({ boxes, read, chosen, choose }: TileMapProps) {
+function TileMap({ boxes, objects, read, chosen, choose }: TileMapProps) {
   return (
     <div class="tile-map">
-      {boxes.map(({ tile, x, y, width, height, heat }) => (
+      {boxes.map(({ tile, span, x, y, width, height, heat }) => (
         <button
           key={tile.id}
           type="button"
           class={`tile ${storeOf(tile)} ${read?.(tile.id) ? 'read' : ''}`}
           aria-pressed={tile.id === chosen}
-          aria-label={`${tile.name}, ${countText(tile.hotRows + tile.objectRows)} rows`}
-          title={`${tile.name}: ${countText(tile.hotRows + tile.objectRows)} rows`}
+          aria-label={`${nameOf(tile, objects?.get(tile.id))}, ${countText(tile.hotRows + tile.objectRows)} rows`}
+          title={`${nameOf(tile, objects?.get(tile.id))}: ${countText(tile.hotRows + tile.objectRows)} rows`}
           onClick={() => choose(tile.id)}
           style={{
             left: `${x * 100}%`,
@@ -192,14 +226,17 @@ function TileMap({ boxes, read, chosen, choose }: TileMapProps) {
             '--heat': heat,
           }}
         >
-          {width > 0.1 && height > 0.08 && `${countText(tile.hotRows + tile.objectRows)} rows`}
+          <Bands objects={objects?.get(tile.id) ?? []} span={span} />
+          {width > 0.1 && height > 0.08 && (
+            <span class="tile-label">{countText(tile.hotRows + tile.objectRows)} rows</span>
+          )}
         </button>
       ))}
     </div>
   );
 }
 
-function Facts({ tile }: { tile: TileFacts }) {
+function Facts({ tile, objects }: { tile: TileFacts; objects: readonly ObjectFacts[] }) {
   const boundText = (seconds: number | undefined, none: string) =>
     seconds === undefined ? none : minuteText(seconds * 1000);
   const facts: readonly (readonly [string, string])[] = [
@@ -217,7 +254,7 @@ function Facts({ tile }: { tile: TileFacts }) {
   ];
   return (
     <section aria-label="Selected tile">
-      <h2>{tile.name}</h2>
+      <h2>{nameOf(tile, objects)}</h2>
       <table class="facts">
         <tbody>
           {facts.map(([name, text]) => (
@@ -228,6 +265,7 @@ function Facts({ tile }: { tile: TileFacts }) {
           ))}
         </tbody>
       </table>
+      <ObjectList objects={objects} />
     </section>
   );
 }

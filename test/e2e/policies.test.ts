@@ -335,6 +335,8 @@ const cases: Readonly<Record<string, () => Case>> = {
     onQuery(asking('SHOW TILES FROM plant.motors'), [['timestream:DescribeTable', MOTORS]], {
       elsewhere: INVALID,
     }),
+  'SHOW OBJECTS': () =>
+    onQuery(asking('SHOW OBJECTS FROM plant.motors'), [SELECT], { elsewhere: INVALID }),
   'SHOW QUERIES': () => onQuery(asking('SHOW QUERIES'), [['timestream:SelectValues', '*']]),
   UNLOAD: () =>
     onQuery(

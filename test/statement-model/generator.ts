@@ -54,6 +54,7 @@ type ReadOnlyKind =
   | 'show-mutations'
   | 'show-queries'
   | 'show-tables'
+  | 'show-objects'
   | 'show-tiles';
 
 export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Step> = {

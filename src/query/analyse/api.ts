@@ -97,6 +97,11 @@ export type CatalogStatement =
       readonly table: TableSchema;
       readonly like?: LikePattern | undefined;
     }
+  | {
+      readonly kind: 'show-objects';
+      readonly table: TableSchema;
+      readonly where: { readonly column: string; readonly value: string } | undefined;
+    }
   | { readonly kind: 'show-queries' | 'show-members' | 'show-backups' };
 
 export type AnalysedStatement =
@@ -152,6 +157,8 @@ export function analyse(
       const { kind, table, like } = statement;
       return { kind, table: tableNamed(table, lookup), like: likeOf(like) };
     }
+    case 'show-objects':
+      return shownObjects(statement, lookup);
     case 'show-queries':
     case 'show-members':
     case 'show-backups':
@@ -242,6 +249,14 @@ function query(node: ast.Query, lookup: SchemaLookup, destination: Destination):
   const parameters = inferParameters(relation, analysis.unbound);
   const { lastColumn } = analysis;
   return { kind: 'query', relation, columns, lastColumn, parameters };
+}
+
+function shownObjects(
+  { kind, table, where }: Extract<ast.Statement, { kind: 'show-objects' }>,
+  lookup: SchemaLookup,
+): CatalogStatement {
+  const condition = where && { column: where.column.name, value: where.value.value };
+  return { kind, table: tableNamed(table, lookup), where: condition };
 }
 
 function likeOf(like: ast.LikePattern | undefined): LikePattern | undefined {

@@ -138,6 +138,7 @@ export type CatalogStatement =
   | ShowNames
   | ShowColumns
   | ShowTable
+  | ShowObjects
   | ShowServerState
   | TableStatement;
 
@@ -169,6 +170,18 @@ interface ShowTable
   readonly table: QualifiedName;
   /** Only measures can be chosen by their names. */
   readonly like: LikePattern | undefined;
+}
+
+/** Lists the objects of a table. Timestream has no such statement. */
+interface ShowObjects extends Node<'show-objects'> {
+  readonly table: QualifiedName;
+  readonly where: KeyCondition | undefined;
+}
+
+/** Chooses one value of a dimension, or one measure name. */
+interface KeyCondition extends Node<'key-condition'> {
+  readonly column: Identifier;
+  readonly value: StringLiteral;
 }
 
 /**

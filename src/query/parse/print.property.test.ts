@@ -283,6 +283,10 @@ const plainStatement = fc.oneof(
   node<Statement>('show-measures', { table: qualifiedName, like }),
   node<Statement>('show-functions', { database: undefined, like }),
   node<Statement>('show-tiles', { table: qualifiedName, like: undefined }),
+  node<Statement>('show-objects', {
+    table: qualifiedName,
+    where: maybe(node('key-condition', { column: identifier, value: string })),
+  }),
   node<Statement>('show-queries', {}),
   node<Statement>('show-members', {}),
   node<Statement>('show-backups', {}),

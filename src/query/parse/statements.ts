@@ -113,6 +113,8 @@ function parseShow(cursor: Cursor): Statement {
         ? { kind: 'show-columns', database, at }
         : { kind: 'describe', table, like, at };
     }
+    case 'OBJECTS':
+      return parseShowObjects(cursor, at);
     case 'CREATE': {
       cursor.next();
       cursor.expectWord('TABLE');
@@ -126,10 +128,23 @@ function parseShow(cursor: Cursor): Statement {
       return { kind: showing(word), at };
     default:
       throw cursor.error(
-        'DATABASES, TABLES, COLUMNS, CREATE TABLE, MEASURES, FUNCTIONS, TILES, MUTATIONS, ' +
+        'DATABASES, TABLES, COLUMNS, CREATE TABLE, MEASURES, FUNCTIONS, TILES, OBJECTS, MUTATIONS, ' +
           'QUERIES, MEMBERS or BACKUPS',
       );
   }
+}
+
+/** OBJECTS FROM table [WHERE column = 'value'] */
+function parseShowObjects(cursor: Cursor, at: Position): Statement {
+  cursor.next();
+  if (!takeFrom(cursor)) throw cursor.error('FROM');
+  const table = parseQualifiedName(cursor);
+  if (!cursor.takeWord('WHERE')) return { kind: 'show-objects', table, where: undefined, at };
+  const column = parseIdentifier(cursor);
+  cursor.expectSymbol('=');
+  const value = parseString(cursor);
+  const where = { kind: 'key-condition', column, value, at: column.at } as const;
+  return { kind: 'show-objects', table, where, at };
 }
 
 function showing<Word extends string>(word: Word): `show-${Lowercase<Word>}` {

@@ -28,6 +28,12 @@ export function printStatement(statement: Statement): string {
       return `SHOW FUNCTIONS${printLike(statement.like)}`;
     case 'show-tiles':
       return `SHOW TILES FROM ${printQualifiedName(statement.table)}`;
+    case 'show-objects': {
+      const { table, where } = statement;
+      const condition =
+        where && ` WHERE ${printIdentifier(where.column)} = ${printString(where.value.value)}`;
+      return `SHOW OBJECTS FROM ${printQualifiedName(table)}${condition ?? ''}`;
+    }
     case 'show-mutations':
       return `SHOW MUTATIONS FROM ${printQualifiedName(statement.table)}`;
     case 'show-queries':

@@ -1,6 +1,6 @@
 /**
- * Answers SHOW and DESCRIBE from the catalog, without the engine. SHOW FUNCTIONS, SHOW MUTATIONS
- * and SHOW TILES are extensions of Timestream's language.
+ * Answers SHOW and DESCRIBE from the catalog, without the engine. SHOW FUNCTIONS, SHOW MUTATIONS,
+ * SHOW OBJECTS and SHOW TILES are extensions of Timestream's language.
  *
  * Rows are sorted by name, except for the columns of a table, which have the order of SELECT *.
  */
@@ -32,6 +32,7 @@ import { columnsOf, type FixedResult, type FixedValue } from '../run/fixed-pages
 import type { CatalogLookup } from './catalog-lookup.ts';
 import { BACKUPS, MEMBERS, RUNNING_QUERIES } from './present-rows.ts';
 import { showCreateDatabase, showCreateTable } from './show-create.ts';
+import { showObjects } from './show-objects.ts';
 
 export function catalogRows(
   statement: CatalogStatement,
@@ -55,6 +56,8 @@ export function catalogRows(
       return showMeasures(entryOf(statement.table), statement.like);
     case 'show-tiles':
       return showTiles(state, entryOf(statement.table), hot);
+    case 'show-objects':
+      return showObjects(state, entryOf(statement.table), statement.where);
     case 'show-mutations':
       return showMutations(state, entryOf(statement.table));
     case 'show-create-table':

@@ -1,0 +1,36 @@
+/** Tests the tile map of a re-tiled table in a real browser. */
+import { expect, test } from 'vitest';
+import { createDatabase, lifeOn, point } from '../support/life.ts';
+import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/retiled-table.ts';
+import { serveConsole } from './serve-console.ts';
+
+const FLAGS = ['--in-memory', '--clock', 'manual', '--tile-rows', `${FLEET_TILE_ROWS}`];
+const { server, open } = serveConsole([point('a', Date.now(), 1)], FLAGS);
+
+test('the tile map divides a window by series key, and shows what a value prunes', async () => {
+  const life = lifeOn(server());
+  await createDatabase(server());
+  await writeFleet(life, 'fleet');
+  await retile(life, 'fleet');
+  const plan = await life.explain(`SELECT * FROM life.fleet WHERE host = '${hostOf(111)}'`);
+  const [read, all] = /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
+
+  const page = await open();
+  await page.getByRole('link', { name: 'Tiles' }).click();
+  await page.getByLabel('Table').selectOption('life.fleet');
+  const window = page.getByRole('button', { name: /^Window \d+/ });
+  await window.click();
+  expect(await page.locator('.object').count()).toBe(all);
+  const topOf = async (title: RegExp) => (await window.getByTitle(title).first().boundingBox())!.y;
+  expect(await topOf(/host host-000 to/)).toBeLessThan(await topOf(/to host-199/));
+
+  await page.getByLabel('Prune by').selectOption('host');
+  await page.getByLabel('Value').fill(hostOf(111));
+  await page.getByText(`${read} of ${all} objects remain`).waitFor();
+  expect(await page.locator('.object.remains').count()).toBe(read);
+  const listed = page.getByRole('table', { name: 'Objects' }).getByRole('row');
+  expect(await listed.count()).toBe(1 + (await window.locator('.remains').count()));
+
+  await page.getByLabel('Value').fill("no host's name");
+  await page.getByText(`0 of ${all} objects remain`).waitFor();
+});
