@@ -40,7 +40,10 @@ import {
   manifestTotalsOf,
   manifestTreeOf,
   offloadableSpans,
+  SETTLED,
+  type SeriesFacts,
   type Tile,
+  type TileObject,
   tileObjectToJson,
 } from '../../src/tiles/api.ts';
 import { shareCatalog } from '../support/new-catalog.ts';
@@ -52,6 +55,13 @@ export const RETENTION_MS = 6 * HOUR;
 const logger = createLogger({ level: 'silent', format: 'json' });
 /** The number of failed attempts after which a stopping server's time is up. */
 const STOP_ATTEMPTS = 3;
+
+/** Marks the keys of objects that re-tiling has written. */
+export const RETILED = 'retiled';
+
+function seriesFactsOf(key: string): SeriesFacts {
+  return { count: 1, slot: SETTLED, sample: [], ranges: [[0, key, key]] };
+}
 
 /** What all servers of a test share. */
 export class World {
@@ -264,22 +274,42 @@ export class ModelServer {
   /** Rows leave the log, and the tile gets an object, possibly instead of others. */
   async seal({ replaces = true } = {}): Promise<void> {
     const { random } = this.#world;
-    const { catalog, rows, storage } = this.#running;
-    const { id, table, objects, rectangle } = this.#tile;
+    const { catalog, rows } = this.#running;
+    const { id, objects } = this.#tile;
     this.#world.elapsedMs += 1;
-    const key = `tiles/${table}/${this.#world.unique('object')}.parquet`;
-    const body = Buffer.from(`PAR1 ${key}`);
-    await storage.objects.putIfAbsent(key, body);
-    const time = rectangle.timeLo;
-    const contents = { dimensions: [], columns: [], measureNames: [], dimensionValues: new Map() };
-    const file = { key, rows: 1, bytes: body.length, crc32: crc32(body) };
-    const added = [tileObjectToJson({ ...file, ...contents, minTime: time, maxTime: time })];
+    const added = [tileObjectToJson(await this.#putObject('object'))];
     const removed = objects.filter(() => replaces && random.integer(3) === 0).map((one) => one.key);
     const change = { tile: id, generations: [], removed, added };
     await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
     const first = Math.max(this.state.first, this.state.rows.length - random.integer(10));
     await rows.trim(first as LogIndex);
     this.#record({ first });
+  }
+
+  /** Replaces all objects of the tile by several with ranges of series keys, in one commit. */
+  async retile(): Promise<void> {
+    if (this.#tile.objects.length === 0) await this.seal();
+    const { id, objects } = this.#tile;
+    this.#world.elapsedMs += 1;
+    const added = [];
+    for (let part = 0; part < 3; part++) {
+      const object = await this.#putObject(RETILED);
+      added.push(tileObjectToJson({ ...object, series: seriesFactsOf(object.key) }));
+    }
+    const change = { tile: id, generations: [], removed: objects.map(({ key }) => key), added };
+    await this.#running.catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
+    this.#record({});
+  }
+
+  async #putObject(prefix: string): Promise<TileObject> {
+    const { table, rectangle } = this.#tile;
+    const key = `tiles/${table}/${this.#world.unique(prefix)}.parquet`;
+    const body = Buffer.from(`PAR1 ${key}`);
+    await this.#running.storage.objects.putIfAbsent(key, body);
+    const time = rectangle.timeLo;
+    const contents = { dimensions: [], columns: [], measureNames: [], dimensionValues: new Map() };
+    const file = { key, rows: 1, bytes: body.length, crc32: crc32(body) };
+    return { ...file, ...contents, minTime: time, maxTime: time };
   }
 
   /** Deletes all rows of an object, or restores them. The object itself stays the same. */
@@ -412,7 +442,12 @@ export class ModelServer {
 
   #record(changes: Partial<State>): void {
     const tiles = this.#running.catalog.state.tiles.reading(this.#load);
-    const objects = [...storedObjects({ tiles }).map(({ key }) => key), ...tiles.manifests.keys()];
+    const stored = storedObjects({ tiles });
+    // The server may have been restored since it re-tiled them.
+    for (const { key, series } of stored) {
+      if (key.includes(RETILED)) expect(series, key).toEqual(seriesFactsOf(key));
+    }
+    const objects = [...stored.map(({ key }) => key), ...tiles.manifests.keys()];
     const state = { ...this.state, ...changes, atMs: this.#world.nowMs, objects: objects.sort() };
     this.history = [...this.history, state];
     this.#world.states.push(state);

@@ -71,6 +71,24 @@ describe('timelines', () => {
 });
 
 describe('expiry', () => {
+  test('keeps the objects that re-tiling has replaced for as long as the retention', async () => {
+    const { world, server } = await backedUp();
+    const before = server.state;
+    await server.retile();
+    const after = server.state;
+    await change(world, server, HOUR);
+    for (const state of [before, after]) await expectState(world, state);
+    for (let hour = 0; hour < RETENTION_MS / HOUR + 2; hour++) await change(world, server, HOUR);
+    expect(before.objects.flatMap((key) => filesOf(world, `objects/${key}`))).toEqual([]);
+    await server.retile();
+    await server.stop();
+    const restored = await restoredServer(world, server.history, {});
+    await restored.start();
+    await restored.write();
+    expect(restored.state.objects).toEqual(server.state.objects);
+    await restored.stop();
+  });
+
   test('deletes everything that only expired restore points need', async () => {
     const { world, server } = await backedUp();
     const [oldChain] = filesOf(world, 'points/').map((path) => path.split('/')[1]);

@@ -2,7 +2,7 @@
  * Reads tables through the Iceberg catalog with an independent engine, unmodified PyIceberg from
  * PyPI. After any change to the rows, it must see the same rows as a query.
  */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import {
   ICEBERG_PACKAGES,
@@ -12,6 +12,7 @@ import {
 } from '../support/iceberg-reader.ts';
 import { pythonPackages } from '../support/installed-tools.ts';
 import { type Life, point, retention, startLife } from '../support/life.ts';
+import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/retiled-table.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
 
@@ -98,6 +99,23 @@ describe('PyIceberg', needs('python'), () => {
     for (const { snapshot, column: name, rows } of moments) {
       expect(seen(await read(snapshot), name)).toEqual(rows);
     }
+  }, 300_000);
+
+  test('sees the rows of a re-tiled table, without those that are deleted', async () => {
+    const fleet = await startLife({ tileRows: FLEET_TILE_ROWS });
+    const { read, stop } = startReader(fleet.server, 'life.fleet', packages);
+    onTestFinished(async () => {
+      stop();
+      await fleet.server.dispose();
+    });
+    await writeFleet(fleet, 'fleet');
+    await retile(fleet, 'fleet');
+    await fleet.rows(`DELETE FROM life.fleet WHERE host = '${hostOf(7)}'`);
+    const sql = 'SELECT host, to_milliseconds(time), measure_value::bigint FROM life.fleet';
+    const seen = (await read()).rows.map(
+      (row) => `${row['host']} ${Number(row['time']) / 1000} ${row['measure_value::bigint']}`,
+    );
+    expect(seen.sort()).toEqual((await fleet.rows(sql)).map((row) => row.join(' ')).sort());
   }, 300_000);
 
   test('sees exactly the rows of a period, wherever they are', async () => {

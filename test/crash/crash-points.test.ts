@@ -26,7 +26,11 @@ const PAUSE_MS = 30;
 const lives = Number(testSetting('TESSERA_CRASH_LIVES') ?? CRASH_POINTS.length);
 
 /** The rows that each server has written, and the retention of its table. */
-const written: { readonly ledger: Ledger; readonly magneticDays: number }[] = [];
+const written: {
+  readonly ledger: Ledger;
+  readonly magneticDays: number;
+  readonly point: CrashPoint;
+}[] = [];
 const dataDir = makeDataDir();
 let life: Life | undefined;
 afterAll(() => life?.server.dispose());
@@ -81,7 +85,7 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
         ...retention(1, magneticDays),
         MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
       });
-      written.push({ ledger, magneticDays });
+      written.push({ ledger, magneticDays, point });
       for (let writer = 0; writer < count; writer++)
         writers.push(writeOn(server, ledger, writing.signal));
       await lead(server, ledger, async () => {
@@ -116,6 +120,12 @@ test('the next server finishes all work', async () => {
   expect(await last.metric('tessera_magnetic_objects')).toBe(files.length);
   expect(await readdir(join(last.server.dataDir, 'magnetic', 'drafts'))).toEqual([]);
   expect(await last.metric('tessera_memory_rows')).toBe(0);
+  // A later server may have crashed in the re-tiling of this table, before it had all of its own.
+  const fleet = written.find(({ point }) => point.startsWith('retile'));
+  if (lives >= CRASH_POINTS.length) {
+    const objects = await last.rows(`SHOW OBJECTS FROM life.${fleet?.ledger.table}`);
+    expect(objects.map((row) => `${row.at(-2)}`)).toContain('true');
+  }
 
   for (const { ledger, magneticDays } of written.slice(-2)) {
     await ledger.write(last, { rows: 130, backMinutes: 40 });

@@ -2,6 +2,7 @@
  * Stores the same rows in several tables, each of which has another history. A query has to return
  * the same result from all of them.
  */
+import { type Tile, UNSPLIT } from '../../src/tiles/api.ts';
 import type { Database } from './database.ts';
 import { type Dataset, DIMENSIONS, MEASURES, type MeasureName, type Row } from './dataset.ts';
 
@@ -251,4 +252,8 @@ export async function loadLayouts(database: Database, dataset: Dataset): Promise
     await HISTORIES[layout](new TableWriter(database, layout), dataset);
   }
   await database.settle();
+  const { id } = catalog.own.table({ database: 'iot', table: 'retiled' satisfies Layout });
+  const isDivided = ({ objects }: Tile): boolean =>
+    objects.filter(({ series }) => series && series.slot !== UNSPLIT).length > 1;
+  if (!catalog.state.tiles.resident(id).some(isDivided)) throw new Error('no tile is re-tiled');
 }

@@ -40,5 +40,8 @@ test(`tables match the model (seed ${seed}, ${steps} steps)`, { timeout: 600_000
   expect(report.rowsCompared).toBeGreaterThan(steps);
   // Other seeds and lengths may miss a situation by chance.
   const missed = Object.entries(report.memory).filter(([, count]) => count === 0);
-  if (testSeed === 1 && steps === STEPS) expect(missed).toEqual([]);
+  if (testSeed === 1 && steps === STEPS) {
+    expect(missed).toEqual([]);
+    expect(report.retiledRowsCompared).toBeGreaterThan(0);
+  }
 });

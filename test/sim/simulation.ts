@@ -15,6 +15,7 @@ import { assert } from '../../src/base/assert.ts';
 import type { Random } from '../../src/host/random.ts';
 import { CRASH_POINTS, tileSettings } from '../../src/maintenance/api.ts';
 import { spaceOf } from '../../src/memory/api.ts';
+import { UNSPLIT } from '../../src/tiles/api.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { checkFreed, checkTrimmed, treeFaults, untidiness } from './invariants.ts';
 import { MemorySteps } from './memory-steps.ts';
@@ -85,6 +86,8 @@ export interface SimulationReport {
   readonly steps: Record<string, number>;
   readonly memory: MemoryCounters;
   rowsCompared: number;
+  /** The rows that were in re-tiled objects when a whole table was compared. */
+  retiledRowsCompared: number;
   tilesMax: number;
   objectsMax: number;
 }
@@ -110,7 +113,14 @@ class Simulation {
     this.#options = options;
     this.#source = new RecordSource(random);
     const memory = ground.simMemory.counters;
-    this.report = { steps: {}, memory, rowsCompared: 0, tilesMax: 0, objectsMax: 0 };
+    this.report = {
+      steps: {},
+      memory,
+      rowsCompared: 0,
+      retiledRowsCompared: 0,
+      tilesMax: 0,
+      objectsMax: 0,
+    };
     this.#memorySteps = new MemorySteps(ground, {
       world: () => this.#world,
       anyTable: () => this.#anyTable(),
@@ -565,6 +575,9 @@ class Simulation {
       const faults = treeFaults(all);
       if (faults.length > 0) this.#fail(faults.join('\n'));
       const objects = all.reduce((sum, tile) => sum + tile.objects.length, 0);
+      for (const { series, rows } of all.flatMap((tile) => tile.objects)) {
+        if (series && series.slot !== UNSPLIT) this.report.retiledRowsCompared += rows;
+      }
       this.report.tilesMax = Math.max(this.report.tilesMax, all.length);
       this.report.objectsMax = Math.max(this.report.objectsMax, objects);
     }

@@ -9,7 +9,14 @@ import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { rekey } from '../../src/backup/api.ts';
 import { MACHINE } from '../../src/server/open-backup.ts';
-import { HOUR, MINUTE, ModelServer, RETENTION_MS, type World } from '../backup/model-server.ts';
+import {
+  HOUR,
+  MINUTE,
+  ModelServer,
+  RETENTION_MS,
+  RETILED,
+  type World,
+} from '../backup/model-server.ts';
 import { Promises } from '../backup/promises.ts';
 import { archivedRows, filesOf, forget, newWorld, restoredServer } from '../backup/restored.ts';
 import { testSetting } from '../harness/environment.ts';
@@ -30,6 +37,7 @@ class Operator {
   readonly #actions: Readonly<Record<string, readonly [number, () => Promise<unknown>]>> = {
     write: [8, async () => await this.#any(true)?.write(1 + this.#world.random.integer(5))],
     seal: [4, async () => await this.#any(true)?.seal()],
+    're-tile': [3, async () => await this.#any(true)?.retile()],
     offload: [4, async () => await this.#any(true)?.offload()],
     'expire offloaded rows': [1, async () => await this.#any(true)?.expire()],
     'delete rows': [1, async () => await this.#any(true)?.deleteOrUndelete()],
@@ -65,6 +73,7 @@ class Operator {
     this.#servers.push(new ModelServer(this.#world));
     await this.#servers[0]!.start();
     await this.#servers[0]!.write();
+    await this.#servers[0]!.retile();
     this.#takeImage();
     await this.#wait(MINUTE);
   }
@@ -309,6 +318,7 @@ test.each(seeds)('no sequence of operations ruins a backup (seed %i)', async (se
   try {
     await operator.begin();
     for (let step = 0; step < STEPS; step++) await operator.step();
+    expect(world.states.flatMap(({ objects }) => objects).join()).toContain(RETILED);
   } catch (cause) {
     throw new Error(`after: ${operator.trace.join('; ')}`, { cause });
   } finally {
