@@ -24,6 +24,7 @@ export type { ArgumentType, ScalarFunction, VectorValue } from './scalar-functio
 export {
   type ColumnType,
   type ListType,
+  SCAN_NOT_READY,
   SCAN_ROWS_MAX,
   SCAN_RUNS_MAX,
   type ScanColumn,

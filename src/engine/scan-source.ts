@@ -15,6 +15,8 @@ import type { ResultVector, VectorType } from './vector.ts';
 export const SCAN_ROWS_MAX = 2048;
 /** Maximum number of runs that a cursor may fill per call. */
 export const SCAN_RUNS_MAX = 2048;
+/** What a cursor returns instead of a row count while it is loading its next rows. */
+export const SCAN_NOT_READY = -1;
 
 /**
  * The types in which columns are stored. Only the planner knows whether a bigint is a timestamp.
@@ -40,6 +42,8 @@ export interface ScanSource {
   readonly columns: readonly SourceColumn[];
   /** Estimated row count, which DuckDB uses to choose the join order. */
   readonly rowsEstimated?: number;
+  /** Whether its cursors may return SCAN_NOT_READY. One thread of the engine then reads each. */
+  readonly mayWait?: boolean;
   /**
    * `projected` has the numbers of the columns that the statement reads, in the order in which they
    * are to be filled. For count(*) DuckDB reads the first column, which should therefore be the

@@ -15,6 +15,7 @@ import type { ThrownErrors } from './engine-error.ts';
 import { ROWS, RUNS, type ScanLayout, type ScanOutput, tableText } from './scan-output.ts';
 import type { ScanSource } from './scan-source.ts';
 import { toLogicalType } from './vector.ts';
+import { withoutWaitMarks, withWaitMarks } from './waiting-scan.ts';
 
 /** The state of a scan, which DuckDB keeps while the plan runs. */
 interface OpenScan {
@@ -35,12 +36,14 @@ export class TileScans {
 
   add(source: ScanSource): number {
     const id = this.#nextId++;
-    this.#scans.set(id, source);
+    this.#scans.set(id, source.mayWait ? withWaitMarks(source) : source);
     return id;
   }
 
   tableOf(id: number): string {
-    return tableText(id, this.#scanOf(id));
+    const source = this.#scanOf(id);
+    const table = tableText(id, source);
+    return source.mayWait ? withoutWaitMarks(table, source) : table;
   }
 
   drop(id: number): void {

@@ -46,7 +46,6 @@ export {
 export type { StoredFile } from './object-checks.ts';
 export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
-export type { ObjectPin } from './object-files.ts';
 export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
 export {
   type ColumnContent,
@@ -58,6 +57,16 @@ export {
   objectColumn,
   objectLayout,
 } from './object-layout.ts';
+export {
+  fetchObject,
+  type ObjectPin,
+  PinClient,
+  type PinObject,
+  type PinRequest,
+  type PinResponse,
+  PinServer,
+} from './object-pins.ts';
+export { type BatchColumn, objectRows, type RowBatch } from './object-rows.ts';
 export {
   keyColumnsOf,
   type ObjectSeries,

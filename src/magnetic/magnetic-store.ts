@@ -16,7 +16,7 @@
  * and must not be held again. A pin is a hold that also keeps the object's file readable.
  */
 import { crc32 } from 'node:zlib';
-import { assert } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import {
   KEYS_PER_TURN,
@@ -51,8 +51,9 @@ import {
 } from './manifest-files.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
-import { ObjectFiles, type ObjectPin } from './object-files.ts';
+import { ObjectFiles } from './object-files.ts';
 import { getEvenIfSetAside, OBJECTS, tableOfKey } from './object-keys.ts';
+import type { ObjectPin, PinObject } from './object-pins.ts';
 import { ObjectScrubber } from './object-scrubber.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { addSummary } from './read-summary.ts';
@@ -242,8 +243,8 @@ export class MagneticStore {
   }
 
   /**
-   * Protects the objects from deletion until the pin is released. Throws ServiceError if the local
-   * file cache cannot hold them; fetch() throws it if an object is corrupt or missing. With
+   * Protects the objects from deletion until the pin is released, and keeps their files, even
+   * beyond the limit of the cache. fetch() throws ServiceError if one is corrupt or missing. With
    * `forceVerify`, every file's checksum is verified, which is required before its rows are
    * rewritten. Otherwise only files that were never verified, or have changed since, are checked.
    */
@@ -289,14 +290,36 @@ export class MagneticStore {
     return this.#files?.isHere(key) ?? this.#checks.isTrusted(this.#localPath(key));
   }
 
-  /** Whether a statement may pin all of these objects, and still read others in turn. */
-  mayKeep(objects: readonly StoredFile[]): boolean {
-    return this.#files?.mayKeep(objects.flatMap(withBase)) ?? true;
+  /** Whether the disk cache has room to pin all of these objects now. */
+  fits(objects: readonly StoredFile[]): boolean {
+    return this.#files?.fits(objects.flatMap(withBase)) ?? true;
   }
 
-  /** The size of the objects that can be pinned at once. */
-  get pinnedBytesMax(): number {
-    return this.#files?.bytesMax ?? Number.POSITIVE_INFINITY;
+  /**
+   * Lets a reader pin objects one at a time, which the caller must hold meanwhile. With each pin,
+   * the next object in the list is fetched ahead if it fits.
+   */
+  pinInTurn(objects: readonly StoredFile[], { forceVerify = false } = {}): PinObject {
+    const places = new Map(objects.map(({ key }, at) => [key, at]));
+    return (key) => {
+      const at = assertDefined(places.get(key), 'an object of the reader');
+      const pin = this.pin([objects[at]!], { forceVerify });
+      const next = objects.slice(at + 1, at + 2);
+      if (!this.fits(next)) return pin;
+      const ahead = this.pin(next);
+      return {
+        fetch: async () => {
+          const fetched = pin.fetch?.();
+          // The reader gets the error when it pins that object.
+          ahead.fetch?.().catch(() => {});
+          await fetched;
+        },
+        release: () => {
+          pin.release();
+          ahead.release();
+        },
+      };
+    };
   }
 
   async #check(objects: readonly StoredFile[]): Promise<void> {

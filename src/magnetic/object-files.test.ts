@@ -98,17 +98,18 @@ describe('cached object files', () => {
     expect(await readdir(directory)).toEqual(['tiles-1-b', 'tiles-1-c']);
   });
 
-  it('are rejected if they do not fit, alone or together with the pinned files', async () => {
-    const { objects, open, put } = await newParts();
-    const [a, b] = [await put('a', 600), await put('b', 600)];
+  it('exceed the limit only while they are pinned, which fits() foretells', async () => {
+    const { directory, open, put } = await newParts();
+    const [a, b] = [await put('a', 600), await put('b', 1200)];
     const files = await open(1000);
-    expect(() => files.pin([a, b])).toThrow('The query reads 1200 bytes of older data');
-    const pin = files.pin([a]);
-    expect(() => files.pin([b])).toThrow('Running queries read too much older data');
-    files.pin([a, a]).release();
+    expect([[a, a], [b], [a, b]].map((some) => files.fits(some))).toEqual([true, false, false]);
+    const pin = files.pin([a, b]);
+    await pin.fetch?.();
+    expect(await readdir(directory)).toEqual(['tiles-1-a', 'tiles-1-b']);
+    expect([files.fits([a]), files.fits([await put('c', 1)])]).toEqual([true, false]);
     pin.release();
-    await read(files, b);
-    expect(objects.fetched).toEqual([b.key]);
+    await files.settled();
+    expect(await readdir(directory)).toEqual([]);
   });
 
   it('are fetched again after a failure, which is reported to all waiters', async () => {

@@ -5,12 +5,14 @@
  *   pin() ─► fetch() ─► the engine reads at path() ─► release()
  *               └ one download for all waiters         └ idle; evicted in LRU order
  *
- * Pinned files are never evicted and never exceed the limit: a query that would need more is
- * rejected. Files left by an earlier process are reused. Nothing is fsynced here, so a crash may
+ * Pinned files are never evicted. A pin is never refused and never waits for space, so they may
+ * exceed the limit. Readers keep that excess small: they pin many objects at once only if fits()
+ * says so, and otherwise one at a time.
+ *
+ * Files left by an earlier process are reused. Nothing is fsynced here, so a crash may
  * leave a partial file. Such files are therefore verified before they are read, as are fetched
  * files and files that have changed. A corrupt file is fetched again.
  */
-import { ServiceError } from '../base/errors.ts';
 import { OBJECT_FETCHES_AT_ONCE_MAX } from '../base/limits/store.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';
@@ -18,13 +20,7 @@ import type { Logger } from '../host/logger.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import type { ObjectChecks, ObjectState, StoredFile } from './object-checks.ts';
-
-export interface ObjectPin {
-  /** Resolves when the engine can read the objects. It is undefined when it can already. */
-  readonly fetch: (() => Promise<void>) | undefined;
-  /** Releases the pin. Must be called exactly once. */
-  readonly release: () => void;
-}
+import type { ObjectPin } from './object-pins.ts';
 
 export interface ObjectFilesOptions {
   readonly objects: Objects;
@@ -79,21 +75,13 @@ export class ObjectFiles {
     return this.#options.directory;
   }
 
-  get bytesMax(): number {
-    return this.#options.bytesMax;
-  }
-
   path(key: string): string {
     return `${this.#options.directory}/${nameOf(key)}`;
   }
 
-  /**
-   * Pins the files of the objects. Throws ServiceError if the pinned files would exceed the limit.
-   * With `forceVerify`, every file is verified again.
-   */
+  /** Pins the files of the objects. With `forceVerify`, every file is verified again. */
   pin(objects: Iterable<StoredFile>, { forceVerify = false } = {}): ObjectPin {
     const requested = new Map([...objects].map((object) => [nameOf(object.key), object]));
-    this.#checkCapacity([...requested.values()]);
     const pinned = [...requested.values()].map((object) => {
       const file = this.#pinned(object);
       if (forceVerify || !this.isHere(object.key)) markUnchecked(file);
@@ -115,13 +103,12 @@ export class ObjectFiles {
     };
   }
 
-  /**
-   * Whether one statement may pin all these objects at once. As much space must remain for the
-   * files that its fragments read sequentially.
-   */
-  mayKeep(objects: readonly StoredFile[]): boolean {
-    const all = objects.reduce((sum, { bytes }) => sum + bytes, 0);
-    return all <= this.#options.bytesMax / 2;
+  /** Whether the pinned files would stay within the limit if these objects were pinned too. */
+  fits(objects: readonly StoredFile[]): boolean {
+    const sizes = new Map(objects.map(({ key, bytes }) => [nameOf(key), bytes]));
+    let more = 0;
+    for (const [name, bytes] of sizes) if (!this.#files.get(name)?.pins) more += bytes;
+    return more === 0 || this.#pinnedBytes + more <= this.#options.bytesMax;
   }
 
   /** Whether the file can be read now. It may be removed at any time, unless it is pinned. */
@@ -159,25 +146,6 @@ export class ObjectFiles {
   /** Resolves when all removals that have begun are done. */
   async settled(): Promise<void> {
     await Promise.all(this.#removals.values());
-  }
-
-  #checkCapacity(objects: readonly StoredFile[]): void {
-    const { bytesMax } = this.#options;
-    const all = objects.reduce((sum, { bytes }) => sum + bytes, 0);
-    if (all > bytesMax) {
-      throw new ServiceError(
-        'QueryExecutionException',
-        `The query reads ${all} bytes of older data, and this server caches at most ${bytesMax} on ` +
-          'disk (disk-cache-limit). Narrow its time range.',
-      );
-    }
-    const more = objects.filter(({ key }) => !this.#files.get(nameOf(key))?.pins);
-    if (more.reduce((sum, { bytes }) => sum + bytes, this.#pinnedBytes) > bytesMax) {
-      throw new ServiceError(
-        'ThrottlingException',
-        'Running queries read too much older data. Retry with back-off, or run fewer at once.',
-      );
-    }
   }
 
   #pinned({ key, bytes }: StoredFile): LocalFile {

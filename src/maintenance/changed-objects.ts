@@ -24,13 +24,19 @@ import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
-import { type MagneticStore, objectsRelation, type RowSelector } from '../magnetic/api.ts';
+import {
+  fetchObject,
+  type MagneticStore,
+  objectsRelation,
+  type RowSelector,
+} from '../magnetic/api.ts';
 import {
   type FileOfRows,
   keyCollision,
   type Precondition,
   type RowsChange,
   type SelectedRows,
+  sharedKeyQuery,
 } from '../query/execute/api.ts';
 import { type TileObject, thinned } from '../tiles/api.ts';
 import { splitTileError, validateDimensions } from './dimension-validation.ts';
@@ -69,14 +75,39 @@ export class ChangedObjects {
    * ValidationException if a precondition fails, or if an updated row is invalid.
    */
   async outcomeOf(input: StepInput): Promise<StepOutcome | undefined> {
-    const { step, object, others, newer } = input;
-    const pin = this.#options.magnetic.pin([object, ...others, ...newer]);
+    const { magnetic } = this.#options;
+    const { step, object } = input;
+    const all = [object, ...input.others, ...input.newer];
+    const held = [magnetic.hold(all)];
     try {
+      let own = input;
+      if (!magnetic.fits(all)) {
+        const pin = magnetic.pin([object]);
+        held.push(pin);
+        await pin.fetch?.();
+        const others = await this.#sharingKeys(object, input.others);
+        own = { ...input, others, newer: await this.#sharingKeys(object, input.newer) };
+      }
+      const pin = magnetic.pin([object, ...own.others, ...own.newer]);
+      held.push(pin);
       await pin.fetch?.();
-      return await (step.kind === 'check' ? this.#check(input, step) : this.#apply(input, step));
+      return await (step.kind === 'check' ? this.#check(own, step) : this.#apply(own, step));
     } finally {
-      pin.release();
+      for (const { release } of held) release();
     }
+  }
+
+  /** Reads the rivals one at a time, and returns those that matter: they have a key of the object. */
+  async #sharingKeys(object: TileObject, rivals: readonly TileObject[]): Promise<TileObject[]> {
+    const pinObject = this.#options.magnetic.pinInTurn(rivals);
+    const sharing: TileObject[] = [];
+    for (const rival of rivals) {
+      const sql = sharedKeyQuery(this.#fileOf(object), [this.#fileOf(rival)]);
+      const release = await fetchObject(pinObject, rival.key);
+      const found = await this.#change.execute(sql, ['varchar']).finally(release);
+      if (found.length > 0) sharing.push(rival);
+    }
+    return sharing;
   }
 
   async #check(input: StepInput, step: Precondition): Promise<StepOutcome | undefined> {

@@ -3,6 +3,7 @@
  *
  *   main ── seal ─► thread ── sealed | abandoned | failed ──► main  one at a time
  *   main ── run ──► thread ── done | failed ────────────────► main  one at a time
+ *   main ◄─ pins ─► thread                                          during a seal (object-pins.ts)
  *   main ── stop ─► thread                                          exits after the current job
  */
 import type { TableId } from '../base/brand.ts';
@@ -10,6 +11,8 @@ import type { VectorValue } from '../engine/api.ts';
 import type {
   ObjectContents,
   ObjectLayout,
+  PinRequest,
+  PinResponse,
   ReadableObject,
   RowSelector,
   SortKey,
@@ -85,16 +88,18 @@ export interface SealResult {
 }
 
 export type SealThreadJob =
-  | { readonly kind: 'seal'; readonly job: SealJob }
+  | { readonly kind: 'seal'; readonly job: SealJob; readonly pinsObjects: boolean }
   /** A SQL statement whose first column has numbers. */
   | { readonly kind: 'run'; readonly statement: string };
 
 export type ToSealThread =
   | (SealThreadJob & { readonly slabs: readonly SlabHandle[]; readonly isUrgent: boolean })
+  | PinResponse
   | { readonly kind: 'stop' };
 
 export type FromSealThread =
   | { readonly kind: 'ready' }
+  | PinRequest
   | { readonly kind: 'sealed'; readonly result: SealResult }
   | { readonly kind: 'done'; readonly numbers: readonly number[] }
   | { readonly kind: 'abandoned' }

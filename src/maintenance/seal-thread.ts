@@ -9,6 +9,7 @@ import { collectGarbageAfter } from '../host/garbage-collection.ts';
 import { joinMemoryBudget } from '../host/thread-memory.ts';
 import { post } from '../host/thread-messages.ts';
 import { giveWay } from '../host/thread-priority.ts';
+import { PinClient } from '../magnetic/api.ts';
 import { Slabs } from '../memory/api.ts';
 import { writeSealJob } from './seal/write-seal-job.ts';
 import {
@@ -33,6 +34,7 @@ const engine = await openEngine({
   allowedDirectories: settings.allowedDirectories,
 });
 joinMemoryBudget('sealing', { engine });
+const pins = new PinClient(send);
 
 function send(message: FromSealThread): void {
   post(port, message);
@@ -44,6 +46,7 @@ function checkpoint(): void {
 }
 
 async function handle(message: ToSealThread): Promise<void> {
+  if (message.kind === 'pinned') return pins.receive(message);
   if (message.kind === 'stop') {
     await engine.close();
     port.close();
@@ -55,11 +58,10 @@ async function handle(message: ToSealThread): Promise<void> {
     if (message.kind === 'run') {
       const rows = await readRows(engine, message.statement);
       send({ kind: 'done', numbers: rows.map(([first]) => Number(first)) });
-    } else
-      send({
-        kind: 'sealed',
-        result: await writeSealJob(engine, slabs, message.job, { checkpoint }),
-      });
+    } else {
+      const options = { checkpoint, pinObject: message.pinsObjects ? pins.pinObject : undefined };
+      send({ kind: 'sealed', result: await writeSealJob(engine, slabs, message.job, options) });
+    }
   } catch (error) {
     const text = String((error as Error).stack ?? error);
     send(error instanceof SealAbandoned ? { kind: 'abandoned' } : { kind: 'failed', text });

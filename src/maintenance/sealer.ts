@@ -10,6 +10,7 @@ import { Worker } from 'node:worker_threads';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { post } from '../host/thread-messages.ts';
 import { systemTimers } from '../host/timers.ts';
+import { type PinObject, type PinRequest, PinServer } from '../magnetic/api.ts';
 import type { MemoryStore, SlabFeed } from '../memory/api.ts';
 import {
   type FromSealThread,
@@ -36,7 +37,8 @@ export interface SealerOptions {
 
 /** Executes seal jobs. Simulations use an implementation that runs on the calling thread. */
 export interface Sealer {
-  seal(job: SealJob): Promise<SealResult>;
+  /** With `pinObject`, the job pins each of its objects only while it needs it. */
+  seal(job: SealJob, pinObject?: PinObject): Promise<SealResult>;
   /** Returns the numbers in the first column of a statement's result. */
   select?(statement: string): Promise<readonly number[]>;
   stop(): Promise<void>;
@@ -51,7 +53,7 @@ interface Thread {
   isLowPriority: boolean;
 }
 
-type Outcome = Exclude<FromSealThread, { readonly kind: 'ready' }>;
+type Outcome = Exclude<FromSealThread, { readonly kind: 'ready' } | PinRequest>;
 
 export class ThreadSealer implements Sealer {
   readonly #options: SealerOptions;
@@ -60,13 +62,25 @@ export class ThreadSealer implements Sealer {
   #isStopped = false;
   #thread: Thread | undefined;
   #pending: ((outcome: Outcome) => void) | undefined;
+  /** The pins of the running job. */
+  #pins: PinServer | undefined;
 
   constructor(options: SealerOptions) {
     this.#options = options;
   }
 
-  async seal(job: SealJob): Promise<SealResult> {
-    const outcome = await this.#submit({ kind: 'seal', job });
+  async seal(job: SealJob, pinObject?: PinObject): Promise<SealResult> {
+    const pins: PinServer | undefined =
+      pinObject &&
+      new PinServer(pinObject, (response) => {
+        if (this.#thread && this.#pins === pins) post<ToSealThread>(this.#thread.worker, response);
+      });
+    const outcome = await this.#submit(
+      { kind: 'seal', job, pinsObjects: pins !== undefined },
+      pins,
+    );
+    pins?.close();
+    if (outcome.kind === 'failed' && pins?.error !== undefined) throw pins.error;
     if (outcome.kind === 'sealed') return outcome.result;
     if (outcome.kind === 'abandoned') throw new SealAbandoned();
     throw new Error(outcome.kind === 'failed' ? outcome.text : 'unexpected response to a seal job');
@@ -87,7 +101,7 @@ export class ThreadSealer implements Sealer {
   }
 
   /** Jobs run in submission order. */
-  #submit(job: SealThreadJob): Promise<Outcome> {
+  #submit(job: SealThreadJob, pins?: PinServer): Promise<Outcome> {
     return this.#queue.run(async () => {
       const { memory } = this.#options;
       const staysUrgent = this.#thread?.isLowPriority === false && memory.isFull(RELAXED_SHARE);
@@ -102,6 +116,7 @@ export class ThreadSealer implements Sealer {
         job.kind === 'seal' && job.job.isDeferrable ? this.#watchPressure() : undefined;
       return await new Promise<Outcome>((resolve) => {
         this.#pending = resolve;
+        this.#pins = pins;
         post<ToSealThread>(thread.worker, { ...job, isUrgent, slabs: thread.slabFeed.take() });
       }).finally(stopWatching);
     });
@@ -148,6 +163,8 @@ export class ThreadSealer implements Sealer {
     const ready = new Promise<void>((resolve, reject) => {
       worker.on('message', (message: FromSealThread) => {
         if (message.kind === 'ready') resolve();
+        else if (message.kind === 'pin' || message.kind === 'unpin')
+          void this.#pins?.receive(message);
         else this.#settle(message);
       });
       // The thread may exit before it becomes ready.

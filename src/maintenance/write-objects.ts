@@ -22,7 +22,7 @@ export interface PutObjects {
   readonly displaced: readonly TileObject[];
 }
 
-/** Runs a seal job. `use` receives the new objects while the old ones are still pinned. */
+/** Runs a seal job. `use` receives the new objects while the old ones are still held. */
 export async function writeObjects(
   deps: WritingDeps,
   work: {
@@ -39,10 +39,13 @@ export async function writeObjects(
   const bytesMax = objectCache?.objectBytesMax ?? 0;
   const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
   // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
-  const pin = magnetic.pin(objects, { forceVerify: true });
+  const verified = { forceVerify: true };
+  const pin = magnetic.fits(objects) ? magnetic.pin(objects, verified) : undefined;
+  const pinObject = pin ? undefined : magnetic.pinInTurn(objects, verified);
+  const { release } = pin ?? magnetic.hold(objects);
   try {
-    await pin.fetch?.();
-    const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }));
+    await pin?.fetch?.();
+    const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }, pinObject));
     reached(points[0]);
     const { written = [], displaced = [] } = result ?? {};
     const put = await putAll(deps, table, [...written, ...displaced]);
@@ -54,7 +57,7 @@ export async function writeObjects(
   } finally {
     const staging = [job?.staging ?? [], ...(job?.displaced?.staging ?? [])].flat();
     for (const staged of staging) await magnetic.discard(staged);
-    pin.release();
+    release();
   }
 }
 

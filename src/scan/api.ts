@@ -118,6 +118,7 @@ export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
 export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
+export { type StreamedScan, StreamedScanSource } from './streamed-scan.ts';
 export {
   type ClusterSnapshotDeps,
   hasLocalRows,

@@ -79,22 +79,23 @@ export class EarlierRows {
     const outcomes: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
     const objects = overlapping(times, sources.objects);
-    // Pin the objects now, because they may be replaced in the tile while this call waits.
-    const pin = objects.length === 0 ? undefined : magnetic.pin(objects);
+    // Hold the objects now, because they may be replaced in the tile while this call waits.
+    const hold = objects.length === 0 ? undefined : magnetic.hold(objects);
     try {
       for (const object of objects) {
         const candidates = await this.#conflictCandidates({ rows, times }, object, sources.tile);
         if (candidates.length === 0) continue;
-        await pin?.fetch?.();
-        await this.#checkAgainstObject(object, {
-          rows,
-          met: candidates,
-          outcomes,
-          table: sources.table,
-        });
+        const pin = magnetic.pin([object]);
+        try {
+          await pin.fetch?.();
+          const check = { rows, met: candidates, outcomes, table: sources.table };
+          await this.#checkAgainstObject(object, check);
+        } finally {
+          pin.release();
+        }
       }
     } finally {
-      pin?.release();
+      hold?.release();
     }
     for (const generation of sources.generations) {
       // Wait for writes that are still in flight to the frozen generation.

@@ -196,12 +196,7 @@ export class TableSnapshot {
     return this.#hold(this.#deps.magnetic.pin(objects));
   }
 
-  /** Makes the caller responsible for releasing a pin, which may then outlive the snapshot. */
-  detach(pin: ObjectPin): void {
-    this.#held.delete(pin);
-  }
-
-  /** Releases hot rows or pins before the rest of the snapshot. Detached pins are skipped. */
+  /** Releases hot rows or pins before the rest of the snapshot. */
   releaseEarly(resources: Iterable<Resource>): void {
     for (const resource of resources) if (this.#held.delete(resource)) resource.release();
   }

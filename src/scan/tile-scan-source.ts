@@ -77,8 +77,8 @@ export class TileScanSource implements ScanSource {
 }
 
 /** The target size of the strings in the rows of one call, which are all copied. */
-const CALL_TEXT_BYTES = 2 * 1024 * 1024;
-const CALL_ROWS_MIN = 64;
+export const CALL_TEXT_BYTES = 2 * 1024 * 1024;
+export const CALL_ROWS_MIN = 64;
 const SAMPLED_TEXTS = 32;
 
 /** Returns how many rows with this many string measures to fill at once, judging by a sample. */
@@ -119,7 +119,7 @@ export function scanRelation({ columns }: RowsFragment, table: string): string {
   return `SELECT ${columns.map(({ name }) => name).join(', ')} FROM ${table}`;
 }
 
-function sourceOf(holds: ColumnContent): RowsColumn['source'] {
+export function sourceOf(holds: ColumnContent): RowsColumn['source'] {
   return holds.kind === 'measure-name' ? { kind: 'measure_name' } : holds;
 }
 
@@ -131,7 +131,7 @@ const PHYSICAL: Readonly<Record<StoredType, ColumnType>> = {
   boolean: 'boolean',
 };
 
-function physicalType(source: RowsColumn['source']): ColumnType {
+export function physicalType(source: RowsColumn['source']): ColumnType {
   switch (source.kind) {
     case 'time':
     case 'version':

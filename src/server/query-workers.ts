@@ -159,7 +159,7 @@ export function fragmentReader(
   const { workerPool } = deps;
   const runner = new FragmentRunner({
     ...deps,
-    read: (fragment, signal) => workerPool.read(fragment, signal),
+    read: (fragment, signal, pinObject) => workerPool.read(fragment, signal, pinObject),
     threads: workerPool.workers,
     timers: platform.timers,
     metrics: fragmentRunnerMetrics(registry),

@@ -38,14 +38,10 @@ describe('local copies of objects', () => {
       expect(await life.rows(count(table))).toEqual([['60', '1770']]);
     }
     expect(await life.metric('tessera_magnetic_objects_fetched_total')).toBeGreaterThan(0);
-    // Each count takes the copies it needs in its turn. A join needs all of them at once.
     const counts = await life.rows(TABLES.map(count).join(' UNION ALL '));
     expect(counts).toEqual(TABLES.map(() => ['60', '1770']));
     const joins = TABLES.slice(1).map((table) => `JOIN life.${table} USING (time)`);
     const joined = `SELECT count(*) FROM life.one ${joins.join(' ')}`;
-    await expect(life.rows(joined)).rejects.toMatchObject({
-      name: 'QueryExecutionException',
-      message: expect.stringContaining('disk-cache-limit'),
-    });
+    expect(await life.rows(joined)).toEqual([['60']]);
   });
 });

@@ -3,13 +3,15 @@
  * several times per thread. What can be transferred between threads depends on the Node version, so
  * this file runs on every supported version.
  */
+
 import { EventEmitter } from 'node:events';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { Nanos, TileId } from '../../src/base/brand.ts';
+import type { Nanos, Nanos, TileId } from '../../src/base/brand.ts';
 import { QUERY_PAGE_BYTES_MAX } from '../../src/base/limits/query.ts';
+import { ALL_TIMES } from '../../src/base/types.ts';
 import type { Timers } from '../../src/host/timers.ts';
 import { nextTurn } from '../../src/host/timers.ts';
 import { planSeal } from '../../src/maintenance/plan-seal.ts';
@@ -133,6 +135,18 @@ const GROUPED: Pick<GroupsFragment, 'kernel' | 'names' | 'groupsBytesMax'> = {
   },
 };
 
+const TIME = { kind: 'time' } as const;
+const UNFETCHABLE = { key: 'tiles/1/a', path: '', rows: 1, minTime: 0n as Nanos, maxTime: 0n as Nanos };
+
+function failingPins() {
+  const released: string[] = [];
+  const pinObject = (key: string) => ({
+    fetch: () => Promise.reject(new Error('503 SlowDown')),
+    release: () => void released.push(key),
+  });
+  return { pinObject, released };
+}
+
 test('a query worker exchanges every kind of message', async () => {
   const { memory, settings, snapshots } = await newWorld();
   const pending = new Set<() => void>();
@@ -184,6 +198,17 @@ test('a query worker exchanges every kind of message', async () => {
     const [tooMany] = await pagesOf(partOf(snapshots, { ...GROUPED, groupsBytesMax: 0 }));
     expect(tooMany).not.toHaveProperty('read');
     await expect(pagesOf(sql(`SELECT error('no')`))).rejects.toThrow('no');
+    const streams = [
+      { scanId: 1, objects: [UNFETCHABLE], columns: [TIME], where: ALL_TIMES, rowsEstimated: 1 },
+    ];
+    const { pinObject, released } = failingPins();
+    const streamed = worker.start(
+      { ...sql(''), sql: ['SELECT time::VARCHAR FROM ', 1], streams },
+      () => {},
+      pinObject,
+    );
+    await expect(worker.page(streamed, PAGE)).rejects.toThrow('503 SlowDown');
+    await expect.poll(() => released).toEqual([UNFETCHABLE.key]);
     const endless = worker.start(sql('SELECT sum(a.range) FROM range(1e9::BIGINT) a'), () => {});
     const page = worker.page(endless, PAGE);
     worker.cancel(endless);
@@ -197,6 +222,7 @@ test('a query worker exchanges every kind of message', async () => {
     page: 'often',
     cancel: 'often',
     memory: 'often',
+    pins: 'often',
     ping: 'often',
     stop: 'once',
     ready: 'once',
@@ -227,6 +253,10 @@ test('the sealing thread exchanges every kind of message', async () => {
     const { written } = await sealer.seal({ ...job, decoded });
     expect(written).toMatchObject([{ rows: 100 }]);
     await expect(sealer.seal({ ...job, staging: [] })).rejects.toThrow('a staging path');
+    const { pinObject, released } = failingPins();
+    const objects = [{ ...UNFETCHABLE, weight: 1 }];
+    await expect(sealer.seal({ ...job, objects }, pinObject)).rejects.toThrow('503 SlowDown');
+    expect(released).toEqual([UNFETCHABLE.key]);
     expect(await sealer.run('SELECT 7')).toBe(7);
   }
   const job = plan.job(magnetic, 1) as SealJob;
@@ -240,6 +270,9 @@ test('the sealing thread exchanges every kind of message', async () => {
     seal: 'often',
     stop: 'once',
     ready: 'once',
+    pin: 'often',
+    pinned: 'often',
+    unpin: 'often',
     sealed: 'often',
     abandoned: 'once',
     done: 'often',

@@ -4,6 +4,7 @@
  * On request, the engine runs out of memory.
  */
 import { type Engine, EngineError, SCAN_ROWS_MAX } from '../../src/engine/api.ts';
+import type { PinObject } from '../../src/magnetic/api.ts';
 import { writeSealJob } from '../../src/maintenance/seal/write-seal-job.ts';
 import {
   SealAbandoned,
@@ -36,7 +37,7 @@ export class InPlaceSealer implements Sealer {
     this.#counters = counters;
   }
 
-  async seal(job: SealJob): Promise<SealResult> {
+  async seal(job: SealJob, pinObject?: PinObject): Promise<SealResult> {
     const { fault } = this;
     const number = ++this.#jobs;
     const usual = number % 5 === 0 ? 1 : undefined;
@@ -48,7 +49,7 @@ export class InPlaceSealer implements Sealer {
       throw new SealAbandoned();
     };
     const isTiny = number % 4 === 0 && fault?.kind !== 'large slices';
-    const options = { checkpoint, ...(isTiny && { pieceBytes: 2000 }) };
+    const options = { checkpoint, pinObject, ...(isTiny && { pieceBytes: 2000 }) };
     const sealing = writeSealJob(this.#engineWith(fault), this.#slabs, job, options);
     this.#sealing = sealing.catch(() => {});
     return await sealing;

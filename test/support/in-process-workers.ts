@@ -2,7 +2,7 @@
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
 import type { Engine } from '../../src/engine/api.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
-import { SummaryCache } from '../../src/magnetic/api.ts';
+import { type PinObject, SummaryCache } from '../../src/magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
 import type { Statement, Work } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
@@ -25,6 +25,8 @@ export interface InProcessOptions {
   readonly workers: number;
   /** Wraps all work of the engine, so that a simulation can stop its clock meanwhile. */
   readonly during?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Wraps work that pins objects, so that a simulation can fetch them before its clock stops. */
+  readonly pinning?: <T>(work: Work, pinObject: PinObject, run: () => Promise<T>) => Promise<T>;
   /** Registers what has to happen if the process is killed. Returns a function that cancels this. */
   readonly onKilled?: (close: () => void) => () => void;
 }
@@ -42,16 +44,17 @@ export class InProcessWorkers implements QueryPool {
     this.#options = options;
   }
 
-  run(statement: Statement, release: () => void): PageSource {
-    return this.#start(statement, release);
+  run(statement: Statement, release: () => void, pinObject?: PinObject): PageSource {
+    return this.#start(statement, release, pinObject);
   }
 
   async read(
     part: Fragment | LastRowsRequest,
     signal: AbortSignal,
+    pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
     signal.throwIfAborted();
-    return (await this.#start(part, () => {}).page(WHOLE)).read;
+    return (await this.#start(part, () => {}, pinObject).page(WHOLE)).read;
   }
 
   async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
@@ -59,9 +62,9 @@ export class InProcessWorkers implements QueryPool {
     return read!.tiles[0]!.image!;
   }
 
-  #start(work: Work, release: () => void): PageSource {
-    const { during = (each) => each(), onKilled } = this.#options;
-    const run = new ThreadRun(this.#thread, work);
+  #start(work: Work, release: () => void, pinObject?: PinObject): PageSource {
+    const { during = (each) => each(), pinning, onKilled } = this.#options;
+    const run = new ThreadRun(this.#thread, work, pinObject);
     let isOver = false;
     const end = async (): Promise<void> => {
       if (isOver) return;
@@ -83,7 +86,14 @@ export class InProcessWorkers implements QueryPool {
       return answer.page;
     };
     return {
-      page: (request) => during(() => page(request)),
+      page(request) {
+        const make = () => during(() => page(request));
+        if (pinning === undefined || pinObject === undefined) return make();
+        return pinning(work, pinObject, make).catch((error) => {
+          void during(end);
+          throw error;
+        });
+      },
       cancel: () => void during(end),
     };
   }
@@ -93,9 +103,9 @@ export class InProcessWorkers implements QueryPool {
 export function withManyRows(engine: Engine): Engine {
   const addScan: Engine['addScan'] = (source) => {
     if ('rowsKnown' in source) return engine.addScan(source);
-    const { columns } = source;
+    const { columns, mayWait = false } = source;
     const open = (projected: readonly number[]) => source.open(projected);
-    return engine.addScan({ columns, open, rowsEstimated: MANY_ROWS });
+    return engine.addScan({ columns, mayWait, open, rowsEstimated: MANY_ROWS });
   };
   return new Proxy(engine, {
     get(target, name) {

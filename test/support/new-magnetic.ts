@@ -12,7 +12,7 @@ import {
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 
 export async function newMagnetic(
-  manifestLimits?: MagneticStoreOptions['manifestLimits'],
+  options: Partial<Pick<MagneticStoreOptions, 'manifestLimits' | 'objects' | 'fileBytesMax'>> = {},
 ): Promise<MagneticStore> {
   const directory = await newTemporaryDirectory();
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
@@ -23,7 +23,7 @@ export async function newMagnetic(
     disk: nodeDisk,
     random: systemRandom,
     metrics: magneticMetrics(createRegistry(), () => ({ objects: 0, bytes: 0 })),
-    ...(manifestLimits && { manifestLimits }),
     logger: { warn: () => {} },
+    ...options,
   });
 }

@@ -8,7 +8,7 @@ import type { AuditLog, CallerOf } from '../../access/api.ts';
 import type { TableId } from '../../base/brand.ts';
 import { tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
-import type { Disk } from '../../host/disk.ts';
+import type { Disk, DiskFile } from '../../host/disk.ts';
 import { type ByteRange, bytesOf, type OpenFile } from '../../substrate/buckets/api.ts';
 import type { GivenBucket, GivenRequest } from '../s3/s3-endpoint.ts';
 import { type IcebergDeps, whenCurrent } from './deps.ts';
@@ -91,8 +91,21 @@ function inMemory(location: string, content: Uint8Array): OpenFile {
 }
 
 /** Open files stay readable even if the snapshot is released. */
-async function opened(disk: Disk, { paths, bytes, location }: TableFile): Promise<OpenFile> {
-  const files = await Promise.all(paths.map((path) => disk.open(path, 'read')));
+async function opened(disk: Disk, { paths, bytes, location, pin }: TableFile): Promise<OpenFile> {
+  const pinned = pin?.();
+  const files: DiskFile[] = [];
+  let closing: Promise<unknown> | undefined;
+  const close = async (): Promise<void> => {
+    closing ??= Promise.all(files.map((file) => file.close())).finally(pinned?.release);
+    await closing;
+  };
+  try {
+    await pinned?.fetch?.();
+    for (const path of paths) files.push(await disk.open(path, 'read'));
+  } catch (error) {
+    await close();
+    throw error;
+  }
   async function* read({ from, until }: ByteRange = { from: 0, until: bytes }) {
     let start = 0;
     for (const file of files) {
@@ -102,6 +115,5 @@ async function opened(disk: Disk, { paths, bytes, location }: TableFile): Promis
       start = end;
     }
   }
-  const close = async () => void (await Promise.all(files.map((file) => file.close())));
   return { etag: location, bytes, modifiedMs: 0, headers: {}, read, close };
 }

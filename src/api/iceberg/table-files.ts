@@ -9,10 +9,12 @@
  * All times are converted to microseconds (magnetic/micro-times.ts). Rows of a file that are past
  * retention, outside the requested period (period.ts) or on a deletion list go into a position
  * delete file.
+ *
+ * An exported file holds its object, but pins it only while it is built or read. A table may
+ * therefore be larger than the disk cache.
  */
 
 import { sumOf } from '../../base/arithmetic.ts';
-import { assertDefined } from '../../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
@@ -67,8 +69,6 @@ export interface TableFilesDeps {
   readonly objectRowsMax: number;
   /** Absent for a single server, which has all hot rows locally. */
   readonly shared?: Omit<ClusterSnapshotDeps, 'magnetic'>;
-  /** Objects pinned for the files of any table. */
-  readonly keptObjects: () => readonly TileObject[];
   /** Returns false if the disk is too full for files that are not needed for durability. */
   readonly hasCapacity: () => boolean;
 }
@@ -79,6 +79,8 @@ export interface TableFile extends JoinedFile {
   readonly location: string;
   readonly paths: readonly string[];
   readonly rows: number;
+  /** Present if the first path is that of an object, which must be pinned to be read. */
+  readonly pin?: () => ObjectPin;
   /** Releases the file's underlying resources. */
   readonly drop: () => void;
 }
@@ -107,13 +109,13 @@ interface TakenTable {
 interface TakenTile extends TileContents {
   /** A fingerprint that changes whenever the tile's hot rows or objects do. */
   readonly state: string;
-  /** Pins the objects that have no exported file yet, by key. */
-  readonly pins: ReadonlyMap<string, ObjectPin>;
 }
 
 interface Written extends ReadableObject {
   readonly minTime: bigint;
   readonly maxTime: bigint;
+  /** Absent for a staging file. */
+  readonly stored?: TileObject;
 }
 
 /** A file together with its producer. */
@@ -143,10 +145,7 @@ export class TableFiles {
   readonly #table: TableId;
   readonly #period: Period;
   /** Files exported from objects, by object key. */
-  readonly #ofObjects = new Map<
-    string,
-    { readonly object: TileObject; readonly file: TableFile }
-  >();
+  readonly #ofObjects = new Map<string, TableFile>();
   /** Files exported from hot rows, reused while nothing changes. */
   readonly #ofTiles = new Map<TileId, MergedTile>();
   /** All files, by their locations. */
@@ -177,23 +176,27 @@ export class TableFiles {
     );
     const { snapshot, table, atMs, oldest, tiles, live } = taken;
     const made: MadeFile[] = [];
+    const deleted: TableFile[] = [];
+    const omit = async ([file, written]: MadeFile, outdated: readonly MsRange[]) => {
+      const within = intersectionOf(outdated, [msRangeOf(written.minTime, written.maxTime)]);
+      const isWhole = written.minTime >= oldest && written.maxTime < timeHi;
+      if (isWhole && within.length === 0 && written.base === undefined) return;
+      const omitted = await this.#pinned(written, () =>
+        this.#omittedRows(file, written, { before: oldest, within }),
+      );
+      if (omitted.rows > 0) deleted.push(omitted);
+    };
     try {
       for (const tile of tiles) {
-        made.push(...(await this.#filesOf(taken, tile)));
-        snapshot.releaseEarly([...tile.hot, ...tile.pins.values()]);
+        for await (const each of this.#filesOf(table, tile)) {
+          made.push(each);
+          await omit(each, live);
+        }
+        snapshot.releaseEarly(tile.hot);
       }
       const ids = new Set(tiles.map(({ tile }) => tile.id));
       for (const id of this.#ofTiles.keys()) if (!ids.has(id)) this.#ofTiles.delete(id);
-      const deleted: TableFile[] = [];
-      const omit = async ([file, written]: MadeFile, outdated: readonly MsRange[]) => {
-        const within = intersectionOf(outdated, [msRangeOf(written.minTime, written.maxTime)]);
-        const isWhole = written.minTime >= oldest && written.maxTime < timeHi;
-        if (isWhole && within.length === 0 && written.base === undefined) return;
-        const omitted = await this.#omittedRows(file, written, { before: oldest, within });
-        if (omitted.rows > 0) deleted.push(omitted);
-      };
       const computed = await this.#computed(table, live);
-      for (const each of made) await omit(each, live);
       for (const each of computed) await omit(each, []);
       return { table, atMs, data: [...made, ...computed].map(([file]) => file), deleted };
     } finally {
@@ -206,13 +209,9 @@ export class TableFiles {
     return this.#made.get(location);
   }
 
-  get objects(): readonly TileObject[] {
-    return [...this.#ofObjects.values()].map(({ object }) => object);
-  }
-
   /** Gives up all files but these. */
   keep(used: ReadonlySet<TableFile>): void {
-    for (const [key, { file }] of this.#ofObjects) {
+    for (const [key, file] of this.#ofObjects) {
       if (!used.has(file)) this.#ofObjects.delete(key);
     }
     for (const [tile, { files }] of this.#ofTiles) {
@@ -278,10 +277,10 @@ export class TableFiles {
       const objects = tile.objects.filter(({ maxTime }) => maxTime >= oldest);
       return { tile: { ...tile, objects }, hot };
     });
-    this.#checkLimits(contents);
+    const objects = contents.flatMap(({ tile }) => tile.objects);
+    checkFileCount(objects.length + contents.length);
+    snapshot.hold(objects);
     const tiles = contents.map(({ tile, hot }) => {
-      const fresh = tile.objects.filter((object) => this.#isFresh(object));
-      const pins = new Map(fresh.map((object) => [object.key, snapshot.pin([object])]));
       // Changes to remote rows cannot be detected, so they count as new every time.
       const states = generationsOf(tile).map((generation) =>
         snapshot.isRemote(SCAN_ID, generation)
@@ -289,7 +288,7 @@ export class TableFiles {
           : memory.usageOf(generation)?.state,
       );
       const state = [...states, ...tile.objects.map(({ key }) => key)].join(' ');
-      return { tile, state, hot, pins };
+      return { tile, state, hot };
     });
     const bins = isMaterialized(table) ? liveBins(catalog.state, table) : [];
     const untilMs = this.#period === WHOLE_TABLE ? Infinity : floorMs(this.#period.untilTime);
@@ -297,35 +296,29 @@ export class TableFiles {
     return { snapshot, table, atMs: clock.nowMs(), oldest, tiles, live };
   }
 
-  /** Throws ServiceQuotaExceededException if the table is too large for a snapshot. */
-  #checkLimits(contents: readonly TileContents[]): void {
-    const objects = contents.flatMap(({ tile }) => tile.objects);
-    const fresh = objects.filter((object) => this.#isFresh(object));
-    if (!this.#deps.magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
-      const text = `The objects of this table take more than half of --disk-cache-limit. ${ADVICE}`;
-      throw new ServiceError('ServiceQuotaExceededException', text);
-    }
-    checkFileCount(objects.length + contents.length);
-  }
-
-  #isFresh({ key }: TileObject): boolean {
-    return !this.#ofObjects.has(key);
-  }
-
-  async #filesOf(source: TakenTable, taken: TakenTile): Promise<readonly MadeFile[]> {
-    const { tile, state, pins } = taken;
-    for (const pin of pins.values()) await pin.fetch?.();
+  async *#filesOf(table: TableEntry, taken: TakenTile): AsyncGenerator<MadeFile, void> {
+    const { tile, state } = taken;
     const earlier = this.#ofTiles.get(tile.id);
-    const merged = earlier?.state === state ? earlier : await this.#merged(source.table, taken);
+    const merged = earlier?.state === state ? earlier : await this.#merged(table, taken);
     this.#ofTiles.set(tile.id, merged);
-    const files = [...merged.files];
-    for (const object of tile.objects) {
-      if (merged.replaced.includes(object.key)) continue;
-      const { minTime, maxTime } = object;
-      const written = { ...this.#deps.magnetic.readable(object), minTime, maxTime };
-      files.push([await this.#ofObject(source, { object, written, pins }), written]);
+    yield* merged.files;
+    for (const stored of tile.objects) {
+      if (merged.replaced.includes(stored.key)) continue;
+      const { minTime, maxTime } = stored;
+      const written = { ...this.#deps.magnetic.readable(stored), minTime, maxTime, stored };
+      yield [this.#ofObjects.get(stored.key) ?? (await this.#ofObject(table, written)), written];
     }
-    return files;
+  }
+
+  /** Runs `read` while the file is on this machine. */
+  async #pinned<T>({ stored }: Written, read: () => Promise<T>): Promise<T> {
+    const pin = stored && this.#deps.magnetic.pin([stored]);
+    try {
+      await pin?.fetch?.();
+      return await read();
+    } finally {
+      pin?.release();
+    }
   }
 
   /** Writes these bins of a materialized view. */
@@ -355,11 +348,11 @@ export class TableFiles {
     const { table, snapshots } = sources;
     const plan = snapshots.length > 0 ? planSeal(sources) : undefined;
     const job = plan?.job(magnetic, objectRowsMax);
-    if (job === undefined) return { files: [], replaced: [] };
+    if (plan === undefined || job === undefined) return { files: [], replaced: [] };
     const unused = new Set(job.staging);
     const files: MadeFile[] = [];
     try {
-      const { written, replaced } = await sealer.seal(job);
+      const { written, replaced } = await sealer.seal(job, magnetic.pinInTurn(plan.objects));
       for (const { staged: path, rows, minTime, maxTime } of written) {
         const about = { path, rows, minTime, maxTime };
         const drop = () => this.#discard([path]);
@@ -372,18 +365,14 @@ export class TableFiles {
     }
   }
 
-  /** The file keeps the object's pin. */
-  async #ofObject(
-    { table, snapshot }: TakenTable,
-    about: Pick<TakenTile, 'pins'> & { readonly object: TileObject; readonly written: Written },
-  ): Promise<TableFile> {
-    const { key } = about.object;
-    const present = this.#ofObjects.get(key);
-    if (present !== undefined) return present.file;
-    const pin = assertDefined(about.pins.get(key), 'the pin of an object');
-    snapshot.detach(pin);
-    const file = await this.#withTimes(table, about.written, () => pin.release());
-    this.#ofObjects.set(key, { object: about.object, file });
+  /** The file holds the object. */
+  async #ofObject(table: TableEntry, written: Required<Pick<Written, 'stored'>> & Written) {
+    const { magnetic } = this.#deps;
+    const { stored } = written;
+    const file = await this.#pinned(written, () =>
+      this.#withTimes(table, written, magnetic.hold([stored]).release),
+    );
+    this.#ofObjects.set(stored.key, file);
     return file;
   }
 
@@ -400,7 +389,9 @@ export class TableFiles {
       const run = (statement: string) => sealer.run(statement);
       const requested = { columns: timesIn(table), path: times };
       const joined = await writeMicroTimes({ disk, run }, { path, rows }, requested);
-      return this.#new({ ...joined, rows, paths: [path, times] }, { drop: dropAll });
+      const { stored } = written;
+      const pin = stored && { pin: () => magnetic.pin([stored.base ?? stored]) };
+      return this.#new({ ...joined, ...pin, rows, paths: [path, times] }, { drop: dropAll });
     } catch (error) {
       dropAll();
       throw error;

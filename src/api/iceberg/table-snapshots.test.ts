@@ -1,10 +1,12 @@
 /** How long snapshots live, and what they leave on the disk. */
+
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BothWays } from '../../../test/differential/both-ways.ts';
 import { InPlaceSealer } from '../../../test/sim/in-place-sealer.ts';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../test/support/new-magnetic.ts';
 import { assertDefined } from '../../base/assert.ts';
+import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_TTL_MS } from '../../base/limits/requests.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
@@ -202,7 +204,9 @@ describe('with hot rows on another member', () => {
   test('a rejected snapshot releases the rows that it has fetched', async () => {
     await write(1);
     joinCluster();
-    vi.spyOn(magnetic, 'mayKeep').mockReturnValueOnce(false);
+    vi.spyOn(magnetic, 'hold').mockImplementationOnce(() => {
+      throw new ServiceError('ServiceQuotaExceededException', 'The table has too many files.');
+    });
     await expect(rowsOf()).rejects.toMatchObject({ name: 'ServiceQuotaExceededException' });
     expect(world.memory.usage().remoteBytes).toBe(0);
   });

@@ -49,7 +49,7 @@ interface Kept {
   reuse: { readonly untilMs: number; readonly version: string } | undefined;
 }
 
-export interface TableSnapshotsOptions extends Omit<TableFilesDeps, 'keptObjects'> {
+export interface TableSnapshotsOptions extends TableFilesDeps {
   readonly timers: Timers;
   /** Maximum age at which a snapshot is reused. */
   readonly ageMsMax: number;
@@ -149,11 +149,10 @@ export class TableSnapshots {
       const text = `Engines are reading ${SNAPSHOT_PERIODS_MAX} tables and periods. Use longer periods.`;
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
-    const keptObjects = () => [...this.#tables.values()].flatMap((kept) => kept.files.objects);
     const kept: Kept = {
       table,
       period,
-      files: new TableFiles({ ...this.#options, keptObjects }, table, period),
+      files: new TableFiles(this.#options, table, period),
       snapshots: new Map(),
       history: [],
       leases: new Map(),

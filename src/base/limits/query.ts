@@ -61,6 +61,11 @@ export const QUERY_RETURN_MS_MAX = 60_000;
 /** Concurrent queries per worker. More would only share the same thread. @public */
 export const QUERIES_RUNNING_PER_WORKER = 2;
 /**
+ * Concurrent queries whose SQL streams through the disk cache. Others of this kind wait. Each
+ * occupies a thread of the process's pool, and needs further ones to fetch and read files. @public
+ */
+export const QUERIES_STREAMING_MAX = 4;
+/**
  * Time that a query may queue for a worker before it fails with ThrottlingException, which SDKs
  * retry. It does not apply once the query is running. @public
  */

@@ -72,6 +72,11 @@ export const SUMMARY_STATISTICS_MAX = 500_000;
 /** Objects that are copied to this machine at once, which is enough to use a fast network. */
 export const OBJECT_FETCHES_AT_ONCE_MAX = 8;
 /**
+ * Decoded rows that a scan which streams through the disk cache reads at once, and keeps ready for
+ * SQL. A row group with more columns than fit is decoded several times.
+ */
+export const STREAMED_BATCH_BYTES = 16 * 1024 * 1024;
+/**
  * Objects that are checked for damage at once, which is enough to keep a disk busy. Each needs a
  * buffer of 1 MB.
  */

@@ -22,6 +22,7 @@ import { ALL_TIMES } from '../../base/types.ts';
 import type { Engine } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
+  fetchObject,
   isKeyColumn,
   type KeyColumn,
   keyColumnsOf,
@@ -30,6 +31,7 @@ import {
   type ObjectLayout,
   objectContents,
   objectOrder,
+  type PinObject,
   seriesStarts,
   storedGroupsOf,
   summariseObject,
@@ -68,7 +70,10 @@ export async function writeSealJob(
   engine: Engine,
   slabs: Slabs,
   job: SealJob,
-  options: Partial<Pick<SealContext, 'pieceBytes' | 'checkpoint'>> = {},
+  options: Partial<Pick<SealContext, 'pieceBytes' | 'checkpoint'>> & {
+    /** Present if the objects are not pinned yet. */
+    readonly pinObject?: PinObject | undefined;
+  } = {},
 ): Promise<SealResult> {
   const { pieceBytes = SEAL_PIECE_BYTES, checkpoint = () => {} } = options;
   const context = { engine, workspace: new Workspace(), pieceBytes, checkpoint };
@@ -78,7 +83,7 @@ export async function writeSealJob(
     job.generations.map((each) => new GenerationSource(slabs, each)),
   );
   try {
-    return await run.write();
+    return await run.write(options.pinObject);
   } finally {
     await run.close();
   }
@@ -92,6 +97,8 @@ class SealRun {
   readonly #generations: readonly GenerationSource[];
   /** The objects that are open to be rewritten, by their keys. */
   readonly #objects = new Map<string, ObjectSource>();
+  /** Releases the files that the job has pinned itself, by their keys. */
+  readonly #releases = new Map<string, () => void>();
   readonly #written: WrittenFile[] = [];
   readonly #displaced: WrittenFile[] = [];
   readonly #replacingLoads = new Set<string>();
@@ -111,9 +118,9 @@ class SealRun {
     this.#rejected = new RejectedRows(context, job.layout);
   }
 
-  async write(): Promise<SealResult> {
+  async write(pinObject: PinObject | undefined): Promise<SealResult> {
     const { slots } = this.#job;
-    await this.#openObjects();
+    await this.#openObjects(pinObject);
     await (slots === undefined ? this.#writeByTime() : this.#writeByKey(slots));
     return {
       replaced: [...this.#replaced, ...this.#objects.keys()],
@@ -126,15 +133,17 @@ class SealRun {
 
   async close(): Promise<void> {
     for (const source of this.#objects.values()) await source.close();
+    for (const release of this.#releases.values()) release();
   }
 
   /** Opens the objects that share a key with the generations, or all if there are no generations. */
-  async #openObjects(): Promise<void> {
+  async #openObjects(pinObject: PinObject | undefined): Promise<void> {
     const { objects, named, keptFrom } = this.#job;
     const isSeal = this.#generations.length > 0 && objects.length > 0;
     const hotKeys = isSeal ? await RowKeys.of(this.#generations, this.#keys) : undefined;
     for (const object of objects) {
       this.#context.checkpoint();
+      if (pinObject) this.#releases.set(object.key, await fetchObject(pinObject, object.key));
       const source = await ObjectSource.open(this.#context.engine, {
         object,
         keys: this.#keys,
@@ -150,6 +159,8 @@ class SealRun {
       }
       this.#objects.delete(object.key);
       await source.close();
+      this.#releases.get(object.key)?.();
+      this.#releases.delete(object.key);
     }
   }
 

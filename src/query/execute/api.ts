@@ -6,6 +6,7 @@ export {
   type MutationStep,
   measureInUse,
   type Precondition,
+  sharedKeyQuery,
 } from './prepare/plan-mutation.ts';
 export type { PrepareOptions } from './prepare/plan-statement.ts';
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';

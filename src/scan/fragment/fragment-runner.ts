@@ -6,6 +6,8 @@
  *     objects ─► fetched to this machine ─► decoded, unless cached ─────────┼─► groups, or rows
  *     tiles that the statement has opened ──────────────────────────────────┘
  *
+ * If the disk cache has no room for the objects of a fragment, its worker fetches them one by one.
+ *
  * Hot rows are aggregated for other processes only if there are many and no other source can hold
  * versions of them. Otherwise the raw rows are sent.
  *
@@ -15,7 +17,6 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { ShardId } from '../../base/brand.ts';
-import { ServiceError } from '../../base/errors.ts';
 import {
   OWNER_RESPONSE_MS_MAX,
   REMOTE_ROWS_BYTES_MAX,
@@ -29,7 +30,7 @@ import {
 import { Semaphore } from '../../base/semaphore.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
-import type { MagneticStore, ObjectPin } from '../../magnetic/api.ts';
+import type { MagneticStore, PinObject } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { extentsOf, fitsKernel } from '../kernel-extents.ts';
@@ -54,11 +55,12 @@ import { TileDictionaries } from './tile-dictionaries.ts';
 /**
  * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
  * are no longer being read, even on failure. It resolves with undefined if there are too many
- * groups.
+ * groups. With `pinObject`, the thread pins each object when it reads it.
  */
 export type ReadInThread = (
   part: Fragment,
   signal: AbortSignal,
+  pinObject?: PinObject,
 ) => Promise<FragmentResult | undefined>;
 
 export interface FragmentRunnerOptions {
@@ -106,9 +108,6 @@ export class FragmentRunner {
   /** Admits fragments with objects. They hold no thread permit while their objects are decoded. */
   readonly #objects: Semaphore;
   readonly #threads: Semaphore;
-  /** The number of fragments with pinned objects, and callbacks that wake those waiting to pin. */
-  #pins = 0;
-  readonly #waiting: (() => void)[] = [];
 
   constructor(options: FragmentRunnerOptions) {
     this.#options = options;
@@ -218,11 +217,12 @@ export class FragmentRunner {
   #inThread(
     part: Fragment,
     { signal, permits, account }: RequestContext,
+    pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
     return permits.run(() =>
       this.#threads.run(async () => {
         signal.throwIfAborted();
-        return await this.#options.read(part, signal);
+        return await this.#options.read(part, signal, pinObject);
       }, account),
     );
   }
@@ -235,12 +235,22 @@ export class FragmentRunner {
   ): Promise<FragmentResult | undefined> {
     const { signal, account } = reading;
     const { magnetic, objectCache, metrics } = this.#options;
-    const { fetch, release } = await this.#pin(objects, signal);
+    signal.throwIfAborted();
+    const files = objects.map(({ file }) => file);
+    const pin = magnetic.fits(files) ? magnetic.pin(files) : undefined;
+    const { release } = pin ?? magnetic.hold(files);
     try {
-      await fetch?.();
+      await pin?.fetch?.();
       const rows = await this.#objects.run(async () => {
         signal.throwIfAborted();
         const own = objects.map((object) => withLocalPaths(object, magnetic));
+        if (pin === undefined) {
+          return await this.#inThread(
+            { ...part, sources: own },
+            reading,
+            magnetic.pinInTurn(files),
+          );
+        }
         // All objects of a fragment have the same row request and read mode.
         const { rows: requested, reading: mode } = assertDefined(own[0], 'an object');
         const snapshots = mode === 'decoded' ? await objectCache.open(own, requested) : [];
@@ -261,25 +271,6 @@ export class FragmentRunner {
       throw error;
     } finally {
       release();
-      this.#pins--;
-      for (const wake of this.#waiting.splice(0)) wake();
-    }
-  }
-
-  /** Pins the objects. If they do not all fit, waits for other fragments to release theirs. */
-  async #pin(objects: readonly ObjectSource[], signal: AbortSignal): Promise<ObjectPin> {
-    const files = objects.map(({ file }) => file);
-    for (;;) {
-      signal.throwIfAborted();
-      try {
-        const pin = this.#options.magnetic.pin(files);
-        this.#pins++;
-        return pin;
-      } catch (error) {
-        const isTransient = error instanceof ServiceError && error.name === 'ThrottlingException';
-        if (!isTransient || this.#pins === 0) throw error;
-        await new Promise<void>((resolve) => this.#waiting.push(resolve));
-      }
     }
   }
 }

@@ -136,11 +136,12 @@ class ObjectReader {
     if (tile !== undefined)
       return { tile: openTile(this.#thread, { tile, place }), drop: () => {} };
     const { signal } = this.#reading;
+    const release = await this.#reading.fetch?.(object.file.key);
     const { slabs, drop, ...own } = await extractRows(this.#thread, object, {
       hasVersions,
       seriesFilters: this.#kernel.seriesFilters,
       signal,
-    });
+    }).finally(release);
     const extracted = openTile({ slabs, dictionaries: new TileDictionaries() }, { ...own, place });
     // Thread-local tiles have separate ids, so they must not use the range cache, which is keyed by
     // id.

@@ -25,6 +25,11 @@ export interface ReadContext {
   turn(): Promise<void>;
   /** Interrupts the engine, and the decoding of objects. */
   readonly signal: AbortSignal;
+  /**
+   * Present if the objects are not pinned yet, because they do not fit in the disk cache together.
+   * Resolves, once the file of one is readable, with the function that releases it.
+   */
+  readonly fetch?: ((key: string) => Promise<() => void>) | undefined;
 }
 
 /**

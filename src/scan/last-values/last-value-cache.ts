@@ -13,7 +13,6 @@
  */
 import { LRUCache } from 'lru-cache';
 import type { TableId } from '../../base/brand.ts';
-import { ServiceError } from '../../base/errors.ts';
 import {
   LAST_VALUE_OBJECTS_PER_UPDATE,
   LAST_VALUE_REQUESTS_SKIPPED,
@@ -260,9 +259,7 @@ export class LastValueCache {
   }
 }
 
-/** Whether the update has only had to give way, for lack of memory or disk space. */
+/** Whether the update has only had to give way, for lack of memory. */
 function isTransient(error: unknown): boolean {
-  if (error instanceof RunFailure)
-    return error.kind === 'out-of-memory' || error.kind === 'cancelled';
-  return error instanceof ServiceError && error.name === 'ThrottlingException';
+  return error instanceof RunFailure && ['out-of-memory', 'cancelled'].includes(error.kind);
 }

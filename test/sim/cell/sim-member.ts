@@ -90,6 +90,8 @@ function configOf({ ground, name, zone }: MemberContext, role: MemberRole): Conf
     'backup-keep': '30d',
     'memory-store-limit': '64M',
     'object-cache-limit': '1M',
+    // The members of one zone stream all but the smallest scans through their disk cache.
+    'disk-cache-limit': zone === 'a' ? '8K' : '1G',
     'query-workers': '1',
     'tile-rows': `${TILE_ROWS}`,
     // Injected bugs reach into the tile index, and expect all tiles there.

@@ -4,7 +4,9 @@
  */
 import { readRows } from '../../../src/engine/api.ts';
 import { MemoryBudget } from '../../../src/host/memory-budget.ts';
+import { fetchObject, type PinObject } from '../../../src/magnetic/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
+import type { Work } from '../../../src/query/execute/run/statement.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
@@ -73,18 +75,43 @@ function queryWorkers({ ground, process }: MemberContext, memory: MemoryStore): 
   const workers = new InProcessWorkers(ground.engine, memory, {
     workers: 1,
     during: (work) => ground.time.during(work),
+    pinning: (work, pinObject, run) => withFetched(keysOf(work), pinObject, run),
     onKilled: (close) => process.onEnd(close),
   });
   const done = async (): Promise<void> => {};
   return Object.assign(workers, { isIdle: true, giveWay: done, started: done, stop: done });
 }
 
+/** Fetches the objects that `run` will pin, because no request can complete while time stands still. */
+async function withFetched<T>(
+  keys: readonly string[],
+  pinObject: PinObject,
+  run: () => Promise<T>,
+): Promise<T> {
+  const releases: (() => void)[] = [];
+  try {
+    for (const key of keys) releases.push(await fetchObject(pinObject, key));
+    return await run();
+  } finally {
+    for (const release of releases) release();
+  }
+}
+
+function keysOf(work: Work): readonly string[] {
+  if (work.kind === 'sql')
+    return (work.streams ?? []).flatMap(({ objects }) => objects.map(({ key }) => key));
+  const sources = work.kind === 'part' ? work.sources : [];
+  return sources.flatMap((source) => (source.kind === 'object' ? source.file.key : []));
+}
+
 function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter {
   const { engine, time } = context.ground;
   const sealer = new InPlaceSealer(engine, memory.slabs);
   return {
-    async seal(order) {
-      const result = await context.process.hear(time.during(() => sealer.seal(order)));
+    async seal(order, pinObject) {
+      const keys = order.objects.map(({ key }) => key);
+      const run = () => context.process.hear(time.during(() => sealer.seal(order, pinObject)));
+      const result = await (pinObject ? withFetched(keys, pinObject, run) : run());
       await context.process.timers.sleep(context.ground.random.integer(SEAL_MS_MAX));
       const staging = result.written.map(({ staged }) => staged);
       checkRoom(context, staging);

@@ -12,7 +12,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
-import type { ObjectPin } from '../../../magnetic/api.ts';
+import type { ObjectPin, PinObject } from '../../../magnetic/api.ts';
 import {
   cachedBytes,
   cheapestReading,
@@ -40,6 +40,7 @@ import {
   type ScanKernel,
   SIZE_THRESHOLDS,
   type SizeThresholds,
+  type StreamedScan,
   sampledValues,
   seriesKeyValues,
   shareObjects,
@@ -85,6 +86,8 @@ export class OpenScans {
   bytes = 0;
   /** Fragments of tiles that SQL reads. */
   readonly tasks: RowsFragment[] = [];
+  /** Scans of the objects that SQL reads, if the disk cache has no room to pin them. */
+  readonly streams: StreamedScan[] = [];
   /** Object fragments that are read, locally or remotely, before the statement runs. */
   readonly parts: Fragment[] = [];
   /** The SQL relations of the scans that also read objects, by scan id. */
@@ -95,6 +98,7 @@ export class OpenScans {
   readonly #thresholds: SizeThresholds;
   /** Objects that SQL reads, to be pinned by pinObjects(). */
   readonly #objects: TileObject[] = [];
+  readonly #streamed: TileObject[] = [];
   readonly #scans = new Map<number, OpenScan>();
   /** Objects that need not be read, by the numbers of their scans. */
   readonly #unread = new Map<number, ReadonlySet<TileObject>>();
@@ -163,6 +167,8 @@ export class OpenScans {
     const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
     if (!objectsOf(rest).every((object) => this.#isDecodable(object, scanned))) return undefined;
+    const overlapped = rest.overlaps.flatMap((overlap) => overlap.objects);
+    if (!this.#fits([...(answered?.summed ?? []), ...overlapped])) return undefined;
     const remote = this.#snapshot.remoteGroups(scanId) ?? [];
     if (!answered && remote.length === 0 && this.#prefersFiles(kernel, rest)) return undefined;
     const described = this.#described(scanned);
@@ -189,7 +195,8 @@ export class OpenScans {
     }
     if (rest.overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const summed = answered ? described.summed(answered.summed, sources.hot) : [];
-    this.#objects.push(...rest.overlaps.flatMap((overlap) => overlap.objects));
+    this.#objects.push(...overlapped);
+    if (before.length > 0) this.#snapshot.hold(rest.objects);
     const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
     const fragment = { kind: 'part', scanId, kernel, names } as const;
     const limited = { ...fragment, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
@@ -212,7 +219,7 @@ export class OpenScans {
     kernel: ScanKernel,
     { hot, objects: stored }: TileSources,
   ) {
-    const { readsFragments, magnetic } = this.#deps;
+    const { readsFragments } = this.#deps;
     const all = [...stored, ...largeObjects(hot, this.#thresholds)];
     if (all.length === 0) return undefined;
     const facts = this.#fastPaths.allows('tile_index')
@@ -223,7 +230,7 @@ export class OpenScans {
         ? summable(scanned, kernel, facts?.rest ?? all, this.#thresholds)
         : [];
     // These files are pinned all at once, whereas fragments read their files in turn.
-    const summed = magnetic.mayKeep([...this.#objects, ...found]) ? found : [];
+    const summed = this.#fits(found) ? found : [];
     const objects = new Set([...(facts?.objects ?? []), ...summed]);
     return objects.size === 0
       ? undefined
@@ -250,6 +257,18 @@ export class OpenScans {
    */
   pinObjects(): ObjectPin['fetch'] {
     return this.#objects.length === 0 ? undefined : this.#snapshot.pin(this.#objects).fetch;
+  }
+
+  /** Returns the function with which `streams` pin their objects, if there are any. */
+  pinInTurn(): PinObject | undefined {
+    if (this.#streamed.length === 0) return undefined;
+    this.#snapshot.hold(this.#streamed);
+    return this.#deps.magnetic.pinInTurn(this.#streamed);
+  }
+
+  /** Whether the statement can pin these objects too. */
+  #fits(objects: readonly TileObject[]): boolean {
+    return objects.length === 0 || this.#deps.magnetic.fits([...this.#objects, ...objects]);
   }
 
   /** Opens a scan only once, so a fallback from a kernel to SQL reads the same sources. */
@@ -356,27 +375,31 @@ export class OpenScans {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
-    this.#objects.push(...objectsOf(read));
+    const isStreamed = !this.#fits(objectsOf(read));
+    (isStreamed ? this.#streamed : this.#objects).push(...objectsOf(read));
     const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
     this.rewrittenRows += rewritten;
     for (const object of objectsOf(read)) {
       this.rowGroupBytes = Math.max(this.rowGroupBytes, rowGroupBytes(object, scanned.measures));
     }
-    const bounded = top && topScanOf(top, scanned, read.objects, this.#thresholds);
+    const bounded =
+      top && !isStreamed ? topScanOf(top, scanned, read.objects, this.#thresholds) : undefined;
     if (bounded) this.#fastPaths.recordUse('top_values');
-    const { sql, scans } = tableRelation({
+    const { sql, scans, streams } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,
       sources: read,
       ...(decided && { decided }),
       narrowing: scanned.narrowing,
       top: bounded,
+      isStreamed,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, this.engineBytesMax),
       magnetic,
       newScanId: () => ++this.#lastScanId,
     });
     this.tasks.push(...scans);
+    this.streams.push(...streams);
     this.relations.set(scanned.plan.scan, sql);
   }
 

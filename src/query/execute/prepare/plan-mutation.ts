@@ -220,16 +220,19 @@ function hasUniqueKeys(request: SnapshotRequest): Precondition {
     kind: 'check',
     among: 'moved',
     request,
-    sqlFor(object, current) {
-      const { key, isSame } = rowKeyOf([object, ...current]);
-      const [moved, others] = [[object], current].map((objects) =>
-        objectsRelation({ objects, columns: key }),
-      );
-      const from = others === undefined ? 'WHERE false' : `SEMI JOIN (${others}) AS t ON ${isSame}`;
-      return `SELECT CAST(o.time AS VARCHAR) FROM (${moved}) AS o ${from} LIMIT 1`;
-    },
+    sqlFor: sharedKeyQuery,
     errorFor: (time) => keyCollision(` at ${formatTimestamp(BigInt(time))}`),
   };
+}
+
+/** Returns a query of the time of one row of the object whose key one of the others has too. */
+export function sharedKeyQuery(object: FileOfRows, current: readonly FileOfRows[]): string {
+  const { key, isSame } = rowKeyOf([object, ...current]);
+  const [own, others] = [[object], current].map((objects) =>
+    objectsRelation({ objects, columns: key }),
+  );
+  const from = others === undefined ? 'WHERE false' : `SEMI JOIN (${others}) AS t ON ${isSame}`;
+  return `SELECT CAST(o.time AS VARCHAR) FROM (${own}) AS o ${from} LIMIT 1`;
 }
 
 export function keyCollision(when = ''): ServiceError {

@@ -13,6 +13,7 @@ import type { FastPaths } from '../../../base/fast-paths.ts';
 import { LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
 import { withRelations } from '../../../base/sql-template.ts';
 import { nowNanos } from '../../../host/clock.ts';
+import type { PinObject } from '../../../magnetic/api.ts';
 import {
   type ClusterSnapshotDeps,
   type Fragment,
@@ -73,6 +74,8 @@ export interface PreparedQuery {
   readonly reports: () => readonly ScanReport[];
   /** To be called before the statement runs, if its objects have to be copied or checked first. */
   readonly fetch: (() => Promise<void>) | undefined;
+  /** Present if the statement pins some objects only while it reads them. */
+  readonly pinObject?: PinObject | undefined;
   /** Fragments that other processes aggregate before the statement runs. */
   readonly parts: readonly Fragment[];
   /** Fragments that local query workers read before the statement runs. */
@@ -184,6 +187,7 @@ function opened(
     bytesScanned: scans.bytes,
     reports: () => scans.reports(own),
     fetch: scans.pinObjects(),
+    pinObject: scans.pinInTurn(),
     parts: scans.parts,
     localFragments: own,
     release: () => snapshot.release(),
@@ -226,10 +230,15 @@ function statementOf(
     lowerQuery(left, planned, passesOf(left, scans, planned)),
     scans.relations,
   );
-  const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
+  const { streams } = scans;
+  // Changing the number of the engine's threads would wait for a scan that is fetching objects.
+  const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN || streams.length > 0;
   const tasks = [...groups, ...scans.tasks];
   const threadBytes = threadBytesOf(left, scans.rewrittenRows) + scans.rowGroupBytes;
-  return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge, threadBytes } };
+  return {
+    plan: left,
+    statement: { kind: 'sql', types, sql, scans: tasks, streams, isLarge, threadBytes },
+  };
 }
 
 /** Returns the windows that are too large for the engine to compute at once. */

@@ -10,10 +10,13 @@
  * If all sources of the overlaps are in memory, the thread that opens the tiles deduplicates them,
  * and they become a scan like the first branch.
  *
+ * If the disk cache has no room for the objects, streamed scans take the place of read_parquet().
+ *
  * Inside the branches, columns have the magnetic store's names. The relation's output columns have
  * the names assigned by lowering.
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { type SqlTemplate, scanSlot, sqlTemplate } from '../../../base/sql-template.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
@@ -27,8 +30,14 @@ import {
   topRowsRelation,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
-import type { Overlap, RowsColumn, RowsFragment, TileSources } from '../../../scan/api.ts';
-import { hotScan, scanRelation, withKnownCodes } from '../../../scan/api.ts';
+import type {
+  Overlap,
+  RowsColumn,
+  RowsFragment,
+  StreamedScan,
+  TileSources,
+} from '../../../scan/api.ts';
+import { hotScan, requestedRows, scanRelation, withKnownCodes } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { TopScan } from './top-scan.ts';
 
@@ -37,6 +46,7 @@ export interface TableRelation {
   readonly sql: SqlTemplate;
   /** The scans that its slots refer to. */
   readonly scans: readonly RowsFragment[];
+  readonly streams: readonly StreamedScan[];
 }
 
 export interface RelationRequest {
@@ -53,17 +63,21 @@ export interface RelationRequest {
   readonly top?: TopScan | undefined;
   /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
   readonly isStaged?: boolean;
+  /** Whether the objects are fetched one by one while SQL runs. It excludes `top`. */
+  readonly isStreamed?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
 
 export function tableRelation(request: RelationRequest): TableRelation {
   const builder = new RelationBuilder(request);
-  return { sql: sqlTemplate(`(${builder.branches().join(' UNION ALL ')})`), scans: builder.scans };
+  const sql = sqlTemplate(`(${builder.branches().join(' UNION ALL ')})`);
+  return { sql, scans: builder.scans, streams: builder.streams };
 }
 
 class RelationBuilder {
   readonly scans: RowsFragment[] = [];
+  readonly streams: StreamedScan[] = [];
   readonly #request: RelationRequest;
   readonly #held: readonly ColumnContent[];
 
@@ -156,13 +170,34 @@ class RelationBuilder {
     return scanRelation(scan, scanSlot(scan.scanId));
   }
 
+  #streamed(
+    objects: readonly TileObject[],
+    columns: readonly ColumnContent[],
+    expectsAll: boolean,
+  ): string {
+    const { rows: where, magnetic, newScanId } = this.#request;
+    const scanId = newScanId();
+    this.streams.push({
+      scanId,
+      objects: objects.map((object) => {
+        const { key, minTime, maxTime } = object;
+        return { ...magnetic.readable(object), key, minTime, maxTime };
+      }),
+      columns,
+      where,
+      rowsEstimated: sumOf(objects, (one) => (expectsAll ? one.rows : requestedRows(one, where))),
+    });
+    return `SELECT * FROM ${scanSlot(scanId)}`;
+  }
+
   /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */
   #objects(
     objects: readonly TileObject[],
     columns: readonly ColumnContent[],
     expectsAll = false,
   ): string | undefined {
-    const { rows, magnetic } = this.#request;
+    const { rows, magnetic, isStreamed } = this.#request;
+    if (isStreamed && objects.length > 0) return this.#streamed(objects, columns, expectsAll);
     const whole = objects.filter(
       ({ minTime, maxTime }) => rows.fromTime <= minTime && maxTime < rows.untilTime,
     );

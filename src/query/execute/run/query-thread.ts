@@ -16,7 +16,7 @@ import { systemMemory } from '../../../host/process-memory.ts';
 import { joinMemoryBudget } from '../../../host/thread-memory.ts';
 import { post } from '../../../host/thread-messages.ts';
 import { giveWay } from '../../../host/thread-priority.ts';
-import { SummaryCache } from '../../../magnetic/api.ts';
+import { PinClient, SummaryCache } from '../../../magnetic/api.ts';
 import { imageMemory, Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
 import { registerFunctions } from '../../functions/register-functions.ts';
@@ -39,6 +39,7 @@ const files: FilesLocation = {
   takenBytes: 0,
 };
 const runs = new Map<number, ThreadRun>();
+const pinClients = new Map<number, PinClient>();
 
 giveWay();
 const engine = await openEngine({
@@ -69,8 +70,10 @@ function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): voi
 async function handle(message: ToWorker): Promise<void> {
   switch (message.kind) {
     case 'run':
-      for (const slab of message.slabs) slabs.add(slab);
-      runs.set(message.run, new ThreadRun(thread, message.work));
+      start(message);
+      return;
+    case 'pins':
+      pinClients.get(message.run)?.receive(message.response);
       return;
     case 'page':
       await makePage(message.run, assertDefined(runs.get(message.run), 'a run'), message.request);
@@ -90,6 +93,14 @@ async function handle(message: ToWorker): Promise<void> {
       port.close();
       return;
   }
+}
+
+function start({ run, work, ...message }: Extract<ToWorker, { readonly kind: 'run' }>): void {
+  for (const slab of message.slabs) slabs.add(slab);
+  if (message.pinsObjects) {
+    pinClients.set(run, new PinClient((request) => send({ kind: 'pins', run, request })));
+  }
+  runs.set(run, new ThreadRun(thread, work, pinClients.get(run)?.pinObject));
 }
 
 async function makePage(
@@ -115,6 +126,7 @@ async function end(run: number): Promise<void> {
   if (!threadRun) return;
   runs.delete(run);
   await threadRun.close();
+  pinClients.delete(run);
   send({ kind: 'ended', run });
 }
 

@@ -18,6 +18,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import { QUERY_CANCEL_MS_MAX, WORKER_SILENCE_MS_MAX } from '../../../base/limits/query.ts';
 import { movable, post } from '../../../host/thread-messages.ts';
 import type { Timers } from '../../../host/timers.ts';
+import { type PinObject, PinServer } from '../../../magnetic/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
 import type { RunFailureKind } from '../../../scan/api.ts';
 import { RunFailure } from '../../../scan/api.ts';
@@ -33,11 +34,12 @@ import type {
 
 interface PendingPage {
   readonly resolve: (page: EncodedPage) => void;
-  readonly reject: (failure: RunFailure) => void;
+  readonly reject: (failure: unknown) => void;
 }
 
 interface OpenRun {
   readonly release: () => void;
+  readonly pins: PinServer | undefined;
   /** Why the main thread has ended the run. The worker may have finished the run before. */
   ended: RunFailureKind | undefined;
   pending: PendingPage | undefined;
@@ -128,18 +130,28 @@ export class QueryWorker {
   }
 
   /** Starts a statement or fragment. `release` is called when it no longer reads shared memory. */
-  start(work: Work, release: () => void): number {
+  start(work: Work, release: () => void, pinObject?: PinObject): number {
     const run = ++this.#lastRun;
     if (this.#state === 'ended') {
       release();
       return run;
     }
-    this.#runs.set(run, { release, ended: undefined, pending: undefined, stopTimer: undefined });
-    this.#send({ kind: 'run', run, work, slabs: this.#slabFeed.take() });
+    const pins =
+      pinObject &&
+      new PinServer(pinObject, (response) => this.#send({ kind: 'pins', run, response }));
+    this.#runs.set(run, {
+      release,
+      pins,
+      ended: undefined,
+      pending: undefined,
+      stopTimer: undefined,
+    });
+    const pinsObjects = pins !== undefined;
+    this.#send({ kind: 'run', run, work, slabs: this.#slabFeed.take(), pinsObjects });
     return run;
   }
 
-  /** Makes the next page of a run, one page at a time. Rejects with RunFailure. */
+  /** Makes the next page of a run, one page at a time. Rejects with RunFailure, or as a fetch has. */
   page(run: number, request: PageRequest): Promise<EncodedPage> {
     const open = this.#runs.get(run);
     if (!open || open.ended) {
@@ -198,9 +210,14 @@ export class QueryWorker {
 
   #receive(message: Exclude<FromWorker, { kind: 'ready' | 'pong' }>): void {
     const run = assertDefined(this.#runs.get(message.run), `run ${message.run} of a query worker`);
+    if (message.kind === 'pins') {
+      void run.pins?.receive(message.request);
+      return;
+    }
     if (message.kind === 'ended') {
       this.#runs.delete(message.run);
       run.stopTimer?.();
+      run.pins?.close();
       run.release();
       this.#endWhenIdle();
       return;
@@ -208,7 +225,8 @@ export class QueryWorker {
     const { pending } = run;
     run.pending = undefined;
     if (message.kind === 'page') pending?.resolve(this.#withFree(message.page));
-    else pending?.reject(new RunFailure(run.ended ?? message.failure, message.text));
+    else if (run.ended) pending?.reject(new RunFailure(run.ended, message.text));
+    else pending?.reject(run.pins?.error ?? new RunFailure(message.failure, message.text));
   }
 
   #withFree(page: EncodedPage): EncodedPage {
@@ -246,6 +264,7 @@ export class QueryWorker {
   #releaseAll(): void {
     for (const run of this.#runs.values()) {
       run.stopTimer?.();
+      run.pins?.close();
       run.release();
     }
     this.#runs.clear();

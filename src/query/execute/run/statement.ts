@@ -11,6 +11,7 @@ import type {
   GroupsFragment,
   LastRowsRequest,
   RowsFragment,
+  StreamedScan,
 } from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
 import type { DirectResult } from '../../plan/api.ts';
@@ -32,6 +33,8 @@ export interface SqlStatement extends Typed {
   /** A template with a slot for each scan, or plain text if there are no scans. */
   readonly sql: SqlTemplate | string;
   readonly scans: readonly Fragment[];
+  /** Further scans, of objects that do not fit in the disk cache together. */
+  readonly streams?: readonly StreamedScan[];
   /** Whether SQL reads enough rows to use all cores. */
   readonly isLarge?: boolean;
   /** The estimated memory that each thread of the engine needs and cannot spill. */

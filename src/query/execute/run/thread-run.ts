@@ -8,10 +8,12 @@
  *   part     a fragment's groups or rows, in one page
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { renderSql } from '../../../base/sql-template.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
+import { fetchObject, type PinObject } from '../../../magnetic/api.ts';
 import {
   type DecodeRequest,
   type Fragment,
@@ -27,6 +29,7 @@ import {
   type RunFailureKind,
   readFragment,
   readGroups,
+  StreamedScanSource,
   TileScanSource,
   topTiles,
 } from '../../../scan/api.ts';
@@ -60,14 +63,17 @@ export class ThreadRun {
   readonly #work: Work;
   readonly #scanIds: number[] = [];
   readonly #sources: { readonly rowsRead: number }[] = [];
-  /** The number of rows of the tiles that are open. */
+  readonly #streams: StreamedScanSource[] = [];
+  /** The number of rows of the tiles that are open, and of the objects that are streamed. */
   #rows = 0;
   #stream: ResultStream | undefined;
   #pages: PageWriter | ResultFiles | undefined;
-  readonly #reading = new Interruption();
+  readonly #reading: Interruption;
   #working: Promise<PageResult> | undefined;
 
-  constructor(thread: RunningThread, work: Work) {
+  /** With `pinObject`, the run pins each object when it reads it. */
+  constructor(thread: RunningThread, work: Work, pinObject?: PinObject) {
+    this.#reading = new Interruption(pinObject);
     this.#thread = thread;
     this.#work = work;
   }
@@ -84,6 +90,7 @@ export class ThreadRun {
     await this.#working;
     if (this.#pages instanceof ResultFiles) await this.#pages.close();
     await this.#stream?.close();
+    for (const stream of this.#streams) await stream.close();
     for (const id of this.#scanIds) this.#thread.engine?.dropScan(id);
   }
 
@@ -102,7 +109,8 @@ export class ThreadRun {
       }
       const page = await this.#pages.next(request);
       return { kind: 'page', page: { progress: this.#progress, ...page } };
-    } catch (error) {
+    } catch (thrown) {
+      const error = this.#streams.find(({ failure }) => failure !== undefined)?.failure ?? thrown;
       if (error instanceof EngineError) return failed(error);
       if (error instanceof RunFailure) {
         return { kind: 'failed', failure: error.kind, text: error.message };
@@ -131,15 +139,23 @@ export class ThreadRun {
   async #sql({
     sql,
     scans,
+    streams = [],
     isLarge = false,
     threadBytes = 0,
   }: SqlStatement): Promise<ResultStream> {
     const engine = assertDefined(this.#thread.engine, 'an engine');
     const ids = new Map<number, number>();
-    for (const part of scans) {
-      const id = engine.addScan(await this.#source(part));
-      ids.set(part.scanId, id);
+    const add = (scanId: number, source: ScanSource): void => {
+      const id = engine.addScan(source);
+      ids.set(scanId, id);
       this.#scanIds.push(id);
+    };
+    for (const part of scans) add(part.scanId, await this.#source(part));
+    for (const scan of streams) {
+      const source = this.#counted(new StreamedScanSource(scan, this.#reading));
+      this.#streams.push(source);
+      this.#rows += sumOf(scan.objects, ({ rows }) => rows);
+      add(scan.scanId, source);
     }
     const bound = renderSql(sql, (scanId) =>
       engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text')),
@@ -190,8 +206,32 @@ export class ThreadRun {
 
 /** Interrupts a run: at its next yield to the event loop, or immediately inside the engine. */
 class Interruption implements ReadContext {
+  readonly fetch: ReadContext['fetch'];
   #isOver = false;
   #controller: AbortController | undefined;
+  /** Rejects the fetches that are under way. */
+  #stops: Set<(failure: RunFailure) => void> | undefined;
+
+  constructor(pinObject: PinObject | undefined) {
+    this.fetch = pinObject && ((key) => fetchObject(this.#interruptible(pinObject), key));
+  }
+
+  #interruptible(pinObject: PinObject): PinObject {
+    this.#stops ??= new Set();
+    const stops = this.#stops;
+    return (key) => {
+      if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
+      const { fetch, release } = pinObject(key);
+      const fetched = () =>
+        new Promise<void>((resolve, reject) => {
+          stops.add(reject);
+          void Promise.resolve(fetch?.())
+            .then(resolve, reject)
+            .finally(() => stops.delete(reject));
+        });
+      return { fetch: fetched, release };
+    };
+  }
 
   async turn(): Promise<void> {
     await nextTurn();
@@ -208,6 +248,7 @@ class Interruption implements ReadContext {
     this.#isOver = true;
     // Without a reason, abort() would create an exception with a stack trace for each run.
     this.#controller?.abort(CLOSED);
+    for (const stop of this.#stops ?? []) stop(new RunFailure('cancelled', 'cancelled'));
   }
 }
 

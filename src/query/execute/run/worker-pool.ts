@@ -23,6 +23,7 @@ import type { Logger } from '../../../host/logger.ts';
 import type { MemoryBudget } from '../../../host/memory-budget.ts';
 import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
+import type { PinObject } from '../../../magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
 import type {
   DecodableObject,
@@ -114,9 +115,12 @@ export class WorkerPool {
     await Promise.all(this.#workers.map((worker) => worker.started()));
   }
 
-  /** `release` is called once, when the statement's sources are no longer being read. */
-  run(statement: Statement, release: () => void): PageSource {
-    return this.#start(this.#leastLoaded(), statement, release);
+  /**
+   * `release` is called once, when the statement's sources are no longer being read. `pinObject`
+   * is needed for the objects that are not pinned yet.
+   */
+  run(statement: Statement, release: () => void, pinObject?: PinObject): PageSource {
+    return this.#start(this.#leastLoaded(), statement, release, pinObject);
   }
 
   /**
@@ -127,12 +131,13 @@ export class WorkerPool {
   async read(
     fragment: Fragment | DecodeRequest | LastRowsRequest,
     signal?: AbortSignal,
+    pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
     const worker = this.#leastLoaded();
     const readers = [`query worker ${this.#workers.indexOf(worker) + 1}`];
     let run: PageSource | undefined;
     const ended = new Promise<void>((resolve) => {
-      run = this.#start(worker, fragment, resolve);
+      run = this.#start(worker, fragment, resolve, pinObject);
     });
     const cancel = (): void => run?.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
@@ -156,8 +161,8 @@ export class WorkerPool {
     return assertDefined(read?.tiles[0]?.image, 'the image of an object');
   }
 
-  #start(worker: QueryWorker, work: Work, release: () => void): PageSource {
-    const run = worker.start(work, release);
+  #start(worker: QueryWorker, work: Work, release: () => void, pinObject?: PinObject): PageSource {
+    const run = worker.start(work, release, pinObject);
     return {
       page: (request) => this.#counted(worker.page(run, request)),
       cancel: () => worker.cancel(run),

@@ -5,12 +5,14 @@
  *   main ── page ─►  worker ── page | failed ──► main      one response for each requested page
  *   main ── cancel ► worker        fails the page that is being made; `ended` is the last message
  *                    worker ── ended ──► main              the run no longer reads shared memory
+ *   main ◄─ pins ──► worker        for a run that pins its objects one at a time (object-pins.ts)
  *   main ── memory ► worker        returns the memory of a page that is not needed any more
  *   main ── ping ─►  worker ── pong ──► main              checks whether the thread responds
  *
  * The bytes of a page are transferred, not copied. A run ends with its last page, a failure, or a
  * cancel.
  */
+import type { PinRequest, PinResponse } from '../../../magnetic/api.ts';
 import type { SlabHandle } from '../../../memory/api.ts';
 import type { FragmentResult, RunFailureKind } from '../../../scan/api.ts';
 import type { ResultFile, UnloadedSize } from '../unload/files-task.ts';
@@ -30,7 +32,9 @@ export type ToWorker =
       readonly run: number;
       readonly work: Work;
       readonly slabs: readonly SlabHandle[];
+      readonly pinsObjects: boolean;
     }
+  | { readonly kind: 'pins'; readonly run: number; readonly response: PinResponse }
   | { readonly kind: 'page'; readonly run: number; readonly request: PageRequest }
   | { readonly kind: 'cancel'; readonly run: number }
   | { readonly kind: 'memory'; readonly memory: ArrayBuffer }
@@ -81,6 +85,7 @@ export type FromWorker =
       /** A message for the client if `failure` is `user`, and for the log otherwise. */
       readonly text: string;
     }
+  | { readonly kind: 'pins'; readonly run: number; readonly request: PinRequest }
   | { readonly kind: 'ended'; readonly run: number };
 
 export interface WorkerSettings {

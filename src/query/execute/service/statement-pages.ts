@@ -19,6 +19,7 @@ import { assert, assertDefined } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import {
   QUERIES_RUNNING_PER_WORKER,
+  QUERIES_STREAMING_MAX,
   QUERIES_WAITING_MAX,
   QUERY_PAGE_BYTES_MAX,
   QUERY_QUEUE_MS_MAX,
@@ -79,6 +80,8 @@ export interface StatementPagesOptions {
 /** Fragment results by scan id. */
 type ReadScans = ReadonlyMap<number, readonly FragmentResult[]>;
 
+type Runnable = Pick<PreparedQuery, 'statement' | 'release' | 'pinObject'>;
+
 /** Whose turn a statement takes in the queue for workers, and how long it waits. */
 interface Queueing {
   readonly accountId: string;
@@ -113,6 +116,7 @@ const VALUES_PAGE: PageRequest = {
 export class StatementPages {
   readonly #options: StatementPagesOptions;
   readonly #permits: Semaphore;
+  readonly #streaming = new Semaphore(QUERIES_STREAMING_MAX, { lineMax: QUERIES_WAITING_MAX });
   readonly #mainThread: ReadingThread;
 
   constructor(options: StatementPagesOptions) {
@@ -236,7 +240,7 @@ export class StatementPages {
     queueing: Queueing,
     signal: AbortSignal,
   ): ReturnType<RowsChange['execute']> {
-    const run = this.#inWorkerPool(statement, () => {}, queueing);
+    const run = this.#inWorkerPool({ statement, release: () => {} }, queueing);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
@@ -275,18 +279,16 @@ export class StatementPages {
   }
 
   /** Runs a statement whose fragments have all been read. */
-  #run(
-    { statement, release }: Pick<PreparedQuery, 'statement' | 'release'>,
-    queueing: Queueing,
-  ): PageSource {
-    const inWorker = () => this.#inWorkerPool(statement, release, queueing);
+  #run(runnable: Runnable, queueing: Queueing): PageSource {
+    const { statement, release } = runnable;
+    const inWorker = () => this.#inWorkerPool(runnable, queueing);
     return fitsInPlace(statement)
       ? new InPlaceRun(this.#mainThread, statement, { release, inWorker })
       : inWorker();
   }
 
   #runAfterFetch(prepared: PreparedQuery, attempts: Attempts): PageSource {
-    const { statement, planned, release } = prepared;
+    const { statement, planned, release, pinObject } = prepared;
     return new FetchedPages(async (signal) => {
       try {
         signal.throwIfAborted();
@@ -294,7 +296,7 @@ export class StatementPages {
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
         if (read !== undefined) {
           attempts.onRead(read);
-          return this.#run({ release, statement: withRead(statement, read) }, attempts);
+          return this.#run({ release, pinObject, statement: withRead(statement, read) }, attempts);
         }
       } catch (error) {
         release();
@@ -340,10 +342,10 @@ export class StatementPages {
   }
 
   /** Each page is admitted separately. The queueing time of the first page is limited. */
-  #inWorkerPool(statement: Statement, release: () => void, queueing: Queueing): PageSource {
+  #inWorkerPool({ statement, release, pinObject }: Runnable, queueing: Queueing): PageSource {
     const { accountId, queueMsMax } = queueing;
     const { workerPool, metrics, timers } = this.#options;
-    const run = workerPool.run(statement, release);
+    const run = workerPool.run(statement, release, pinObject);
     let hasBegun = false;
     let leave: CancelWait = () => {};
     let stopTimer = (): void => {};
@@ -351,13 +353,17 @@ export class StatementPages {
       leave = leaveLine;
       if (!hasBegun) stopTimer = timers.after(queueMsMax, () => leaveLine(overloadedError()));
     };
+    const onStreamingWait = (leaveLine: CancelWait): void => {
+      leave = leaveLine;
+    };
     return {
       page: async (request) => {
         const begin = () => {
           hasBegun = true;
           return run.page(request);
         };
-        const page = this.#permits.run(begin, accountId, onWait);
+        const admit = () => this.#permits.run(begin, accountId, onWait);
+        const page = pinObject ? this.#streaming.run(admit, accountId, onStreamingWait) : admit();
         metrics.waiting.set(this.#permits.waiting);
         try {
           return await page;
