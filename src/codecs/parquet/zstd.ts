@@ -1,6 +1,6 @@
 /**
  * Compresses and decompresses the pages of objects. Node has built-in Zstandard since versions
- * 22.15 and 24. Older versions only decompress, with a WebAssembly package that is loaded on demand.
+ * 22.15 and 24. Older versions only decompress, with a WebAssembly package loaded on demand.
  *
  * Node's synchronous functions set up a stream and allocate the output on each call, which takes as
  * long as decoding a small page, and they cannot end a block early. The native handle of a stream
