@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { Nanos, Nanos, TileId } from '../../src/base/brand.ts';
+import type { Nanos, TileId } from '../../src/base/brand.ts';
 import { QUERY_PAGE_BYTES_MAX } from '../../src/base/limits/query.ts';
 import { ALL_TIMES } from '../../src/base/types.ts';
 import type { Timers } from '../../src/host/timers.ts';
