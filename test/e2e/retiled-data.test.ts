@@ -24,7 +24,7 @@ const SUM = (ROWS * (FLEET_HOSTS - 1)) / 2;
 let life: Life;
 let fromMs: number;
 beforeAll(async () => {
-  life = await startLife({ tileRows: FLEET_TILE_ROWS });
+  life = await startLife({ tileRows: FLEET_TILE_ROWS, args: ['--iceberg-snapshot-ttl', '0'] });
   fromMs = await writeFleet(life, 'fleet', MAGNETIC_DAYS);
   await retile(life, 'fleet');
 });
