@@ -151,8 +151,10 @@ function tilesChanged(before: CatalogState, after: CatalogState, record: TileRec
     }
     case 'tile-divided':
       return { ...NO_CHANGES, touched: [record.tile, ...record.above] };
-    case 'tiles-merged':
-      return { ...NO_CHANGES, touched: [record.a, record.b] };
+    case 'tiles-merged': {
+      const { active } = tileBefore(record.a);
+      return { ...NO_CHANGES, touched: [record.a, record.b], frozen: present(active) };
+    }
     case 'tiles-offloaded':
       return { ...NO_CHANGES, touched: tilesOf(record), retired: record.replaced, isMove: true };
     case 'manifest-dropped':

@@ -122,7 +122,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'tile-sealed': 2,
     'rows-changed': 2,
     'tile-divided': 1,
-    'tiles-merged': 1,
+    'tiles-merged': 2,
     'tiles-offloaded': 1,
     'manifest-inlined': 1,
     'manifest-dropped': 1,

@@ -51,7 +51,10 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
       return tiles.withDivided({ tile: record.tile, cuts, above: record.above });
     }
     case 'tiles-merged':
-      return assertDefined(tiles.withMerge(record), 'tiles that can be merged');
+      return assertDefined(
+        tiles.withMerge({ ...record, freezes: record.v === 2 }),
+        'tiles that can be merged',
+      );
     case 'tiles-offloaded':
       return tiles.withOffloaded(manifestOf(record));
     case 'manifest-dropped':

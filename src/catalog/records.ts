@@ -52,7 +52,10 @@ export const SNAPSHOT_10_FORMAT = 8;
  * changed times.
  */
 export const VIEWS_FORMAT = 9;
-/** The first format that supports `manifest-dropped`, and records that list the expired times. */
+/**
+ * The first format that supports `manifest-dropped`, records that list the expired times, and
+ * re-tiling with its merges of tiles that have hot rows.
+ */
 export const EXPIRY_FORMAT = 10;
 
 interface RecordOf<Kind extends string> {
@@ -372,7 +375,9 @@ export interface TileDividedRecord extends TileCommit<'tile-divided'> {
 }
 
 /** Tile `a` takes over the objects of `b` and its place in time and space. */
-export interface TilesMerged extends TileCommit<'tiles-merged'> {
+export interface TilesMerged extends Omit<TileCommit<'tiles-merged'>, 'v'> {
+  /** In version 2, `a` has an active generation, which is frozen. Version 0.4.0 cannot apply that. */
+  readonly v: 1 | 2;
   readonly a: TileId;
   readonly b: TileId;
 }

@@ -58,6 +58,8 @@ export interface MembersOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'version' | 'role'>;
+  /** The format that this member advertises; by default the newest that it supports. */
+  readonly recordsFormat?: number;
   /** Returns this member's current `owns`; `held` returns its `holds`. */
   readonly owned: () => ReadonlyMap<ShardId, number>;
   readonly held: () => readonly ShardId[];
@@ -85,7 +87,7 @@ export class Members {
         isStarting: this.#isStarting,
         isLeaving: this.#isLeaving,
         partsFormat: FRAGMENT_FORMAT,
-        recordsFormat: RECORDS_FORMAT,
+        recordsFormat: options.recordsFormat ?? RECORDS_FORMAT,
         owns: [...options.owned()].map((each) => each.join(':')).join(','),
         holds: options.held().join(','),
         applied: [...this.#applied].map((each) => each.join(':')).join(','),
@@ -141,12 +143,12 @@ export class Members {
   }
 
   get self(): Member {
-    const { self, owned, held } = this.#options;
+    const { self, owned, held, recordsFormat = RECORDS_FORMAT } = this.#options;
     const { role = 'all' } = self;
     const [isStarting, isLeaving] = [this.#isStarting, this.#isLeaving];
     const holds = new Set(held());
     const applied = this.#applied;
-    const formats = { partsFormat: FRAGMENT_FORMAT, recordsFormat: RECORDS_FORMAT };
+    const formats = { partsFormat: FRAGMENT_FORMAT, recordsFormat };
     return { ...self, ...formats, role, isStarting, isLeaving, owns: owned(), holds, applied };
   }
 

@@ -39,6 +39,7 @@ import {
   type Times,
 } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
+import { retilingDelayOf } from './windows.ts';
 
 export interface DueTilesOptions {
   readonly catalog: Catalog;
@@ -47,7 +48,7 @@ export interface DueTilesOptions {
   readonly clock: Clock;
   readonly expiry: Pick<ExpiryClock, 'now' | 'keep'>;
   readonly isOwned: (tile: TileId) => boolean;
-  /** Whether some members would undo re-tiling. */
+  /** Whether some members would undo re-tiling, or misread the expiry of a view's source. */
   readonly hasOlderMembers?: () => boolean;
   /** Called if the policy throws. The tile is examined again only after an event or a backoff. */
   readonly onError: (tile: TileId, error: unknown) => void;
@@ -211,10 +212,12 @@ export class DueTiles {
     for (const id of change.tiles.touched) {
       this.#unexamined.add(id);
       const tile = tiles.tile(id);
-      // The tile below it in time may now be merged with it.
-      const lower =
-        tile && tiles.at(tile.table, tile.rectangle.spaceLo, tile.rectangle.timeLo - 1n);
-      if (lower !== undefined) this.#unexamined.add(lower.id);
+      if (tile === undefined) continue;
+      // Its neighbours in time may now be merged with it.
+      for (const time of [tile.rectangle.timeLo - 1n, tile.rectangle.timeHi]) {
+        const neighbour = tiles.at(tile.table, tile.rectangle.spaceLo, time);
+        if (neighbour !== undefined) this.#unexamined.add(neighbour.id);
+      }
     }
     for (const { generation, tile } of change.tiles.opened) this.#track(generation, tile);
     for (const generation of change.tiles.dropped) {
@@ -316,6 +319,7 @@ export class DueTiles {
   #factsOf(table: TableEntry, { now, expiryNow }: Times): TileFacts {
     const { catalog, memory, settings } = this.#options;
     const { tiles } = catalog.state;
+    const tileOf = (id: TileId) => assertDefined(tiles.tile(id), `tile ${id}`);
     return {
       now,
       expiryNow,
@@ -325,20 +329,19 @@ export class DueTiles {
           ? undefined
           : { declared: table.retention, needs: (tile, times) => this.#isHeld(table, tile, times) },
       settings,
-      // A refresh replaces the rows of a view by time, so it would rewrite whole windows.
-      windows:
-        table.materialization || this.#hasOlderMembers
-          ? undefined
-          : { grownAt: (id, newest) => this.#grownAt(id, newest, now) },
+      windows: this.#hasOlderMembers
+        ? undefined
+        : {
+            grownAt: (id, newest) => this.#grownAt(id, newest, now),
+            delay: retilingDelayOf(table),
+          },
       usageOf: (generation) =>
         assertDefined(memory.usageOf(generation), `generation ${generation}`),
       extentOf: (generation) => this.#stats.extentOf(generation),
       ageOf: (generation) => this.#stats.ageOf(generation, now),
       rateOf: (generation) => this.#stats.rateOf(generation),
-      neighbourOf: (id) => {
-        const above = tiles.mergeable(id);
-        return above === undefined ? undefined : tiles.tile(above);
-      },
+      neighbourOf: (id) => tiles.above(tileOf(id)),
+      neighbourBelow: (id) => tiles.below(tileOf(id)),
     };
   }
 
@@ -350,6 +353,7 @@ export class DueTiles {
   }
 
   #isHeld(table: TableEntry, tile: Tile, times: MsRange): boolean {
+    if (this.#hasOlderMembers) return true;
     const isHeld = isNeededByView(this.#options.catalog.state, table, times);
     if (isHeld) this.#held.add(tile.id);
     return isHeld;

@@ -12,6 +12,12 @@ export type ObjectTarget = Pick<TileSettings, 'objectRowsMax' | 'objectBytesMax'
 /** An object may exceed the target size by this factor, to avoid a small remainder. */
 const OBJECT_SIZE_SLACK = 1.25;
 
+/**
+ * Objects with at least this fraction of the target size are not compacted into larger ones,
+ * so each row is written once or twice.
+ */
+const LARGE_SHARE = 1 / 4;
+
 /** Returns `objectRowsMax` for an object that has reached the target in either rows or bytes. */
 export function objectWeight(object: TileObject, target: ObjectTarget): number {
   const file = object.base ?? object;
@@ -26,4 +32,8 @@ export function objectsFor(weight: number, objectRowsMax: number): number {
 
 export function totalWeight(objects: readonly TileObject[], target: ObjectTarget): number {
   return sumOf(objects, (object) => objectWeight(object, target));
+}
+
+export function isLargeObject(object: TileObject, target: ObjectTarget): boolean {
+  return objectWeight(object, target) >= target.objectRowsMax * LARGE_SHARE;
 }

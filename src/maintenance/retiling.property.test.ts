@@ -1,163 +1,135 @@
-/** Runs the maintenance policy on steady fleets. An object is modelled by its share of the series. */
+/** What re-tiling guarantees, checked on a model of steady fleets with objects of the default size. */
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { larger, smaller, sumOf } from '../base/arithmetic.ts';
-import type { Nanos, TableId, TileId } from '../base/brand.ts';
-import { SETTLED, type Tile, TileIndex, type TileObject, UNSPLIT } from '../tiles/api.ts';
-import { nextTileTask, type TileFacts, type TileTask } from './tile-policy.ts';
-import { tileSettings } from './tile-settings.ts';
+import { describe, expect, test } from 'vitest';
+import {
+  FleetModel,
+  type FleetShape,
+  type ModelledObject,
+} from '../../test/support/fleet-model.ts';
+import { SETTLED, UNSPLIT } from '../tiles/api.ts';
 
 const HOUR = 3_600_000_000_000n;
-const TABLE = 1 as TableId;
+const YEAR_HOURS = 8760;
+const METERS = 900;
+const SCRAPES = 15;
+/** Windows repeat, so a history is cut short after five of the largest. */
+const ROWS_MAX = 1280e6;
 
-type Modelled = TileObject & { readonly writes: number };
+const writesOf = ({ objects }: FleetModel): number =>
+  Math.max(...objects.map(({ writes }) => writes));
+const isShort = ({ series, rows }: ModelledObject): boolean =>
+  series !== undefined && series.slot !== SETTLED && series.count > Math.max(5000, rows / 200);
 
-interface Shape {
-  readonly series: number;
-  readonly magneticDays: number;
-  readonly diskCacheBytes: number;
-}
-
-class Fleet {
-  index = TileIndex.empty.withTable(TABLE, 1 as TileId);
-  now = 0n;
-  readonly #shape: Shape;
-  #serial = 2;
-
-  constructor(shape: Shape) {
-    this.#shape = shape;
-  }
-
-  get objects(): readonly Modelled[] {
-    return this.index.within(TABLE).flatMap(({ objects }) => objects as Modelled[]);
-  }
-
-  sealAnHour(rows: number): void {
-    const { id: tile, active } = this.index.within(TABLE).at(-1)!;
-    const times = [this.now, this.now + HOUR - 1n];
-    this.now += HOUR;
-    const above = [this.#serial++ as TileId];
-    const added = [
-      this.#object({ times, rows, count: this.#shape.series, slot: UNSPLIT, writes: 1 }),
-    ];
-    this.index = this.index
-      .withCut({ tile, at: this.now as Nanos, spaceCuts: [], above })
-      .withSealed({ tile, generations: [active!], removed: [], added });
-  }
-
-  settle(): void {
-    for (let steps = 0; this.#step(); steps++) {
-      expect(steps, 'tasks undo each other').toBeLessThan(2000);
-    }
-  }
-
-  #step(): boolean {
-    const { magneticDays, diskCacheBytes } = this.#shape;
-    const facts = {
-      now: this.now,
-      expiryNow: 0n,
-      retention: { memoryHours: 1, magneticDays },
-      settings: tileSettings({ hotRowsMax: 2_000_000, shards: 1, diskCacheBytes }),
-      neighbourOf: (id) => this.index.tile(this.index.mergeable(id) ?? (0 as TileId)),
-      windows: { grownAt: (_, newest) => newest },
-    } as TileFacts;
-    return this.index
-      .within(TABLE)
-      .slice(0, -1)
-      .some((tile) => {
-        const task = nextTileTask(tile, facts);
-        if (task) this.#run(tile, task);
-        return task;
-      });
-  }
-
-  #run({ id: tile, objects }: Tile, task: TileTask): void {
-    if (task.kind === 'merge') this.index = this.index.withMerge({ a: tile, b: task.above })!;
-    else if (task.kind === 'divide') {
-      const above = task.cuts.map(() => this.#serial++ as TileId);
-      this.index = this.index.withDivided({ tile, cuts: task.cuts, above });
-    } else if (task.kind === 'retile') {
-      const inputs = objects.filter(({ key }) => task.keys.includes(key)) as Modelled[];
-      const rows = sumOf(inputs, (object) => object.rows);
-      expect(rows).toBeLessThan(9_000_000);
-      const part = {
-        times: inputs.flatMap(({ minTime, maxTime }) => [minTime, maxTime]),
-        rows: rows / task.slots.length,
-        count: inputs[0]!.series!.count / task.slots.length,
-        writes: 1 + Math.max(...inputs.map(({ writes }) => writes)),
-      };
-      const isLong = part.rows >= 200 * part.count;
-      const added = task.slots.map((slot) =>
-        this.#object({ ...part, slot: isLong ? SETTLED : slot }),
-      );
-      this.index = this.index.withSealed({ tile, generations: [], removed: task.keys, added });
-    } else throw new Error(`unexpected task ${task.kind}`);
-  }
-
-  #object(of: {
-    times: bigint[];
-    rows: number;
-    count: number;
-    slot: string;
-    writes: number;
-  }): Modelled {
-    const { times, rows, count, slot, writes } = of;
-    return {
-      ...{ key: `tiles/1/${this.#serial++}`, rows, bytes: rows, crc32: 0, writes },
-      ...{ minTime: times.reduce(smaller) as Nanos, maxTime: times.reduce(larger) as Nanos },
-      ...{ dimensions: [], columns: [], measureNames: [], dimensionValues: new Map() },
-      series: { count, slot, ranges: [], sample: [1, 2, 3] },
-    };
-  }
-}
-
-function settledFleet(shape: Shape, { hours = 0, rows = 1_000_000, settlesEvery = 1 }): Fleet {
-  const fleet = new Fleet(shape);
-  for (let hour = 1; hour <= hours; hour++) {
-    fleet.sealAnHour(rows);
-    if (hour % settlesEvery === 0) fleet.settle();
-  }
-  fleet.now += 48n * HOUR;
-  fleet.settle();
+function settled(
+  shape: FleetShape,
+  hours: number,
+  onIdle?: (fleet: FleetModel) => void,
+): FleetModel {
+  const fleet = new FleetModel(shape);
+  fleet.write(hours, () => onIdle?.(fleet));
+  fleet.wait(1);
+  fleet.wait(72 + (shape.delayHours ?? 0));
   return fleet;
 }
 
-test('a row is written at most four times, in windows that retention and the disk cache allow', () => {
+test('a row is written at most four times, in windows that retention allows', () => {
   const shapes = fc.record({
-    series: fc.constantFrom(6000, 40_000, 200_000, 1_000_000),
+    series: fc.integer({ min: 6000, max: 1_500_000 }),
+    intervalSeconds: fc.constantFrom(SCRAPES, 60, METERS),
+    churn: fc.constantFrom(0, 0.01, 0.3),
     magneticDays: fc.constantFrom(16, 64, 3650),
-    diskCacheBytes: fc.constantFrom(10e6, 100e6, Number.POSITIVE_INFINITY),
   });
-  const loads = fc.record({
-    hours: fc.integer({ min: 1, max: 300 }),
-    rows: fc.integer({ min: 250_000, max: 1_250_000 }),
-    settlesEvery: fc.constantFrom(1, 7, 100),
+  const property = fc.property(shapes, fc.integer({ min: 1, max: 400 }), (shape, objects) => {
+    const fleet = settled(shape, (objects * 1e6 * shape.intervalSeconds) / 3600 / shape.series);
+    expect(writesOf(fleet)).toBeLessThanOrEqual(4);
+    const hours = fleet.objects.map(({ minTime, maxTime }) => Number((maxTime - minTime) / HOUR));
+    expect(Math.max(...hours)).toBeLessThanOrEqual(1.5 * shape.magneticDays);
   });
-  const property = fc.property(shapes, loads, (shape, load) => {
-    const fleet = settledFleet(shape, load);
-    for (const { writes, minTime, maxTime } of fleet.objects) {
-      expect(writes).toBeLessThanOrEqual(4);
-      expect(Number((maxTime - minTime) / HOUR)).toBeLessThanOrEqual(1.5 * shape.magneticDays);
-    }
-    for (const { objects } of fleet.index.within(TABLE)) {
-      expect(sumOf(objects, ({ bytes }) => bytes)).toBeLessThanOrEqual(
-        shape.diskCacheBytes / 4 + 1,
-      );
-    }
-  });
-  fc.assert(property, { numRuns: 30 });
+  fc.assert(property, { numRuns: 20 });
 });
 
-test.each([
-  { series: 1000, objectsPerSeries: 512, writes: 1 },
-  { series: 20_000, objectsPerSeries: 64, writes: 2 },
-  { series: 200_000, objectsPerSeries: 8, writes: 3 },
-  { series: 1_000_000, objectsPerSeries: 2, writes: 4 },
-])('one of $series series is in $objectsPerSeries of 512 objects', (each) => {
-  const shape = { series: each.series, magneticDays: 3650, diskCacheBytes: 32e9 };
-  const { objects } = settledFleet(shape, { hours: 512, settlesEvery: 8 });
-  expect(sumOf(objects, ({ series }) => series!.count) / each.series).toBeCloseTo(
-    each.objectsPerSeries,
-  );
-  expect(Math.max(...objects.map(({ writes }) => writes))).toBe(each.writes);
+describe.each([
+  { name: 'meters for 80 hours', intervalSeconds: METERS, hours: 80, ratioMax: 1 },
+  { name: 'meters for a year', intervalSeconds: METERS, hours: YEAR_HOURS, ratioMax: 3 },
+  { name: 'scrapes for 80 hours', intervalSeconds: SCRAPES, hours: 80, ratioMax: 5 },
+])('$name, with churn', ({ intervalSeconds, hours: wholeHours, ratioMax }) => {
+  const readingsPerHour = 3600 / intervalSeconds;
+  const hoursOf = (series: number) => Math.min(wholeHours, ROWS_MAX / series / readingsPerHour);
+
+  test('a thousand series are not re-tiled', () => {
+    const fleet = settled({ series: 1000, intervalSeconds, churn: 0.01 }, hoursOf(1000));
+    expect(writesOf(fleet)).toBeLessThanOrEqual(2);
+    expect(fleet.objects.filter(({ series }) => series && series.slot !== UNSPLIT)).toEqual([]);
+  });
+
+  test.each([
+    { series: 200_000, columns: 1, writes: 3 },
+    { series: 200_000, columns: 7, writes: 3 },
+    { series: 1_000_000, columns: 1, writes: 4 },
+    { series: 1_000_000, columns: 7, writes: 3 },
+  ])('$series series in $columns ranges of the hash', ({ series, columns, writes }) => {
+    const shape = { series, columns, intervalSeconds, churn: 0.01 };
+    const hours = hoursOf(series);
+    let [turns, recent] = [0, 0];
+    const fleet = settled(shape, hours, (growing) => {
+      if (turns++ % 13 === 0) recent = Math.max(recent, growing.objectsOfASeries(isShort));
+    });
+    expect(writesOf(fleet)).toBeLessThanOrEqual(writes);
+    // Each of the three levels has fewer than eight objects of a series.
+    expect(recent).toBeLessThanOrEqual(21);
+    // Only the last window may be too short for long series, which then have one object in it.
+    expect(fleet.objectsOfASeries(isShort)).toBeLessThanOrEqual(1);
+    // The two further objects are those of the last window, and of a boundary that churn has moved.
+    const objects = fleet.objectsOfASeries() - 2;
+    expect(objects).toBeLessThanOrEqual((hours * readingsPerHour) / 200);
+    const fewHours = Math.min(2000, wholeHours);
+    const few = settled({ series: 1000, intervalSeconds }, fewHours).objectsOfASeries();
+    expect(objects / hours).toBeLessThanOrEqual((ratioMax * few) / fewHours);
+    const { rewritten } = fleet.rows;
+    fleet.wait(YEAR_HOURS);
+    expect(fleet.rows.rewritten).toBe(rewritten);
+  });
+});
+
+describe.each([
+  { series: 200_000, lateRows: 100, extraMax: 3 },
+  { series: 1_000_000, lateRows: 100, extraMax: 3 },
+  { series: 1_000_000, lateRows: 6000, extraMax: 11 },
+])('$lateRows late rows per seal in each tile of $series series', ({ extraMax, ...some }) => {
+  const shape = { ...some, intervalSeconds: METERS };
+
+  test('do not keep tiles from joining a window', () => {
+    const fleet = new FleetModel(shape);
+    fleet.write(80);
+    expect(fleet.tiles.filter(({ objects }) => objects.length > 0).length).toBeLessThanOrEqual(3);
+    expect(fleet.objectsOfASeries(({ writes }) => writes > 0)).toBeLessThanOrEqual(21);
+    expect(writesOf(fleet)).toBeLessThanOrEqual(4);
+  });
+
+  test('add few objects to a complete window, and do not rewrite it', () => {
+    const fleet = new FleetModel(shape);
+    fleet.write(60);
+    fleet.wait(72, { hasLateRows: true });
+    const own = new Set(fleet.objects.filter(({ writes }) => writes > 0));
+    const before = { ...fleet.rows };
+    for (let seals = 0; seals < 144; seals++) {
+      fleet.wait(1 / 6, { hasLateRows: true });
+      for (const { objects } of fleet.tiles) {
+        const extra = objects.filter((object) => !own.has(object as ModelledObject));
+        expect(extra.length).toBeLessThanOrEqual(extraMax);
+      }
+    }
+    expect(fleet.objects.filter((object) => own.has(object))).toHaveLength(own.size);
+    expect(fleet.rows.sealed - before.sealed).toBeGreaterThanOrEqual(143 * shape.lateRows);
+  });
+});
+
+test('a materialized view is re-tiled as far as its rows are older than the delay', () => {
+  const shape = { series: 200_000, intervalSeconds: 3600, delayHours: 168 };
+  const fleet = new FleetModel(shape);
+  fleet.write(900);
+  const retiled = fleet.objects.filter(({ writes }) => writes > 1);
+  expect(retiled.length).toBeGreaterThan(128);
+  expect(retiled.filter(({ maxTime }) => maxTime > (900n - 168n) * HOUR)).toEqual([]);
+  expect(settled(shape, 900).objectsOfASeries()).toBeLessThanOrEqual(4);
 });

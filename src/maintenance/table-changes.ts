@@ -25,10 +25,15 @@ export interface TableChangesOptions {
 export function tableChanges(options: TableChangesOptions): ChangeTable {
   const { catalog, olderMembers, catalogBarrier } = options;
   return async (request, { caller: { accountId } }) => {
-    const older = olderMembers(formatOf(request));
+    const format = formatOf(request);
+    const older = olderMembers(format);
     if (older.length > 0) {
       const names = older.join(', ');
-      throw validation(`Tables can be changed when all members run this version. Older: ${names}.`);
+      throw validation(
+        format === EXPIRY_FORMAT
+          ? `Materialized views can be created when all members run this version without --compatible-with. Older: ${names}.`
+          : `Tables can be changed when all members run this version. Older: ${names}.`,
+      );
     }
     await catalog.forAccount(accountId).alterTable(request, rejectIfJobsBreak(request));
     await catalogBarrier();

@@ -19,6 +19,7 @@ const URGENCY: readonly Kind[] = [
   'trim',
   'divide',
   'merge',
+  'join',
   'compact',
   'retile',
 ];

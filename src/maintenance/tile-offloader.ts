@@ -4,6 +4,7 @@
  *
  *   more tiles than the budget      the longest spans of cold tiles are offloaded to manifests
  *   a manifest has expired tiles    it is inlined, after which maintenance expires them as usual
+ *   or tiles that await re-tiling   it is inlined too (offloaded-retiling.ts)
  *   a lost one has only such tiles  it is dropped, which makes its objects orphans
  *
  * An index within its budget never gets a manifest, so earlier releases can still open it.
@@ -47,8 +48,9 @@ import {
   WHOLE_PLANE,
 } from '../tiles/api.ts';
 import { inlineManifest } from './inline-manifest.ts';
+import { OffloadedRetiling, type OffloadedRetilingOptions } from './offloaded-retiling.ts';
 
-export interface TileOffloaderOptions {
+export interface TileOffloaderOptions extends Pick<OffloadedRetilingOptions, 'retiling'> {
   readonly catalog: Catalog;
   readonly magnetic: MagneticStore;
   /** The budget of resident tiles, apart from one for each table. */
@@ -78,6 +80,7 @@ export class TileOffloader {
   readonly #residentMs: number;
   /** Until when each recently changed tile stays resident, by the monotonic clock. */
   readonly #recent = new Map<TileId, number>();
+  readonly #retiling: OffloadedRetiling;
   readonly #passes: BackgroundTask;
   readonly #queue = new SerialQueue();
   #unsubscribe: (() => void) | undefined;
@@ -85,6 +88,7 @@ export class TileOffloader {
 
   constructor(options: TileOffloaderOptions) {
     this.#options = options;
+    this.#retiling = new OffloadedRetiling(options);
     const scaledMs = Math.max(RESIDENT_MS_MIN, options.residentTilesMax * RESIDENT_MS_PER_TILE);
     this.#residentMs = Math.min(TILE_RESIDENT_MS, scaledMs);
     this.#passes = new BackgroundTask({
@@ -113,7 +117,10 @@ export class TileOffloader {
   settle(maintain: () => Promise<void>): Promise<void> {
     return this.#queue.run(async () => {
       do await maintain();
-      while (await this.#inlineExpired());
+      while (
+        (await this.#inlineExpired()) ||
+        (await this.#retiling.inlineNext(() => this.#mayWork))
+      );
       this.#recent.clear();
       await this.#offload();
     });
@@ -134,6 +141,7 @@ export class TileOffloader {
     const nowMs = this.#options.clock.elapsedMs();
     for (const [id, untilMs] of this.#recent) if (untilMs <= nowMs) this.#recent.delete(id);
     await this.#inlineExpired();
+    await this.#retiling.inlineNext(() => this.#mayWork);
     await this.#offload();
   }
 
@@ -149,11 +157,12 @@ export class TileOffloader {
 
   async #offload(): Promise<void> {
     if (!this.#mayWork || !this.#exceeds(1)) return;
-    const { logger } = this.#options;
+    const { logger, retiling } = this.#options;
+    const isRetiling = retiling?.() !== undefined;
     let tiles = 0;
     for (const span of await runInTurns(this.#spans())) {
       if (!this.#mayWork || !this.#exceeds(LOW_WATERMARK)) break;
-      const isDone = await this.#offloadSpan(span).catch((err: unknown) => {
+      const isDone = await this.#offloadSpan(span, isRetiling).catch((err: unknown) => {
         logger.error({ err }, 'tiles could not be offloaded to a manifest; retrying later');
       });
       if (isDone) tiles += span.tiles.length;
@@ -172,11 +181,13 @@ export class TileOffloader {
       if (table.isRestoring) continue;
       const kept = this.#horizonOf(table);
       const overdue = kept - expiryGraceNanos(table.retention);
-      const isCold = ({ id, objects, rectangle: { timeHi } }: Tile): boolean =>
-        kept < timeHi &&
-        objects.every(({ minTime }) => minTime > overdue) &&
-        timeHi < WHOLE_PLANE.timeHi &&
-        !this.#recent.has(id);
+      const awaitsRetiling = this.#retiling.awaitedIn(table);
+      const isCold = (tile: Tile): boolean =>
+        kept < tile.rectangle.timeHi &&
+        tile.objects.every(({ minTime }) => minTime > overdue) &&
+        tile.rectangle.timeHi < WHOLE_PLANE.timeHi &&
+        !this.#recent.has(tile.id) &&
+        !awaitsRetiling(tile);
       const tree = assertDefined(tiles.trees.get(table.id), 'the tiles of a table');
       const rules = { isCold, tilesMax: MANIFEST_TILES_MAX, charsMax: MANIFEST_CHARS_MAX };
       for (const span of yield* offloadableSpans(tree, rules)) all.push(span);
@@ -187,7 +198,7 @@ export class TileOffloader {
   }
 
   /** Resolves with false if the span has changed since it was found. */
-  async #offloadSpan(span: TileSpan): Promise<boolean> {
+  async #offloadSpan(span: TileSpan, wasRetiling: boolean): Promise<boolean> {
     const { catalog, magnetic } = this.#options;
     const { table } = assertDefined(span.tiles[0], 'a tile of a span');
     // A manifest has values of dimensions, so an erasure has to wait until it is stored.
@@ -208,6 +219,7 @@ export class TileOffloader {
         throw error;
       }
       if (!isCommitted) magnetic.retire([file.key]);
+      else if (wasRetiling) this.#retiling.offloaded(manifest, span.manifests);
       return isCommitted;
     } finally {
       endLease();

@@ -38,6 +38,7 @@ function factsAt(now: Nanos, more: Partial<TileFacts>): TileFacts {
     ageOf: () => 0n,
     rateOf: () => 0,
     neighbourOf: () => undefined,
+    neighbourBelow: () => undefined,
     ...more,
   };
 }

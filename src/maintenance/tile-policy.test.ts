@@ -82,6 +82,7 @@ function needOf(tile: Tile, hot: Hot = {}): TileTask | undefined {
     ageOf: () => BigInt((hot.ageMinutes ?? 0) * 60) * 1_000_000_000n,
     rateOf: () => hot.rate ?? 0,
     neighbourOf: () => hot.above,
+    neighbourBelow: () => undefined,
   };
   return nextTileTask(tile, facts);
 }
@@ -235,6 +236,7 @@ describe('a tile of the memory store', () => {
         ageOf: () => 0n,
         rateOf: () => 0,
         neighbourOf: () => undefined,
+        neighbourBelow: () => undefined,
       });
     expect(need(0.9)).toBeUndefined();
     expect(need(1)).toEqual(cut());

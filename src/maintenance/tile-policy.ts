@@ -13,9 +13,8 @@
  * queries.
  */
 
-import { larger, smaller, sumOf } from '../base/arithmetic.ts';
+import { smaller } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
-import { MANIFEST_CHARS_MAX } from '../base/limits/manifests.ts';
 import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import {
   expiryGraceNanos,
@@ -26,7 +25,6 @@ import {
 } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
 import {
-  charsOf,
   generationsOf,
   storedIn,
   type Tile,
@@ -35,9 +33,18 @@ import {
   WHOLE_PLANE,
 } from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
-import { objectWeight, totalWeight } from './object-size.ts';
+import { isLargeObject, objectWeight, totalWeight } from './object-size.ts';
 import { awaitsRetiling, nextRetiling, type Retiling, slotOf, undescribed } from './retiling.ts';
 import type { TileSettings } from './tile-settings.ts';
+import { DAY, nanosOf, newestOf, sliceOf, spanMax } from './tile-times.ts';
+import {
+  formWindow,
+  hasShortSeries,
+  isWindow,
+  type WindowFacts,
+  windowDeadlines,
+  windowStep,
+} from './windows.ts';
 
 export type TileTask =
   /** All rows are past the table's retention. */
@@ -53,7 +60,9 @@ export type TileTask =
   | { readonly kind: 'compact'; readonly keys: readonly string[] }
   /** Rewrite these objects into objects with disjoint ranges of series keys. */
   | ({ readonly kind: 'retile' } & Retiling)
-  | { readonly kind: 'merge'; readonly above: TileId };
+  | { readonly kind: 'merge'; readonly above: TileId }
+  /** Seal the tile's late rows, and merge it into the window below before it gets more. */
+  | { readonly kind: 'join'; readonly below: TileId };
 
 export interface Times {
   readonly now: Nanos;
@@ -61,14 +70,11 @@ export interface Times {
   readonly expiryNow: Nanos;
 }
 
-export interface TileFacts extends Times {
-  /** The retention of stored rows, which materialized views extend. */
-  readonly retention: Retention;
+export interface TileFacts extends Times, WindowFacts {
   /** Present if the table has materialized views. `declared` is its retention without them. */
   readonly views?:
     | { readonly declared: Retention; needs(tile: Tile, times: MsRange): boolean }
     | undefined;
-  readonly settings: TileSettings;
   usageOf(generation: GenerationId): GenerationUsage;
   extentOf(generation: GenerationId): TimeExtent | undefined;
   /**
@@ -77,29 +83,16 @@ export interface TileFacts extends Times {
   ageOf(generation: GenerationId): bigint;
   /** Returns the generation's ingest rate in rows per second. */
   rateOf(generation: GenerationId): number;
-  /** Returns the tile above in time that could be merged with this one. */
+  /** These return the tiles above and below in time whose union with this one is a rectangle. */
   neighbourOf(tile: TileId): Tile | undefined;
-  /** Absent if the table's objects are not re-tiled. */
-  readonly windows?:
-    | {
-        /** Returns since when the newest sealed row of the tile has had this time. */
-        grownAt(tile: TileId, newest: bigint): Nanos;
-      }
-    | undefined;
+  neighbourBelow(tile: TileId): Tile | undefined;
 }
 
-const HOUR = 3_600_000_000_000n;
-const DAY = 24n * HOUR;
 /**
  * A tile below this fraction of `hotBytesMax` must span at least a day before it is cut. A small
  * fleet therefore writes one object a day instead of one an hour.
  */
 const SMALL_HOT_SHARE = 1 / 8;
-/**
- * Objects with at least this fraction of the target size are not compacted into larger ones,
- * so each row is written once or twice.
- */
-const LARGE_SHARE = 1 / 4;
 /**
  * Small objects are compacted once there are this many of similar size, or they total half the
  * target size. The second number is the maximum per compaction.
@@ -116,8 +109,8 @@ const MERGED_OBJECTS_MAX = 256;
 /** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
 const OVERLAPPING_MIN = 4;
 const OVERLAPPING_MAX = 8;
-/** The rows of a window, in objects of the target size. It may have twice as many smaller ones. */
-const WINDOW_OBJECTS_MAX = 256;
+/** Writes to a tile wait for a seal while it joins a window, and that reads each of its objects. */
+const JOINING_OBJECTS_MAX = 32;
 
 export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const { rectangle, objects, frozen } = tile;
@@ -138,7 +131,7 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
       pickTask(tile, active, facts) ??
       deletionListTask(tile) ??
       compactionTask(smallObjects(objects, facts.settings)) ??
-      retilingTask(tile, facts)
+      windowTask(tile, facts)
     );
   }
   return deletionListTask(tile) ?? coldTask(tile, facts);
@@ -174,7 +167,7 @@ export interface TileDeadlines {
   readonly lateAge: bigint | undefined;
   /** The trusted time at which deleted or expired rows have to leave its objects. */
   readonly deletion: bigint | undefined;
-  /** The time of the wall clock at which it is taken for a complete window. */
+  /** The time of the wall clock at which it becomes a window, or a complete one. */
   readonly window?: bigint | undefined;
 }
 
@@ -193,8 +186,8 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
     ...deleted.map(({ atMs }) => nanosOf(atMs + settings.keepDeletedMs)),
     ...oldest.map((time) => time + overdueAge).filter((time) => time > facts.expiryNow),
   ]);
-  const end = windowEnd(tile, facts);
-  const window = end !== undefined && end > now ? end : undefined;
+  const window =
+    facts.windows && earliest(windowDeadlines(tile, facts.neighbourOf(tile.id), facts));
   if (active === undefined) return { retention: undefined, lateAge: undefined, deletion, window };
   const { memory } = horizons(facts);
   const rowTimes = extent ? [extent.oldest, newestOf(storedIn(tile), extent.newest)] : [];
@@ -208,10 +201,6 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
     deletion,
     window,
   };
-}
-
-function nanosOf(ms: number): bigint {
-  return BigInt(Math.ceil(ms)) * 1_000_000n;
 }
 
 /** An object with a deletion list wastes space on deleted rows and has no usable summary. */
@@ -269,6 +258,7 @@ function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask |
   const extent = facts.extentOf(active);
   if (extent === undefined) return undefined;
   const { memory } = horizons(facts);
+  // Sealed rows may be newer than the hot ones that came after them.
   const newest = newestOf(storedIn(tile), extent.newest);
   const isCuttable = newest + 1n < tile.rectangle.timeHi;
   // A backfill is also outside the memory retention, but more of it is coming, so check the age.
@@ -290,23 +280,6 @@ function isLong({ oldest, newest }: TimeExtent, bytes: number, facts: TileFacts)
     return newest >= memory && newest - oldest >= (slice > DAY ? slice : DAY);
   }
   return newest - (oldest > memory ? oldest : memory) >= slice;
-}
-
-/**
- * Returns the newest time in a tile. Its sealed rows may be newer than the hot ones that came
- * after.
- */
-function newestOf(objects: readonly TileObject[], hot: bigint): bigint {
-  return objects.reduce((newest, { maxTime }) => larger(maxTime, newest), hot);
-}
-
-/**
- * The maximum time span of a hot tile. It is an eighth of the memory retention, so that the store
- * holds little more than the retention, and at least an hour, because each tile has overhead.
- */
-function sliceOf(memoryHours: number): bigint {
-  const eighth = (BigInt(memoryHours) * HOUR) / 8n;
-  return eighth > HOUR ? eighth : HOUR;
 }
 
 /** Returns how many tiles to spread the writes over, so that each gets half the maximum rate. */
@@ -333,60 +306,46 @@ function coldTask(tile: Tile, facts: TileFacts): TileTask | undefined {
     compactionTask(overlappingObjects(byTime, settings));
   if (compact !== undefined) return compact;
   if (old !== undefined) return { kind: 'compact', keys: [old.key] };
-  const above = facts.neighbourOf(tile.id);
-  if (above !== undefined && canMerge(tile, above, facts))
-    return { kind: 'merge', above: above.id };
-  return retilingTask(tile, facts, above);
+  return mergeOrRetile(tile, facts);
 }
 
-/** `above` is a neighbour with which the tile cannot be merged. */
-function retilingTask(tile: Tile, facts: TileFacts, above?: Tile): TileTask | undefined {
-  const end = windowEnd(tile, facts);
-  if (end === undefined) return undefined;
-  // An older neighbour joins the window once it has been described.
-  if (above !== undefined && undescribed(above.objects, facts.settings)) return undefined;
-  const isBlocked =
-    above !== undefined && above.objects.length > 0 && above.rectangle.timeHi < WHOLE_PLANE.timeHi;
-  const step = nextRetiling(tile.objects, facts.settings, isBlocked || end <= facts.now);
+/** Picks the work towards re-tiling for a tile with hot rows. */
+function windowTask(tile: Tile, facts: TileFacts): TileTask | undefined {
+  if (facts.windows === undefined) return undefined;
+  const old = undescribed(tile.objects, facts.settings);
+  if (old !== undefined) return { kind: 'compact', keys: [old.key] };
+  const below = facts.neighbourBelow(tile.id);
+  const isSmall = tile.objects.length <= JOINING_OBJECTS_MAX;
+  if (below && isSmall && canMergeNow(below, tile, facts) && !isBeingRewritten(below, facts))
+    return { kind: 'join', below: below.id };
+  return mergeOrRetile(tile, facts);
+}
+
+function mergeOrRetile(tile: Tile, facts: TileFacts): TileTask | undefined {
+  const above = facts.neighbourOf(tile.id);
+  if (above && generationsOf(above).length === 0 && canMergeNow(tile, above, facts))
+    return { kind: 'merge', above: above.id };
+  const step = windowStep(tile, above, facts);
   return step && { kind: 'retile', ...step };
 }
 
-/** Whether the objects have re-tiling ahead of them, and are within the limits of one window. */
-function isWindow(objects: readonly TileObject[], { rectangle }: Tile, facts: TileFacts): boolean {
-  const { settings, windows, retention } = facts;
-  if (!(windows && objects.some((object) => awaitsRetiling(object, settings)))) return false;
-  const { minTime } = objects[0]!;
-  const share = Number(rectangle.spaceHi - rectangle.spaceLo) / Number(WHOLE_PLANE.spaceHi);
-  return (
-    objects.length <= 2 * WINDOW_OBJECTS_MAX &&
-    totalWeight(objects, settings) <= WINDOW_OBJECTS_MAX * settings.objectRowsMax &&
-    sumOf(objects, ({ bytes }) => bytes) <= settings.windowBytesMax * share &&
-    newestOf(objects, minTime) - minTime <= spanMax(retention)
-  );
+/** Only a window is worth the seals that a merge of tiles with late rows takes. */
+function canMergeNow(low: Tile, high: Tile, facts: TileFacts): boolean {
+  const hot = [low, high].filter((tile) => generationsOf(tile).length > 0);
+  const areAllLate = hot.every(({ frozen, objects }) => frozen.length === 0 && objects.length > 0);
+  const isWorthwhile = hot.length === 0 || hasShortSeries([...low.objects, ...high.objects], facts);
+  return areAllLate && isWorthwhile && canMerge(low, high, facts);
 }
 
-/**
- * Returns when a window counts as complete unless it grows: after the next tile of a steady fleet
- * would have been sealed, and after a backfill has paused. Undefined if the tile is no window.
- */
-function windowEnd(tile: Tile, facts: TileFacts): bigint | undefined {
-  const { windows, settings, now } = facts;
-  const { id, objects } = tile;
-  const waiting = objects.filter((object) => awaitsRetiling(object, settings));
-  // Late rows may have taken a window beyond its limits, which must not stop its re-tiling.
-  const hasBegun = waiting.some((object) => slotOf(object) !== UNSPLIT);
-  if (windows === undefined || !(hasBegun || isWindow(waiting, tile, facts))) return undefined;
-  const { minTime } = objects[0]!;
-  const newest = newestOf(objects, minTime);
-  const interval = [
-    DAY,
-    sliceOf(facts.retention.memoryHours),
-    (2n * (newest - minTime)) / BigInt(objects.length),
-  ].reduce(larger);
-  return larger(
-    newest + (now - horizons(facts).memory) + (3n * interval) / 2n,
-    windows.grownAt(id, newest) + nanosOf(settings.lateAgeMs),
-  );
+/** Whether the tile's owner is likely to be at work on it, which a merge by another would undo. */
+function isBeingRewritten(tile: Tile, { settings }: TileFacts): boolean {
+  const { objects } = tile;
+  const work =
+    deletionListTask(tile) ??
+    compactionTask(smallObjects(objects, settings)) ??
+    undescribed(objects, settings) ??
+    nextRetiling(objects, settings, false);
+  return work !== undefined;
 }
 
 function compactionTask(objects: readonly TileObject[]): TileTask | undefined {
@@ -408,19 +367,19 @@ function smallObjects(
     .filter((object) => !isLargeObject(object, settings) && slotOf(object) === UNSPLIT)
     .sort((a, b) => weightOf(a) - weightOf(b))
     .slice(0, SMALL_OBJECTS_MAX);
+  // Late rows have any key, so each of their objects in a window is read for every series.
+  const isRetiled = objects.some((object) => slotOf(object) !== UNSPLIT);
   let count = 0;
   let total = 0;
   for (const [at, weight] of smallest.map(weightOf).entries()) {
     const isSimilar = weight <= Math.max(total, objectRowsMax * TINY_SHARE);
     total += weight;
     if (total >= objectRowsMax / 2) return smallest.slice(0, at + 1);
-    if (isSimilar && at + 1 >= SMALL_OBJECTS_MIN) count = at + 1;
+    const isEnough =
+      at + 1 >= SMALL_OBJECTS_MIN || (isRetiled && weight <= objectRowsMax * TINY_SHARE);
+    if (isSimilar && isEnough) count = at + 1;
   }
   return smallest.slice(0, count);
-}
-
-function isLargeObject(object: TileObject, settings: TileSettings): boolean {
-  return objectWeight(object, settings) >= settings.objectRowsMax * LARGE_SHARE;
 }
 
 /**
@@ -451,7 +410,7 @@ function overlappingObjects(
 function divisionOf(tile: Tile, facts: TileFacts): readonly Nanos[] {
   const { objects } = tile;
   const { settings } = facts;
-  if (isWindow(objects, tile, facts)) return [];
+  if (isWindow(objects, facts)) return [];
   const cuts: Nanos[] = [];
   let rows = 0;
   let newest: bigint | undefined;
@@ -484,24 +443,12 @@ function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
   if (below.length === 0) return true;
   const oldest = below.map(({ minTime }): bigint => minTime).reduce(smaller);
   if (above.length === 0) return high.rectangle.timeHi - oldest <= spanMax(retention);
+  if (formWindow(low, high, facts)) return true;
   const objects = [...low.objects, ...high.objects];
-  const joinsWindow = ({ objects: own }: Tile): boolean =>
-    own.some((object) => awaitsRetiling(object, settings)) ||
-    !own.some((object) => isLargeObject(object, settings));
-  if (joinsWindow(low) && joinsWindow(high) && isWindow(objects, low, facts)) {
-    // One metadata record may have to replace all objects of a window.
-    const isListable = charsOf(low) + charsOf(high) <= MANIFEST_CHARS_MAX;
-    return isListable && below.length + above.length <= 2 * WINDOW_OBJECTS_MAX;
-  }
   return (
     !objects.some((object) => isLargeObject(object, settings)) &&
     totalWeight(objects, settings) <= settings.objectRowsMax &&
     below.length + above.length <= MERGED_OBJECTS_MAX &&
     newestOf(above, oldest) - oldest <= spanMax(retention)
   );
-}
-
-function spanMax({ magneticDays }: Retention): bigint {
-  const sixteenth = (BigInt(magneticDays) * DAY) / 16n;
-  return sixteenth > DAY ? sixteenth : DAY;
 }

@@ -4,8 +4,8 @@
  * and erasures queue their steps between the tasks.
  *
  * A flush under memory pressure precedes all other tasks. Those that only speed up queries (divide,
- * merge, compact, retile) are limited to a 50% duty cycle. After a failure, a tile is skipped for a
- * while; its rows stay where they are, so nothing is lost.
+ * merge, join, compact, retile) are limited to a 50% duty cycle. After a failure, a tile is skipped
+ * for a while; its rows stay where they are, so nothing is lost.
  */
 
 import type { Nanos, TileId } from '../base/brand.ts';
@@ -20,7 +20,7 @@ import { generationsOf, type TileObject } from '../tiles/api.ts';
 import { DueTiles } from './due-tiles.ts';
 import { ExpiryClock, type ExpiryClockOptions } from './expiry-clock.ts';
 import { type TileTaskMetrics, tileTaskMetrics, type WorkKind } from './metrics.ts';
-import { TileWork, type TileWorkOptions } from './tile-work.ts';
+import { JoinAbandoned, TileWork, type TileWorkOptions } from './tile-work.ts';
 
 export interface TileSchedulerOptions
   extends Omit<TileWorkOptions, 'metrics'>,
@@ -38,6 +38,7 @@ const RETRY_MS = 30_000;
 const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>([
   'divide',
   'merge',
+  'join',
   'compact',
   'retile',
 ]);
@@ -235,8 +236,9 @@ export class TileScheduler {
       logger.info({ tile, kind, ms: Math.round(tookMs) }, 'tile work done');
       if (rests && LOW_PRIORITY.has(kind)) this.#throttledUntilMs = clock.elapsedMs() + tookMs;
     } catch (error) {
-      this.#metrics?.failed(kind);
       this.#due.backOff(tile, RETRY_MS);
+      if (error instanceof JoinAbandoned) return logger.warn({ tile }, error.message);
+      this.#metrics?.failed(kind);
       logger.error({ err: error, tile, kind }, 'tile work failed; retrying later');
     }
   }

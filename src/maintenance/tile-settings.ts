@@ -19,8 +19,6 @@ export interface TileSettings {
   readonly objectRowsMax: number;
   /** Approximate maximum size of an object, which long rows reach before the row limit. */
   readonly objectBytesMax: number;
-  /** Maximum size of a table's objects that re-tiling makes overlap in time. */
-  readonly windowBytesMax: number;
   /** A generation that pins more than this many bytes of WAL is sealed. */
   readonly logBytesMax: number;
   /**
@@ -40,7 +38,6 @@ export function tileSettings({
   hotRowsMax,
   shards,
   storeBytesMax = Number.POSITIVE_INFINITY,
-  diskCacheBytes = Number.POSITIVE_INFINITY,
   keepDeletedMs = DEFAULTS.keepDeletedMs,
 }: {
   readonly hotRowsMax: number;
@@ -49,15 +46,12 @@ export function tileSettings({
    * The memory store's limit. A tile stays small enough that sealing it frees memory for others.
    */
   readonly storeBytesMax?: number;
-  /** Present if objects are remote. A query of a short time may need two whole windows. */
-  readonly diskCacheBytes?: number;
   readonly keepDeletedMs?: number;
 }): TileSettings {
   const scale = hotRowsMax / DEFAULTS.hotRowsMax;
   return {
     ...DEFAULTS,
     keepDeletedMs,
-    windowBytesMax: diskCacheBytes / 4,
     hotRowsMax,
     hotBytesMax: Math.min(DEFAULTS.hotBytesMax * Math.max(1, scale), storeBytesMax / 4),
     rowsPerSecondMax: DEFAULTS.rowsPerSecondMax * scale,
@@ -78,7 +72,6 @@ const DEFAULTS: TileSettings = {
   lateAgeMs: 10 * 60_000,
   objectRowsMax: 1_000_000,
   objectBytesMax: OBJECT_BYTES_MAX,
-  windowBytesMax: Number.POSITIVE_INFINITY,
   // Every startup replays the WAL, at about 200 MB/s.
   logBytesMax: 2 * 1024 * 1024 * 1024,
   pressureBegin: 0.75,

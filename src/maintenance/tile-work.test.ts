@@ -16,7 +16,7 @@ import { InMemoryLogs } from '../substrate/wal/api.ts';
 import type { Sealer } from './sealer.ts';
 import { TileScheduler } from './tile-scheduler.ts';
 import { tileSettings } from './tile-settings.ts';
-import { TileWork, type TileWorkOptions } from './tile-work.ts';
+import { JoinAbandoned, TileWork, type TileWorkOptions } from './tile-work.ts';
 
 const SHARD = 0 as ShardId;
 
@@ -35,6 +35,7 @@ async function partsOf(world: IngestWorld): Promise<TileWorkOptions> {
     settings: tileSettings({ hotRowsMax: 1000, shards: 1 }),
     metrics: undefined,
     clock: world.clock,
+    timers: { after: () => () => {} },
     reached: () => {},
   };
 }
@@ -214,6 +215,55 @@ describe('a tile of another process', () => {
     await work.run(id, { kind: 'cut', parts: 1 });
     await work.run(id, { kind: 'expire' });
     expect(tiles()).toMatchObject([{ id, active, frozen: [] }]);
+  });
+});
+
+describe('a tile that joins a window', () => {
+  /** The seal of the row that arrives during the first seal calls `whileHeld`. */
+  async function join(
+    whileHeld: (write: () => Promise<unknown>, expire: () => void) => Promise<void>,
+  ) {
+    const world = await newIngest();
+    const tiles = () => world.catalog.state.tiles.within(world.table().id);
+    let [seals, expire] = [0, () => {}];
+    const seal = async () => {
+      if (seals++ === 0) await world.write([record(21, 1)]);
+      else await whileHeld(() => world.write([record(22, 1)]), expire);
+      return { written: [], displaced: [], replaced: [], replacingLoads: [], rejected: [] };
+    };
+    const after = (_: number, callback: () => void) => {
+      expire = callback;
+      return () => {};
+    };
+    const sealer = { seal, stop: async () => {} };
+    const work = new TileWork({ ...(await partsOf(world)), sealer, timers: { after } });
+    await world.write([record(1, 1)]);
+    await work.run(tiles()[0]!.id, { kind: 'cut', parts: 1 });
+    await world.write([record(20, 1)]);
+    const [low, high] = tiles();
+    return { tiles, low: low!, joined: work.run(high!.id, { kind: 'join', below: low!.id }) };
+  }
+
+  it('keeps writes waiting until they can go to a new generation of the window', async () => {
+    let waiting: Promise<unknown> | undefined;
+    const { tiles, low, joined } = await join(async (write) => {
+      waiting = write();
+      await new Promise(setImmediate);
+    });
+    await joined;
+    await waiting;
+    expect(tiles()).toMatchObject([
+      { id: low.id, frozen: [low.active], active: expect.any(Number) },
+    ]);
+  });
+
+  it('lets them through if its seal takes too long', async () => {
+    const { tiles, joined } = await join(async (write, expire) => {
+      expire();
+      await write();
+    });
+    await expect(joined).rejects.toThrow(JoinAbandoned);
+    expect(tiles()).toHaveLength(2);
   });
 });
 

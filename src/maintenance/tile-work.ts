@@ -10,6 +10,7 @@
  *   retile   like compact, but divides the rows by series key
  *   rewrite  staging files ─► objects; row-changes.ts commits the whole statement at once
  *   divide, merge   commit
+ *   join     seal ─► hold writes ─► seal ─► commit a merge
  *
  * Each step is durable before the next begins. After a crash, the tile's next task resumes the work
  * (a frozen generation is sealed), and garbage collection removes unreferenced objects.
@@ -21,7 +22,7 @@
 import { larger, smaller } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
-import { REPLACING_LOADS_MAX } from '../base/limits/write.ts';
+import { JOIN_HOLD_MS_MAX, REPLACING_LOADS_MAX } from '../base/limits/write.ts';
 import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import {
@@ -36,6 +37,7 @@ import {
   type TileRecord,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
+import { type Timers, within } from '../host/timers.ts';
 import type { Ingest } from '../ingest/api.ts';
 import {
   type RejectedReports,
@@ -73,6 +75,7 @@ export interface TileWorkOptions extends WritingDeps {
   readonly reports: RejectedReports;
   readonly settings: TileSettings;
   readonly clock: Pick<Clock, 'nowMs'>;
+  readonly timers: Pick<Timers, 'after'>;
   /**
    * Whether this process may work on the tile; by default it may work on all. It may if its memory
    * store owns the tile's shard, and so has all of its rows. The epoch in the read set proves that
@@ -102,6 +105,11 @@ type SealSources = TileRead & {
   readonly slots?: readonly Slot[];
 };
 
+/** Thrown after writes to a joining tile had to be let through. Nothing is wrong with the tile. */
+export class JoinAbandoned extends Error {
+  override readonly name = 'JoinAbandoned';
+}
+
 export class TileWork {
   readonly #options: TileWorkOptions;
 
@@ -128,7 +136,9 @@ export class TileWork {
       case 'divide':
         return await this.#divide(id, task.cuts);
       case 'merge':
-        return await this.#merge(id, task.above);
+        return void (await this.#merge(id, task.above));
+      case 'join':
+        return await this.#join(id, task.below);
     }
   }
 
@@ -387,12 +397,40 @@ export class TileWork {
     this.#options.reached('divide: recorded');
   }
 
-  async #merge(a: TileId, b: TileId): Promise<void> {
-    await this.#commit(a, (state) => {
-      const isPossible = state.tiles.mergeable(a) === b;
-      return isPossible ? { v: 1, kind: 'tiles-merged', a, b } : undefined;
+  /** Resolves with whether the tiles were merged. This process must own `owned`. */
+  async #merge(a: TileId, b: TileId, owned = a): Promise<boolean> {
+    const isMerged = await this.#commit(owned, ({ tiles }) => {
+      const [low, high] = [tiles.tile(a), tiles.tile(b)];
+      if (!(low && high) || tiles.above(low) !== high) return undefined;
+      if (low.frozen.length + generationsOf(high).length > 0) return undefined;
+      if (low.active === undefined) return { v: 1, kind: 'tiles-merged', a, b };
+      return this.#options.hasOlderMembers?.() ? undefined : { v: 2, kind: 'tiles-merged', a, b };
     });
     this.#options.reached('merge: recorded');
+    return isMerged;
+  }
+
+  /**
+   * Merges a tile that gets late rows into the one below, which may have another owner. Writes wait
+   * only for the second seal, which has few rows and finds the tile's objects in the cache.
+   */
+  async #join(id: TileId, below: TileId): Promise<void> {
+    const { ingest, timers } = this.#options;
+    await this.seal(id);
+    let joining = Promise.resolve(false);
+    const isLate = await ingest.holding(id, () => {
+      joining = this.seal(id).then(() => this.#merge(below, id, id));
+      const limit = { limitMs: JOIN_HOLD_MS_MAX, late: () => true };
+      return within(
+        timers,
+        limit,
+        joining.then(() => false),
+      );
+    });
+    if (!(await joining) && isLate)
+      throw new JoinAbandoned(
+        'a tile with late rows took too long to join a window; retrying later',
+      );
   }
 
   /**

@@ -247,3 +247,12 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
     });
   }
 }
+
+export function compatibilityGauge(registry: Registry): Gauge<'release'> {
+  return new Gauge({
+    name: 'tessera_compatible_with',
+    help: '1 for the release to which `--compatible-with` keeps a rollback possible.',
+    labelNames: ['release'],
+    registers: [registry],
+  });
+}

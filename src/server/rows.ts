@@ -101,6 +101,8 @@ export interface WrittenRows {
 interface RowsOptions {
   readonly catalog: Catalog;
   readonly memoryLimitBytes: number;
+  /** The RECORDS_FORMAT that this process admits to (compatibility.ts). */
+  readonly recordsFormat: number;
   readonly registry: Registry;
   readonly logger: Logger;
 }
@@ -117,8 +119,9 @@ export function runningMembers(rows: Pick<Rows, 'members'>): readonly string[] {
 
 export async function ownRows(
   logs: Logs,
-  { catalog, memoryLimitBytes, registry, url }: RowsOptions & { readonly url: string },
+  options: RowsOptions & { readonly url: string },
 ): Promise<Rows> {
+  const { catalog, memoryLimitBytes, recordsFormat, registry, url } = options;
   const memory = createMemoryStore({ memoryLimitBytes, registry });
   const log = await logs.open(SHARD_LOG, { writer: `tessera-${process.pid}` });
   const report = reportOfOnly(url);
@@ -131,7 +134,7 @@ export async function ownRows(
     peers: undefined,
     catalogBarrier: undefined,
     others: undefined,
-    olderMembers: () => [],
+    olderMembers: (format = MUTATIONS_FORMAT) => (recordsFormat < format ? [report.name] : []),
     allReadVersion10: () => true,
     raiseShardCount: undefined,
     runsSchedules: () => isFirst(memory),
@@ -261,6 +264,7 @@ function shareShards(
     held: () => all().filter(isHeld),
     applied: (shard) => memory.applied(shard),
     self: { ...self, role, version: VERSION },
+    recordsFormat: options.recordsFormat,
   });
   const deps = { logs, logName: shardLogName, memory, members, clock, timers, logger };
   const ownCopies = new ShardReplicas({ shards: () => catalog.state.shards, ...deps });

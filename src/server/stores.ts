@@ -10,6 +10,7 @@ import type { BucketsOf, DirectoryBucketsOf } from '../substrate/buckets/api.ts'
 import { type LogObserver, logMetrics } from '../substrate/wal/api.ts';
 import { openBuckets } from './buckets.ts';
 import { clusterStorage } from './cluster-storage.ts';
+import { announceRecordsFormat } from './compatibility.ts';
 import { fatal, type ServerDeps } from './deps.ts';
 import { memberOf } from './endpoints.ts';
 import { newMagneticMetrics, openMagneticStore } from './magnetic.ts';
@@ -96,11 +97,14 @@ export async function openStores(
 }
 
 function openRows(
-  { config, logger, registry, platform }: ServerDeps,
+  deps: ServerDeps,
   storage: Storage,
   member: MemberOptions & { readonly catalog: Catalog },
 ): Promise<Rows> {
-  const options = { ...member, memoryLimitBytes: config.memoryStoreBytesMax, registry, logger };
+  const { config, logger, registry, platform } = deps;
+  const recordsFormat = announceRecordsFormat(deps);
+  const memoryLimitBytes = config.memoryStoreBytesMax;
+  const options = { ...member, memoryLimitBytes, recordsFormat, registry, logger };
   const { cluster } = config;
   if (storage.cluster === undefined || cluster === undefined) return ownRows(storage.logs, options);
   return shareRows(storage.cluster, {

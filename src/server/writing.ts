@@ -95,11 +95,12 @@ export function startWriting(
   const scheduler = newTileScheduler(context, { ...stores, memory, ingest, reports, sealer });
   limitSeriesCaches();
   const isOurs = (): boolean => isFirst(memory);
+  const hasOlderMembers = (): boolean => rows.olderMembers(EXPIRY_FORMAT).length > 0;
   const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
   const schedules = newSchedules({
     ...deps,
     isOurs: rows.runsSchedules,
-    hasOlderMembers: () => rows.olderMembers(EXPIRY_FORMAT).length > 0,
+    hasOlderMembers,
     queries,
     viewObjects: viewObjects({ ...stores, memory, scheduler }),
     notifications,
@@ -112,9 +113,9 @@ export function startWriting(
     ...stores,
     timers: context.platform.timers,
     residentTilesMax: context.config.residentTilesMax,
+    retiling: () => (hasOlderMembers() ? undefined : tileSettingsOf(context, stores)),
     isOurs: () => isOurs() && rows.allReadVersion10(),
-    dropsAt: () =>
-      rows.olderMembers(EXPIRY_FORMAT).length === 0 ? scheduler.trustedNow() : undefined,
+    dropsAt: () => (hasOlderMembers() ? undefined : scheduler.trustedNow()),
   });
   const loads = new BatchLoadScheduler({
     ...deps,

@@ -84,6 +84,11 @@ export interface TileMerge {
   /** The tile that keeps its id. */
   readonly a: TileId;
   readonly b: TileId;
+  /**
+   * Whether `a` may have an active generation. It is frozen, because a reader that does not know of
+   * the merge yet would not deduplicate its further rows against the objects of `b`.
+   */
+  readonly freezes?: boolean;
 }
 
 export function withGenerationOpened(tile: Tile, generation: GenerationId): Tile {
@@ -174,6 +179,8 @@ export function merged(a: Tile, b: Tile): Tile {
   const high = (x: bigint, y: bigint) => (x > y ? x : y);
   return {
     ...withDeleted(a, [...(a.deleted ?? []), ...(b.deleted ?? [])]),
+    frozen: generationsOf(a),
+    active: undefined,
     rectangle: {
       spaceLo: low(a.rectangle.spaceLo, b.rectangle.spaceLo),
       spaceHi: high(a.rectangle.spaceHi, b.rectangle.spaceHi),

@@ -148,6 +148,18 @@ describe('TileIndex', () => {
     expect(hot.withMerge({ a: FIRST, b: id(3) })).toBeUndefined();
   });
 
+  test('freezes the generation of the surviving tile if a merge allows it one', () => {
+    const index = coldTile.withDivided({ tile: FIRST, cuts: [nanos(10)], above: [id(3)] });
+    const hot = index.withGeneration({ tile: FIRST, generation: generation(9) });
+    const change = { a: FIRST, b: id(3), freezes: true };
+    expect(hot.withMerge({ ...change, freezes: false })).toBeUndefined();
+    expect(hot.withMerge({ ...change, a: id(3), b: FIRST })).toBeUndefined();
+    expect(hot.withFrozen({ tile: FIRST }).withMerge(change)).toBeUndefined();
+    expect(hot.withMerge(change)!.within(TABLE)).toMatchObject([
+      { id: FIRST, rectangle: WHOLE_PLANE, frozen: [9], active: undefined },
+    ]);
+  });
+
   test('stays shallow when it is only ever cut above its newest row', () => {
     const index = chain(100_000);
     // An AVL tree of n leaves is at most 1.44 × log2(n) deep.

@@ -199,11 +199,22 @@ export class TileIndex {
     return tree && subtreeOf(tree, rectangle)?.tree;
   }
 
-  /** Returns the tile right above this one in time, if withMerge() would merge the two. */
+  /** Returns the resident tile right above this one in time, if it has the same range of space. */
+  above(tile: Tile): Tile | undefined {
+    return neighbourAbove(this.#treeOf(tile), tile, 'time')?.high;
+  }
+
+  /** Returns the tile for which above() returns this one. */
+  below(tile: Tile): Tile | undefined {
+    const low = this.at(tile.table, tile.rectangle.spaceLo, tile.rectangle.timeLo - 1n);
+    return low && this.above(low)?.id === tile.id ? low : undefined;
+  }
+
+  /** Returns the tile right above this one in time, if neither of them has generations. */
   mergeable(a: TileId): TileId | undefined {
     const low = this.#known(a);
     if (generationsOf(low).length > 0) return undefined;
-    const high = neighbourAbove(this.#treeOf(low), low, 'time')?.high;
+    const high = this.above(low);
     return high && generationsOf(high).length === 0 ? high.id : undefined;
   }
 
@@ -291,13 +302,14 @@ export class TileIndex {
   }
 
   /**
-   * Returns undefined if either tile has generations, or if the two are not adjacent in one run of
-   * cuts, in which case their union is not a rectangle of the tree.
+   * Returns undefined if either tile has generations, other than one that the change freezes, or if
+   * the two are not adjacent in one run of cuts, so that their union is no rectangle of the tree.
    */
   withMerge(change: TileMerge): TileIndex | undefined {
     const a = this.#known(change.a);
     const b = this.#known(change.b);
-    if (generationsOf(a).length + generationsOf(b).length > 0) return undefined;
+    const blocking = [...(change.freezes ? a.frozen : generationsOf(a)), ...generationsOf(b)];
+    if (blocking.length > 0) return undefined;
     const neighbours = this.#neighbours(a, b);
     if (neighbours === undefined) return undefined;
     const union = merged(a, b);

@@ -129,3 +129,29 @@ test('corrections, late rows and mutations keep the layout, and the window expir
   expect(await life.metric('tessera_magnetic_objects')).toBe(0);
   expect(life.server.log()).not.toMatch(/"level":(50|60)/);
 });
+
+test('a materialized view with many series is re-tiled after a week, and follows late rows', async () => {
+  const fromMs = await load('source');
+  await life.rows(`CREATE MATERIALIZED VIEW life.minutes AS
+    SELECT bin(time, 1m) AS time, host, sum(measure_value::bigint) AS v FROM life.source GROUP BY 1, 2`);
+  const ofHost = async () => {
+    const condition = `host = 'host-77' AND time < from_milliseconds(${fromMs + 60 * MINUTE})`;
+    const [[sum] = []] = await life.rows(`SELECT sum(v) FROM life.minutes WHERE ${condition}`);
+    return { sum: Number(sum), objects: (await objectsRead('minutes', condition))[0] };
+  };
+  await life.advance('1h');
+  expect((await ofHost()).objects).toBeGreaterThan(16);
+  await life.advance('7d');
+  await life.advance('1h');
+  expect((await ofHost()).objects).toBeLessThanOrEqual(2);
+  expect((await ofHost()).sum).toBe(READINGS);
+
+  await life.write('source', [point('host-77', fromMs + 1, 5)]);
+  await life.advance('1h');
+  expect((await ofHost()).objects).toBeLessThanOrEqual(3);
+  expect((await ofHost()).sum).toBe(READINGS + 5);
+  const rows = HOSTS * READINGS;
+  expect((await life.rows('SELECT count(*), sum(v) FROM life.minutes')).flat().map(Number)).toEqual(
+    [rows, rows + 5],
+  );
+});

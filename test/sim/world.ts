@@ -253,7 +253,13 @@ export async function openWorld(ground: Ground): Promise<World> {
   });
   scheduler.start();
   const workWith: World['workWith'] = (changed) =>
-    new TileWork({ clock, ...parts, settings: { ...settings, ...changed }, metrics: undefined });
+    new TileWork({
+      clock,
+      timers,
+      ...parts,
+      settings: { ...settings, ...changed },
+      metrics: undefined,
+    });
   return {
     catalog,
     memory,

@@ -140,6 +140,17 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'upgrade-held-back',
+    runbook: 'upgrade-held-back',
+    find: (values) =>
+      values
+        .labelled('tessera_compatible_with', 'release', (value) => value > 0)
+        .map((release) => [
+          `It stays compatible with ${release}, so tables are not re-tiled, and sources of materialized views do not expire.`,
+          'Restart it without --compatible-with once you are sure that you will not roll back.',
+        ]),
+  },
+  {
     name: 'backup-failing',
     runbook: 'backup-failing',
     find(values) {

@@ -33,6 +33,8 @@ export const TILE_RESIDENT_MS = 10 * 60_000;
  * Expired tiles in memory that await maintenance, above which no manifest is inlined for expiry.
  */
 export const EXPIRED_TILES_WAITING_MAX = 1024;
+/** Manifests that are searched for tiles to re-tile in one pass, of which there is one a minute. */
+export const MANIFESTS_EXAMINED_PER_PASS_MAX = 256;
 /**
  * Objects in their grace period, at about 200 bytes of memory each, above which no manifest is
  * inlined for expiry. Queries do not see expired rows in any case.

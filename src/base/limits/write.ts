@@ -139,6 +139,11 @@ export const PARTITION_KEYS_PRUNED_MAX = 64;
  */
 export const ROUTING_ATTEMPTS_MAX = 128;
 /**
+ * Time for which late rows wait while their tile joins a window. That usually takes a fraction of a
+ * second, and clients time out after five seconds or more.
+ */
+export const JOIN_HOLD_MS_MAX = 3000;
+/**
  * Attempts to extend a table's schema for one request. Each failure means that another request has
  * extended it first.
  */

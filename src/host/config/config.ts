@@ -65,6 +65,8 @@ export interface Config extends MemoryPlan {
   readonly notifications: NotificationConfig;
   /** Absent when no backup is configured. */
   readonly backup: BackupConfig | undefined;
+  /** The release to which a rollback must stay possible. */
+  readonly compatibleWith: EarlierRelease | undefined;
   readonly region: string;
   readonly objectFilesBytesMax: number;
   readonly spillBytesMax: number;
@@ -80,6 +82,8 @@ export interface Config extends MemoryPlan {
   readonly logLevel: string;
   readonly logFormat: 'json' | 'pretty';
 }
+
+export type EarlierRelease = '0.4.0';
 
 /** Settings of a process in a cluster. */
 export interface ClusterConfig {
@@ -160,6 +164,7 @@ export function readConfig(sources: ConfigSources): Config {
       stopTimeoutMs: integer('backup-stop-timeout', value('backup-stop-timeout')) * 1000,
       restoresIfEmpty: switchValue('restore-if-empty', value('restore-if-empty')),
     }),
+    compatibleWith: earlierRelease(choice('compatible-with', value('compatible-with'))),
     region: value('region'),
     ...memoryPlan(value, sources),
     objectFilesBytesMax: bytes('disk-cache-limit', value('disk-cache-limit'), machineBytes),
@@ -472,6 +477,10 @@ function choice(name: OptionName, text: string): string {
     throw new ConfigError(`${name} is '${text}'; expected one of ${choices.join(', ')}`);
   }
   return text;
+}
+
+function earlierRelease(text: string): EarlierRelease | undefined {
+  return text === 'none' ? undefined : (text as EarlierRelease);
 }
 
 function accountId(text: string): string {

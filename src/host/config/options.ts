@@ -86,6 +86,15 @@ export const OPTIONS = [
     description: 'start even if stored data is missing or corrupt, and serve the remaining data',
   },
   {
+    name: 'compatible-with',
+    type: 'choice',
+    choices: ['none', '0.4.0'],
+    default: 'none',
+    description:
+      'keep a rollback to this release possible, by holding back re-tiling and all that it ' +
+      'cannot read',
+  },
+  {
     name: 'region',
     type: 'text',
     default: 'us-east-1',

@@ -38,3 +38,36 @@ test(`re-tiling loses and repeats no row (seed ${testSeed})`, { timeout: 300_000
   const [, read, all] = /(\d+) of (\d+) objects/.exec(await time.until(scenario(), 600_000))!;
   expect(Number(read)).toBeLessThan(Number(all) / 2);
 });
+
+test(`late rows without a pause do not starve re-tiling (seed ${testSeed})`, {
+  timeout: 300_000,
+}, async () => {
+  const { time, sdk, run, one } = await scriptedCell();
+  const tiles = 10;
+  const at = (tile: number) => `bin(ago(5d), 1d) + ${tile}h`;
+  const scenario = async () => {
+    await run('CREATE SCHEMA sim');
+    await run('CREATE TABLE sim.fleet (time timestamp, host varchar, v bigint)');
+    let rows = 0;
+    // Each round fills at most one tile, and sends a late row to every earlier one.
+    for (let round = 1; round <= 3 * tiles; round++) {
+      if (round <= tiles) {
+        await run(`INSERT INTO sim.fleet
+          SELECT ${at(round)} + r * 1m, 'h' || CAST(h AS varchar), 1
+          FROM UNNEST(sequence(1, 4)) AS a(r) CROSS JOIN UNNEST(sequence(1, ${HOSTS})) AS b(h)`);
+        // A mutation seals the tile without splitting the next one in space.
+        await run(`UPDATE sim.fleet SET v = 2 WHERE host = 'h1' AND time >= ${at(round)} + 1m`);
+        rows += 4 * HOSTS;
+      }
+      const filled = Math.min(round, tiles);
+      await run(`INSERT INTO sim.fleet
+        SELECT ${at(0)} + t * 1h + ${round}s, 'late', 1 FROM UNNEST(sequence(1, ${filled})) AS a(t)`);
+      rows += filled;
+      expect(await one('SELECT count(*) FROM sim.fleet')).toBe(`${rows}`);
+      await time.sleep(700);
+    }
+    return await sdk.query('SHOW TILES FROM sim.fleet');
+  };
+  // Only the window and the tile for future rows are left.
+  expect(await time.until(scenario(), 600_000)).toHaveLength(2);
+});

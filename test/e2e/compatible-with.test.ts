@@ -1,0 +1,39 @@
+/** `--compatible-with` holds back what ends a rollback, and everything resumes without it. */
+import { rm } from 'node:fs/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { createDatabase, startLife } from '../support/life.ts';
+import { FLEET_ROWS, loadFleet, objectsOfAHost, sumOfFleet } from '../support/small-fleet.ts';
+import { makeDataDir, runCommand } from '../support/tessera.ts';
+
+const CREATE_VIEW =
+  'CREATE MATERIALIZED VIEW life.days AS SELECT bin(time, 1d), count(*) AS n FROM life.fleet GROUP BY 1';
+
+test('tiles that were offloaded while re-tiling was held back are re-tiled afterwards', async () => {
+  const dataDir = await makeDataDir();
+  const start = (...args: string[]) =>
+    startLife({ tileRows: 1000, dataDir, args: ['--resident-tiles', '0', ...args] });
+  const doctor = async () => (await runCommand(['doctor', '--data', dataDir])).stdout;
+  let life = await start('--compatible-with', '0.4.0');
+  onTestFinished(async () => {
+    await life.server.kill();
+    await rm(dataDir, { recursive: true, force: true });
+  });
+  await createDatabase(life.server);
+  await loadFleet(life);
+  await life.advance('1h');
+  expect(await objectsOfAHost(life)).toBeGreaterThan(16);
+  expect(await life.metric('tessera_magnetic_offloaded_tiles')).toBeGreaterThan(16);
+  await expect(life.rows(CREATE_VIEW)).rejects.toThrow('without --compatible-with');
+  expect(life.server.log()).toContain('compatible-with is set');
+  expect(await doctor()).toContain('It stays compatible with 0.4.0');
+  expect(await life.server.stop()).toBe(0);
+
+  life = await start();
+  await life.advance('3h');
+  await life.advance('1h');
+  expect(await objectsOfAHost(life)).toBeLessThanOrEqual(2);
+  expect(await sumOfFleet(life)).toBe(FLEET_ROWS);
+  expect(life.server.log().match(/inlined a manifest to re-tile/g)).toHaveLength(1);
+  await life.rows(CREATE_VIEW);
+  expect(await doctor()).not.toContain('compatible');
+});
