@@ -18,6 +18,7 @@ export const LIMIT_MODULES = [
   'unload',
   'store',
   'manifests',
+  'series-index',
   'views',
   'substrate',
   'backup',

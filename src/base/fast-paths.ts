@@ -16,6 +16,10 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['request_threads', 'runs a small query in the request thread that has received it'],
   ['constant_row', 'answers a SELECT of constants without a query worker'],
   ['pruning', 'skips tiles, objects and series by predicates on time, measure name and dimensions'],
+  [
+    'series_index',
+    'finds series and distinct values in the indexes of objects, and reads only their pages',
+  ],
   ['scan_filters', 'evaluates other predicates in the scan, before SQL reads the rows'],
   ['kernels', 'aggregates the columns of tiles in place, without SQL'],
   ['lag_kernels', 'computes lag() in a kernel, without sorting'],

@@ -35,6 +35,7 @@ const CONSUMERS = [
   'free_slabs',
   'summary_cache',
   'manifest_cache',
+  'block_cache',
   'plan_cache',
   'series_cache',
   'open_results',

@@ -15,6 +15,7 @@ export {
   type StoredGroup,
   storedGroupsOf,
 } from './assemble-object.ts';
+export { allEnded, BlockCache, type ObjectBlocks, RangeDamaged } from './block-cache.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
@@ -113,6 +114,14 @@ export {
   type ReportSink,
   storedReports,
 } from './report-sink.ts';
+export { ColumnPages, rowsInTimes } from './series-index/column-pages.ts';
+export {
+  countUpTo,
+  type IndexedSeries,
+  SeriesIndex,
+  type TermSearch,
+} from './series-index/series-index.ts';
+export { addSeriesIndex } from './series-index/write-index.ts';
 export { textLiterals } from './sql-text.ts';
 export {
   type RowSink,

@@ -38,6 +38,7 @@ import {
   type TileObject,
   withBase,
 } from '../tiles/api.ts';
+import { BlockCache } from './block-cache.ts';
 import { fileChecksum } from './file-checksum.ts';
 import { GarbageCollector, type SetAsideReason } from './garbage-collector.ts';
 import type { ObjectReferences } from './live-objects.ts';
@@ -235,6 +236,13 @@ export class MagneticStore {
   /** Returns the path at which the engine reads the object, once it is pinned and fetched. */
   path(key: string): string {
     return this.#files?.path(key) ?? this.#localPath(key);
+  }
+
+  /** Returns a new cache for ranged reads of the objects. */
+  newBlockCache(bytesMax: number): BlockCache {
+    const localPath = (key: string) =>
+      this.#files === undefined || this.#files.isHere(key) ? this.path(key) : undefined;
+    return new BlockCache({ ...this.#options, localPath }, bytesMax);
   }
 
   /** Returns where the engine reads the object's rows, once it is pinned and fetched. */

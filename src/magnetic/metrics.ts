@@ -14,6 +14,8 @@ export interface MagneticMetrics {
   readonly bytesWritten: Counter;
   readonly objectsFetched: Counter;
   readonly bytesFetched: Counter;
+  readonly rangesRead: Counter;
+  readonly rangeBytesRead: Counter;
   readonly manifestsRead: Counter;
   readonly objectsRetired: Counter;
   readonly objectsDeleted: Counter;
@@ -52,6 +54,8 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
       'Objects downloaded for reading; 0 if objects are stored locally.',
     ),
     bytesFetched: counter('fetched_bytes', 'Bytes of the objects copied to be read.'),
+    rangesRead: counter('ranges_read', 'Ranged reads of objects that missed the block cache.'),
+    rangeBytesRead: counter('range_bytes_read', 'Bytes of these ranged reads.'),
     manifestsRead: counter(
       'manifests_read',
       'Manifests read for statements, late rows and maintenance, because they were not cached.',

@@ -107,18 +107,20 @@ export class ObjectColumns {
    * the next call, or until the object is closed. If `needed` is given, only these rows of the
    * group may be accessed.
    */
-  async read(
-    { from, until, columns }: RowGroup,
-    held: ColumnContent,
-    needed?: RowRange,
-  ): Promise<VectorView> {
-    const column = assertDefined(columns.get(objectColumn(held).fieldId), 'a column of the object');
-    const bytes = new Uint8Array(column.bytes);
-    await this.#file.read(bytes, column.offset);
-    const rows = until - from;
+  async read(group: RowGroup, held: ColumnContent, needed?: RowRange): Promise<VectorView> {
+    const { bytes, ...column } = await this.readPages(group, held);
+    const rows = group.until - group.from;
     if (this.#memory.byteLength < rows * ROW_BYTES)
       this.#memory = new ArrayBuffer(rows * ROW_BYTES);
     return decodeChunk(column, { bytes, rows, memory: this.#memory, needed }, this.#decompress);
+  }
+
+  /** Returns the pages of a column in one row group as they are stored, and where they begin. */
+  async readPages({ columns }: RowGroup, held: ColumnContent) {
+    const column = assertDefined(columns.get(objectColumn(held).fieldId), 'a column of the object');
+    const bytes = new Uint8Array(column.bytes);
+    await this.#file.read(bytes, column.offset);
+    return { ...column, bytes };
   }
 
   close(): Promise<void> {

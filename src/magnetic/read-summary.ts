@@ -14,11 +14,13 @@
  * A cell covers only this object's rows. Other objects may have rows of the same series and span. A
  * reader adds them in tile index order, so that sums are deterministic.
  */
+
 import { floorDiv } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readTail } from '../codecs/parquet/api.ts';
 import type { Disk } from '../host/disk.ts';
+import { insertBeforeFooter } from './before-footer.ts';
 import { objectColumn } from './object-layout.ts';
 import type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 import {
@@ -103,14 +105,7 @@ export async function readSummary(
 
 /** Puts a summary before the footer of a Parquet file, which stays as it is otherwise. */
 export async function addSummary(disk: Disk, path: string, summary: Uint8Array): Promise<void> {
-  const file = await disk.open(path, 'update');
-  try {
-    const { footerAt, bytes } = await readTail(file);
-    const footer = await bytes(footerAt, (await file.size()) - footerAt);
-    await file.write([summary, footer], footerAt);
-  } finally {
-    await file.close();
-  }
+  await insertBeforeFooter(disk, path, () => summary);
 }
 
 interface PackedArrays {

@@ -70,6 +70,8 @@ export {
   type SealedColumn,
   type SealedSeries,
   SealedTile,
+  type SealedTiles,
+  type SharedTile,
   sealedBytes,
 } from './tile/sealed-tile.ts';
 export { imageOf } from './tile/tile-image.ts';

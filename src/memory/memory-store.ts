@@ -18,6 +18,7 @@ import { ALL_TIMES } from '../base/types.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import { type LentMemory, SharedArena } from './chunks/arena.ts';
+import type { ColumnDefinition } from './chunks/packed-column.ts';
 import { SlabFeed, type Slabs } from './chunks/slabs.ts';
 import type {
   GenerationUsage,
@@ -45,6 +46,7 @@ import { createMemoryMetrics, type MemoryMetrics } from './metrics.ts';
 import { Shard, type ShardOptions } from './shard.ts';
 import { snapshotsOf, takeLastRows, takeSnapshot } from './snapshot/snapshot.ts';
 import { HotTile } from './tile/hot-tile.ts';
+import { SealedTile, type SealedTiles } from './tile/sealed-tile.ts';
 import { extentOf, seriesWithin, spaceCutsOf } from './tile/tile-extent.ts';
 import { tileOf } from './tile/tile-image.ts';
 import { meets } from './tile/tile-overlap.ts';
@@ -73,7 +75,7 @@ interface OpenTile {
   readonly writer: TileWriter;
 }
 
-export function createMemoryStore(options: MemoryStoreOptions): MemoryStore {
+export function createMemoryStore(options: MemoryStoreOptions): MemoryStore & SealedTiles {
   return new HotTiles(options);
 }
 
@@ -221,6 +223,10 @@ class HotTiles implements MemoryStore {
 
   takeBack(lent: LentMemory, image?: TileImage): void {
     this.#remoteArena.takeBack(lent, image?.filledUnits);
+  }
+
+  newSealedTile(table: TableId, columns: readonly ColumnDefinition[]): SealedTile {
+    return new SealedTile(table, columns, { arena: this.#remoteArena });
   }
 
   async adoptImage(image: TileImage): Promise<RemoteTile> {

@@ -80,6 +80,9 @@ export { coversObject, knownGroups } from './known-groups.ts';
 export { keepsLastRows, needsLastRowsOnly } from './last-values/last-rows-rule.ts';
 export { LastValueCache } from './last-values/last-value-cache.ts';
 export type { LastRowsRequest } from './last-values/read-last-rows.ts';
+export { keysOnly } from './lookup/distinct-terms.ts';
+export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
+export { SeriesLookups } from './lookup/series-lookups.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,

@@ -15,6 +15,10 @@ export interface SizeThresholds {
   readonly parallelCellsMin: number;
   /** Rows that top-N expects in a row group when it estimates how many groups it can skip. */
   readonly topGroupRows: number;
+  /** Series of a local object from which lookups in its index beat the query workers. */
+  readonly manySeriesMin: number;
+  /** The largest share of a large object's series that is looked up instead of scanned. */
+  readonly lookupShareMax: number;
 }
 
 export const SIZE_THRESHOLDS: SizeThresholds = {
@@ -23,4 +27,6 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   extractedRowsMax: EXTRACTED_ROWS_MAX,
   parallelCellsMin: FRAGMENT_CELLS_MIN,
   topGroupRows: 100_000,
+  manySeriesMin: 5000,
+  lookupShareMax: 1 / 8,
 };

@@ -130,15 +130,16 @@ export class TableSnapshot {
   /** Takes the sources of a scan, grouped by whether they need deduplication. */
   sources(
     { scanId, table, request }: ScanOfTable,
-    options: Pick<SourcesDeps, 'cachedObjectOf' | 'mayOverlap' | 'lastRows'>,
+    options: Pick<SourcesDeps, 'cachedObjectOf' | 'lookedUp' | 'mayOverlap' | 'lastRows'>,
   ): TileSources {
-    const { cachedObjectOf, mayOverlap, lastRows } = options;
+    const { cachedObjectOf, lookedUp, mayOverlap, lastRows } = options;
     const perSeries = lastRows === undefined ? 'all' : 'last';
     const deps: SourcesDeps = {
       tiles: this.tiles,
       table,
       hotRows: (generation, rows) => this.#hotRows(scanId, generation, rows, perSeries),
       cachedObjectOf,
+      lookedUp,
       lastRows,
       // The overlap check knows only the local rows of a generation.
       mayOverlap:
@@ -156,6 +157,12 @@ export class TableSnapshot {
       tile: { ...tile, objects: tile.objects.filter((object) => canHold(object, request)) },
       hot: generationsOf(tile).map((one) => this.#hold(this.#hotRows(scanId, one, request))),
     }));
+  }
+
+  /** Whether all these objects are among those of the scan. */
+  hasAll(scan: Omit<ScanOfTable, 'scanId'>, objects: Iterable<TileObject>): boolean {
+    const present = new Set(this.tilesOf(scan).flatMap((tile) => tile.objects));
+    return [...objects].every((object) => present.has(object));
   }
 
   /** Whether the local memory store, which must hold the tile, has requested rows of it. */
@@ -244,11 +251,11 @@ export function takeLocalSnapshot<T>(deps: SnapshotDeps, open: SnapshotReader<T>
  */
 export async function takeClusterSnapshot<T>(
   deps: ClusterSnapshotDeps,
-  plan: () => SnapshotReader<T>,
+  plan: () => SnapshotReader<T> | Promise<SnapshotReader<T>>,
 ): Promise<T> {
   const fetching = { ...deps, due: await deps.others.pass() };
   for (let tries = 0; tries < SNAPSHOT_TRIES_MAX; tries++) {
-    const reader = plan();
+    const reader = await plan();
     let attempt = await fetchAndOpen(fetching, reader, reader.reads);
     if (attempt.kind === 'needs-rows') {
       const asRows = reader.reads.map((read) => ({ ...read, kernel: undefined }));

@@ -11,7 +11,7 @@
  * in a generation and an object, or in two generations, of the same tile. A generation and an
  * object that are known to share a time range but no row are read separately (overlaps.ts).
  *
- * Cached objects are read as tiles in memory, like generations.
+ * Cached objects, and the rows that lookups have found, are tiles in memory like generations.
  *
  * If a scan needs only the last row of each series, one tile of the last-value cache may replace
  * objects of many tiles. It is then deduplicated together with all tiles whose hot rows overlap one
@@ -39,10 +39,13 @@ import {
   WHOLE_PLANE,
 } from '../tiles/api.ts';
 import type { TimeSpan } from './fragment/fragment.ts';
+import type { Lookups } from './lookup/lookup-request.ts';
 
 /** Rows in memory, from a generation or a cached object. */
 export interface MemorySource extends TileSnapshot {
   readonly object?: TileObject;
+  /** Present instead of `object` if these are only the needed rows of one (lookup/). */
+  readonly isLookedUp?: true;
 }
 
 /** Sources of one tile that may hold versions of the same row, in write order. */
@@ -78,6 +81,8 @@ export interface SourcesDeps {
    * Returns an object's rows if it is cached. Without this function, no object counts as cached.
    */
   readonly cachedObjectOf?: ((object: TileObject) => RemoteTile | undefined) | undefined;
+  /** The rows that replace objects. */
+  readonly lookedUp?: Lookups['rows'] | undefined;
   /** Returns false only if the generation and the object certainly have no row in common. */
   readonly mayOverlap?: ((generation: GenerationId, object: TileObject) => boolean) | undefined;
   /** Present if the scan needs only the last requested row of each series. */
@@ -107,6 +112,12 @@ export function tileSources(
     const sources: Source[] = [];
     for (const object of tile.objects) {
       if (cached?.covers(object) || !canHold(object, request)) continue;
+      if (deps.lookedUp?.has(object)) {
+        const found = deps.lookedUp.get(object)?.snapshot(request);
+        const [source] = found ? inMemory(taken({ ...found, isLookedUp: true as const })) : [];
+        if (source !== undefined) sources.push({ ...source, object });
+        continue;
+      }
       const rows = deps.cachedObjectOf?.(object)?.snapshot(request);
       if (rows === undefined) sources.push({ object, span: spanOf(object) });
       else sources.push(...inMemory(taken({ ...rows, object })));

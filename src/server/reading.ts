@@ -30,6 +30,7 @@ import {
   openObjectCache,
   openWorkerPool,
 } from './query-workers.ts';
+import { newSeriesLookups } from './series-lookups.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
@@ -93,8 +94,8 @@ interface LateBoundDeps {
 }
 
 export function newQueries(
-  { config, logger, clock, registry, platform }: ServerDeps,
-  { catalog, rows, magnetic, buckets }: Stores,
+  context: ServerDeps,
+  stores: Stores,
   {
     workerPool,
     objectCache,
@@ -107,6 +108,8 @@ export function newQueries(
     readonly later: () => LateBoundDeps;
   },
 ): { readonly queries: QueryService; readonly lender: SnapshotLender } {
+  const { config, logger, clock, registry, platform } = context;
+  const { catalog, rows, magnetic, buckets } = stores;
   const { memory, others, idPrefix, members } = rows;
   const queries = createQueryService({
     overlapFinder,
@@ -116,6 +119,7 @@ export function newQueries(
     buckets,
     objectCache,
     lastValueCache,
+    seriesLookups: newSeriesLookups(context, stores),
     readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
     engineBytesMax: config.queryMemoryBytesMax / config.queryWorkers,

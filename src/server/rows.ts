@@ -40,6 +40,7 @@ import {
   openGenerations,
   type RecoveryOptions,
   type RecoverySummary,
+  type SealedTiles,
 } from '../memory/api.ts';
 import type { MemberReport } from '../query/execute/api.ts';
 import type { RemoteReaders } from '../scan/api.ts';
@@ -52,7 +53,7 @@ import type { ClusterSubstrate } from './storage.ts';
 export interface Rows {
   /** The name of this process among the members. */
   readonly name: string;
-  readonly memory: MemoryStore;
+  readonly memory: MemoryStore & SealedTiles;
   readonly shards: number;
   /** Forwards rows to the members that own them; undefined for a single server. */
   readonly peers: Peers | undefined;
@@ -243,7 +244,7 @@ export async function shareRows(
 /** Builds membership tracking, shard ownership, replication, and the read barriers. */
 function shareShards(
   { bus, logs, metadataZone }: ClusterSubstrate,
-  options: SharedRowsOptions & { readonly memory: MemoryStore },
+  options: SharedRowsOptions & { readonly memory: MemoryStore & SealedTiles },
 ) {
   const { memory, catalog, self, role, logger, clock, timers } = options;
   let copies: ShardReplicas | undefined;
@@ -321,7 +322,7 @@ function usageOf({
   natsState,
 }: Pick<ClusterSubstrate, 'natsServers' | 'natsState'> & {
   readonly shards: number;
-  readonly memory: MemoryStore;
+  readonly memory: MemoryStore & SealedTiles;
   readonly members: Members;
   readonly copies: ShardReplicas;
 }): ClusterUsage {

@@ -60,7 +60,13 @@ export {
   tileIndexToJson,
 } from './tile-index-json.ts';
 export type { LargeColumn } from './tile-object.ts';
-export { SERIES_KEYS, type TileObject, thinned, withBase } from './tile-object.ts';
+export {
+  type CheckedRange,
+  SERIES_KEYS,
+  type TileObject,
+  thinned,
+  withBase,
+} from './tile-object.ts';
 export {
   type DeletedRowsJson,
   deletedRowsFromJson,

@@ -10,8 +10,8 @@
  *
  * The values of the pseudo-dimension -1 are the summary's span length and the ids of the large
  * columns. Older versions either treat it as a dimension that no table has, or read
- * only its first value. The pseudo-dimension 99999 has the facts about the series, and versions
- * before 0.5.0 ignore it in the same way.
+ * only its first value. The pseudo-dimension 99999 has the facts about the series, and 99998 the
+ * location of the series index. Versions before 0.5.0 ignore them in the same way.
  *
  * A list is written inline or, in a snapshot, as an index into a table of lists, because most
  * objects of a table have the same columns.
@@ -91,6 +91,7 @@ const EACH_ITSELF: ListWriter & ListReader = {
 const SPAN_ID = -1;
 /** It is above all ids of dimensions, because older versions refuse to restore a negative one. */
 const SERIES_ID = 99_999;
+const INDEX_ID = 99_998;
 
 /** The position of the first dimension id in the JSON of an object. */
 const VALUES_AT = 10;
@@ -120,6 +121,7 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
     );
   }
   if (object.series !== undefined) values.push(SERIES_ID, [seriesFactsToText(object.series)]);
+  if (object.index !== undefined) values.push(INDEX_ID, [object.index.join()]);
   return [
     1,
     key,
@@ -146,10 +148,12 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   let dimensionValues = NO_VALUES;
   let extras: readonly string[] = [];
   let series: string | undefined;
+  let index: string | undefined;
   for (let at = VALUES_AT; at < json.length; at += 2) {
     const [id, list] = [json[at] as number, lists.texts(json[at + 1] as TextsJson)];
     if (id === SPAN_ID) extras = list;
     else if (id === SERIES_ID) series = list[0];
+    else if (id === INDEX_ID) index = list[0];
     else
       dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
   }
@@ -169,6 +173,10 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   if (extras[0] !== undefined) object.summarySpanNanos = BigInt(extras[0]);
   if (extras.length > 1) object.largeColumns = extras.slice(1).map(largeColumnOf);
   if (series !== undefined) object.series = seriesFactsFromText(series);
+  if (index !== undefined) {
+    const [offset = 0, length = 0, checksum = 0] = index.split(',').map(Number);
+    object.index = [offset, length, checksum];
+  }
   return object;
 }
 

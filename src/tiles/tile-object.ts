@@ -41,6 +41,8 @@ export interface TileObject {
   readonly largeColumns?: readonly LargeColumn[];
   /** Absent if the object is small and has few series, or was written before version 0.5.0. */
   readonly series?: SeriesFacts;
+  /** Where the directory of the object's series index is. Absent if it has no index. */
+  readonly index?: CheckedRange;
   /**
    * Present if the object's own file is a deletion list. The list holds row positions in this base
    * object, and the object consists of all other rows. Its time range, names and values may then
@@ -48,6 +50,9 @@ export interface TileObject {
    */
   readonly base?: TileObject;
 }
+
+/** Some bytes of a file, and their CRC-32. */
+export type CheckedRange = readonly [offset: number, bytes: number, crc32: number];
 
 export interface LargeColumn {
   readonly id: number;

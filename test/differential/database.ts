@@ -31,6 +31,7 @@ import {
   Overlaps,
   type RemoteReaders,
   remoteFragmentMetrics,
+  SeriesLookups,
   SIZE_THRESHOLDS,
   type SizeThresholds,
 } from '../../src/scan/api.ts';
@@ -48,6 +49,8 @@ const LOWERED: SizeThresholds = {
   extractedRowsMax: 1000,
   parallelCellsMin: 200,
   topGroupRows: 0,
+  manySeriesMin: 1,
+  lookupShareMax: 1,
 };
 
 interface ExecutorSettings {
@@ -333,6 +336,12 @@ export class Database {
       ...stores,
       objectCache,
       lastValueCache,
+      seriesLookups: new SeriesLookups({
+        ...stores,
+        thresholds,
+        blocks: magnetic.newBlockCache(cacheBytes),
+        onFailed: unexpected,
+      }),
       thresholds,
       // With this limit, a window over a few hundred rows needs several passes.
       engineBytesMax: thresholds === LOWERED ? 4096 : 64 * MB,

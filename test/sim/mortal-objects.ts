@@ -32,6 +32,10 @@ export class MortalObjects implements Objects {
     return this.#do(() => this.#inner.get(key));
   }
 
+  getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+    return this.#do(async () => this.#inner.getRange?.(key, offset, bytes));
+  }
+
   getFile(key: string, path: string): Promise<boolean> {
     return this.#do(() => this.#inner.getFile(key, path));
   }

@@ -24,7 +24,7 @@ export type CellText = number | bigint | string | boolean;
 export type StoredRow = Readonly<Record<string, CellText>>;
 
 export interface IngestWorld extends CatalogWorld {
-  readonly memory: MemoryStore;
+  readonly memory: ReturnType<typeof createMemoryStore>;
   readonly ingest: Ingest;
   readonly clock: ManualClock;
   table(): TableEntry;

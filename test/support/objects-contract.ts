@@ -18,6 +18,9 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
       const { objects } = await create();
       expect(await objects.putIfAbsent('tiles/7/a.parquet', text('body'))).toBe('stored');
       expect(await objects.get('tiles/7/a.parquet')).toEqual(text('body'));
+      expect(await objects.getRange?.('tiles/7/a.parquet', 1, 2)).toEqual(text('od'));
+      expect(await objects.getRange?.('tiles/7/a.parquet', 2, 9)).toEqual(text('dy'));
+      expect(await objects.getRange?.('tiles/7/b.parquet', 0, 1)).toBeUndefined();
     });
 
     it('keeps the first of two puts under one key', async () => {

@@ -1,6 +1,11 @@
 /** Collects the facts about the series of a written object that the tile index keeps. */
 import { lowerBound } from '../../base/arithmetic.ts';
 import {
+  INDEXED_KEY_BYTES_MAX,
+  INDEXED_SERIES_MIN,
+  INDEXED_SINGLE_ROWS_MAX,
+} from '../../base/limits/series-index.ts';
+import {
   type KeyColumn,
   type ObjectColumns,
   type ObjectContents,
@@ -59,6 +64,21 @@ export async function describeSeries(
   }
   const isSettled = slot !== UNSPLIT && longRows <= contents.rows;
   return { count, ranges, sample: lowestOf(hashes), slot: isSettled ? SETTLED : slot };
+}
+
+/**
+ * Whether a series index pays. If nearly every row is a series, as in a table of events, the index
+ * would be as large as the key columns.
+ */
+export function needsIndex(
+  file: ObjectColumns,
+  { starts, keys }: Pick<WrittenObject, 'starts' | 'keys'>,
+  facts: SeriesFacts | undefined,
+): boolean {
+  const count = starts.length - 1;
+  if (keys.some((key) => file.uncompressedBytes(key) > INDEXED_KEY_BYTES_MAX)) return false;
+  if (count > INDEXED_SINGLE_ROWS_MAX && file.rows < 2 * count) return false;
+  return facts !== undefined || count >= INDEXED_SERIES_MIN;
 }
 
 function lowestOf(hashes: SeriesHashes | undefined): readonly number[] {

@@ -22,6 +22,7 @@ import { ALL_TIMES } from '../../base/types.ts';
 import type { Engine } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
+  addSeriesIndex,
   fetchObject,
   isKeyColumn,
   type KeyColumn,
@@ -42,7 +43,7 @@ import { objectsFor } from '../object-size.ts';
 import type { SealJob, SealResult, WrittenFile } from '../seal-protocol.ts';
 import { Workspace } from './column-buffer.ts';
 import { LOAD_COLUMN, RejectedRows, replacedByLoads } from './conflicts.ts';
-import { describeSeries } from './describe-series.ts';
+import { describeSeries, needsIndex } from './describe-series.ts';
 import { GenerationSource } from './generation-source.ts';
 import { keyParts } from './key-parts.ts';
 import { type Conflicts, mergeRows, type OnMatch } from './merge-rows.ts';
@@ -271,9 +272,20 @@ class SealRun {
       const largeColumns = largeColumnsOf(file, layout, starts.length - 1);
       const written = { contents: statistics, starts, keys: this.#keys, slot, objectRowsMax };
       const series = await describeSeries(file, written);
+      const index = needsIndex(file, written, series)
+        ? await addSeriesIndex(nodeDisk, file, {
+            path,
+            starts,
+            keys: keyColumnsOf(statistics.dimensions),
+            measures: layout.flatMap(({ holds }) =>
+              holds.kind === 'measure' && statistics.columns.includes(holds.columnId) ? holds : [],
+            ),
+          })
+        : undefined;
       const contents = {
         ...statistics,
         ...(series && { series }),
+        ...(index && { index }),
         ...(largeColumns.length > 0 && { largeColumns }),
       };
       const sink =

@@ -5,7 +5,8 @@
  *     vectors of each column, in the same order ──► the chunks, filled ──► image()
  *
  * The tile is built either in private memory, which is freed with it, or in memory that the main
- * thread has lent. The image goes to the main thread, which publishes the rows to all threads.
+ * thread has lent. The image goes to the main thread, which publishes the rows to all threads. The
+ * main thread builds the few rows of a lookup directly in shared memory.
  */
 
 import { assert, assertDefined } from '../../base/assert.ts';
@@ -20,6 +21,7 @@ import type { LentChunks } from '../chunks/lent-chunks.ts';
 import type { ColumnDefinition } from '../chunks/packed-column.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type {
+  RemoteTile,
   SeriesDefinition,
   SnapshotDescriptor,
   SnapshotRequest,
@@ -33,6 +35,13 @@ import { chunkCapacityFor, wholeImageOf } from './tile-image.ts';
 export interface SealedSeries {
   readonly definition: Pick<SeriesDefinition, 'dimensions' | 'measureName'>;
   readonly rows: number;
+}
+
+export type SharedTile = Pick<RemoteTile, 'snapshot' | 'drop'>;
+
+/** Builds tiles outside the generations. Their memory does not count against the store's limit. */
+export interface SealedTiles {
+  newSealedTile(table: TableId, columns: readonly ColumnDefinition[]): SealedTile;
 }
 
 export interface SealedRows {
@@ -77,6 +86,14 @@ const REUSED_BYTES_MAX = 64 * 1024 * 1024;
 /** Creating an arena takes milliseconds, because its first slab is zero-filled. */
 let reusedArena: SharedArena | undefined;
 
+interface TileMemoryOptions {
+  /** The estimated size of the rows. Pass it if the tile is short-lived. */
+  readonly bytes?: number;
+  readonly lent?: LentChunks;
+  /** The memory store's own arena, which only the main thread may allocate from. */
+  readonly arena?: SharedArena;
+}
+
 export class SealedTile {
   readonly #arena: SharedArena;
   readonly #lent: LentChunks | undefined;
@@ -87,15 +104,14 @@ export class SealedTile {
   /** The tile's codes for the strings of the latest vector, or -1 until a row has them. */
   #interned: { readonly encoded: EncodedTexts; readonly codes: Int32Array } | undefined;
 
-  /** `bytes` is the estimated size of the rows. Pass it if the tile is short-lived. */
   constructor(
     table: TableId,
     columns: readonly ColumnDefinition[],
-    { bytes = Number.POSITIVE_INFINITY, lent }: { bytes?: number; lent?: LentChunks } = {},
+    { bytes = Number.POSITIVE_INFINITY, lent, arena }: TileMemoryOptions = {},
   ) {
-    const isReused = lent !== undefined || bytes <= REUSED_BYTES_MAX;
+    const isReused = arena === undefined && (lent !== undefined || bytes <= REUSED_BYTES_MAX);
     if (isReused) reusedArena ??= new SharedArena();
-    this.#arena = (isReused && reusedArena) || new SharedArena();
+    this.#arena = arena ?? ((isReused && reusedArena) || new SharedArena());
     this.#lent = lent;
     this.#tile = new HotTile(this.#arena, { generation: NO_GENERATION, table }, lent);
     this.#layout = this.#tile.layouts.of(columns);
@@ -145,6 +161,15 @@ export class SealedTile {
       this.#tile.drop();
     };
     return { slabs: this.#arena.slabs, tile: descriptor, drop };
+  }
+
+  /** Finishes a tile in the memory store's arena, whose snapshots all threads can read. */
+  share(): SharedTile {
+    this.#publish();
+    return {
+      snapshot: (request) => takeSnapshot(this.#arena, this.#tile, request),
+      drop: () => this.drop(),
+    };
   }
 
   /** Frees the memory of a tile that is not finished. */

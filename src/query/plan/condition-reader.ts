@@ -32,8 +32,11 @@ export class ConditionReader {
   readonly #input: KernelInput;
   readonly #constants: Constants;
   readonly #texts: TextReader;
+  readonly #isForIndex: boolean;
 
-  constructor(input: KernelInput, constants: Constants) {
+  /** Kernels leave regular expressions on dimensions to SQL, but series indexes evaluate them. */
+  constructor(input: KernelInput, constants: Constants, { isForIndex = false } = {}) {
+    this.#isForIndex = isForIndex;
     this.#input = input;
     this.#constants = constants;
     this.#texts = new TextReader(input, constants);
@@ -136,7 +139,9 @@ export class ConditionReader {
     const pattern = source && foldToText(source, this.#constants);
     if (value === undefined || pattern === undefined || !isLinearInV8(pattern)) return undefined;
     const filters = this.#filters(value, { kind: 'regexp', pattern });
-    return filters?.every(({ column }) => isMeasure(column)) ? filters : undefined;
+    return this.#isForIndex || filters?.every(({ column }) => isMeasure(column))
+      ? filters
+      : undefined;
   }
 
   /** An invalid escape is left to SQL, which raises the error. */

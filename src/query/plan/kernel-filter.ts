@@ -60,6 +60,19 @@ export function earlyFilters(input: KernelInput, context: PlanContext): Filters 
   return { ...filters, rowFilters };
 }
 
+/**
+ * Returns the conditions on series that the scan's pruning leaves open, and whether there are no
+ * other open conditions.
+ */
+export function seriesFiltersOf(input: KernelInput, context: PlanContext) {
+  const conditions = undecided(input.conditions, input.scan, context);
+  const reader = new ConditionReader(input, context, { isForIndex: true });
+  const seriesFilters = conditions.flatMap(
+    (each) => reader.seriesFilter(input.resolve(each)) ?? [],
+  );
+  return { seriesFilters, isComplete: seriesFilters.length === conditions.length };
+}
+
 /** Such a filter would evaluate its functions for nearly all rows that SQL then evaluates them for. */
 function isCostlyAndUnselective(filter: RowFilter<ColumnRef>): boolean {
   if (filter.kind === 'not') return textsParsed(filter.operand) > 0;

@@ -31,7 +31,7 @@ export type TextCondition =
   | { readonly kind: 'like'; readonly pattern: string; readonly escape?: string }
   /** Whether functions return NULL. Like the others, it is NULL where the column itself is. */
   | { readonly kind: 'is-null' }
-  /** Searches for a Java pattern that can be matched in linear time. Only for measures. */
+  /** Searches for a Java pattern that can be matched in linear time. Not for a kernel's series. */
   | { readonly kind: 'regexp'; readonly pattern: string };
 
 /** A function of a string that never fails. It is evaluated once for each dictionary entry. */

@@ -10,6 +10,7 @@
 import {
   copyWhole,
   type Disk,
+  type DiskFile,
   ifMissing,
   isMissing,
   isOtherFileSystem,
@@ -124,6 +125,20 @@ export class DirectoryObjects implements ReplaceableObjects {
 
   get(key: string): Promise<Uint8Array | undefined> {
     return this.#stored.get(key);
+  }
+
+  async getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+    let file: DiskFile | undefined;
+    try {
+      file = await this.#disk.open(this.localPath(key), 'read');
+      const range = new Uint8Array(bytes);
+      return range.subarray(0, await file.read(range, offset));
+    } catch (error) {
+      if (isMissing(error)) return undefined;
+      throw error;
+    } finally {
+      await file?.close();
+    }
   }
 
   async getFile(key: string, path: string): Promise<boolean> {

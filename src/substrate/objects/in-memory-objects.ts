@@ -30,6 +30,11 @@ export class InMemoryObjects implements Objects {
     return this.#bodies.get(key)?.slice();
   }
 
+  async getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+    checkObjectKey(key);
+    return this.#bodies.get(key)?.slice(offset, offset + bytes);
+  }
+
   async getFile(key: string, path: string): Promise<boolean> {
     checkObjectKey(key);
     const body = this.#bodies.get(key);

@@ -157,11 +157,11 @@ export class S3Objects implements ReplaceableObjects {
   }
 
   async get(key: string): Promise<Uint8Array | undefined> {
-    return await this.#get(key, async (chunks) => {
-      const body: Uint8Array[] = [];
-      for await (const chunk of chunks) body.push(chunk);
-      return new Uint8Array(Buffer.concat(body));
-    });
+    return await this.#get(key, collected);
+  }
+
+  async getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+    return await this.#get(key, collected, `bytes=${offset}-${offset + bytes - 1}`);
   }
 
   async getFile(key: string, path: string): Promise<boolean> {
@@ -288,9 +288,14 @@ export class S3Objects implements ReplaceableObjects {
   async #get<T>(
     key: string,
     read: (chunks: AsyncIterable<Uint8Array>) => Promise<T>,
+    Range?: string,
   ): Promise<T | undefined> {
     checkObjectKey(key);
-    const command = new GetObjectCommand({ Bucket: this.#options.bucket, Key: this.#name(key) });
+    const command = new GetObjectCommand({
+      Bucket: this.#options.bucket,
+      Key: this.#name(key),
+      Range,
+    });
     try {
       return await this.#requests.try(async () => {
         const { Body } = await this.#requests.client.send(command);
@@ -326,4 +331,10 @@ export class S3Objects implements ReplaceableObjects {
   #name(key: string): string {
     return `${this.#options.prefix}/${key}`;
   }
+}
+
+async function collected(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const body: Uint8Array[] = [];
+  for await (const chunk of chunks) body.push(chunk);
+  return new Uint8Array(Buffer.concat(body));
 }

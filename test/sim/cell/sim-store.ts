@@ -46,6 +46,10 @@ export class StoreClient implements Objects {
     return this.#ask(({ objects }) => objects.get(key));
   }
 
+  getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+    return this.#ask(async ({ objects }) => objects.getRange?.(key, offset, bytes));
+  }
+
   getFile(key: string, path: string): Promise<boolean> {
     return this.#ask(async ({ objects }) => {
       const isThere = await objects.getFile(key, path);

@@ -12,7 +12,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { FAST_PATHS, type FastPaths } from '../../../base/fast-paths.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
-import { prunedTiles, type TileSources } from '../../../scan/api.ts';
+import { type Lookups, prunedTiles, type TileSources } from '../../../scan/api.ts';
 import { canHold, type TileIndex, type TileObject } from '../../../tiles/api.ts';
 import { type Unload, VARCHAR } from '../../analyse/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
@@ -54,7 +54,7 @@ function fastPathLines({ used, disabled }: FastPaths): readonly string[] {
 function scanLine(report: ScanReport): string {
   const { plan, tiles, objects, asFiles, unread, merged, parts, processes, localFragments } =
     report;
-  const { lastValues, hotSeries, rows, bytes } = report;
+  const { lastValues, lookedUp, hotSeries, rows, bytes } = report;
   const way = plan.kernel ? 'Tile kernel' : 'Scan';
   const facts = [
     `${tiles.read} of ${tiles.all} tiles${named(tiles)}, ${tiles.all - tiles.read} pruned`,
@@ -64,6 +64,11 @@ function scanLine(report: ScanReport): string {
     ...(asFiles === 0 ? [] : [`${asFiles} objects read from files, as most rows are read`]),
     ...(unread === 0 ? [] : [`${unread} objects answered without reading their rows`]),
     ...(lastValues === 0 ? [] : [`${lastValues} objects answered by the last-value cache`]),
+    ...(lookedUp === undefined
+      ? []
+      : [
+          `${lookedUp.objects} objects answered by their series indexes: ${lookedUp.series} series, ${lookedUp.bytesRead} bytes read`,
+        ]),
     ...(merged === 0 ? [] : [`${merged} tiles merged by version`]),
     ...(parts === 0 ? [] : [`divided into ${parts} fragments for ${processes} processes`]),
     ...(localFragments === 0
@@ -120,6 +125,12 @@ export interface ScanReport {
   readonly unread: number;
   /** Number of objects that the last-value cache replaces. */
   readonly lastValues: number;
+  /** Present if objects were read through their series indexes, or skipped by what these said. */
+  readonly lookedUp?: Pick<Lookups, 'series' | 'bytesRead'> & {
+    readonly objects: number;
+    /** The rows that the scan reads, as a share of those of all series in its time range. */
+    readonly share: number;
+  };
   /** Number of tiles in which several sources may have versions of the same rows. */
   readonly merged: number;
   /** Number of fragments read before the statement runs, and of processes that read them. */
@@ -134,7 +145,7 @@ export interface ScanReport {
 
 /** `facts` holds the figures that cannot be derived from the scan's sources. */
 export function reportOf(
-  { scanned, sources, isReplaced }: OpenScan,
+  { scanned, sources, isReplaced, lookups }: OpenScan,
   index: TileIndex,
   facts: Pick<ScanReport, 'asFiles' | 'unread' | 'parts' | 'processes' | 'localFragments'>,
 ): ScanReport {
@@ -147,21 +158,40 @@ export function reportOf(
   const ids = tiles.map(({ id }) => id);
   const isCached = (object: TileObject) => isReplaced?.(object) && canHold(object, request);
   const lastValues = sumOf(tiles, (tile) => tile.objects.filter(isCached).length);
+  const rows = sum('rows') + sumOf(objects, (object) => object.rows);
+  const indexed = lookups?.rows.size ?? 0;
+  const allRows = () => {
+    const during = { fromTime: request.fromTime, untilTime: request.untilTime };
+    const stored = tiles.flatMap((tile) => tile.objects.filter((one) => canHold(one, during)));
+    return Math.max(
+      1,
+      rows,
+      sumOf(stored, (object) => object.rows),
+    );
+  };
+  const lookedUp = lookups &&
+    indexed > 0 && {
+      objects: indexed,
+      series: lookups.series,
+      bytesRead: lookups.bytesRead,
+      share: rows / allRows(),
+    };
   return {
     plan,
     table,
     ...facts,
+    ...(lookedUp && { lookedUp }),
     times: request,
     space: sources.space,
     tiles: { read: ids.length, all: all.tiles, ids: ids.sort((a, b) => a - b) },
     objects: {
-      read: objects.length + lastValues,
+      read: objects.length + lastValues + indexed,
       all: all.objects,
     },
     lastValues,
     merged: sources.overlaps.length,
-    hotSeries: sum('series'),
-    rows: sum('rows') + sumOf(objects, (object) => object.rows),
+    hotSeries: sumOf(hot, ({ isLookedUp, statistics }) => (isLookedUp ? 0 : statistics.series)),
+    rows,
     bytes: sum('bytes') + sumOf(objects, (object) => object.bytes),
   };
 }

@@ -29,6 +29,7 @@ import {
   isQuickerBySql,
   isWorthSharing,
   knownGroups,
+  type Lookups,
   type ObjectSource,
   openTile,
   type RowsFragment,
@@ -96,6 +97,7 @@ export class OpenScans {
   readonly #snapshot: TableSnapshot;
   readonly #fastPaths: FastPaths;
   readonly #thresholds: SizeThresholds;
+  readonly #lookups: ReadonlyMap<number, Lookups> | undefined;
   /** Objects that SQL reads, to be pinned by pinObjects(). */
   readonly #objects: TileObject[] = [];
   readonly #streamed: TileObject[] = [];
@@ -108,7 +110,13 @@ export class OpenScans {
   readonly #requestingScans = new Set<number>();
   #lastScanId = PLANNED_SCANS_MAX;
 
-  constructor(deps: ScanDeps, snapshot: TableSnapshot, fastPaths: FastPaths) {
+  constructor(
+    deps: ScanDeps,
+    snapshot: TableSnapshot,
+    fastPaths: FastPaths,
+    lookups?: ReadonlyMap<number, Lookups>,
+  ) {
+    this.#lookups = lookups;
     this.#deps = fastPaths.disabled.length === 0 ? deps : withoutDisabled(deps, fastPaths);
     this.#fastPaths = fastPaths;
     this.#thresholds = deps.thresholds ?? SIZE_THRESHOLDS;
@@ -124,7 +132,8 @@ export class OpenScans {
     const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
-    const { sources: found, isReplaced } = this.#open(scanned);
+    const scan = this.#open(scanned);
+    const { sources: found } = scan;
     const isFile = (object: TileObject): boolean =>
       (nearest ?? scanned.plan.top) === undefined &&
       isQuickerAsFile(object, scanned, this.#thresholds);
@@ -139,7 +148,7 @@ export class OpenScans {
     const sources = { ...rest, objects: [...rest.objects, ...files] };
     const others = found.objects.filter((object) => !isFile(object));
     if (others.length > 0) this.#requestCaching(scanned, others);
-    this.#scans.set(scanId, { scanned, sources, isReplaced });
+    this.#scans.set(scanId, { ...scan, sources });
     this.#asFiles.set(scanId, files.length);
     if (scanned.plan.filters && hotOf(sources).length > 0) {
       const pruning = scanned.plan.top ? 'top_in_memory' : 'scan_filters';
@@ -164,7 +173,7 @@ export class OpenScans {
     const { sources } = scan;
     if (!this.#mayRead(sources)) return undefined;
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
-    const answered = this.#answerFromMetadata(scanned, kernel, sources);
+    const answered = this.#answerFromMetadata(scan, kernel);
     const rest = answered ? without(sources, answered.objects) : sources;
     if (!objectsOf(rest).every((object) => this.#isDecodable(object, scanned))) return undefined;
     const overlapped = rest.overlaps.flatMap((overlap) => overlap.objects);
@@ -187,7 +196,8 @@ export class OpenScans {
     if (!(fits() || fits(seriesKeyValues(kernel, kindsOf(rest), memory.slabs)))) return undefined;
 
     if (answered) {
-      if (answered.groups.length > 0) this.#fastPaths.recordUse('tile_index');
+      if (answered.groups.length > 0)
+        this.#fastPaths.recordUse(scan.lookups?.groups ? 'series_index' : 'tile_index');
       if (answered.summed.length > 0) this.#fastPaths.recordUse('summaries');
       this.#unread.set(scanId, answered.objects);
       this.#objects.push(...answered.summed);
@@ -211,20 +221,18 @@ export class OpenScans {
   }
 
   /**
-   * Finds the objects whose rows need not be read, because the tile index or their summaries
-   * provide the aggregates. Returns undefined if there are none.
+   * Finds the objects whose rows need not be read, because the tile index, their series indexes or
+   * their summaries provide the aggregates. Returns undefined if there are none.
    */
-  #answerFromMetadata(
-    scanned: ScannedTable,
-    kernel: ScanKernel,
-    { hot, objects: stored }: TileSources,
-  ) {
+  #answerFromMetadata({ scanned, sources, lookups }: OpenScan, kernel: ScanKernel) {
     const { readsFragments } = this.#deps;
-    const all = [...stored, ...largeObjects(hot, this.#thresholds)];
-    if (all.length === 0) return undefined;
-    const facts = this.#fastPaths.allows('tile_index')
-      ? knownGroups(kernel, all, scanned.request)
-      : undefined;
+    const all = [...sources.objects, ...largeObjects(sources.hot, this.#thresholds)];
+    if (all.length === 0 && lookups?.groups === undefined) return undefined;
+    const facts =
+      groupsOfIndexes(lookups, sources, all) ??
+      (this.#fastPaths.allows('tile_index')
+        ? knownGroups(kernel, all, scanned.request)
+        : undefined);
     const found =
       readsFragments && this.#fastPaths.allows('summaries')
         ? summable(scanned, kernel, facts?.rest ?? all, this.#thresholds)
@@ -275,11 +283,17 @@ export class OpenScans {
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const scan = openScan(scanned, this.#deps, this.#snapshot, this.#fastPaths);
+    const lookups = this.#lookups?.get(scanned.plan.scan);
+    const scan = openScan({ scanned, lookups }, this.#deps, this.#snapshot, this.#fastPaths);
     const { sources } = scan;
     this.#scans.set(scanned.plan.scan, scan);
     for (const { object, statistics } of hotOf(sources)) this.bytes += (object ?? statistics).bytes;
     for (const { bytes } of objectsOf(sources)) this.bytes += bytes;
+    // Objects with few series are looked up only because they are remote and not cached yet.
+    const lookedUp = [...(scan.lookups?.rows.keys() ?? [])];
+    const isFleet = lookedUp.some((object) => this.#deps.seriesLookups?.hasManySeries(object));
+    if (lookedUp.length > 0 && !isFleet)
+      this.#requestCaching(scanned, [...lookedUp, ...kindsOf(sources).objects]);
     return scan;
   }
 
@@ -450,4 +464,17 @@ export class OpenScans {
       });
     });
   }
+}
+
+/** Objects that overlap hot rows are read all the same, which adds no distinct value. */
+function groupsOfIndexes(
+  lookups: Lookups | undefined,
+  sources: TileSources,
+  candidates: readonly TileObject[],
+): ReturnType<typeof knownGroups> {
+  if (lookups?.groups === undefined) return undefined;
+  const covered = new Set(lookups.groups.objects);
+  const objects = kindsOf({ ...sources, overlaps: [] }).objects.filter((one) => covered.has(one));
+  const rest = candidates.filter((object) => !covered.has(object));
+  return { groups: lookups.groups.encoded, objects, rest };
 }

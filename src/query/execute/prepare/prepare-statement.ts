@@ -1,9 +1,10 @@
 /**
  * Prepares a statement for execution: plans it once, and then opens its scans.
  *
- *     planned ─► table snapshot (scan/table-snapshot.ts) ─► scans opened
- *        ▲               │                                      ├─ kernels, where they can run
- *        └── a generation is gone, or a table has changed       └─ SQL for all the rest
+ *     planned ─► series looked up ─► table snapshot ─► scans opened
+ *        ▲                                 │               ├─ kernels, where they can run
+ *        └── a generation is gone, ────────┘               └─ SQL for all the rest
+ *            or a table has changed
  *
  * A snapshot holds memory, so it is taken last and released when the statement ends.
  */
@@ -46,6 +47,7 @@ import {
   type PlanningTimes,
   planStatement,
 } from './plan-statement.ts';
+import { dropAll, planLookups, type StatementLookups } from './scan-lookups.ts';
 import type { ScanDeps } from './scan-sources.ts';
 import { ScannedTable } from './scanned-table.ts';
 import { topRowsOf } from './top-scan.ts';
@@ -91,19 +93,55 @@ export interface PreparedQuery {
   };
 }
 
+/** Thrown instead of waiting for series indexes. Pass the plan to prepareWithLookups(). */
+export class LookupsNeeded extends Error {
+  override readonly name = 'LookupsNeeded';
+  readonly planned: PlannedQuery;
+
+  constructor(planned: PlannedQuery) {
+    super();
+    this.planned = planned;
+  }
+}
+
 /**
- * Prepares a statement in a process that has all hot rows. Plans it unless `planned` is given and
- * still valid. Throws ValidationException if the statement is invalid, or ManifestsNeeded.
+ * Prepares a statement in a process that has all hot rows. Throws ValidationException if the
+ * statement is invalid, ManifestsNeeded, or LookupsNeeded.
  */
-export function prepareStatement(
+export function prepareStatement(sql: string, deps: StatementDeps): PreparedStatement {
+  const planned = planStatement(sql, deps, nowNanos(deps.clock));
+  if (planned.kind !== 'query') return planned;
+  if (lookupsOf(planned, deps) !== undefined) throw new LookupsNeeded(planned);
+  return takeLocalSnapshot(deps, (snapshot) => opened(planned, deps, snapshot));
+}
+
+/**
+ * Like prepareStatement(), but reads series indexes first. Plans the statement unless `planned` is
+ * given and still valid. Throws RunFailure if it is cancelled.
+ */
+export async function prepareWithLookups(
   sql: string,
   deps: StatementDeps,
-  planned?: PlannedQuery,
-): PreparedStatement {
-  const isValid = planned && !readsOf(planned).some((read) => isOutdated(read, deps.catalog.state));
-  const next = isValid ? planned : planStatement(sql, deps, nowNanos(deps.clock));
-  if (next.kind !== 'query') return next;
-  return takeLocalSnapshot(deps, (snapshot) => opened(next, deps, snapshot));
+  {
+    planned,
+    isCancelled,
+  }: { readonly planned?: PlannedQuery | undefined; readonly isCancelled: () => boolean },
+): Promise<PreparedStatement> {
+  const current = (plan: PlannedQuery | undefined) =>
+    plan && !readsOf(plan).some((read) => isOutdated(read, deps.catalog.state))
+      ? plan
+      : planStatement(sql, deps, nowNanos(deps.clock));
+  const first = current(planned);
+  if (first.kind !== 'query') return first;
+  const start = lookupsOf(first, deps);
+  const lookups = start && (await start(isCancelled));
+  try {
+    const next = lookups ? current(first) : first;
+    if (next.kind !== 'query') return next;
+    return takeLocalSnapshot(deps, (snapshot) => opened(next, deps, snapshot, lookups));
+  } finally {
+    dropAll(lookups);
+  }
 }
 
 /**
@@ -111,7 +149,7 @@ export function prepareStatement(
  * unless `planned` is given, and again for each retry of the snapshot. Throws ValidationException,
  * or ServiceUnavailableException if some rows are currently unavailable.
  */
-export function prepareShared(
+export async function prepareShared(
   sql: string,
   deps: StatementDeps,
   cluster: ClusterSnapshotDeps,
@@ -119,14 +157,33 @@ export function prepareShared(
 ): Promise<PreparedStatement> {
   let unused = planned;
   let now: bigint | undefined;
-  return takeClusterSnapshot(cluster, (): SnapshotReader<PreparedStatement> => {
+  let lookups: StatementLookups | undefined;
+  const plan = async (): Promise<SnapshotReader<PreparedStatement>> => {
+    dropAll(lookups);
+    lookups = undefined;
     now ??= nowNanos(deps.clock);
     const next = unused ?? planStatement(sql, deps, now);
     unused = undefined;
     // Other statements read no rows now, so their snapshot holds nothing.
     if (next.kind !== 'query') return { reads: [], open: () => next, tooManyRows };
-    return { reads: readsOf(next), open: (snapshot) => opened(next, deps, snapshot), tooManyRows };
-  });
+    lookups = await lookupsOf(next, deps)?.(() => cluster.signal?.aborted === true);
+    const open = (snapshot: TableSnapshot) => opened(next, deps, snapshot, lookups);
+    return { reads: readsOf(next), open, tooManyRows };
+  };
+  try {
+    return await takeClusterSnapshot(cluster, plan);
+  } finally {
+    dropAll(lookups);
+  }
+}
+
+function lookupsOf(planned: PlannedQuery, deps: StatementDeps) {
+  try {
+    return planLookups(planned, deps);
+  } catch (error) {
+    const tiles = deps.magnetic.manifests.view(deps.catalog.state.tiles);
+    throw withAllManifests(error, tiles, () => readsOf(planned));
+  }
 }
 
 function readsOf(planned: PlannedQuery): readonly TableRead[] {
@@ -150,11 +207,17 @@ function opened(
   planned: PlannedQuery,
   deps: StatementDeps,
   snapshot: TableSnapshot,
+  lookups?: StatementLookups,
 ): PreparedStatement | undefined {
   const startMs = deps.clock.elapsedMs();
   const { unload, query, explained, times, fastPaths } = planned;
   const { uses } = planned.lookup;
-  const scans = new OpenScans(deps, snapshot, fastPaths);
+  const scans = new OpenScans(
+    deps,
+    snapshot,
+    fastPaths,
+    lookups?.planned === planned ? lookups.byScan : undefined,
+  );
   let whole: ReturnType<typeof statementOf>;
   try {
     whole = statementOf(planned, scans);

@@ -9,8 +9,10 @@ import type { MemoryStore } from '../../../memory/api.ts';
 import {
   columnsIn,
   type LastValueCache,
+  type Lookups,
   type ObjectCache,
   type Overlaps,
+  type SeriesLookups,
   type Sharing,
   type SizeThresholds,
   type TableSnapshot,
@@ -30,6 +32,8 @@ export interface ScanDeps {
   readonly objectCache?: ObjectCache;
   /** Without it, queries for the last row of each series read all objects. */
   readonly lastValueCache?: LastValueCache;
+  /** Without it, no object is read through its series index. */
+  readonly seriesLookups?: SeriesLookups;
   /** How several processes share the reading of objects; absent if there is only one. */
   readonly sharing?: Sharing;
   /** Whether fragments and object summaries can be read before the statement runs. */
@@ -46,16 +50,19 @@ export interface OpenScan {
   readonly sources: TileSources;
   /** Present if the last-value cache replaces objects. Returns whether it replaces this one. */
   readonly isReplaced?: ((object: TileObject) => boolean) | undefined;
+  /** Present if series indexes have been read for the scan. */
+  readonly lookups?: Lookups | undefined;
 }
 
 /** Removes the dependencies that only disabled fast paths use. */
 export function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps {
-  const { objectCache, lastValueCache, overlapFinder, sharing, ...others } = deps;
+  const { objectCache, lastValueCache, overlapFinder, seriesLookups, sharing, ...others } = deps;
   return {
     ...others,
     ...(objectCache && fastPaths.allows('object_cache') && { objectCache }),
     ...(lastValueCache && fastPaths.allows('last_value_cache') && { lastValueCache }),
     ...(overlapFinder && fastPaths.allows('overlap_check') && { overlapFinder }),
+    ...(seriesLookups && fastPaths.allows('series_index') && { seriesLookups }),
     ...(sharing && fastPaths.allows('remote_aggregation') && { sharing }),
   };
 }
@@ -64,6 +71,7 @@ export function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps 
 interface RequestedScan extends Pick<ScannedTable, 'table' | 'request' | 'measures'> {
   readonly scanId: number;
   readonly needsLastRowsOnly: boolean;
+  readonly lookedUp?: Lookups['rows'] | undefined;
 }
 
 /** `recordUse` is called with the fast paths that are taken. */
@@ -74,7 +82,7 @@ export function takeSources(
   recordUse: (path: FastPath) => void,
 ): Omit<OpenScan, 'scanned'> {
   const { objectCache, lastValueCache, magnetic, overlapFinder } = deps;
-  const { table, request, measures } = scan;
+  const { table, request, measures, lookedUp } = scan;
   const cachedObjectOf = (object: TileObject) =>
     objectCache?.find({ path: magnetic.path(object.key), columns: columnsIn(object, measures) });
   const mayOverlap =
@@ -87,7 +95,7 @@ export function takeSources(
   const lastRows = scan.needsLastRowsOnly
     ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, measures) }
     : undefined;
-  const sources = snapshot.sources(scan, { cachedObjectOf, mayOverlap, lastRows });
+  const sources = snapshot.sources(scan, { cachedObjectOf, lookedUp, mayOverlap, lastRows });
   if (hotOf(sources).some(({ object }) => object)) recordUse('object_cache');
   if (lastRows === undefined) return { sources };
   recordUse('last_rows');
@@ -101,15 +109,19 @@ export function takeSources(
 }
 
 export function openScan(
-  scanned: ScannedTable,
+  { scanned, lookups: found }: Pick<OpenScan, 'scanned' | 'lookups'>,
   deps: ScanDeps,
   snapshot: TableSnapshot,
   fastPaths: FastPaths,
 ): OpenScan {
   const { plan, table, request, measures } = scanned;
   const needsLastRowsOnly = fastPaths.allows('last_rows') && scanned.needsLastRowsOnly;
-  const scan = { scanId: plan.scan, table, request, measures, needsLastRowsOnly };
+  const relied = found?.groups?.objects ?? (found?.hasSkipped ? found.rows.keys() : undefined);
+  const lookups = relied === undefined || snapshot.hasAll(scanned, relied) ? found : undefined;
+  const lookedUp = lookups?.rows;
+  if (lookedUp?.size) fastPaths.recordUse('series_index');
+  const scan = { scanId: plan.scan, table, request, measures, needsLastRowsOnly, lookedUp };
   const recordUse = (path: FastPath): void => fastPaths.recordUse(path);
   const { sources, isReplaced } = takeSources(scan, deps, snapshot, recordUse);
-  return { scanned, sources, isReplaced };
+  return { scanned, sources, isReplaced, lookups };
 }

@@ -141,7 +141,7 @@ class RelationBuilder {
       held,
       true,
     );
-    const cached = overlaps.flatMap(({ hot }) => hot.filter(({ object }) => object !== undefined));
+    const cached = overlaps.flatMap(({ hot }) => hot.filter(isSealed));
     const stored = [
       ...(files === undefined ? [] : [files]),
       ...(cached.length === 0 ? [] : [this.#hot(cached, held)]),
@@ -225,7 +225,7 @@ class RelationBuilder {
 function generationsByAge(overlaps: readonly Overlap[]): readonly (readonly TileSnapshot[])[] {
   const byAge: TileSnapshot[][] = [];
   for (const { hot } of overlaps) {
-    for (const [age, snapshot] of hot.filter(({ object }) => object === undefined).entries()) {
+    for (const [age, snapshot] of hot.filter((source) => !isSealed(source)).entries()) {
       byAge[age] ??= [];
       byAge[age].push(snapshot);
     }
@@ -243,4 +243,8 @@ function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnConten
 
 export function heldBy(source: RowsColumn['source']): ColumnContent {
   return source.kind === 'measure_name' ? { kind: 'measure-name' } : source;
+}
+
+function isSealed({ object, isLookedUp }: Overlap['hot'][number]): boolean {
+  return object !== undefined || isLookedUp === true;
 }

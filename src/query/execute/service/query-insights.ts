@@ -7,7 +7,8 @@
  *
  * Users look at the space to see whether their partition key is used. So it is measured on the axis
  * and not in tiles: a table with few tiles would always have the value 1. One value of the key
- * covers one of 2^32 points, so the value is almost 0 if the key is used, and 1 if it is not.
+ * covers one of 2^32 points, so the value is almost 0 if the key is used, and 1 if it is not. If
+ * series indexes narrow the scan by other dimensions, it is the share of the rows that remain.
  */
 import type { Nanos } from '../../../base/brand.ts';
 import { FUTURE_WINDOW_MS } from '../../../base/limits/write.ts';
@@ -37,7 +38,7 @@ export interface QueryInsights extends ScanInsights {
   readonly unloaded?: UnloadedSize;
 }
 
-export type InsightFacts = Pick<ScanReport, 'table' | 'times' | 'space'>;
+export type InsightFacts = Pick<ScanReport, 'table' | 'times' | 'space' | 'lookedUp'>;
 
 export function scanInsights(scans: readonly InsightFacts[], now: Nanos): ScanInsights {
   return {
@@ -62,8 +63,8 @@ function widest<Value extends number | bigint>(
   return most;
 }
 
-function shareOfSpace({ space }: InsightFacts): number {
-  if (space === undefined) return 1;
+function shareOfSpace({ space, lookedUp }: InsightFacts): number {
+  if (space === undefined) return lookedUp?.share ?? 1;
   const read = space.reduce((sum, { spaceLo, spaceHi }) => sum + spaceHi - spaceLo, 0n);
   return Number(read) / Number(WHOLE_PLANE.spaceHi);
 }

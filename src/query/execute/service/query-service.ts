@@ -20,10 +20,11 @@ import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ManifestsNeeded } from '../../../tiles/api.ts';
 import type {
   FixedStatement,
+  PlannedQuery,
   PrepareOptions,
   ValidatedStatement,
 } from '../prepare/plan-statement.ts';
-import type { PreparedStatement } from '../prepare/prepare-statement.ts';
+import { LookupsNeeded, type PreparedStatement } from '../prepare/prepare-statement.ts';
 import {
   type BackupReport,
   isSeenBy,
@@ -237,14 +238,21 @@ class Queries implements LocalQueryService {
     const longStartMs = isLong(request.sql) ? clock.elapsedMs() : undefined;
     try {
       const preparing = this.#prepareAsync(request);
+      let planned: PlannedQuery | undefined;
       try {
         return this.#join(request, preparing && (await preparing), longStartMs);
       } catch (error) {
-        if (!(error instanceof ManifestsNeeded)) throw error;
+        if (error instanceof LookupsNeeded) planned = error.planned;
+        else if (!(error instanceof ManifestsNeeded)) throw error;
       }
       const { isBusy } = this.#runs;
       const startMs = clock.elapsedMs();
-      const prepared = await this.#preparer.prepareOffloaded(request, request.signal(), isBusy);
+      const prepared = await this.#preparer.prepareAfterReading(
+        request,
+        request.signal(),
+        isBusy,
+        planned,
+      );
       return this.#join(request, prepared, startMs);
     } catch (error) {
       metrics.queries.inc({ outcome: 'refused' });

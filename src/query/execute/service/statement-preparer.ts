@@ -24,6 +24,7 @@ import {
   type RemoteFragmentMetrics,
   type RemoteReaders,
   RunFailure,
+  type SeriesLookups,
   type Sharing,
   SIZE_THRESHOLDS,
   type SizeThresholds,
@@ -42,6 +43,7 @@ import {
   type PreparedStatement,
   prepareShared,
   prepareStatement,
+  prepareWithLookups,
   type StatementDeps,
 } from '../prepare/prepare-statement.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
@@ -57,6 +59,7 @@ export interface PreparerOptions {
   /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
   readonly lastValueCache?: LastValueCache;
+  readonly seriesLookups?: SeriesLookups;
   /** Rules out duplicates between hot rows and objects whose time ranges overlap. */
   readonly overlapFinder?: Overlaps;
   readonly workerPool: QueryPool;
@@ -141,19 +144,21 @@ export class StatementPreparer {
 
   /**
    * Prepares a statement over local rows. While other queries are running, each statement uses one
-   * thread: splitting it would cost more CPU time and delay the others. Throws ManifestsNeeded.
+   * thread: splitting it would cost more CPU time and delay the others. Throws ManifestsNeeded or
+   * LookupsNeeded.
    */
   prepare(request: StatementRequest, isBusy: boolean): PreparedStatement {
     return prepareStatement(request.sql, this.#depsFor(request, isBusy));
   }
 
-  /** Like prepare(), but loads the manifests that the statement needs. */
-  prepareOffloaded(
+  /** Like prepare(), but first reads the manifests and series indexes that the statement needs. */
+  prepareAfterReading(
     request: StatementRequest,
     signal: AbortSignal,
     isBusy: boolean,
+    planned?: PlannedQuery,
   ): Promise<PreparedStatement> {
-    return this.#local(request, signal, this.#depsFor(request, isBusy));
+    return this.#local(request, signal, this.#depsFor(request, isBusy), planned);
   }
 
   /** Prepares a statement in a cluster, with hot rows that are sufficiently up to date. */
@@ -225,7 +230,8 @@ export class StatementPreparer {
     deps: StatementDeps,
     planned?: PlannedQuery,
   ): Promise<PreparedStatement> {
-    return this.#withManifests(() => prepareStatement(sql, deps, planned), signal);
+    const options = { planned, isCancelled: () => signal.aborted };
+    return this.#withManifests(() => prepareWithLookups(sql, deps, options), signal);
   }
 
   #shared(

@@ -128,7 +128,7 @@ export function equalityOf(condition: TextCondition): Equality | undefined {
   return { texts: [condition.text], isNegated: condition.operator === '<>' };
 }
 
-function matcherOf(condition: TextCondition): (text: string) => boolean {
+export function matcherOf(condition: TextCondition): (text: string) => boolean {
   if (condition.kind === 'like') return likeMatcher(condition);
   if (condition.kind === 'is-null') return () => false;
   if (condition.kind === 'regexp') {

@@ -1,0 +1,42 @@
+/** What a scan asks of the series indexes of its objects, and what it gets. */
+import type { TableEntry } from '../../catalog/api.ts';
+import type { SharedTile, SnapshotRequest } from '../../memory/api.ts';
+import type { TileObject } from '../../tiles/api.ts';
+import type { NearestRows } from '../fragment/fragment.ts';
+import type { ScanKernel, SeriesFilter } from '../kernel/scan-kernel.ts';
+import type { CachedObject } from '../object-cache/cached-object.ts';
+
+export interface LookupRequest {
+  readonly table: TableEntry;
+  readonly rows: SnapshotRequest;
+  readonly measures: CachedObject['columns'];
+  /** Series that fail one of these are left out, like those that `rows` does not request. */
+  readonly seriesFilters: readonly SeriesFilter[];
+  /** Present if only the first or the last requested rows of each series are needed. */
+  readonly perSeries?: NearestRows | undefined;
+  /** Whether even of those only the nearest `perSeries.count` of all series are needed. */
+  readonly isTopN?: boolean | undefined;
+  /** Present if a kernel reads the scan. */
+  readonly kernel?: ScanKernel | undefined;
+}
+
+/** The result of the lookups of one scan. Objects that it does not mention have to be scanned. */
+export interface Lookups {
+  /** The needed rows of objects, which are undefined if there are none. */
+  readonly rows: ReadonlyMap<TileObject, SharedTile | undefined>;
+  /**
+   * Whether rows were left out because other objects have nearer ones. The result is then valid
+   * only as long as the table has all of the objects.
+   */
+  readonly hasSkipped: boolean;
+  /** Present if the terms of indexes give the kernel's groups for some objects. */
+  readonly groups?: { readonly encoded: Uint8Array; readonly objects: readonly TileObject[] };
+  /** The series that were read, counted once for each object. */
+  readonly series: number;
+  /** The bytes that the block cache lacked. */
+  readonly bytesRead: number;
+}
+
+export function dropLookups(lookups: Pick<Lookups, 'rows'> | undefined): void {
+  for (const tile of lookups?.rows.values() ?? []) tile?.drop();
+}

@@ -1,0 +1,134 @@
+/**
+ * Reads the few series that a scan needs through the series indexes of its objects, so that the cost
+ * depends on their rows and not on the size of the table.
+ *
+ *     tile index ─► objects with an index ─► lookups ─► table snapshot: the rows replace the objects
+ *
+ * Lookups precede the snapshot, which cannot wait. Objects are immutable, so the rows of an object
+ * are valid in any snapshot that has it, and an object that has been added since is scanned.
+ */
+import type { Counter } from 'prom-client';
+import type { CatalogState, TableEntry } from '../../catalog/api.ts';
+import type { MagneticStore } from '../../magnetic/api.ts';
+import type { SnapshotRequest } from '../../memory/api.ts';
+import { canHold, type TileObject, UNSPLIT } from '../../tiles/api.ts';
+import { needsLastRowsOnly } from '../last-values/last-rows-rule.ts';
+import type { LastValueCache } from '../last-values/last-value-cache.ts';
+import { columnsIn } from '../object-cache/cached-object.ts';
+import type { ObjectCache } from '../object-cache/object-cache.ts';
+import { prunedTiles } from '../tile-sources.ts';
+import { distinctColumn, isRequestedWhole } from './distinct-terms.ts';
+import { isSearchable } from './find-series.ts';
+import type { LookupRequest, Lookups } from './lookup-request.ts';
+import { Pacer } from './pacer.ts';
+import { type LookupDeps, ScanLookup } from './scan-lookup.ts';
+
+export interface SeriesLookupsOptions extends LookupDeps {
+  readonly catalog: { readonly state: Pick<CatalogState, 'tiles'> };
+  readonly magnetic: Pick<MagneticStore, 'hold' | 'isAvailableLocally' | 'manifests' | 'path'>;
+  /** Counts the objects that are read through their index. */
+  readonly counter?: Pick<Counter, 'inc'>;
+}
+
+/** The caches that a statement may use. What they have is not looked up. */
+export interface LookupCaches {
+  readonly objectCache?: Pick<ObjectCache, 'find'> | undefined;
+  readonly lastValueCache?: Pick<LastValueCache, 'find'> | undefined;
+}
+
+/** Must be called before the next await. The caller drops the result (dropLookups()). */
+export type StartLookups = (isCancelled: () => boolean) => Promise<Lookups>;
+
+export class SeriesLookups {
+  readonly #options: SeriesLookupsOptions;
+
+  constructor(options: SeriesLookupsOptions) {
+    this.#options = options;
+  }
+
+  /** A quick test that rules out most scans of tables that have nothing to look up. */
+  hasObjects({ id }: TableEntry): boolean {
+    const { blocks, catalog } = this.#options;
+    return blocks.isUsable && catalog.state.tiles.sizeOf(id).objects > 0;
+  }
+
+  /** Returns undefined if the scan has nothing to look up. Throws ManifestsNeeded. */
+  plan(request: LookupRequest, caches: LookupCaches): StartLookups | undefined {
+    const { rows, seriesFilters, kernel } = request;
+    const column = kernel && distinctColumn(kernel, rows);
+    const isFiltered = seriesFilters.some(isSearchable);
+    const isNarrowed = (rows.dimensions?.size ?? 0) > 0 || rows.measureNames !== undefined;
+    if (!(column || isFiltered || isNarrowed)) return undefined;
+    const indexed = this.#indexedObjects(request, (object) =>
+      column
+        ? isRequestedWhole(object, rows, kernel)
+        : isFiltered || !hasOnlyRequested(object, rows),
+    );
+    const objects = column ? indexed : this.#uncached(indexed, request, caches);
+    if (objects.length === 0) return undefined;
+    return async (isCancelled) => {
+      const hold = this.#options.magnetic.hold(objects);
+      try {
+        const lookup = new ScanLookup(this.#options, request, new Pacer(isCancelled));
+        const found = await (column
+          ? lookup.terms(objects, { kernel, column })
+          : lookup.rows(objects));
+        this.#options.counter?.inc(found.groups?.objects.length ?? found.rows.size);
+        return found;
+      } finally {
+        hold.release();
+      }
+    };
+  }
+
+  /** Whether the object is made for lookups, which then leave the object cache alone. */
+  hasManySeries({ series }: TileObject): boolean {
+    const { manySeriesMin } = this.#options.thresholds;
+    return series !== undefined && (series.slot !== UNSPLIT || series.count >= manySeriesMin);
+  }
+
+  #indexedObjects(
+    { table, rows }: LookupRequest,
+    isSuitable: (object: TileObject) => boolean,
+  ): readonly TileObject[] {
+    const { catalog, magnetic } = this.#options;
+    const { tiles } = prunedTiles(magnetic.manifests.view(catalog.state.tiles), table, rows);
+    const indexed = tiles.flatMap(({ objects }) =>
+      objects.filter((one) => one.index && !one.base && canHold(one, rows) && isSuitable(one)),
+    );
+    // Local objects with few series are read faster by the query workers and their caches.
+    const isFleet = indexed.some((object) => this.hasManySeries(object));
+    return isFleet ? indexed : indexed.filter((object) => !magnetic.isAvailableLocally(object));
+  }
+
+  #uncached(
+    objects: readonly TileObject[],
+    { table, rows, measures, kernel }: LookupRequest,
+    { objectCache, lastValueCache }: LookupCaches,
+  ): readonly TileObject[] {
+    const { catalog, magnetic } = this.#options;
+    const lastValues =
+      objects.length > 0 && kernel && needsLastRowsOnly(kernel, rows)
+        ? lastValueCache?.find(
+            magnetic.manifests.view(catalog.state.tiles),
+            table.id,
+            rows,
+            measures,
+          )
+        : undefined;
+    return objects.filter((object) => {
+      const columns = columnsIn(object, measures);
+      const isCached = objectCache?.find({ path: magnetic.path(object.key), columns });
+      return !(isCached || lastValues?.covers(object));
+    });
+  }
+}
+
+/** Whether the tile index shows that the request has all series of the object. */
+function hasOnlyRequested(object: TileObject, request: SnapshotRequest): boolean {
+  const { measureNames, dimensions = [] } = request;
+  const isAmong = (listed: readonly string[] | undefined, requested: readonly string[]) =>
+    listed?.every((value) => requested.includes(value)) === true;
+  if (measureNames !== undefined && !isAmong(object.measureNames, measureNames)) return false;
+  return [...dimensions].every(([id, values]) => isAmong(object.dimensionValues.get(id), values));
+}
