@@ -5,7 +5,8 @@
  *                      ◄─ pinned ──                           the file is readable, or it failed
  *                      ── unpin ──►                           the file may be evicted
  *
- * The error of a failed fetch stays in the main thread, which reports it when the reader has failed.
+ * The error of a failed fetch stays in the main thread, which reports it when the reader has
+ * failed.
  */
 
 export interface ObjectPin {

@@ -111,6 +111,7 @@ export function newQueries(
   const { config, logger, clock, registry, platform } = context;
   const { catalog, rows, magnetic, buckets } = stores;
   const { memory, others, idPrefix, members } = rows;
+  const metrics = queryMetrics(registry);
   const queries = createQueryService({
     overlapFinder,
     catalog,
@@ -119,7 +120,7 @@ export function newQueries(
     buckets,
     objectCache,
     lastValueCache,
-    seriesLookups: newSeriesLookups(context, stores),
+    seriesLookups: newSeriesLookups(context, stores, metrics),
     readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
     engineBytesMax: config.queryMemoryBytesMax / config.queryWorkers,
@@ -127,7 +128,7 @@ export function newQueries(
     clock,
     timers: platform.timers,
     logger,
-    metrics: queryMetrics(registry),
+    metrics,
     memoryBudget: platform.memoryBudget,
     members,
     backups: (caller) => later().backup.reportsFor(caller),

@@ -5,10 +5,7 @@ import {
   IAMClient,
   PutUserPolicyCommand,
 } from '@aws-sdk/client-iam';
-import {
-  PrepareQueryCommand,
-  QueryCommand,
-} from '@aws-sdk/client-timestream-query';
+import { PrepareQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-query';
 import { DescribeTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { rowsOf } from '../support/rows.ts';

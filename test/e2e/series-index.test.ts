@@ -10,13 +10,15 @@ const START = "TIMESTAMP '2026-01-01 00:00:00'";
 /** Every seventh meter has no feeder, and every hundredth stops half way. */
 async function load(life: Life): Promise<void> {
   await life.rows(`CREATE TABLE life.fleet
-    (time timestamp, meter varchar, feeder varchar, kwh double, n bigint, isOn boolean, note varchar)
+    (time timestamp, meter varchar, feeder varchar, kwh double, n bigint,
+      isOn boolean, note varchar)
     WITH (dimensions = ARRAY['meter', 'feeder'], memory_retention = 1h)`);
   for (let from = 0; from < READINGS; from += 10) {
     await life.rows(`INSERT INTO life.fleet SELECT ${START} + r * 15m,
         'm' || lpad(CAST(m AS varchar), 5, '0'), if(m % 7 > 0, 'f' || CAST(m % 300 AS varchar)),
         m + r / 4.0, if(r % 3 > 0, m * r), r % 2 = 0, if(r % 5 = 0, 'note ' || CAST(m AS varchar))
-      FROM UNNEST(sequence(${from}, ${from + 9})) AS a(r), UNNEST(sequence(0, ${METERS - 1})) AS b(m)
+      FROM UNNEST(sequence(${from}, ${from + 9})) AS a(r),
+        UNNEST(sequence(0, ${METERS - 1})) AS b(m)
       WHERE m % 100 > 0 OR r < ${READINGS / 2}`);
     await life.advance('2h');
   }

@@ -7,8 +7,8 @@
  *                              └─► page lists      rows of a column ─► the pages that hold them
  *
  * Series are numbered in the order of their rows, and the terms of a column in the order of their
- * UTF-16 code units. Each block is deflated JSON. Every reference has the checksum of its target, so
- * any part of the object can be read and verified alone. Pure.
+ * UTF-16 code units. Each block is deflated JSON. Every reference has the checksum of its target,
+ * so any part of the object can be read and verified alone. Pure.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { ColumnMetaData } from 'hyparquet';

@@ -1,6 +1,6 @@
 /**
- * Lets the lookups of the newest or oldest rows stop early. It orders the objects from that end, and
- * tells which objects and series can no longer contribute.
+ * Lets the lookups of the newest or oldest rows stop early. It orders the objects from that end,
+ * and tells which objects and series can no longer contribute.
  *
  * No row is in two objects, so the rows that were found in different objects add up.
  */

@@ -1,13 +1,12 @@
 /**
- * Reads the few series that a scan needs through the series indexes of its objects, so that the cost
- * depends on their rows and not on the size of the table.
+ * Reads the few series that a scan needs through the series indexes of its objects, so that the
+ * cost depends on their rows and not on the size of the table.
  *
- *     tile index ─► objects with an index ─► lookups ─► table snapshot: the rows replace the objects
+ *     tile index ─► objects with an index ─► lookups ─► snapshot: the rows replace the objects
  *
  * Lookups precede the snapshot, which cannot wait. Objects are immutable, so the rows of an object
  * are valid in any snapshot that has it, and an object that has been added since is scanned.
  */
-import type { Counter } from 'prom-client';
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../memory/api.ts';
@@ -27,7 +26,7 @@ export interface SeriesLookupsOptions extends LookupDeps {
   readonly catalog: { readonly state: Pick<CatalogState, 'tiles'> };
   readonly magnetic: Pick<MagneticStore, 'hold' | 'isAvailableLocally' | 'manifests' | 'path'>;
   /** Counts the objects that are read through their index. */
-  readonly counter?: Pick<Counter, 'inc'>;
+  readonly counter?: { inc(objects: number): void };
 }
 
 /** The caches that a statement may use. What they have is not looked up. */

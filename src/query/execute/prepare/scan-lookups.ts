@@ -58,8 +58,8 @@ function isOfSeriesOnly({
 }
 
 /**
- * Returns undefined if there is nothing to look up. Otherwise the function must be called before the
- * next await, and its result be dropped. Throws ManifestsNeeded.
+ * Returns undefined if there is nothing to look up. Otherwise the function must be called before
+ * the next await, and its result be dropped. Throws ManifestsNeeded.
  */
 export function planLookups(
   planned: PlannedQuery,

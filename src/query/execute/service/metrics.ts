@@ -12,6 +12,7 @@ export interface QueryMetrics {
   readonly waiting: Gauge;
   readonly rows: Counter;
   readonly bytesScanned: Counter;
+  readonly indexLookups: Counter;
 }
 
 /** Metrics of the worker pool as a whole. */
@@ -78,6 +79,11 @@ export function queryMetrics(registry: Registry): QueryMetrics {
     rows: new Counter({
       name: 'tessera_query_rows_total',
       help: 'Rows returned.',
+      registers,
+    }),
+    indexLookups: new Counter({
+      name: 'tessera_query_index_lookups_total',
+      help: 'Objects that queries have read or skipped by their series indexes.',
       registers,
     }),
     bytesScanned: new Counter({
