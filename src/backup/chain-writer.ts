@@ -174,9 +174,11 @@ export class ChainWriter {
           next.set(log, at + 1);
         }
         // Another member may have archived later restore points, whose entries this one includes.
-        const { untilMs } = this.#progress;
+        const { untilMs, ranges } = this.#progress;
         const isLate = progressStore.isShared && advance.atMs < untilMs;
-        builder.advance(isLate ? { ...advance, atMs: untilMs } : advance, after);
+        // A report of where the log begins can be stale, and the chain may lack earlier entries.
+        const first = Math.max(advance.first, ranges[log]?.first ?? 0);
+        builder.advance({ ...advance, first, atMs: isLate ? untilMs : advance.atMs }, after);
         if (builder.isFull) await flush();
       }
       if (!builder.isEmpty) await flush();
