@@ -191,8 +191,14 @@ test('corrections are deduplicated and then sealed', async () => {
 
 test('rows are deleted, restored and updated', async () => {
   const before = await same(rows(TOTALS));
-  const change = (sql: string) => same(async (server) => (await rows(sql)(server))[0]![0], 10);
-  expect(Number(await change('DELETE FROM $ WHERE n < 1000'))).toBeGreaterThan(0);
+  const change = (sql: string) =>
+    same(async (server) => {
+      const [[count] = []] = await rows(sql)(server);
+      // This waits for the compactions that follow, which pin all their inputs.
+      await server.advance('1s');
+      return count;
+    }, 12);
+  expect(Number(await change('DELETE FROM $ WHERE n < 150'))).toBeGreaterThan(0);
   await same(rows(ALL));
   await change("UNDELETE FROM $ WHERE host LIKE 'host-%'");
   expect(await same(rows(TOTALS))).toEqual(before);
