@@ -74,7 +74,10 @@ const digest = (from: string) =>
 test.each<[string, ObjectPredicate]>([
   ['all rows', ALL_TIMES],
   ['a time range', { fromTime: 10n as Nanos, untilTime: 20n as Nanos }],
-  ['some series', { ...ALL_TIMES, measureNames: ['m1'], dimensions: new Map([[0, ['host-7', 'host-61']]]) }],
+  [
+    'some series',
+    { ...ALL_TIMES, measureNames: ['m1'], dimensions: new Map([[0, ['host-7', 'host-61']]]) },
+  ],
   ['a missing dimension', { ...ALL_TIMES, dimensions: new Map([[1, ['x']]]) }],
 ])('a scan of %s returns what SQL reads, and pins one object at a time', async (_, where) => {
   const objects = [thinned, plain];

@@ -40,7 +40,7 @@ import { InProcessWorkers, withManyRows } from '../support/in-process-workers.ts
 import { OWNER } from '../support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../support/new-ingest.ts';
 import { type Result, resultOfPages } from './results.ts';
-import { openStore, otherMembers } from './store.ts';
+import { openStore, otherMembers, type Store } from './store.ts';
 
 const MB = 1024 * 1024;
 const LOWERED: SizeThresholds = {
@@ -60,6 +60,8 @@ interface ExecutorSettings {
   readonly isRemote?: true;
   /** Whether a request thread gets the statement first. */
   readonly hasThread?: true;
+  /** Whether no object fits in the disk cache, so that all scans stream through it. */
+  readonly isStreamed?: true;
 }
 
 const EXECUTOR_SETTINGS = {
@@ -69,6 +71,7 @@ const EXECUTOR_SETTINGS = {
   'cold-default': { thresholds: SIZE_THRESHOLDS, cacheBytes: 1 },
   remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
   thread: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
+  streamed: { thresholds: LOWERED, cacheBytes: 1, isStreamed: true },
 } satisfies Record<string, ExecutorSettings>;
 
 type QueryService = ReturnType<typeof createQueryService>;
@@ -96,6 +99,7 @@ export class Database {
   readonly world: IngestWorld;
   readonly #engine: Engine;
   readonly #magnetic: MagneticStore;
+  readonly #uncached: MagneticStore;
   readonly #maintenance: TileScheduler;
   readonly #overlaps: Overlaps;
   readonly #metrics = queryMetrics(createRegistry());
@@ -110,21 +114,20 @@ export class Database {
   static async open(): Promise<Database> {
     // Nothing stays in the manifest cache, so every statement loads what it needs.
     const manifestLimits = { idleBytesMax: 0, heldBytesMax: 64 * MB };
-    const { engine, magnetic } = await openStore(
-      { memoryLimitBytes: 1024 * MB, threads: 1 },
-      manifestLimits,
-    );
+    const store = await openStore({ memoryLimitBytes: 1024 * MB, threads: 1 }, manifestLimits);
+    const { magnetic } = store;
     const world: IngestWorld = await newIngest({
       inlineManifest: (manifest) => inlineManifest({ catalog: world.catalog, magnetic }, manifest),
     });
-    return new Database(world, engine, magnetic);
+    return new Database(world, store);
   }
 
-  private constructor(world: IngestWorld, engine: Engine, magnetic: MagneticStore) {
+  private constructor(world: IngestWorld, { engine, magnetic, uncached }: Store) {
     const { catalog, memory, ingest, clock } = world;
     this.world = world;
     this.#engine = engine;
     this.#magnetic = magnetic;
+    this.#uncached = uncached;
     this.#thread = new SmallQueries({ slabs: memory.slabs, clock, metrics: this.#metrics });
     this.#overlaps = new Overlaps({ catalog, memory, magnetic, disk: nodeDisk });
     this.#maintenance = new TileScheduler({
@@ -299,9 +302,10 @@ export class Database {
   }
 
   #newExecutor(name: Executor): QueryService {
-    const { thresholds, cacheBytes, isRemote }: ExecutorSettings = EXECUTOR_SETTINGS[name];
+    const { thresholds, cacheBytes, isRemote, isStreamed }: ExecutorSettings =
+      EXECUTOR_SETTINGS[name];
     const { catalog, memory, clock } = this.world;
-    const magnetic = this.#magnetic;
+    const magnetic = isStreamed ? this.#uncached : this.#magnetic;
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
     const workers = new InProcessWorkers(engine, memory, { workers: 3 });
     const stores = { catalog, memory, magnetic, clock, timers: systemTimers };
@@ -325,7 +329,7 @@ export class Database {
       objectCache,
       threads: workers.workers,
       groupedCellsMin: 1,
-      read: (part, signal) => workers.read(part, signal),
+      read: (part, signal, pinObject) => workers.read(part, signal, pinObject),
       metrics: fragmentRunnerMetrics(createRegistry()),
       hot: { catalog, isHeld: () => true },
     });

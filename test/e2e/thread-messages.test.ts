@@ -136,7 +136,13 @@ const GROUPED: Pick<GroupsFragment, 'kernel' | 'names' | 'groupsBytesMax'> = {
 };
 
 const TIME = { kind: 'time' } as const;
-const UNFETCHABLE = { key: 'tiles/1/a', path: '', rows: 1, minTime: 0n as Nanos, maxTime: 0n as Nanos };
+const UNFETCHABLE = {
+  key: 'tiles/1/a',
+  path: '',
+  rows: 1,
+  minTime: 0n as Nanos,
+  maxTime: 0n as Nanos,
+};
 
 function failingPins() {
   const released: string[] = [];

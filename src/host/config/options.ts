@@ -231,8 +231,8 @@ export const OPTIONS = [
     type: 'bytes',
     default: '32G',
     description:
-      'maximum disk space for local copies of remote objects; it must fit all the objects that ' +
-      'one query reads',
+      'maximum disk space for local copies of remote objects; a query that reads more ' +
+      'streams through it, and may exceed it by one object for each scan',
   },
   {
     name: 'spill-limit',
