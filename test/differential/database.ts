@@ -347,8 +347,9 @@ export class Database {
         onFailed: unexpected,
       }),
       thresholds,
-      // With this limit, a window over a few hundred rows needs several passes.
-      engineBytesMax: thresholds === LOWERED ? 4096 : 64 * MB,
+      // With this limit, a window over a few hundred rows needs several passes. Each would fetch
+      // all objects of a streamed scan again.
+      engineBytesMax: thresholds === LOWERED && !isStreamed ? 4096 : 64 * MB,
       readFragments,
       logger,
       overlapFinder: this.#overlaps,
