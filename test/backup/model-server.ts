@@ -294,7 +294,13 @@ export class ModelServer {
     const added = [];
     for (let part = 0; part < 3; part++) {
       const object = await this.#putObject(RETILED);
-      added.push(tileObjectToJson({ ...object, series: seriesFactsOf(object.key) }));
+      added.push(
+        tileObjectToJson({
+          ...object,
+          series: seriesFactsOf(object.key),
+          index: [0, object.bytes, object.crc32],
+        }),
+      );
     }
     const change = { tile: id, generations: [], removed: objects.map(({ key }) => key), added };
     await this.#running.catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
@@ -444,8 +450,9 @@ export class ModelServer {
     const tiles = this.#running.catalog.state.tiles.reading(this.#load);
     const stored = storedObjects({ tiles });
     // The server may have been restored since it re-tiled them.
-    for (const { key, series } of stored) {
-      if (key.includes(RETILED)) expect(series, key).toEqual(seriesFactsOf(key));
+    for (const { key, series, index, bytes, crc32 } of stored) {
+      if (!key.includes(RETILED)) continue;
+      expect([series, index], key).toEqual([seriesFactsOf(key), [0, bytes, crc32]]);
     }
     const objects = [...stored.map(({ key }) => key), ...tiles.manifests.keys()];
     const state = { ...this.state, ...changes, atMs: this.#world.nowMs, objects: objects.sort() };

@@ -125,6 +125,12 @@ test('the next server finishes all work', async () => {
   if (lives >= CRASH_POINTS.length) {
     const objects = await last.rows(`SHOW OBJECTS FROM life.${fleet?.ledger.table}`);
     expect(objects.map((row) => `${row.at(-2)}`)).toContain('true');
+    const table = `life.${fleet?.ledger.table}`;
+    const [[host] = []] = await last.rows(`SELECT min(host) FROM ${table}`);
+    const sql = `SELECT * FROM ${table} WHERE host = '${host}' ORDER BY time`;
+    const indexed = `/*+ NO_FAST_PATHS(object_cache) */ ${sql}`;
+    expect(await last.explain(indexed)).toContain('series_index');
+    expect(await last.rows(indexed)).toEqual(await last.rows(`/*+ NO_FAST_PATHS */ ${sql}`));
   }
 
   for (const { ledger, magneticDays } of written.slice(-2)) {

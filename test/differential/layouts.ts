@@ -233,6 +233,15 @@ const HISTORIES = {
     );
     await table.seal();
   },
+
+  /** Each span is a window of its own, whose objects are read through their series indexes. */
+  async indexed(table, dataset) {
+    for (const rows of bySpan(dataset)) {
+      await table.write(rows);
+      await table.seal();
+    }
+    await table.compact(['0', '1']);
+  },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
 
 /** The name of a layout is also that of its table in the database `iot`. */

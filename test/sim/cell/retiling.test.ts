@@ -6,6 +6,8 @@ import { scriptedCell } from './scripted-cell.ts';
 const HOSTS = 40;
 const READINGS = 20;
 const ROUNDS = 3;
+/** Cached objects would not be read through their series indexes. */
+const UNCACHED = '/*+ NO_FAST_PATHS(object_cache) */';
 
 test(`re-tiling loses and repeats no row (seed ${testSeed})`, { timeout: 300_000 }, async () => {
   const { random, time, sdk, run, one, pauseOne } = await scriptedCell();
@@ -27,15 +29,21 @@ test(`re-tiling loses and repeats no row (seed ${testSeed})`, { timeout: 300_000
       pauseOne(5000);
       for (let second = 0; second < 20; second += 2) {
         const host = `h${1 + random.integer(HOSTS)}`;
-        const count = await one(`SELECT count(*) FROM sim.fleet WHERE host = '${host}'`);
+        const count = await one(
+          `${UNCACHED} SELECT count(*) FROM sim.fleet WHERE host = '${host}'`,
+        );
         expect(count).toBe(`${round * READINGS}`);
         expect(await one('SELECT sum(v) FROM sim.hours')).toBe(`${total}`);
         await time.sleep(2000);
       }
     }
-    return String(await sdk.query("EXPLAIN SELECT * FROM sim.fleet WHERE host = 'h23'"));
+    return String(
+      await sdk.query(`EXPLAIN ${UNCACHED} SELECT * FROM sim.fleet WHERE host = 'h23'`),
+    );
   };
-  const [, read, all] = /(\d+) of (\d+) objects/.exec(await time.until(scenario(), 600_000))!;
+  const plan = await time.until(scenario(), 600_000);
+  expect(plan).toContain('series_index');
+  const [, read, all] = /(\d+) of (\d+) objects/.exec(plan)!;
   expect(Number(read)).toBeLessThan(Number(all) / 2);
 });
 
