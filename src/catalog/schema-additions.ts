@@ -56,7 +56,12 @@ export function missingFrom(
   );
   return dimensions.length + measures.length + attributes.length === 0
     ? undefined
-    : { dimensions, measures, attributes };
+    : {
+        dimensions,
+        measures,
+        attributes,
+        ...(additions.comments && { comments: additions.comments }),
+      };
 }
 
 /** Whether the schema lacks the measure name, or one of these dimensions under that name. */

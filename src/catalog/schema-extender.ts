@@ -141,7 +141,9 @@ function decideBatch(
 }
 
 function merged(additions: readonly SchemaAdditions[]): SchemaAdditions {
+  const comments = additions.flatMap(({ comments: own = [] }) => own);
   return {
+    ...(comments.length > 0 && { comments }),
     dimensions: additions.flatMap(({ dimensions = [] }) => dimensions),
     measures: additions.flatMap(({ measures }) => measures),
     attributes: additions.flatMap(({ attributes }) => attributes),

@@ -9,3 +9,14 @@ test('a dropped measure leaves its value column, also in a snapshot', () => {
   expect(restored.columns).toEqual(schema.columns);
   expect(restored.column('measure_value::bigint')).toBeDefined();
 });
+
+test('a column gets its comment in the step that adds it', () => {
+  const attributes = [{ name: 'v', type: 'double' }] as const;
+  const added = TableSchema.empty.extended({
+    measures: [],
+    attributes,
+    comments: [['v', 'volts']],
+  });
+  const plain = TableSchema.empty.extended({ measures: [], attributes });
+  expect(added.toJson()).toEqual(plain.commented('v', 'volts').toJson());
+});

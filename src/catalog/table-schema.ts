@@ -78,6 +78,8 @@ export interface SchemaAdditions {
    * absent.
    */
   readonly dimensionsMax?: number;
+  /** The comments of new columns. Version 0.4.0 ignores them. */
+  readonly comments?: readonly (readonly [column: string, comment: string])[];
 }
 
 interface SchemaFields {
@@ -212,6 +214,9 @@ export class TableSchema {
     const { declared } = this.#fields;
     return new TableSchema({
       ...this.#fields,
+      ...(additions.comments && {
+        comments: new Map([...this.#fields.comments, ...additions.comments]),
+      }),
       declared: declared && [...new Set([...declared, ...added])],
       dimensions,
       dimensionIds,

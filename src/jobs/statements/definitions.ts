@@ -13,6 +13,7 @@ import {
   type AccountCatalog,
   type Catalog,
   dimensionNameError,
+  EXPIRY_FORMAT,
   missingTable,
   type PartitionKeyRequest,
   TABLE_RESTORE_FORMAT,
@@ -184,12 +185,14 @@ export class Definitions {
     if (column.kind === 'measure_value') {
       throw validation(`Column '${name}' is added by the first row that has a value for it.`);
     }
-    const additions = checkedAdditions(schema, [column]);
+    const comments = comment ? { comments: [[name, comment] as const] } : {};
+    const additions = { ...checkedAdditions(schema, [column]), ...comments };
     if (comment) requireUpgraded(this.#deps.olderMembers());
     const outcome = await this.#deps.catalog.extendSchema(table.id, additions);
     if (outcome.kind === 'table-gone') throw missingTable(table.name);
     if (outcome.kind === 'refused') throw schemaError(outcome.error);
-    if (!comment) return true;
+    if (!comment || this.#deps.olderMembers(EXPIRY_FORMAT).length === 0) return true;
+    // Members on 0.4.0 need a second record for the comment.
     const change = { kind: 'comment', column: name, comment } as const;
     await this.#account.alterTable({ ...definition.table, change });
     return true;
