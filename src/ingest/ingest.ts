@@ -301,7 +301,7 @@ export class Ingest {
 
     const admit = () =>
       admitRecords(rows, table, {
-        window: new TimeWindow(table, nowMs, decoded.isLoad),
+        window: new TimeWindow(table, nowMs, decoded),
         dimensionsMax: decoded.dimensionsMax,
       });
     let additions = admit();

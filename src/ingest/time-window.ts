@@ -10,7 +10,8 @@
  * The retentions are the table's current ones, and add up. The window is half-open. The slack makes
  * it 40 minutes wider than the retention, which is the width in the error messages of Timestream.
  * With magnetic writes on, times in the slack before memoryStart count for the magnetic store. For
- * batch loads they are always on.
+ * batch loads they are always on. Rows in the slack before the magnetic retention have expired
+ * already, so INSERT, which Timestream lacks, rejects them.
  */
 import { compareInt64 } from '../base/int64.ts';
 import { FUTURE_WINDOW_MS, PAST_SLACK_MS } from '../base/limits/write.ts';
@@ -38,7 +39,7 @@ export class TimeWindow {
   readonly #memoryStart: Halves;
   readonly #end: Halves;
 
-  constructor(table: TableEntry, now: number, isLoad = false) {
+  constructor(table: TableEntry, now: number, { isLoad = false, isInsert = false } = {}) {
     const nowMs = Math.floor(now);
     const { retention, magneticWrites } = table;
     const memoryStartMs = nowMs - retention.memoryHours * HOUR_MS;
@@ -46,7 +47,8 @@ export class TimeWindow {
     const magneticMs = hasMagneticWrites ? retention.magneticDays * DAY_MS : 0;
     this.#isLoad = isLoad;
     this.#hasMagneticWrites = hasMagneticWrites;
-    this.#startMs = memoryStartMs - magneticMs - PAST_SLACK_MS;
+    const slackMs = isInsert && hasMagneticWrites ? 0 : PAST_SLACK_MS;
+    this.#startMs = memoryStartMs - magneticMs - slackMs;
     this.#endMs = nowMs + FUTURE_WINDOW_MS;
     this.#start = halvesOf(this.#startMs);
     this.#memoryStart = hasMagneticWrites ? halvesOf(memoryStartMs) : this.#start;

@@ -309,6 +309,14 @@ describe('INSERT', () => {
     expect(await rows(`SELECT v FROM ${name}`)).toEqual([['-1.0']]);
   });
 
+  test('rejects a row that has only just expired', async () => {
+    const columns = '(time timestamp, host varchar, v double)';
+    const name = await newTable(`${columns} WITH (memory_retention = 1h, magnetic_retention = 1d)`);
+    const { message } = await errorOf(`INSERT INTO ${name} VALUES (ago(25h) - 1m, 'a', 1)`);
+    expect(message).toContain('outside the time range');
+    expect(await single(`INSERT INTO ${name} VALUES (ago(25h) + 1m, 'a', 1)`)).toBe('1');
+  });
+
   test('is not run again for the same ClientToken', async () => {
     const name = await newTable();
     const QueryString = `INSERT INTO ${name} VALUES (now(), 'a', rand()) RETURNING mutation_id`;
