@@ -15,7 +15,7 @@ export {
   type StoredGroup,
   storedGroupsOf,
 } from './assemble-object.ts';
-export { allEnded, BlockCache, type ObjectBlocks, RangeDamaged } from './block-cache.ts';
+export { allEnded, BlockCache, type ObjectBlocks } from './block-cache.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';

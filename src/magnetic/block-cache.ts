@@ -23,7 +23,7 @@ export interface RangeSource {
 }
 
 /** A range is missing or has other bytes than were written. */
-export class RangeDamaged extends Error {
+class RangeDamaged extends Error {
   override readonly name = 'RangeDamaged';
 }
 
