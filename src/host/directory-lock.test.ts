@@ -233,7 +233,7 @@ function newWorld() {
     /** The disk, with a call of `before` ahead of each operation. */
     watched: (before: () => void): Disk =>
       new Proxy<Disk>(disk, {
-        get(_, name: keyof Disk) {
+        get(_, name: keyof typeof disk & keyof Disk) {
           return (...args: never[]) => {
             before();
             return (disk[name] as (...args: never[]) => unknown)(...args);

@@ -38,6 +38,11 @@ export interface DiskFile {
 
 export interface Disk {
   open(path: string, mode: OpenMode): Promise<DiskFile>;
+  /**
+   * Reads a small range without waiting for another thread. Returns undefined if that fails, or if
+   * the disk has recently been too slow for it.
+   */
+  readAtOnce?(path: string, position: number, bytes: number): Uint8Array | undefined;
   /** Renames the file atomically, and replaces `to` if it exists. */
   rename(from: string, to: string): Promise<void>;
   /** Atomically gives the file a second name. Fails with EEXIST if `to` exists. */

@@ -5,6 +5,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import type { Disk, DiskEntry, DiskFile, OpenMode } from './disk.ts';
+import { readAtOnce } from './read-at-once.ts';
 
 const openFile = promisify(fs.open);
 const closeFile = promisify(fs.close);
@@ -32,6 +33,7 @@ export const nodeDisk: Disk = {
     const mustSync = mode === 'journal' && !HAS_SYNCED_WRITES;
     return new NodeFile(path, await openFile(path, FLAGS[mode], 0o600), mustSync);
   },
+  readAtOnce,
   rename: (from, to) => fs.promises.rename(from, to),
   link: (from, to) => fs.promises.link(from, to),
   remove: (path) => fs.promises.unlink(path),

@@ -27,6 +27,8 @@ class RangeDamaged extends Error {
   override readonly name = 'RangeDamaged';
 }
 
+type Decode<T> = (bytes: Uint8Array) => { readonly value: T; readonly bytes: number };
+
 interface Entry {
   readonly value: unknown;
   readonly bytes: number;
@@ -77,6 +79,7 @@ export class ObjectBlocks {
   readonly #source: RangeSource;
   readonly #entries: LRUCache<string, Entry>;
   readonly #reads: Semaphore;
+  #local: { readonly path: string | undefined } | undefined;
   #file: Promise<DiskFile | undefined> | undefined;
 
   constructor(
@@ -95,11 +98,27 @@ export class ObjectBlocks {
    * Resolves with the decoded form of each range, which is what the cache keeps. The ranges must
    * ascend. Those that are close to each other are read together.
    */
-  async read<T>(
+  read<T>(ranges: readonly CheckedRange[], decode: Decode<T>): Promise<readonly T[]> {
+    return this.#read(ranges, decode, this.#entries);
+  }
+
+  /** Like read(), for bytes as they are. The system caches those of a local file already. */
+  readBytes(ranges: readonly CheckedRange[]): Promise<readonly Uint8Array[]> {
+    const entries = this.#localPath === undefined ? this.#entries : undefined;
+    return this.#read(ranges, (value) => ({ value, bytes: value.length }), entries);
+  }
+
+  get #localPath(): string | undefined {
+    this.#local ??= { path: this.#source.localPath(this.#object.key) };
+    return this.#local.path;
+  }
+
+  async #read<T>(
     ranges: readonly CheckedRange[],
-    decode: (bytes: Uint8Array) => { readonly value: T; readonly bytes: number },
+    decode: Decode<T>,
+    entries: LRUCache<string, Entry> | undefined,
   ): Promise<readonly T[]> {
-    const values = ranges.map((range) => this.#entries.get(this.#keyOf(range))?.value as T);
+    const values = ranges.map((range) => entries?.get(this.#keyOf(range))?.value as T);
     const runs: number[][] = [];
     let end = Number.NEGATIVE_INFINITY;
     for (const [at, [offset, bytes]] of ranges.entries()) {
@@ -111,13 +130,15 @@ export class ObjectBlocks {
     if (runs.length === 0) return values;
     const readRun = async (run: readonly number[]): Promise<void> => {
       const [[first], [last, lastBytes]] = [ranges[run[0]!]!, ranges[run.at(-1)!]!];
-      const all = await this.#reads.run(() => this.#fetch(first, last + lastBytes - first));
+      const all = await this.#fetch(first, last + lastBytes - first);
       for (const at of run) {
         const [offset, length, checksum] = ranges[at]!;
-        const bytes = run.length === 1 ? all : all.slice(offset - first, offset - first + length);
+        const own = all.subarray(offset - first, offset - first + length);
+        // An entry must not keep the bytes of its neighbours in memory.
+        const bytes = entries && run.length > 1 ? own.slice() : own;
         if (crc32(bytes) !== checksum) throw new RangeDamaged(`bytes at ${offset} have changed`);
         const entry = decode(bytes);
-        this.#entries.set(this.#keyOf(ranges[at]!), entry);
+        entries?.set(this.#keyOf(ranges[at]!), entry);
         values[at] = entry.value;
       }
     };
@@ -136,24 +157,33 @@ export class ObjectBlocks {
   }
 
   async #fetch(offset: number, length: number): Promise<Uint8Array> {
-    const { key, bytes: size } = this.#object;
-    const { objects, metrics } = this.#source;
+    const { bytes: size } = this.#object;
+    const { disk, metrics } = this.#source;
     // A client supplies the object and its index when it restores a table.
     if (!(offset >= 0 && length > 0 && offset + length <= size))
       throw new RangeDamaged('a range lies outside the object');
-    this.#file ??= this.#open();
-    const file = await this.#file;
-    const bytes = file ? new Uint8Array(length) : await objects.getRange?.(key, offset, length);
+    const path = this.#localPath;
+    const bytes =
+      (path && disk.readAtOnce?.(path, offset, length)) ||
+      (await this.#reads.run(() => this.#readLater(path, offset, length)));
     if (bytes === undefined) throw new RangeDamaged('the object is missing');
-    await file?.read(bytes, offset);
     this.bytesRead += length;
     metrics.rangesRead.inc();
     metrics.rangeBytesRead.inc(length);
     return bytes;
   }
 
-  async #open(): Promise<DiskFile | undefined> {
-    const path = this.#source.localPath(this.#object.key);
+  async #readLater(path: string | undefined, offset: number, length: number) {
+    this.#file ??= this.#open(path);
+    const file = await this.#file;
+    if (file === undefined)
+      return await this.#source.objects.getRange?.(this.#object.key, offset, length);
+    const bytes = new Uint8Array(length);
+    await file.read(bytes, offset);
+    return bytes;
+  }
+
+  async #open(path: string | undefined): Promise<DiskFile | undefined> {
     try {
       return path === undefined ? undefined : await this.#source.disk.open(path, 'read');
     } catch (error) {

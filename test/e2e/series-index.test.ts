@@ -31,6 +31,7 @@ const QUERIES = [
   "SELECT meter, n FROM life.fleet WHERE meter LIKE 'm0123%' AND NOT feeder = 'f33'",
   "SELECT meter, count(*) FROM life.fleet WHERE meter LIKE '%777' OR feeder = 'f5' GROUP BY 1",
   "SELECT meter, sum(kwh) FROM life.fleet WHERE regexp_like(meter, '^m0(12|45)0[0-3]$') GROUP BY 1",
+  "SELECT meter, sum(kwh) FROM life.fleet WHERE regexp_like(meter, '^m01239?4') GROUP BY 1",
   "SELECT count(*) FROM life.fleet WHERE meter BETWEEN 'm01000' AND 'm01020' AND feeder IS NULL",
   "SELECT meter, max_by(kwh, time) FROM life.fleet WHERE feeder = 'f100' GROUP BY 1",
   "SELECT time, kwh FROM life.fleet WHERE meter = 'm00200' ORDER BY time DESC LIMIT 7",

@@ -60,6 +60,7 @@ const RESIDENT_BYTES_MAX = 200_000;
 /** Objects of a simulation need not survive the machine. */
 const unsyncedDisk: Disk = {
   ...nodeDisk,
+  readAtOnce: () => undefined,
   syncDirectory: async () => {},
   async open(path, mode) {
     const file = await nodeDisk.open(path, mode);

@@ -281,6 +281,8 @@ export const IN_PLACE_CELLS_GUESSED_MAX = 2_000_000;
 export const IN_PLACE_FILTER_BYTES_MAX = 8 * 1024 * 1024;
 /** Result cells that may be formatted in the main thread: about a millisecond. */
 export const IN_PLACE_RESULT_CELLS_MAX = 10_000;
+/** Rows that are sorted by time without SQL, which is faster for more. */
+export const DIRECT_SORT_ROWS_MAX = 10_000;
 /**
  * Cells that a kernel reads before yielding to the event loop: one or two milliseconds. SQL in the
  * same thread waits that long several times per statement.

@@ -64,7 +64,7 @@ export class ColumnPages {
     use: (values: VectorView, rows: RowRange) => void,
   ): Promise<void> {
     const all = this.#parts.flatMap(({ pages }) => pages.map(([range]) => range));
-    const fetched = await blocks.read(all, (value) => ({ value, bytes: value.length }));
+    const fetched = await blocks.readBytes(all);
     const decompress = await zstdDecoder();
     await pause();
     memory ??= new ArrayBuffer(OBJECT_ROW_GROUP_ROWS * ROW_BYTES);

@@ -7,15 +7,16 @@
  *                              └─► page lists      rows of a column ─► the pages that hold them
  *
  * Series are numbered in the order of their rows, and the terms of a column in the order of their
- * UTF-16 code units. Each block is deflated JSON. Every reference has the checksum of its target,
- * so any part of the object can be read and verified alone. Pure.
+ * UTF-16 code units. Each block is deflated. The directory and the page lists are JSON, and the
+ * other blocks are lists of integers (integer-lists.ts). Every reference has the checksum of its
+ * target, so any part of the object can be read and verified alone. Pure.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { ColumnMetaData } from 'hyparquet';
 import { INDEX_BLOCK_BYTES_MAX } from '../../base/limits/series-index.ts';
 import type { CheckedRange } from '../../tiles/api.ts';
 
-export const INDEX_VERSION = 1;
+export const INDEX_VERSION = 2;
 export const SERIES_PER_BLOCK = 1024;
 
 // @format series-index
@@ -38,24 +39,14 @@ export interface IndexedKey {
   readonly blocks: readonly TermBlockEntry[];
 }
 
+/**
+ * A term block has three lists and a text: the length of each term in UTF-16 code units, its number
+ * of series, the delta-encoded series of one term after the other, and all terms.
+ *
+ * A series block has the delta-encoded first row of each series and of the next one. For each key
+ * of the directory follow the delta-encoded codes of the series' terms, with -1 for NULL.
+ */
 export type TermBlockEntry = readonly [firstTerm: string, firstCode: number, block: CheckedRange];
-
-// @format series-index
-export interface TermBlockJson {
-  readonly terms: readonly string[];
-  /** The number of series that have each term. */
-  readonly counts: readonly number[];
-  /** The ascending series of one term after the other, delta-encoded. */
-  readonly postings: readonly number[];
-}
-
-// @format series-index
-export interface SeriesBlockJson {
-  readonly firstRow: number;
-  readonly rows: readonly number[];
-  /** For each key of the directory, the code of each series' term or -1, delta-encoded. */
-  readonly codes: readonly (readonly number[])[];
-}
 
 // @format series-index
 export interface PageList extends Pick<ColumnMetaData, 'type' | 'codec'> {
@@ -71,27 +62,20 @@ export type IndexedPage = readonly [range: CheckedRange, uncompressedBytes: numb
 
 export type DataPage = readonly [...IndexedPage, group: number, untilRow: number];
 
-export function packBlock(json: IndexDirectory | TermBlockJson | SeriesBlockJson | PageList) {
-  return deflateRawSync(JSON.stringify(json));
+export function packBlock(block: IndexDirectory | PageList | Uint8Array): Uint8Array {
+  return deflateRawSync(block instanceof Uint8Array ? block : JSON.stringify(block));
 }
 
-export function unpackBlock<Json>(bytes: Uint8Array): { json: Json; length: number } {
-  const text = inflateRawSync(bytes, { maxOutputLength: INDEX_BLOCK_BYTES_MAX }).toString();
-  return { json: JSON.parse(text) as Json, length: text.length };
+export function unpackBlock(bytes: Uint8Array): Buffer {
+  return inflateRawSync(bytes, { maxOutputLength: INDEX_BLOCK_BYTES_MAX });
 }
 
-export function deltasOf(values: Int32Array): readonly number[] {
-  const deltas: number[] = [];
-  for (let at = 0; at < values.length; at++) deltas.push(values[at]! - (values[at - 1] ?? 0));
+export function deltasOf(values: Int32Array): Int32Array {
+  return values.map((value, at) => value - (at === 0 ? 0 : values[at - 1]!));
+}
+
+/** Replaces the values with their running sums, which reverses deltasOf(). */
+export function sumUp(deltas: Int32Array): Int32Array {
+  for (let at = 1; at < deltas.length; at++) deltas[at]! += deltas[at - 1]!;
   return deltas;
-}
-
-/** Returns the running sums, which reverses deltasOf(). */
-export function sumsOf(deltas: readonly number[], first = 0): Int32Array {
-  const sums = new Int32Array(deltas.length);
-  for (let at = 0, sum = first; at < sums.length; at++) {
-    sum += deltas[at]!;
-    sums[at] = sum;
-  }
-  return sums;
 }

@@ -9,12 +9,12 @@ import {
   type IndexedKey,
   type PageList,
   SERIES_PER_BLOCK,
-  type SeriesBlockJson,
-  sumsOf,
+  sumUp,
   type TermBlockEntry,
-  type TermBlockJson,
   unpackBlock,
 } from './index-format.ts';
+import { IntegerLists } from './integer-lists.ts';
+import { TermBlock } from './term-block.ts';
 
 /** The values that can match: some strings, or all that begin with a prefix and pass a test. */
 export type TermSearch =
@@ -27,13 +27,6 @@ export interface IndexedSeries {
   /** The positions of its rows in the object. */
   readonly from: number;
   readonly until: number;
-}
-
-interface TermBlock {
-  readonly terms: readonly string[];
-  /** Where the postings of each term end. */
-  readonly ends: Int32Array;
-  readonly postings: Int32Array;
 }
 
 interface SeriesBlock {
@@ -92,23 +85,27 @@ export class SeriesIndex {
     const entries = this.#key(column)?.blocks ?? [];
     const blockOf = (term: string) => countUpTo(entries, ([first]) => first <= term) - 1;
     const found: Int32Array[] = [];
-    const add = ({ postings, ends }: TermBlock, at: number) =>
-      found.push(postings.subarray(ends[at - 1] ?? 0, ends[at]));
     if ('terms' in search) {
       const terms = [...new Set(search.terms)].filter((term) => blockOf(term) >= 0);
       const blocks = await this.#termBlocks(entries, terms.map(blockOf));
       for (const term of terms) {
         const block = blocks.get(blockOf(term))!;
-        const at = countUpTo(block.terms, (each) => each <= term) - 1;
-        if (block.terms[at] === term) add(block, at);
+        const at = block.lowerBound(term);
+        if (at < block.size && block.term(at) === term) found.push(block.postings(at));
       }
       return found;
     }
     const { prefix, matches } = search;
     const until = countUpTo(entries, ([first]) => first.slice(0, prefix.length) <= prefix);
     for await (const block of this.#inSteps(entries.slice(Math.max(0, blockOf(prefix)), until))) {
-      for (const [at, term] of block.terms.entries()) if (matches(term)) add(block, at);
-      await pause(block.terms.length);
+      const first = block.lowerBound(prefix);
+      let at = first;
+      for (; at < block.size; at++) {
+        const term = block.term(at);
+        if (!term.startsWith(prefix)) break;
+        if (matches(term)) found.push(block.postings(at));
+      }
+      await pause(at - first);
     }
     return found;
   }
@@ -154,7 +151,7 @@ export class SeriesIndex {
     const numbers = codes.map((code) => countUpTo(entries, ([, first]) => first <= code) - 1);
     const present = numbers.filter((number) => number >= 0);
     const blocks = await this.#termBlocks(entries, present);
-    return numbers.map((number, at) => blocks.get(number)?.terms[codes[at]! - entries[number]![1]]);
+    return numbers.map((number, at) => blocks.get(number)?.term(codes[at]! - entries[number]![1]));
   }
 
   #termBlocks(entries: readonly TermBlockEntry[], numbers: readonly number[]) {
@@ -195,19 +192,20 @@ export function countUpTo<T>(items: ArrayLike<T>, test: (item: T) => boolean): n
 /** Parsed JSON takes about this many bytes of the heap for each of its characters. */
 const HEAP_BYTES_PER_CHAR = 4;
 
-function plain<Json>(bytes: Uint8Array) {
-  const { json, length } = unpackBlock<Json>(bytes);
-  return { value: json, bytes: length * HEAP_BYTES_PER_CHAR };
+function plain<Json>(packed: Uint8Array) {
+  const text = unpackBlock(packed).toString();
+  return { value: JSON.parse(text) as Json, bytes: text.length * HEAP_BYTES_PER_CHAR };
 }
 
 function termBlock(packed: Uint8Array) {
-  const { value, bytes } = plain<TermBlockJson>(packed);
-  const { terms, counts, postings } = value;
-  return { value: { terms, ends: sumsOf(counts), postings: sumsOf(postings) }, bytes };
+  const value = new TermBlock(new IntegerLists(unpackBlock(packed)));
+  return { value, bytes: value.bytes };
 }
 
 function seriesBlock(packed: Uint8Array): { value: SeriesBlock; bytes: number } {
-  const { firstRow, rows, codes } = unpackBlock<SeriesBlockJson>(packed).json;
-  const value = { starts: sumsOf([firstRow, ...rows]), codes: codes.map((each) => sumsOf(each)) };
-  return { value, bytes: value.starts.byteLength * (1 + codes.length) };
+  const lists = new IntegerLists(unpackBlock(packed));
+  const starts = sumUp(lists.list(0));
+  const codes: Int32Array[] = [];
+  for (let key = 1; key < lists.count; key++) codes.push(sumUp(lists.list(key)));
+  return { value: { starts, codes }, bytes: starts.byteLength * lists.count };
 }

@@ -25,6 +25,7 @@ import {
   SERIES_PER_BLOCK,
   type TermBlockEntry,
 } from './index-format.ts';
+import { encodeLists } from './integer-lists.ts';
 
 /** A term block ends when its characters and postings reach this number. */
 const TERM_BLOCK_SIZE = 12_000;
@@ -38,7 +39,7 @@ export interface IndexedObject {
   readonly starts: Int32Array;
 }
 
-type AddBlock = (json: Parameters<typeof packBlock>[0]) => CheckedRange;
+type AddBlock = (block: Parameters<typeof packBlock>[0]) => CheckedRange;
 
 /** Resolves with the location of the index's directory. It must precede addSummary(). */
 export async function addSeriesIndex(
@@ -50,8 +51,8 @@ export async function addSeriesIndex(
   await insertBeforeFooter(disk, object.path, async (offset) => {
     const blocks: Uint8Array[] = [];
     let end = offset;
-    const add: AddBlock = (json) => {
-      const bytes = packBlock(json);
+    const add: AddBlock = (block) => {
+      const bytes = packBlock(block);
       blocks.push(bytes);
       end += bytes.length;
       return [end - bytes.length, bytes.length, crc32(bytes)];
@@ -79,13 +80,11 @@ async function directoryOf(
   const seriesBlocks: CheckedRange[] = [];
   for (let from = 0; from < series; from += SERIES_PER_BLOCK) {
     const until = Math.min(series, from + SERIES_PER_BLOCK);
-    seriesBlocks.push(
-      add({
-        firstRow: starts[from]!,
-        rows: deltasOf(starts.subarray(from, until + 1)).slice(1),
-        codes: codes.map((all) => deltasOf(all.subarray(from, until))),
-      }),
-    );
+    const lists = [
+      starts.subarray(from, until + 1),
+      ...codes.map((all) => all.subarray(from, until)),
+    ];
+    seriesBlocks.push(add(encodeLists(lists.map(deltasOf))));
   }
   const rowVersion = await onlyVersion(file);
   const pageLists: [number, CheckedRange][] = [];
@@ -136,11 +135,13 @@ function termBlocks({ terms, codes }: TermColumn, add: AddBlock): readonly TermB
     for (let size = 0; until < terms.length && size < TERM_BLOCK_SIZE; until++) {
       size += terms[until]!.length + starts[until + 1]! - starts[until]!;
     }
-    const block = add({
-      terms: terms.slice(from, until),
-      counts: deltasOf(starts.subarray(from, until + 1)).slice(1),
-      postings: deltasOf(postings.subarray(starts[from], starts[until])),
-    });
+    const own = terms.slice(from, until);
+    const lists = [
+      Int32Array.from(own, ({ length }) => length),
+      deltasOf(starts.subarray(from, until + 1)).subarray(1),
+      deltasOf(postings.subarray(starts[from], starts[until])),
+    ];
+    const block = add(encodeLists(lists, own.join('')));
     entries.push([terms[from]!, from, block]);
   }
   return entries;

@@ -20,20 +20,14 @@
 import { noOtherFields } from '../../base/fast-paths.ts';
 import type { Computed, ResultRef } from '../../scan/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
-import type {
-  Column,
-  ColumnId,
-  Expression,
-  Relation,
-  RelationOf,
-  ScanId,
-} from '../analyse/typed.ts';
+import type { Column, ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
 import type { Kernels } from './choose-kernels.ts';
 import { type Filters, readFilters } from './kernel-filter.ts';
 import { addDefinitions, KernelInput, resolved } from './kernel-input.ts';
 import { columnOf } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
+import type { ScanPlan } from './scan-plan.ts';
 import { ValueReader } from './value-reader.ts';
 
 export interface DirectResult {
@@ -166,21 +160,26 @@ export interface DirectRows {
   readonly result: DirectResult;
 }
 
-/** `isNear` returns whether a scan reads only the earliest or the latest rows. */
+/**
+ * Rows are sorted only if the scan reads just the earliest or the latest ones, or if they are those
+ * of some series in the order of time. SQL takes over if the latter turn out to be many.
+ */
 export function directRows(
   relation: Relation,
   outputs: readonly Column[],
-  {
-    context,
-    isNear,
-  }: { readonly context: PlanContext; readonly isNear: (scan: ScanId) => boolean },
+  { context, scans }: { readonly context: PlanContext; readonly scans: readonly ScanPlan[] },
 ): DirectRows | undefined {
   if (!context.fastPaths.allows('direct_rows')) return undefined;
   const { sort, input: below } = withoutSort(relation);
   const input = KernelInput.of(below);
   const filters = input && readFilters(input, context);
   if (input === undefined || filters === undefined || outputs.length === 0) return undefined;
-  if (sort !== undefined && sort.keys.length > 0 && !isNear(input.scan.scan)) return undefined;
+  const scan = scans.find((each) => each.scan === input.scan.scan);
+  const [key, ...otherKeys] = sort?.keys ?? [];
+  if (key !== undefined && scan?.nearest === undefined) {
+    const isByTime = otherKeys.length === 0 && input.sourceOf(key.expression)?.kind === 'time';
+    if (!(isByTime && scan?.dimensionEquals.length)) return undefined;
+  }
   const columns: ColumnRef[] = [];
   const numberOf = (expression: Expression): number | undefined => {
     const source = input.sourceOf(expression);

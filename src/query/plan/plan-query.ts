@@ -49,13 +49,12 @@ export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): S
   const { relation, kernels } = chooseKernels(trimmed, context, newColumns(query));
   yield;
   const direct = directResult(relation, outputs, { context, kernels });
-  const isNear = (scan: ScanId) => demands.get(scan)?.nearest !== undefined;
-  const rows = directRows(trimmed, outputs, { context, isNear });
   const scans = scansOf(trimmed).map((scan) => {
     const plan = planScan(scan, demands.get(scan.scan));
     const kernel = kernels.get(scan.scan);
     return kernel === undefined ? plan : { ...plan, kernel };
   });
+  const rows = directRows(trimmed, outputs, { context, scans });
   return {
     relation,
     outputs,

@@ -135,6 +135,11 @@ const TERM_WORK = 100;
 
 /** Returns a string with which all matches begin. */
 function prefixOf(condition: TextCondition): string {
+  if (condition.kind === 'regexp') {
+    // A quantifier applies to the last character, and an alternative need not have the prefix.
+    const prefix = /^\^([\w-]+)(?![?*{])/.exec(condition.pattern)?.[1];
+    return condition.pattern.includes('|') ? '' : (prefix ?? '');
+  }
   if (condition.kind !== 'like') return '';
   const end = [...condition.pattern].findIndex((char) =>
     `%_${condition.escape ?? ''}`.includes(char),

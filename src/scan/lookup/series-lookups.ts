@@ -63,7 +63,8 @@ export class SeriesLookups {
         ? isRequestedWhole(object, rows, kernel)
         : isFiltered || !hasOnlyRequested(object, rows),
     );
-    const objects = column ? indexed : this.#uncached(indexed, request, caches);
+    // A cached object finds equal values as quickly, but tests other conditions on every series.
+    const objects = column || isFiltered ? indexed : this.#uncached(indexed, request, caches);
     if (objects.length === 0) return undefined;
     return async (isCancelled) => {
       const hold = this.#options.magnetic.hold(objects);

@@ -30,5 +30,6 @@ export function diskOf(machine: Machine): Disk {
       },
     });
   };
-  return { ...nodeDisk, open };
+  // Whether a read is done at once depends on real time.
+  return { ...nodeDisk, open, readAtOnce: () => undefined };
 }

@@ -11,6 +11,7 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
+import { DIRECT_SORT_ROWS_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { ObjectPin, PinObject } from '../../../magnetic/api.ts';
 import {
@@ -247,11 +248,15 @@ export class OpenScans {
 
   /**
    * Returns the fragment for a statement that returns stored rows directly, or undefined if some of
-   * the rows are not in memory.
+   * the rows are not in memory, or if too many would have to be sorted.
    */
   rows(scanned: ScannedTable, direct: DirectRows): RowsFragment | undefined {
     const scan = this.#open(scanned);
     if (!this.#mayRead(scan.sources) || !this.#isInMemory(scan)) return undefined;
+    if (direct.result.order.length > 0 && scanned.plan.nearest === undefined) {
+      const rows = rowsOf(hotOf(scan.sources).map(({ statistics }) => statistics));
+      if (rows > DIRECT_SORT_ROWS_MAX) return undefined;
+    }
     return this.#rowsFragment(scanned, scan.sources, {
       columns: scanned.directColumns(direct),
       filters: scanned.filtersOf(direct.filters),

@@ -65,7 +65,9 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       if (filters && filterBytes(filters, [], sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const { limit } = result;
       const read = rowsOf(extentsOf(sources));
-      const most = limit === undefined ? read : Math.min(read, Number(limit));
+      const isCut =
+        limit !== undefined && (result.order.length === 0 || scan.nearest !== undefined);
+      const most = isCut ? Math.min(read, Number(limit)) : read;
       const rowFilters = filters?.rowFilters ?? [];
       const { filtered } = columnsRead({ keys: [], rowFilters, aggregates: [] });
       const cells = overlapCells(sources) + read * (1 + filtered);
