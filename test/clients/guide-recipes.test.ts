@@ -44,6 +44,7 @@ const SQL = {
   prometheus: recipe('prometheus', 'node_load1'),
   staleViews: recipe('runbooks', 'stale_bins'),
   failingViews: recipe('runbooks', 'refresh_error'),
+  incompleteViews: recipe('runbooks', 'warning IS NOT NULL'),
   unload: recipe('unload', 'UNLOAD (SELECT'),
 };
 /** This block is for DuckDB, which would have to download its Iceberg extension. */
@@ -170,6 +171,7 @@ test('runbooks.md lists no view that is up to date', async () => {
   expect((await rows(everyView)).map(([, name]) => name)).toEqual(['hourly']);
   await expect.poll(() => rows(SQL.staleViews)).toEqual([]);
   expect(await rows(SQL.failingViews)).toEqual([]);
+  expect(await rows(SQL.incompleteViews)).toEqual([]);
   await rows('DROP MATERIALIZED VIEW plant.hourly');
 });
 
