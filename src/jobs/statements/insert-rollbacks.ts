@@ -6,6 +6,7 @@
  * first, and only rows with its id are deleted.
  */
 import { tableResource } from '../../base/caller.ts';
+import { ServiceError } from '../../base/errors.ts';
 import { INSERT_ABANDONED_MS } from '../../base/limits/batch-load.ts';
 import type { MsRange } from '../../base/ms-ranges.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
@@ -33,6 +34,12 @@ export interface RollbackDeps extends StepDeps {
 }
 
 const POLL_MS = 1000;
+
+/** Whether a statement was refused, as opposed to interrupted by a fault of the server. */
+function isRefusal(error: unknown): boolean {
+  if (!(error instanceof ServiceError)) return false;
+  return error.name !== 'ServiceUnavailableException' && error.name !== 'InternalServerException';
+}
 
 export class InsertRollbacks {
   /** The ids of the runs whose statements this process is executing. */
@@ -98,8 +105,13 @@ export class InsertRollbacks {
     for (const name of newMeasures) {
       if (!this.#deps.catalog.tableById(table.id)?.schema.measures.has(name)) continue;
       const drop = `ALTER TABLE ${qualifiedName(table)} DROP MEASURE ${quotedName(name)}`;
-      // This fails if other clients are writing, who may use these names too.
-      if ((await runStep(drop, step, this.#deps).catch(() => undefined)) === undefined) return;
+      try {
+        await runStep(drop, step, this.#deps);
+      } catch (error) {
+        if (step.signal.aborted || !isRefusal(error)) throw error;
+        // Other clients are writing, who may use these names too.
+        return;
+      }
     }
   }
 
