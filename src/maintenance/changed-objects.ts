@@ -97,15 +97,15 @@ export class ChangedObjects {
     }
   }
 
-  /** Reads the rivals one at a time, and returns those that matter: they have a key of the object. */
-  async #sharingKeys(object: TileObject, rivals: readonly TileObject[]): Promise<TileObject[]> {
-    const pinObject = this.#options.magnetic.pinInTurn(rivals);
+  /** Reads overlapping objects one at a time, and returns those that have a key of the object. */
+  async #sharingKeys(object: TileObject, others: readonly TileObject[]): Promise<TileObject[]> {
+    const pinObject = this.#options.magnetic.pinInTurn(others);
     const sharing: TileObject[] = [];
-    for (const rival of rivals) {
-      const sql = sharedKeyQuery(this.#fileOf(object), [this.#fileOf(rival)]);
-      const release = await fetchObject(pinObject, rival.key);
+    for (const other of others) {
+      const sql = sharedKeyQuery(this.#fileOf(object), [this.#fileOf(other)]);
+      const release = await fetchObject(pinObject, other.key);
       const found = await this.#change.execute(sql, ['varchar']).finally(release);
-      if (found.length > 0) sharing.push(rival);
+      if (found.length > 0) sharing.push(other);
     }
     return sharing;
   }

@@ -21,7 +21,7 @@ import type { Compress } from './zstd.ts';
 /** The rows of each data page but the last of its chunk, including NULLs. */
 export const PAGE_ROWS = 8192;
 
-/** Whoever reads one page has to fetch the dictionary too, so it must be small and clearly win. */
+/** Reading one page also reads the dictionary, so it must be small and save clearly more. */
 const DICTIONARY_BYTES_MAX = 32 * 1024;
 const DICTIONARY_SHARE_MAX = 0.9;
 /**

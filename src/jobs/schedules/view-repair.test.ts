@@ -37,7 +37,12 @@ async function upgraded(hasOlderMembers = () => false) {
     tile: catalog.state.next.tile,
     database: catalog.own.state.databases.get('iot')?.id,
     name: 'old',
-    ...{ view, retention, magneticWrites, partitionKey, tags: [], atMs: clock.nowMs() },
+    view,
+    retention,
+    magneticWrites,
+    partitionKey,
+    tags: [],
+    atMs: clock.nowMs(),
     materialization: { source, sourceColumns, ...times, stale: [], refreshes: 0 },
     read: { epochs: [], tiles: [] },
   };
