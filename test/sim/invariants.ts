@@ -27,7 +27,9 @@ function areaOf({ spaceLo, spaceHi, timeLo, timeHi }: Tile['rectangle']): bigint
  * memory are open.
  */
 export async function untidiness(world: World): Promise<string[]> {
-  const { catalog, magnetic, memory, objects } = world;
+  const { catalog, lastValueCache, magnetic, memory, objects } = world;
+  // An update of this cache may still pin an object that a compaction has replaced.
+  await lastValueCache.settled();
   await magnetic.settled();
   const faults: string[] = [];
   const named = objectKeys(catalog);
