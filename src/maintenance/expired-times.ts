@@ -3,6 +3,7 @@
  * last time of an object, so the object is read if a bin of a materialized view fits in between.
  * A small object is likely to have gaps, so it is also read for the sake of future views.
  */
+import { ServiceError } from '../base/errors.ts';
 import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import { allViewsOf, type Catalog, type TableEntry } from '../catalog/api.ts';
@@ -35,13 +36,14 @@ export async function expiredTimes(
   if (select === undefined || span[1] - span[0] <= gapMs) return [span];
   let pin: ObjectPin | undefined;
   try {
-    pin = magnetic.pin([object]);
+    pin = magnetic.pin([object], { forceVerify: true });
     await pin.fetch?.();
     const request = { before, gapMs, rangesMax: EXPIRED_RANGES_MAX };
     return await objectTimes(select, magnetic.readable(object), request);
-  } catch {
-    // An object that is damaged or missing must expire too.
-    return [span];
+  } catch (error) {
+    // An object that is damaged or missing must expire too. After an outage, the task is retried.
+    if (error instanceof ServiceError && error.name === 'QueryExecutionException') return [span];
+    throw error;
   } finally {
     pin?.release();
   }
