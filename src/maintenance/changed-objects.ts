@@ -272,7 +272,7 @@ export class ChangedObjects {
     const source = isOfBase ? (object.base ?? object) : object;
     return await this.#options.scheduler.between(async (work) => {
       if (!this.#isPending(input)) return undefined;
-      return await work.rewrite(this.#table(), { ...source, columns }, selection);
+      return await work.objects.rewrite(this.#table(), { ...source, columns }, selection);
     });
   }
 

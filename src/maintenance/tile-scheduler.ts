@@ -153,7 +153,7 @@ export class TileScheduler {
 
   /** Retires objects that no tile references. */
   retire(objects: readonly TileObject[]): void {
-    this.#work.retire(objects);
+    this.#work.objects.retire(objects);
   }
 
   /** Runs passes until one finds nothing to do. Resolves with the pause before the next one. */

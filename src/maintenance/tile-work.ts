@@ -8,7 +8,6 @@
  *   forget   commit: objects of deleted rows leave the tile
  *   compact  staging files ─► objects ─► commit
  *   retile   like compact, but divides the rows by series key
- *   rewrite  staging files ─► objects; row-changes.ts commits the whole statement at once
  *   divide, merge   commit
  *   join     seal ─► hold writes ─► seal ─► commit a merge
  *
@@ -20,90 +19,32 @@
  */
 
 import { larger, smaller } from '../base/arithmetic.ts';
-import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
-import { JOIN_HOLD_MS_MAX, REPLACING_LOADS_MAX } from '../base/limits/write.ts';
-import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
+import { JOIN_HOLD_MS_MAX } from '../base/limits/write.ts';
+import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import {
-  type Catalog,
-  type CatalogState,
-  isNeededByView,
-  type ReadSet,
-  readSetOf,
-  retentionHorizonMs,
-  storedRetention,
-  type TableEntry,
-  type TileRecord,
-} from '../catalog/api.ts';
-import type { Clock } from '../host/clock.ts';
+import { readSetOf } from '../catalog/api.ts';
 import { type Timers, within } from '../host/timers.ts';
 import type { Ingest } from '../ingest/api.ts';
-import {
-  type RejectedReports,
-  type RowSelector,
-  rejectedOf,
-  rejectedRecords,
-} from '../magnetic/api.ts';
-import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
-import {
-  generationsOf,
-  type Slot,
-  shardOf,
-  storedIn,
-  type Tile,
-  type TileObject,
-  tileObjectToJson,
-} from '../tiles/api.ts';
-import { changedTimes } from './changed-times.ts';
-import type { CrashPoint } from './crash-points.ts';
+import { generationsOf, storedIn } from '../tiles/api.ts';
 import { expiredTimes } from './expired-times.ts';
 import { inlineManifest } from './inline-manifest.ts';
-import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
-import { planSeal, type SealPlan } from './plan-seal.ts';
-import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
+import { ObjectReplacer, type ObjectReplacerOptions, type SealSources } from './object-replacer.ts';
+import { SealAbandoned } from './seal-protocol.ts';
+import {
+  type SealRecord,
+  type TileCommitOptions,
+  TileCommits,
+  type TileRead,
+} from './tile-commits.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
 import type { TileTask } from './tile-policy.ts';
-import type { TileSettings } from './tile-settings.ts';
-import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
 
-export interface TileWorkOptions extends WritingDeps {
-  readonly catalog: Catalog;
+export interface TileWorkOptions extends ObjectReplacerOptions, TileCommitOptions {
   readonly ingest: Ingest;
-  readonly memory: MemoryStore;
-  readonly reports: RejectedReports;
-  readonly settings: TileSettings;
-  readonly clock: Pick<Clock, 'nowMs'>;
   readonly timers: Pick<Timers, 'after'>;
-  /**
-   * Whether this process may work on the tile; by default it may work on all. It may if its memory
-   * store owns the tile's shard, and so has all of its rows. The epoch in the read set proves that
-   * no other process has owned the shard between reading and committing.
-   */
-  readonly isOwned?: (tile: TileId) => boolean;
-  /** Whether there are members that do not support EXPIRY_FORMAT; never by default. */
-  readonly hasOlderMembers?: () => boolean;
-  readonly metrics: TileTaskMetrics | undefined;
 }
-
-/** A consistent snapshot of a tile and its table, with the corresponding read set. */
-interface TileRead {
-  readonly table: TableEntry;
-  readonly tile: Tile;
-  readonly read: ReadSet;
-  /** The tile that this process has to own in order to commit, if that is another one. */
-  readonly owned?: TileId;
-}
-
-type SealRecord = Extract<TileRecord, { kind: 'tile-sealed' }>;
-
-type SealSources = TileRead & {
-  readonly snapshots: readonly TileSnapshot[];
-  /** Rows before `keptFrom` have expired, and are left out. They have these times. */
-  readonly expiry?: { readonly keptFrom: Nanos; readonly times: readonly MsRange[] };
-  readonly slots?: readonly Slot[];
-};
 
 /** Thrown after writes to a joining tile had to be let through. Nothing is wrong with the tile. */
 export class JoinAbandoned extends Error {
@@ -111,10 +52,14 @@ export class JoinAbandoned extends Error {
 }
 
 export class TileWork {
+  readonly objects: ObjectReplacer;
   readonly #options: TileWorkOptions;
+  readonly #commits: TileCommits;
 
   constructor(options: TileWorkOptions) {
     this.#options = options;
+    this.#commits = new TileCommits(options);
+    this.objects = new ObjectReplacer(options, this.#commits);
   }
 
   async run(id: TileId, task: TileTask): Promise<void> {
@@ -148,7 +93,7 @@ export class TileWork {
    */
   async flushHotRows(id: TileId): Promise<void> {
     const { catalog, memory } = this.#options;
-    const found = this.#read(id);
+    const found = this.#commits.read(id);
     const generations = found === undefined ? [] : generationsOf(found.tile);
     const deferred = generations.findIndex((each) => memory.usageOf(each)?.isDeferred);
     if (found !== undefined && deferred >= 0) {
@@ -164,11 +109,11 @@ export class TileWork {
   /** Writes a tile's hot rows as objects. With `roll`, writes continue into a new generation. */
   async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
     let drained = await this.#freeze(id, options.roll ?? false);
-    let found = this.#read(id);
+    let found = this.#commits.read(id);
     // Another member may have frozen a further generation, whose writes are still in flight.
     while (found?.tile.frozen.some((generation) => !drained.includes(generation))) {
       drained = await this.#drain(id);
-      found = this.#read(id);
+      found = this.#commits.read(id);
     }
     if (found !== undefined) await this.#sealFrozen(found);
   }
@@ -182,7 +127,7 @@ export class TileWork {
     if (hasMisplaced) {
       if (!(await this.#moveMisplacedRows(found))) return;
       // A mutation may have replaced objects meanwhile. The next attempt then reads the new ones.
-      if (this.#read(id)?.tile.objects !== found.tile.objects) return;
+      if (this.#commits.read(id)?.tile.objects !== found.tile.objects) return;
     }
     const snapshots = frozen.map((generation) =>
       hasMisplaced
@@ -190,7 +135,7 @@ export class TileWork {
         : memory.snapshot(generation, ALL_TIMES),
     );
     try {
-      await this.#replace({ ...found, snapshots }, ['seal: written', 'seal: put all']);
+      await this.objects.replace({ ...found, snapshots }, ['seal: written', 'seal: put all']);
     } finally {
       for (const snapshot of snapshots) snapshot.release();
     }
@@ -218,14 +163,14 @@ export class TileWork {
     for (const target of state.tiles.within(table.id, reached)) {
       // Pinning the target's objects below requires that none of them has been retired.
       if (catalog.state.tiles.tile(target.id)?.objects !== target.objects) return false;
-      if (this.#read(tile.id) === undefined) return false;
+      if (this.#commits.read(tile.id) === undefined) return false;
       const all = tile.frozen.map((each) => memory.snapshotWithin(each, target.rectangle));
       const snapshots = all.filter(({ statistics }) => statistics.rows > 0);
       const read = readSetOf(state, { table: table.id, tiles: [target.id] });
       const sources = { table, tile: { ...target, frozen: [] }, read, snapshots, owned: tile.id };
       try {
         const points = ['seal: written', 'seal: put all'] as const;
-        if (snapshots.length > 0 && !(await this.#replace(sources, points))) return false;
+        if (snapshots.length > 0 && !(await this.objects.replace(sources, points))) return false;
       } finally {
         for (const snapshot of all) snapshot.release();
       }
@@ -236,7 +181,7 @@ export class TileWork {
   /** Resolves with the generations that are frozen and drained. */
   async #freeze(id: TileId, roll: boolean): Promise<readonly GenerationId[]> {
     const { reached } = this.#options;
-    await this.#commit(id, (state) => {
+    await this.#commits.commit(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile?.active === undefined) return undefined;
       if (!roll) return { v: 1, kind: 'generation-frozen', tile: id };
@@ -265,7 +210,7 @@ export class TileWork {
       if (active === undefined) return;
       memory.rejectQueuedWrites(active);
       const spaceCuts = parts > 1 ? memory.spaceCuts(active, parts) : [];
-      await this.#commit(id, (state) => cutRecord(state, memory, { id, spaceCuts }));
+      await this.#commits.commit(id, (state) => cutRecord(state, memory, { id, spaceCuts }));
     });
     reached('cut: recorded');
   }
@@ -273,15 +218,15 @@ export class TileWork {
   async #expire(id: TileId): Promise<void> {
     const { memory, reached } = this.#options;
     await this.#freeze(id, false);
-    const found = this.#read(id);
-    if (found === undefined || this.#awaitsUpgrade(found.table)) return;
+    const found = this.#commits.read(id);
+    if (found === undefined || this.#commits.awaitsUpgrade(found.table)) return;
     const known = new Map<string, readonly MsRange[]>();
     for (const object of found.tile.objects) {
       // An object that has left the tile meanwhile must not be pinned.
-      if (!this.#read(id)?.tile.objects.includes(object)) continue;
+      if (!this.#commits.read(id)?.tile.objects.includes(object)) continue;
       known.set(object.key, await expiredTimes(this.#options, found.table, object));
     }
-    await this.#commit(id, (state) => {
+    await this.#commits.commit(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile === undefined) return undefined;
       const removed = storedIn(tile).map(({ key }) => key);
@@ -296,7 +241,7 @@ export class TileWork {
           ({ key, minTime, maxTime }) => known.get(key) ?? [msRangeOf(minTime, maxTime)],
         ),
       ];
-      return this.#asExpiry(
+      return this.#commits.asExpiry(
         state,
         { v: 1, kind: 'tile-sealed', tile: id, generations, removed, added: [] },
         times,
@@ -307,9 +252,10 @@ export class TileWork {
   }
 
   async #trim(id: TileId, { key, before }: Extract<TileTask, { kind: 'trim' }>): Promise<void> {
-    const found = this.#read(id);
+    const found = this.#commits.read(id);
     const object = found?.tile.objects.find((each) => each.key === key);
-    if (found === undefined || object === undefined || this.#awaitsUpgrade(found.table)) return;
+    if (found === undefined || object === undefined || this.#commits.awaitsUpgrade(found.table))
+      return;
     const times = await expiredTimes(this.#options, found.table, object, before);
     if (object.maxTime >= before)
       return await this.#compact(id, [key], { expiry: { keptFrom: before, times } });
@@ -322,36 +268,11 @@ export class TileWork {
       removed: [key],
       added: [],
     };
-    await this.#commit(id, (state) => this.#asExpiry(state, record, times));
-  }
-
-  /**
-   * Adds to a record the times from which it deletes rows. Returns undefined if they must stay
-   * after all, because the retention or a view has changed since the task was picked.
-   */
-  #asExpiry(
-    state: CatalogState,
-    record: SealRecord,
-    times: readonly MsRange[],
-  ): SealRecord | undefined {
-    const table = this.#read(record.tile, state)?.table;
-    if (table === undefined || this.#awaitsUpgrade(table)) return undefined;
-    const expired = unionOf(times);
-    const horizonMs = retentionHorizonMs(
-      storedRetention(state, table),
-      this.#options.clock.nowMs(),
-    );
-    const mustStay = (range: MsRange) =>
-      range[1] > horizonMs + 1 || isNeededByView(state, table, range);
-    return expired.some(mustStay) ? undefined : { ...record, v: table.dependents ? 2 : 1, expired };
-  }
-
-  #awaitsUpgrade({ dependents }: TableEntry): boolean {
-    return dependents !== undefined && this.#options.hasOlderMembers?.() === true;
+    await this.#commits.commit(id, (state) => this.#commits.asExpiry(state, record, times));
   }
 
   async #forget(id: TileId, keys: readonly string[]): Promise<void> {
-    await this.#commit(id, ({ tiles }) => {
+    await this.#commits.commit(id, ({ tiles }) => {
       const stored = new Set(tiles.tile(id)?.deleted?.map(({ object }) => object.key));
       const removed = keys.filter((key) => stored.has(key));
       if (removed.length === 0) return undefined;
@@ -367,14 +288,14 @@ export class TileWork {
     keys: readonly string[],
     changes?: Pick<SealSources, 'expiry' | 'slots'>,
   ): Promise<void> {
-    const found = this.#read(id);
+    const found = this.#commits.read(id);
     if (found === undefined) return;
     const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
     if (objects.length < keys.length) return;
     const tile = { ...found.tile, objects, frozen: [] };
     const kind = changes?.slots ? 'retile' : 'compact';
     try {
-      await this.#replace({ ...found, ...changes, tile, snapshots: [] }, [
+      await this.objects.replace({ ...found, ...changes, tile, snapshots: [] }, [
         `${kind}: written`,
         `${kind}: put`,
       ]);
@@ -387,7 +308,7 @@ export class TileWork {
   }
 
   async #divide(id: TileId, cuts: readonly Nanos[]): Promise<void> {
-    await this.#commit(id, (state) => {
+    await this.#commits.commit(id, (state) => {
       const tile = state.tiles.tile(id);
       const isWhole = tile !== undefined && tile.deleted === undefined;
       if (!isWhole || generationsOf(tile).length > 0) return undefined;
@@ -399,7 +320,7 @@ export class TileWork {
 
   /** Resolves with whether the tiles were merged. This process must own `owned`. */
   async #merge(a: TileId, b: TileId, owned = a): Promise<boolean> {
-    const isMerged = await this.#commit(owned, ({ tiles }) => {
+    const isMerged = await this.#commits.commit(owned, ({ tiles }) => {
       const [low, high] = [tiles.tile(a), tiles.tile(b)];
       if (!(low && high) || tiles.above(low) !== high) return undefined;
       if (low.frozen.length + generationsOf(high).length > 0) return undefined;
@@ -431,149 +352,5 @@ export class TileWork {
       throw new JoinAbandoned(
         'a tile with late rows took too long to join a window; retrying later',
       );
-  }
-
-  /**
-   * Writes new objects for the tile's frozen generations, or for its objects when there are no
-   * snapshots. Resolves with false after a conflict.
-   */
-  async #replace(
-    sources: SealSources,
-    points: readonly [written: CrashPoint, put: CrashPoint],
-  ): Promise<boolean> {
-    const { magnetic, settings, metrics } = this.#options;
-    const { table, snapshots } = sources;
-    const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
-    const job = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
-    const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
-    let isCommitted = false;
-    await writeObjects(
-      this.#options,
-      {
-        table,
-        objects: plan.objects,
-        job: job && {
-          ...job,
-          keptFrom: sources.expiry?.keptFrom,
-          isDeferrable: snapshots.length === 0,
-        },
-      },
-      points,
-      async (put, result) => {
-        const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-        isCommitted = await this.#commitObjects(sources, replaced, put, result?.replacingLoads);
-        if (!isCommitted) return;
-        metrics?.sealed({ hotRows, replaced, added: put.added });
-        if (job && result) await this.#report(table, job, result);
-      },
-    );
-    return isCommitted;
-  }
-
-  /**
-   * Writes the selected rows of an object as new objects. No tile references them yet: the caller
-   * must commit or retire them. `table` must not be older than the object.
-   */
-  async rewrite(
-    table: TableEntry,
-    object: TileObject,
-    named: RowSelector,
-  ): Promise<readonly TileObject[]> {
-    const columns = [...object.columns, ...(named.changed ?? [])];
-    const source = { objects: [{ ...object, columns }], frozen: [] };
-    const plan = planSeal({ table, tile: source, snapshots: [] });
-    return await this.#writeUnreferenced({ table, objects: [object], plan }, { named });
-  }
-
-  /** Like rewrite(), but for rows that are in no generation. */
-  writeRows(table: TableEntry, rows: TileSnapshot): Promise<readonly TileObject[]> {
-    const plan = planSeal({ table, tile: { objects: [], frozen: [] }, snapshots: [rows] });
-    return this.#writeUnreferenced({ table, objects: [], plan }, {});
-  }
-
-  async #writeUnreferenced(
-    { table, objects, plan }: { table: TableEntry; objects: readonly TileObject[]; plan: SealPlan },
-    selection: Pick<SealJob, 'named'>,
-  ): Promise<readonly TileObject[]> {
-    const { magnetic, settings, metrics } = this.#options;
-    const job = assertDefined(
-      plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax),
-      'a seal job for the rows',
-    );
-    const points = ['change: written', 'change: put'] as const;
-    let added: readonly TileObject[] = [];
-    await writeObjects(
-      this.#options,
-      { table, objects, job: { ...job, ...selection } },
-      points,
-      (put) => {
-        added = put.added;
-        metrics?.sealed({ hotRows: 0, replaced: objects, added });
-      },
-    );
-    return added;
-  }
-
-  /** Retires objects that no tile references. */
-  retire(objects: readonly TileObject[]): void {
-    retireObjects(this.#options, objects);
-  }
-
-  /**
-   * Commits the new objects to the tile. After a conflict, retires them and resolves with false.
-   */
-  async #commitObjects(
-    { tile, read, snapshots, expiry, owned = tile.id }: SealSources,
-    replaced: readonly TileObject[],
-    { added, displaced }: PutObjects,
-    loads: readonly string[] = [],
-  ): Promise<boolean> {
-    const atMs = this.#options.clock.nowMs();
-    const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
-    const record: SealRecord = {
-      v: 1,
-      kind: 'tile-sealed',
-      read,
-      tile: tile.id,
-      generations: tile.frozen,
-      removed: replaced.map(({ key }) => key),
-      added: added.map(tileObjectToJson),
-      ...(deleted.length > 0 && { deleted }),
-      ...(loads.length > 0 && { replacing: { loads: loads.slice(-REPLACING_LOADS_MAX), atMs } }),
-      ...(snapshots.length > 0 && { changed: changedTimes(this.#options, read.table, snapshots) }),
-    };
-    const isCommitted = await this.#commit(owned, (state) =>
-      expiry === undefined ? record : this.#asExpiry(state, record, expiry.times),
-    );
-    if (!isCommitted) this.retire([...added, ...displaced]);
-    return isCommitted;
-  }
-
-  async #report(table: TableEntry, { layout }: SealJob, { rejected }: SealResult): Promise<void> {
-    if (rejected.length === 0) return;
-    const records = rejectedRecords({ schema: table.schema, layout, rows: rejected });
-    await this.#options.reports.write(rejectedOf(table, records));
-  }
-
-  /** Commits a record. Its default read set is taken from the state passed to `decide`. */
-  #commit(id: TileId, decide: (state: CatalogState) => TileRecord | undefined): Promise<boolean> {
-    return this.#options.catalog.changeTiles((state) => {
-      const current = this.#read(id, state);
-      const record = current && decide(state);
-      return record && { read: current.read, ...record };
-    });
-  }
-
-  /** Returns undefined if the tile is gone, or if this process does not own it. */
-  #read(id: TileId, state = this.#options.catalog.state): TileRead | undefined {
-    const tile = state.tiles.tile(id);
-    if (tile === undefined || this.#options.isOwned?.(id) === false) return undefined;
-    const table = assertDefined(state.tables.get(tile.table), `table ${tile.table}`);
-    const read = readSetOf(state, {
-      table: table.id,
-      tiles: [id],
-      shard: shardOf(id, state),
-    });
-    return { table, tile, read };
   }
 }

@@ -38,7 +38,7 @@ export function viewObjects(options: ViewObjectsOptions): ViewObjects {
   const { catalog, memory, scheduler } = options;
   const writeTile = (view: TableEntry, rows: readonly ResultRow[]) =>
     withViewRows(memory, view, rows, (snapshot) =>
-      scheduler.between((work) => work.writeRows(view, snapshot)),
+      scheduler.between((work) => work.objects.writeRows(view, snapshot)),
     );
   return {
     retire: (objects) => scheduler.retire(objects),

@@ -82,8 +82,8 @@ function rewriteWithPlannedSchema({ member }: StartedMember): void {
   };
   Object.assign(writing, { changeRows: remembering });
   void tileScheduler.between(async (work) => {
-    const rewrite = work.rewrite.bind(work);
-    work.rewrite = (table, object, named) => {
+    const rewrite = work.objects.rewrite.bind(work.objects);
+    work.objects.rewrite = (table, object, named) => {
       const stale = [...planned].findLast((change) => change.table.id === table.id)?.table;
       if (stale === undefined || named.selection !== 'all') return rewrite(table, object, named);
       // The newer dimensions are hidden from the assertion that would catch this bug.
