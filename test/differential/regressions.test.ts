@@ -36,6 +36,7 @@ test.each([
   `SELECT count(*), max(time) FROM (SELECT *, ${LAG} AS before FROM $table) WHERE counter < before`,
   'SELECT corr(n, d) FILTER (WHERE b), regr_slope(counter, n) FILTER (WHERE b) FROM $table',
   'SELECT max(host, 3), min(s, 3) FROM $table GROUP BY hour(time)',
+  'SELECT n FROM (SELECT *, row_number() OVER (PARTITION BY host, region ORDER BY time) AS r FROM $table WHERE n % 70 BETWEEN 1 AND 50) WHERE r = 1',
   'SELECT count(*) FROM $table GROUP BY GROUPING SETS ((), ())',
 ])('%s', expectSameEverywhere);
 

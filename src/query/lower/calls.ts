@@ -20,10 +20,6 @@ import { physicalType } from '../analyse/types.ts';
 import { type ExpressionContext, expressionText, isWrittenNull } from './expression.ts';
 import { isConstant } from './select.ts';
 
-function sortKeyText(key: SortKey, context: ExpressionContext): string {
-  return `${expressionText(key.expression, context)}${directionText(key)}`;
-}
-
 export function directionText(key: SortKey): string {
   return `${key.descending ? ' DESC' : ' ASC'} NULLS ${key.nullsFirst ? 'FIRST' : 'LAST'}`;
 }
@@ -90,7 +86,13 @@ function windowCallText(call: WindowCall, context: ExpressionContext): string {
 
 function overText(call: WindowCall, context: ExpressionContext): string {
   const partitions = call.partitionBy.map((key) => expressionText(key, context));
-  const orders = call.orderBy.map((key) => sortKeyText(key, context));
+  // DuckDB turns a limited row_number() into an aggregate. If its only key is a plain column, it
+  // searches the input's filters for proof that the key is not NULL, and fails on any range.
+  const hidesKey = call.overload.name === 'row_number' && call.orderBy.length === 1;
+  const orders = call.orderBy.map((key) => {
+    const text = expressionText(key.expression, context);
+    return `${hidesKey ? `least(${text})` : text}${directionText(key)}`;
+  });
   return [
     partitions.length === 0 ? '' : `PARTITION BY ${partitions.join(', ')}`,
     orders.length === 0 ? '' : `ORDER BY ${orders.join(', ')}`,
