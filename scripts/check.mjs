@@ -30,6 +30,7 @@ export const STEPS = [
   { name: 'format and lint', command: ['biome', 'check', '--error-on-warnings', '.'] },
   { name: 'types', command: ['node', TSC, '-p', 'tsconfig.json'] },
   { name: 'types of the console', command: ['node', TSC, '-p', 'tsconfig.console.json'] },
+  { name: 'WebAssembly', command: ['node', 'scripts/wasm.mjs', '--check'] },
   { name: 'layers', command: ['node', 'scripts/layers.mjs'] },
   { name: 'dead code', command: ['knip', '--no-progress', ...KNIP_CACHE] },
 ];

@@ -22,6 +22,7 @@ export const FAST_PATH_DESCRIPTIONS = [
   ],
   ['scan_filters', 'evaluates other predicates in the scan, before SQL reads the rows'],
   ['kernels', 'aggregates the columns of tiles in place, without SQL'],
+  ['file_kernels', 'runs a kernel on the row groups of uncached objects, instead of SQL'],
   ['lag_kernels', 'computes lag() in a kernel, without sorting'],
   ['window_passes', 'computes large windows in several passes, each over some of the partitions'],
   ['two_phase_aggregation', 'lets SQL aggregate the groups of a kernel instead of rows'],

@@ -194,7 +194,9 @@ export class ObjectBlocks {
 }
 
 /** Like Promise.all(), but rejects only when all have ended, so that their file can be closed. */
-export async function allEnded<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
-  if (promises.length > 1) await Promise.allSettled(promises);
-  return await Promise.all(promises);
+export function allEnded<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
+  return Promise.all(promises).catch(async (error: unknown) => {
+    await Promise.allSettled(promises);
+    throw error;
+  });
 }

@@ -29,12 +29,14 @@ export interface RowGroup {
 }
 
 /** The part of a column chunk's metadata that is kept, because an object can have many thousands. */
-interface ChunkLocation extends Pick<ColumnMetaData, 'type' | 'codec'> {
+export interface ChunkLocation extends Pick<ColumnMetaData, 'type' | 'codec'> {
   readonly offset: number;
   readonly bytes: number;
   readonly uncompressedBytes: number;
   /** False if all values are NULL. */
   readonly hasValues: boolean;
+  /** The smallest and the largest value, if doubles hold them exactly. A chunk with NaN has none. */
+  readonly bounds: readonly [number, number] | undefined;
 }
 
 /**
@@ -157,5 +159,13 @@ function locationOf(column: ColumnMetaData): ChunkLocation {
     bytes,
     uncompressedBytes: Number(uncompressedBytes),
     hasValues: hasValues(column),
+    bounds: boundsOf(column),
   };
+}
+
+function boundsOf({ statistics }: ColumnMetaData): ChunkLocation['bounds'] {
+  const { min_value: min, max_value: max } = statistics ?? {};
+  const isExact = (value: unknown): boolean =>
+    typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Number.isFinite(value);
+  return isExact(min) && isExact(max) ? [Number(min), Number(max)] : undefined;
 }

@@ -37,7 +37,7 @@ const SHARED = { maxSize: Number.MAX_SAFE_INTEGER };
 /** The largest share of the memory that coarse summaries take. */
 const COARSE_SHARE_MAX = 1 / 2;
 /** Heap memory of the location of one column chunk. */
-const CHUNK_LOCATION_BYTES = 150;
+const CHUNK_LOCATION_BYTES = 200;
 
 export class SummaryCache {
   readonly #disk: Disk;
@@ -83,6 +83,14 @@ export class SummaryCache {
     this.#footers.set(path, file.groups);
     this.#trim();
     return file;
+  }
+
+  async rowGroups(path: string): Promise<readonly RowGroup[]> {
+    const cached = this.#footers.get(path);
+    if (cached !== undefined) return cached;
+    const file = await this.open(path);
+    await file.close();
+    return file.groups;
   }
 
   /**

@@ -38,10 +38,11 @@ export { columnsRead, mapColumns, textsParsed, textsParsedBy } from './kernel/ma
 export { FilledColumn } from './kernel/results/filled-column.ts';
 export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
 export { inOrder, sortedRows } from './kernel/results/row-order.ts';
+export { readsBySeries } from './kernel/row-group-run.ts';
 export type { OpenTile } from './kernel/rows/open-tile.ts';
-export { narrowed } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
 export type { ScanFilters } from './kernel/rows/row-selection.ts';
+export { narrowed } from './kernel/rows/time-ranges.ts';
 export type {
   Arithmetic,
   Computed,
@@ -63,7 +64,7 @@ export type {
   TextFunction,
   TimeRange,
 } from './kernel/scan-kernel.ts';
-export { valueKeyOf } from './kernel/scan-kernel.ts';
+export { valueKeysOf } from './kernel/scan-kernel.ts';
 export {
   extentsOf,
   fitsKernel,
@@ -102,16 +103,16 @@ export {
 } from './object-cache/cached-object.ts';
 export { ObjectCache } from './object-cache/object-cache.ts';
 export {
-  cheapestReading,
-  extractingShares,
+  blockBytesMax,
   hasShortSeries,
   isQuickerAsFile,
   isQuickerBySql,
   isWorthSharing,
   readersOf,
-  readingOfObjects,
   rowGroupBytes,
   type Sharing,
+  scannedShares,
+  scansFiles,
   shareObjects,
 } from './object-reading.ts';
 export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';

@@ -35,7 +35,12 @@ import {
   sealedBytes,
   type TileImage,
 } from '../memory/api.ts';
-import { type RowPositionRange, type SeriesRanges, withoutDeletedRows } from './deletion-list.ts';
+import {
+  type RowPositionRange,
+  rangesIn,
+  type SeriesRanges,
+  withoutDeletedRows,
+} from './deletion-list.ts';
 import type { ObjectSource } from './fragment/fragment.ts';
 import { passingCells, requestedSeriesFilters } from './kernel/groups/summed-groups.ts';
 import type { SeriesFilter } from './kernel/scan-kernel.ts';
@@ -190,12 +195,7 @@ async function fillTile(
     const stored = base?.path ?? path;
     file = await (footers?.open(stored) ?? ObjectColumns.open(nodeDisk, stored));
     for (const group of file.groups) {
-      const own = stretches
-        .filter(({ from, until }) => from < group.until && group.from < until)
-        .map(({ from, until }) => ({
-          from: Math.max(from, group.from) - group.from,
-          until: Math.min(until, group.until) - group.from,
-        }));
+      const own = rangesIn(group, stretches);
       if (own.length === 0) continue;
       if (signal?.aborted) throw new RunFailure('cancelled', 'cancelled');
       const needed = { from: own[0]!.from, until: own.at(-1)!.until };
@@ -226,8 +226,7 @@ interface Extract {
 
 /**
  * Decodes only the rows of an object that one statement requests, in the reading thread. Nothing is
- * cached, so this suits statements that need a small part of an object, or more objects than fit in
- * memory.
+ * cached. This is for kernels that need series, and for rows that have to be deduplicated.
  *
  *     summary    cells of host a │ host b           │ host c         each has a row count
  *     requested                    ▓▓▓▓                              host b, 02:00 to 04:00
@@ -321,7 +320,7 @@ function lastRowsOf({ series, stretches }: SeriesRanges): SeriesRanges {
 }
 
 /** Finds the summary cells of the requested series and spans, and their row ranges. */
-function extractOf(
+export function extractOf(
   summary: ObjectSummary,
   request: SnapshotRequest,
   seriesFilters: readonly SeriesFilter[],

@@ -17,15 +17,28 @@ export interface RowPositionRange {
 }
 
 /** Rows of an object. The series are consecutive and cover the ranges exactly. */
-export interface SeriesRanges {
-  readonly series: readonly SealedSeries[];
+export interface SeriesRanges<Series = SealedSeries> {
+  readonly series: readonly Series[];
   readonly stretches: readonly RowPositionRange[];
 }
 
-export async function withoutDeletedRows(
-  extract: SeriesRanges,
+/** Returns the parts of the ranges that are in a row group, counted from its first row. */
+export function rangesIn(
+  group: RowPositionRange,
+  ranges: readonly RowPositionRange[],
+): readonly RowPositionRange[] {
+  return ranges
+    .filter(({ from, until }) => from < group.until && group.from < until)
+    .map(({ from, until }) => ({
+      from: Math.max(from, group.from) - group.from,
+      until: Math.min(until, group.until) - group.from,
+    }));
+}
+
+export async function withoutDeletedRows<Series extends Pick<SealedSeries, 'rows'>>(
+  extract: SeriesRanges<Series>,
   from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
-): Promise<SeriesRanges> {
+): Promise<SeriesRanges<Series>> {
   if (from.object.base === undefined) return extract;
   const runs = await readRows(
     assertDefined(from.engine, 'an engine'),
@@ -40,10 +53,10 @@ export async function withoutDeletedRows(
 }
 
 /** `gaps` must be in ascending order. */
-function without(
-  { series, stretches }: SeriesRanges,
+function without<Series extends Pick<SealedSeries, 'rows'>>(
+  { series, stretches }: SeriesRanges<Series>,
   gaps: readonly RowPositionRange[],
-): SeriesRanges {
+): SeriesRanges<Series> {
   const kept: RowPositionRange[] = [];
   const counts = series.map(() => 0);
   let [gap, current, left] = [0, -1, 0];

@@ -7,7 +7,7 @@ import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
 import { columnsRead, textsParsedBy } from './kernel/map-columns.ts';
-import { type KernelAggregate, type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
+import { type KernelAggregate, type ScanKernel, valueKeysOf } from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
 import { cachedCells } from './object-cache/cached-object.ts';
@@ -70,7 +70,7 @@ export function fitsKernel(
   const counted =
     sumOf(aggregates, (each) => countedOf(each, kernel, extents, seriesGroups)) *
     Math.max(1, (values?.seen ?? 0) / VALUES_GUESSED);
-  const { seen, unseen } = values ?? { seen: 1, unseen: valueKeyOf(kernel) ? rows : 0 };
+  const { seen, unseen } = values ?? { seen: 1, unseen: valueKeysOf(kernel).length > 0 ? rows : 0 };
   const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
   const states = groups * (1 + aggregates.length);
   return states + counted + rows * pointsOf(aggregates) <= KERNEL_STATES_MAX;
@@ -97,7 +97,7 @@ export function groupsMax({ keys }: Pick<ScanKernel, 'keys'>, extents: readonly 
   if (keys.length === 0) return 1;
   const isBySeries = keys.some(({ kind }) => kind === 'series');
   const series = isBySeries ? extents.reduce((most, each) => Math.max(most, each.series), 0) : 1;
-  const values = valueKeyOf({ keys }) ? VALUES_GUESSED : 1;
+  const values = VALUES_GUESSED ** valueKeysOf({ keys }).length;
   return Math.min(rowsOf(extents), series * binsMax(keys, extents) * values);
 }
 
@@ -201,15 +201,12 @@ function binsMax(keys: ScanKernel['keys'], extents: readonly Extent[]): number {
   return times === undefined ? 0 : Number((times.last - times.first) / bin.nanos) + 2;
 }
 
-/**
- * Only the row count is known, so the series count is estimated. An object has at least several
- * hundred rows per series, or it would not be worth a summary.
- */
+/** Unless the tile index has counted the series, they are assumed to be long. */
 function extentOf({ resident, rows: { fromTime, untilTime } }: ObjectSource): Extent {
   const { rows, minTime, maxTime } = resident;
   return {
     rows,
-    series: Math.ceil(rows / ROWS_PER_SERIES),
+    series: resident.series ?? Math.ceil(rows / ROWS_PER_SERIES),
     minTime: larger(minTime, fromTime),
     maxTime: smaller(maxTime, untilTime - 1n),
   };

@@ -2,18 +2,14 @@
  * Chooses how the rows of objects are read, based on measured costs. SQL reads a cached object:
  *
  *     most rows of a large object are requested ───────► from its file, on all of DuckDB's threads
- *     very many short series are requested ────────────► from its file, even instead of a kernel
+ *     very many short series are requested ────────────► from its file, as a kernel does
  *     fewer ───────────────────────────────────────────► from memory, skipping the other rows
  *
- * A kernel gets the rows of uncached objects as follows:
+ * A kernel scans the files of uncached objects (read/scan-object.ts):
  *
- *     very many series or distinct strings ────────────► read by SQL, never cached
- *     few rows are requested ──────────────────────────► extracted (decode-object.ts)
- *     SQL would have to keep too many values ─┬ fits ──► decoded into the object cache
- *                                             └ else ──► extracted, object by object
- *     requested often, and decoded as fast as scanned ─► decoded into the object cache
- *     summaries or memory provide most other rows ─────► extracted
- *     otherwise ───────────────────────────────────────► read by SQL, cached in the background
+ *     few rows, or more values than SQL could keep ────► always
+ *     it reads by series, or very many columns ────────► never
+ *     otherwise ───────────────────────────────────────► until it finds too many groups
  *
  * In a cluster, the objects of a scan can be distributed over several processes:
  *
@@ -31,6 +27,7 @@ import { OBJECT_ROW_GROUP_ROWS } from '../magnetic/api.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { Fragment, ObjectSource } from './fragment/fragment.ts';
+import { readsBySeries } from './kernel/row-group-run.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
 import type { RowFilter, ScanKernel } from './kernel/scan-kernel.ts';
 import {
@@ -43,14 +40,7 @@ import {
   textBytesOf,
 } from './object-cache/cached-object.ts';
 import type { ObjectCache } from './object-cache/object-cache.ts';
-import {
-  decodingCells,
-  extractedRows,
-  extractionCells,
-  parsingCellsSaved,
-  requestedRows,
-  sqlCells,
-} from './reading-costs.ts';
+import { decodedRows, requestedRows } from './reading-costs.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
 
@@ -65,23 +55,15 @@ const SQL_VALUE_BYTES = 32;
 /** DuckDB holds a page compressed and uncompressed, and its strings in a dictionary or a vector. */
 const PAGE_COPIES = 4;
 /** Each fragment queues for a worker like a statement, and that queue is bounded. */
-const EXTRACTING_PARTS_MAX = 16;
+const SCANNING_FRAGMENTS_MAX = 16;
 /** Visiting a series of a cached object takes as long as reading this many rows from its file. */
 const SERIES_FILE_ROWS = 16;
-/** SQL replaces a kernel only if few other rows have to be passed to it from memory. */
-const SHORT_SERIES_SHARE_MIN = 0.9;
-/** The aggregates that cost SQL as little for each row as they cost a kernel. */
-const SIMPLE_AGGREGATES: ReadonlySet<ScanKernel['aggregates'][number]['kind']> = new Set([
-  'count-rows',
-  'count',
-  'sum',
-  'sum-integer',
-  'avg',
-  'min',
-  'max',
-]);
-/** A statement may take this many times as long as SQL would, if it fills the cache meanwhile. */
-const WAITING_FACTOR_MAX = 2;
+/** A kernel holds a row group of each column that it reads, which takes up to a megabyte. */
+const SCANNED_COLUMNS_MAX = 32;
+/** Merging this many bytes of groups takes as long as SQL needs for a row. */
+const GROUP_BYTES_PER_ROW = 8;
+/** Groups of this size are merged in the time that SQL needs to start. */
+const GROUP_BYTES_MIN = 2 * 1024 * 1024;
 
 /**
  * Whether SQL reads a cached object faster from its file. Passing a row from memory costs up to
@@ -124,18 +106,10 @@ export function hasShortSeries(
 }
 
 /** Whether SQL computes the kernel's groups faster from the files of these cached objects. */
-export function isQuickerBySql(
-  kernel: ScanKernel,
-  hot: readonly MemorySource[],
-  thresholds: SizeThresholds,
-): boolean {
+export function isQuickerBySql(kernel: ScanKernel, hot: readonly MemorySource[]): boolean {
   if (hot.length === 0 || kernel.window !== undefined) return false;
   if (hot.every(({ object }) => object && searchesLongTexts(kernel, object))) return true;
-  if (countsTextsInBins(kernel) && hot.every(({ object }) => object?.largeColumns)) return true;
-  if (!kernel.aggregates.every(({ kind }) => SIMPLE_AGGREGATES.has(kind))) return false;
-  const rowsIn = ({ statistics }: MemorySource): number => statistics.rows;
-  const short = hot.filter((source) => hasShortSeries(source, kernel, thresholds));
-  return sumOf(short, rowsIn) > sumOf(hot, rowsIn) * SHORT_SERIES_SHARE_MIN;
+  return countsTextsInBins(kernel) && hot.every(({ object }) => object?.largeColumns);
 }
 
 /** Bins have too few strings for a sketch to skip any, so the kernel would keep them all. */
@@ -173,76 +147,55 @@ export function rowGroupBytes(object: TileObject, columns: CachedObject['columns
 }
 
 interface ReadingLimits {
-  /** The budget of the object cache. */
-  readonly bytesMax: number;
   readonly extractedRowsMax: number;
+  /** The strings of large columns that may be decoded for one object. */
+  readonly textBytesMax: number;
   /** The memory limit of the engine, which cannot spill the values of percentiles. */
   readonly engineBytesMax?: number | undefined;
 }
 
-export function readingOfObjects(
+/** Returns whether a kernel should scan the files of these objects, instead of SQL. */
+export function scansFiles(
   kernel: ScanKernel,
   objects: readonly TileObject[],
-  request: SnapshotRequest,
-  { bytesMax, extractedRowsMax, engineBytesMax = Number.POSITIVE_INFINITY }: ReadingLimits,
-): 'extracted' | 'decoded' | 'by-sql' {
-  if (extractedRows(objects, request) <= extractedRowsMax) return 'extracted';
-  // SQL can spill the digests of distinct strings.
-  const keepsValues = kernel.aggregates.some(
-    (each) =>
-      each.kind === 'percentile' ||
-      (each.kind === 'distinct' && each.column.kind === 'measure' && !countsTexts(each)),
-  );
-  if (!keepsValues) return 'by-sql';
-  const rows = sumOf(objects, (object) => object.rows);
-  const columns = kernel.aggregates.map((_, id) => ({ id, type: 'double' as const }));
+  { request, measures }: Omit<FileScan, 'earlyFilters'>,
+  { extractedRowsMax, textBytesMax, engineBytesMax = Infinity }: ReadingLimits,
+): 'always' | 'tentatively' | 'never' {
+  const isReadable = (object: TileObject): boolean =>
+    readsBySeries(kernel)
+      ? isDecodable(object, measures, textBytesMax)
+      : textBytesOf(columnsIn(object, measures)) <= textBytesMax;
+  if (!objects.every(isReadable)) return 'never';
+  if (decodedRows(objects, request) <= extractedRowsMax) return 'always';
+  const values = sumOf(objects, ({ rows }) => rows) * (1 + kernel.aggregates.length);
   const valuesMax = Math.min(SQL_VALUES_MAX, engineBytesMax / SQL_VALUE_BYTES);
-  if (cachedCells({ rows, columns }) <= valuesMax) return 'by-sql';
-  return cachedBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
+  if (values > valuesMax && kernel.aggregates.some(keepsValues)) return 'always';
+  const columns = measures.length + kernel.keys.length + kernel.seriesFilters.length;
+  return readsBySeries(kernel) || columns > SCANNED_COLUMNS_MAX ? 'never' : 'tentatively';
 }
 
-/** The sources of a scan that either a kernel or SQL can read. */
-interface ComparedScan {
-  /** The uncached objects whose rows the kernel needs. */
-  readonly missing: readonly TileObject[];
-  /** The objects that only SQL would read, because summaries or the tile index cover them. */
-  readonly covered: readonly TileObject[];
-  readonly rowsInMemory: number;
-  readonly request: SnapshotRequest;
-  readonly measures: CachedObject['columns'];
-  readonly kernel: ScanKernel;
+/** Whether SQL holds all values in memory. It can spill the digests of distinct strings. */
+function keepsValues(aggregate: ScanKernel['aggregates'][number]): boolean {
+  if (aggregate.kind !== 'distinct') return aggregate.kind === 'percentile';
+  return aggregate.column.kind === 'measure' && !countsTexts(aggregate);
 }
 
 /**
- * Compares decoding the missing objects with leaving the whole scan to SQL. `isWorthCaching` means
- * that later statements will probably read them too.
+ * Returns the size of groups at which each fragment of a tentative scan gives up. `rows` counts all
+ * rows that SQL would have to read instead.
  */
-export function cheapestReading(
-  { missing, covered, rowsInMemory, request, measures, kernel }: ComparedScan,
-  isWorthCaching: boolean,
-): 'extracted' | 'decoded' | 'by-sql' {
-  const scanning = (objects: readonly TileObject[]): number =>
-    sumOf(objects, (object) => sqlCells(object, request, measures.length));
-  const parsing = sumOf(missing, (object) => parsingCellsSaved(object, request, kernel));
-  const others = scanning(covered) + rowsInMemory * (1 + measures.length) + parsing;
-  const bySql = scanning(missing) + others;
-  const decoding = sumOf(missing, (object) => decodingCells(object, measures));
-  if (isWorthCaching && decoding <= bySql * WAITING_FACTOR_MAX) return 'decoded';
-  const extraction = sumOf(missing, (object) => extractionCells(object, request, measures));
-  // At equal cost SQL is preferred, because it uses all CPUs for any number of objects.
-  const isMinor = covered.length > 0 || extraction < others;
-  return isMinor && extraction < bySql ? 'extracted' : 'by-sql';
+export function blockBytesMax(rows: number, fragments: number, engineBytesMax = Infinity): number {
+  const worthwhile = Math.max(GROUP_BYTES_MIN, (rows * GROUP_BYTES_PER_ROW) / fragments);
+  return Math.min(worthwhile, engineBytesMax / 2 / fragments);
 }
 
 /** Divides any number of objects among a bounded number of fragments. */
-export function extractingShares(
+export function scannedShares(
   objects: readonly ObjectSource[],
 ): readonly (readonly ObjectSource[])[] {
-  const count = Math.min(objects.length, EXTRACTING_PARTS_MAX);
+  const count = Math.min(objects.length, SCANNING_FRAGMENTS_MAX);
   return Array.from({ length: count }, (_, part) =>
-    objects.flatMap((object, at) =>
-      Math.floor((at * count) / objects.length) === part ? { ...object, reading: 'brought' } : [],
-    ),
+    objects.filter((_, at) => Math.floor((at * count) / objects.length) === part),
   );
 }
 

@@ -2,14 +2,9 @@
 import { expect, test } from 'vitest';
 import type { Nanos } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import type { TileObject } from '../tiles/api.ts';
+import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import {
-  cheapestReading,
-  isQuickerAsFile,
-  isQuickerBySql,
-  readingOfObjects,
-} from './object-reading.ts';
+import { hasShortSeries, isQuickerAsFile, isQuickerBySql, scansFiles } from './object-reading.ts';
 import { SIZE_THRESHOLDS } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
 
@@ -30,59 +25,50 @@ const METRICS: TileObject = {
 const EVENTS: TileObject = { ...METRICS, summarySpanNanos: 0n };
 
 function kernelOf(kind: string, rowFilters: readonly object[] = []): ScanKernel {
-  return { keys: [], aggregates: [{ kind }], rowFilters } as unknown as ScanKernel;
+  return {
+    keys: [],
+    aggregates: [{ kind }],
+    seriesFilters: [],
+    rowFilters,
+  } as unknown as ScanKernel;
 }
 
 const SCAN = {
-  rowsInMemory: 0,
   request: ALL_TIMES,
   measures: [{ id: 4, type: 'double' }],
 } as const;
 
-test('one series is extracted only if a summary locates it, or if the object is tiny', () => {
+const LIMITS = { ...SIZE_THRESHOLDS, textBytesMax: 2 ** 24 };
+
+test('one series counts as few rows only if a summary locates it, or if the object is tiny', () => {
   const request = { ...ALL_TIMES, dimensions: new Map([[0, ['host']]]) };
-  const limits = { ...SIZE_THRESHOLDS, bytesMax: 2 ** 30 };
-  const readings = [METRICS, EVENTS, { ...EVENTS, rows: 3000 }].map((object) =>
-    readingOfObjects(kernelOf('avg'), [object], request, limits),
+  const verdicts = [METRICS, EVENTS, { ...EVENTS, rows: 3000 }].map((object) =>
+    scansFiles(kernelOf('avg'), [object], { ...SCAN, request }, LIMITS),
   );
-  expect(readings).toEqual(['extracted', 'by-sql', 'extracted']);
+  expect(verdicts).toEqual(['always', 'tentatively', 'always']);
 });
 
-test.each([
-  ['metrics that are read once', METRICS, 0, false, 'by-sql'],
-  ['metrics that are read often', METRICS, 0, true, 'decoded'],
-  ['metrics next to summaries, read once', METRICS, 1, false, 'extracted'],
-  ['events that are read often', EVENTS, 0, true, 'by-sql'],
-  ['events next to a few summaries', EVENTS, 3, true, 'by-sql'],
-  ['events next to very many summaries', EVENTS, 100, false, 'extracted'],
-] as const)('the cheapest way to read %s', (_, object, summaries, isOften, expected) => {
-  const covered = Array.from({ length: summaries }, () => METRICS);
-  const scan = { ...SCAN, missing: [object], covered, kernel: kernelOf('avg') };
-  expect(cheapestReading(scan, isOften)).toBe(expected);
+test('a kernel scans an object with any number of series, unless it has to build them', () => {
+  const fleet = { ...EVENTS, rows: 90_000, largeColumns: [{ id: SERIES_KEYS }] };
+  expect(scansFiles(kernelOf('avg'), [fleet], SCAN, LIMITS)).toBe('always');
+  expect(scansFiles(kernelOf('time-series'), [fleet], SCAN, LIMITS)).toBe('never');
 });
 
-test('a kernel parses repeated JSON even if it has to decode the object, but not unique JSON', () => {
-  const column = { kind: 'measure', columnId: 4, type: 'varchar' };
-  const functions = [{ name: 'json_extract_scalar', argument: '$.a' }];
-  const kernel = kernelOf('count-rows', [{ kind: 'text', column, functions }]);
-  const readings = [3, 100].map((textMib) => {
-    const missing = [
-      { ...EVENTS, largeColumns: [{ id: 4, textMib }], dimensions: [], summarySpanNanos: 1n },
-    ];
-    return cheapestReading({ ...SCAN, missing, covered: [], kernel }, false);
-  });
-  expect(readings).toEqual(['extracted', 'by-sql']);
+test('SQL scans very many columns, and very large strings', () => {
+  const measures = Array.from({ length: 100 }, (_, id) => ({ id, type: 'double' as const }));
+  expect(scansFiles(kernelOf('avg'), [METRICS], { ...SCAN, measures }, LIMITS)).toBe('never');
+  const logs = { ...EVENTS, largeColumns: [{ id: 4, textMib: 100 }] };
+  expect(scansFiles(kernelOf('count'), [logs], SCAN, LIMITS)).toBe('never');
 });
 
-test('SQL replaces only simple kernels over very many short series', () => {
-  const bySql = (kernel: ScanKernel, series: number): boolean => {
+test('a cached object with very short series is read from its file, unless rows are filtered', () => {
+  const isShort = (kernel: ScanKernel, series: number): boolean => {
     const cached = { object: EVENTS, statistics: { rows: EVENTS.rows, series } } as MemorySource;
-    return isQuickerBySql(kernel, [cached], SIZE_THRESHOLDS);
+    return hasShortSeries(cached, kernel, SIZE_THRESHOLDS);
   };
-  expect(bySql(kernelOf('avg'), 100_000)).toBe(true);
-  expect(bySql(kernelOf('avg'), 10_000)).toBe(false);
-  expect(bySql(kernelOf('last'), 100_000)).toBe(false);
-  expect(bySql(kernelOf('avg', [{ kind: 'flag' }]), 100_000)).toBe(false);
+  expect(isShort(kernelOf('avg'), 100_000)).toBe(true);
+  expect(isShort(kernelOf('avg'), 10_000)).toBe(false);
+  expect(isShort(kernelOf('avg', [{ kind: 'flag' }]), 100_000)).toBe(false);
 });
 
 test('SQL reads a quarter of the series from the file only if it needs large strings', () => {
@@ -104,6 +90,6 @@ test('SQL counts the distinct strings of bins, but leaves those of whole tables 
   const column = { kind: 'measure', columnId: 4, type: 'varchar' } as const;
   const kernel: ScanKernel = { ...kernelOf('avg'), aggregates: [{ kind: 'distinct', column }] };
   const binned: ScanKernel = { ...kernel, keys: [{ kind: 'bin', nanos: 60n }] };
-  expect(isQuickerBySql(kernel, [cached], SIZE_THRESHOLDS)).toBe(false);
-  expect(isQuickerBySql(binned, [cached], SIZE_THRESHOLDS)).toBe(true);
+  expect(isQuickerBySql(kernel, [cached])).toBe(false);
+  expect(isQuickerBySql(binned, [cached])).toBe(true);
 });

@@ -1,5 +1,5 @@
 /**
- * Estimates the cardinality of a kernel key that varies within a series, by grouping a sample of
+ * Estimates the cardinality of a kernel's keys that vary within a series, by grouping a sample of
  * the rows.
  *
  *     sample   idle idle error idle service      3 values are seen, 2 of them only once
@@ -13,7 +13,7 @@ import { openTile } from './fragment/open-tiles.ts';
 import { TileDictionaries } from './fragment/tile-dictionaries.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
 import { textsParsed } from './kernel/map-columns.ts';
-import { type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
+import { type ScanKernel, valueKeysOf } from './kernel/scan-kernel.ts';
 import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-extents.ts';
 import { RunFailure } from './run-failure.ts';
 
@@ -29,8 +29,8 @@ export function sampledValues(
   sources: readonly FragmentSource[],
   slabs: Slabs,
 ): SampledValues | undefined {
-  const key = valueKeyOf(kernel);
-  if (key === undefined || kernel.window !== undefined || textsParsed(key.column) > 0)
+  const keys = valueKeysOf(kernel);
+  if (keys.length === 0 || kernel.window || keys.some(({ column }) => textsParsed(column) > 0))
     return undefined;
   const rows = rowsOf(extentsOf(sources));
   if (rows < ROWS_MIN || !sources.every(isInMemory)) return undefined;
@@ -43,7 +43,7 @@ export function sampledValues(
   // Patterns may take too long for the main thread.
   const rowFilters = kernel.rowFilters.filter((filter) => textsParsed(filter) === 0);
   const run = new KernelRun(
-    { ...kernel, rowFilters, keys: [key], aggregates: [{ kind: 'count-rows' }] },
+    { ...kernel, rowFilters, keys, aggregates: [{ kind: 'count-rows' }] },
     tiles,
   );
   try {

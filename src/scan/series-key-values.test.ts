@@ -7,7 +7,7 @@ import { ALL_TIMES } from '../base/types.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
 import { fitsKernel } from './kernel-extents.ts';
-import { readingOfObjects } from './object-reading.ts';
+import { scansFiles } from './object-reading.ts';
 import { seriesKeyValues } from './series-key-values.ts';
 
 const REGION = 1;
@@ -53,10 +53,15 @@ test('percentiles of many series fit in a kernel if they have few groups', () =>
 
 test('SQL computes a percentile only if its values fit in the memory of the engine', () => {
   const reading = (engineBytesMax: number) =>
-    readingOfObjects(kernel, [objectOf([])], ALL_TIMES, {
-      bytesMax: 1,
-      extractedRowsMax: 1,
-      engineBytesMax,
-    });
-  expect([reading(2 ** 30), reading(72e6)]).toEqual(['by-sql', 'extracted']);
+    scansFiles(
+      kernel,
+      [objectOf([])],
+      { request: ALL_TIMES, measures: [] },
+      {
+        textBytesMax: 1,
+        extractedRowsMax: 1,
+        engineBytesMax,
+      },
+    );
+  expect([reading(2 ** 30), reading(72e6)]).toEqual(['tentatively', 'always']);
 });

@@ -231,11 +231,6 @@ export const SCAN_CELLS_MAX = 262_144;
 // --- reading rows ---
 
 /**
- * Cells that a statement waits to have decoded into the object cache although SQL could read them:
- * about a second's work. Any more are decoded in the background while SQL runs the statement.
- */
-export const DECODED_CELLS_MAX = 20_000_000;
-/**
  * Cells up to which SQL computes percentiles and distinct counts, for which it buffers all values:
  * a few hundred megabytes.
  */

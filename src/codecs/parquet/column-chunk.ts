@@ -12,7 +12,6 @@ import type { ColumnMetaData, Encoding } from 'hyparquet';
 import { assert } from '../../base/assert.ts';
 import { Validity, type VectorView } from '../../base/vector-view.ts';
 import {
-  BYTES_BEHIND,
   isOneRun,
   uniteBytes,
   unpackDeltas,
@@ -31,6 +30,9 @@ const SCRATCH_BYTES_MAX = 1024 * 1024;
 
 /** Holds each page whose bytes are not needed after it has been decoded. */
 let scratch = new Uint8Array(0);
+
+/** Holds the definition levels of one page. */
+let scratchLevels = new Int32Array(0);
 
 /** A half-open range of rows. */
 export interface RowRange {
@@ -52,11 +54,14 @@ interface Pages {
   readonly needed?: RowRange | undefined;
 }
 
+/** Numbers and the codes of strings begin at the start of the output buffer. */
+export type DecodedChunk = VectorView & Validity & { readonly encoded?: PageTexts };
+
 export function decodeChunk(
   { type, codec }: Pick<ColumnMetaData, 'type' | 'codec'>,
   { bytes, rows, memory, needed = { from: 0, until: rows } }: Pages,
   decompress: Decompress,
-): VectorView {
+): DecodedChunk {
   assert(codec === 'ZSTD' || codec === 'UNCOMPRESSED', `objects are not compressed by ${codec}`);
   const chunk = chunkOf(type, rows, memory);
   for (let at = 0; chunk.filled < needed.until; ) {
@@ -81,18 +86,17 @@ export function decodeChunk(
   return chunk.view();
 }
 
-/** Returns memory for a page and its padding. Strings stay in their pages, which are not reused. */
-function bufferFor(chunk: Chunk, { kind, encoding, length }: PageHeader): Uint8Array {
-  const bytes = length + BYTES_BEHIND;
+/** Returns memory for a page. Strings stay in their pages, which are not reused. */
+function bufferFor(chunk: Chunk, { kind, encoding, length: bytes }: PageHeader): Uint8Array {
   const hasIndexes = kind === 'data' && encoding.endsWith('_DICTIONARY');
   if (bytes > SCRATCH_BYTES_MAX || (chunk instanceof TextChunk && !hasIndexes)) {
     return new Uint8Array(bytes);
   }
   if (scratch.length < bytes) scratch = new Uint8Array(2 ** Math.ceil(Math.log2(bytes)));
-  return scratch.subarray(0, bytes).fill(0, length);
+  return scratch.subarray(0, bytes);
 }
 
-/** The loops over values have no bounds checks of their own, and rely on those of the runtime. */
+/** Some bounds are checked only by the runtime. */
 function decodePage(chunk: Chunk, page: Uint8Array, header: PageHeader, needed: RowRange): void {
   try {
     if (header.kind === 'dictionary') chunk.setDictionary(page, header.values);
@@ -129,43 +133,72 @@ abstract class Chunk<A extends BigInt64Array | Int32Array = BigInt64Array | Int3
   }
 
   abstract setDictionary(page: Uint8Array, count: number): void;
-  abstract view(): VectorView;
+  abstract view(): DecodedChunk;
   /** Fills at least the range `needed` of `into`, or all of it if there is no range. */
   protected abstract read(page: Uint8Array, encoding: Encoding, into: A, needed?: RowRange): void;
 
   addPage(page: Uint8Array, { values: count, encoding }: PageHeader, needed: RowRange): void {
     const first = this.filled;
-    const values = page.subarray(4 + littleEndian(page, 0));
+    const valuesAt = 4 + littleEndian(page, 0);
+    const values = page.subarray(valuesAt);
     if (isOneRun(page, { from: 4, value: 1, count })) {
       this.read(values, encoding, this.cells.subarray(first, first + count) as A, {
         from: Math.max(0, needed.from - first),
         until: Math.min(count, needed.until - first),
       });
     } else {
-      const levels = new Int32Array(count);
-      unpackRuns(page, { from: 4, bits: 1 }, levels);
-      const present = levels.reduce((sum, level) => sum + level, 0);
-      this.read(values, encoding, this.cells.subarray(first, first + present) as A);
-      this.#spread(levels, first + present);
+      if (scratchLevels.length < count) scratchLevels = new Int32Array(count);
+      const levels = scratchLevels.subarray(0, count);
+      unpackRuns(page.subarray(0, valuesAt), { from: 4, bits: 1 }, levels);
+      this.valid ??= new Uint8Array((this.rows + 7) >> 3).fill(0xff);
+      const present = markNulls(levels, this.valid, first);
+      if (present > 0)
+        this.read(values, encoding, this.cells.subarray(first, first + present) as A);
+      const cells = this.cells.subarray(first, first + count);
+      if (cells instanceof Int32Array) spreadCodes(cells, levels, present);
+      else spreadNumbers(cells, levels, present);
     }
     this.filled += count;
   }
+}
 
-  /** Moves the values before `end` to the rows that have one, from the last to the first. */
-  #spread(levels: Int32Array, end: number): void {
-    const { cells, filled: first } = this;
-    this.valid ??= new Uint8Array((this.rows + 7) >> 3).fill(0xff);
-    let value = end;
-    for (let row = first + levels.length - 1; row >= first; row--) {
-      if (levels[row - first] === 1) cells[row] = cells[--value]!;
-      else this.valid[row >> 3]! &= ~(1 << (row & 7));
+/** Clears the bits of the rows from `first` on that have level 0. Returns the number of others. */
+function markNulls(levels: Int32Array, valid: Uint8Array, first: number): number {
+  let present = 0;
+  for (let at = 0; at < levels.length; ) {
+    const byte = (first + at) >> 3;
+    let nulls = 0;
+    for (let bit = (first + at) & 7; bit < 8 && at < levels.length; bit++, at++) {
+      const level = levels[at]! & 1;
+      present += level;
+      nulls |= (level ^ 1) << bit;
     }
+    valid[byte]! &= ~nulls;
+  }
+  return present;
+}
+
+/**
+ * Moves the first `present` cells to the rows that have a value, from the last to the first. Other
+ * rows get any value, which saves a branch. Each type of array has a function, to keep it fast.
+ */
+function spreadNumbers(cells: BigInt64Array, levels: Int32Array, present: number): void {
+  for (let row = levels.length - 1, value = present - 1; value >= 0 && row > value; row--) {
+    cells[row] = cells[value]!;
+    value -= levels[row]! & 1;
+  }
+}
+
+function spreadCodes(cells: Int32Array, levels: Int32Array, present: number): void {
+  for (let row = levels.length - 1, value = present - 1; value >= 0 && row > value; row--) {
+    cells[row] = cells[value]!;
+    value -= levels[row]! & 1;
   }
 }
 
 class NumberChunk extends Chunk<BigInt64Array<ArrayBuffer>> {
   readonly #type: 'DOUBLE' | 'INT64';
-  #dictionary = new BigInt64Array(0);
+  #dictionary = new Int32Array(0);
 
   constructor(type: 'DOUBLE' | 'INT64', rows: number, cells: BigInt64Array<ArrayBuffer>) {
     super(rows, cells);
@@ -173,11 +206,11 @@ class NumberChunk extends Chunk<BigInt64Array<ArrayBuffer>> {
   }
 
   setDictionary(page: Uint8Array, count: number): void {
-    this.#dictionary = new BigInt64Array(count);
+    this.#dictionary = new Int32Array(count * 2);
     copyBytes(page, this.#dictionary);
   }
 
-  view(): VectorView {
+  view(): DecodedChunk {
     const { rows, cells } = this;
     const base = new Validity(rows, this.valid);
     if (this.#type === 'DOUBLE') {
@@ -199,7 +232,12 @@ class NumberChunk extends Chunk<BigInt64Array<ArrayBuffer>> {
       case 'RLE_DICTIONARY':
       case 'PLAIN_DICTIONARY': {
         const runs = { from: 1, bits: page[0] ?? 0 };
-        unpackNumbered(page, runs, { dictionary: this.#dictionary, into }, needed.from);
+        unpackNumbered(
+          page,
+          runs,
+          { dictionary: this.#dictionary, into: halvesOf(into) },
+          needed.from,
+        );
         return;
       }
       case 'PLAIN':
@@ -223,9 +261,9 @@ class BooleanChunk extends Chunk<Int32Array<ArrayBuffer>> {
     throw unknownEncoding('a dictionary of booleans');
   }
 
-  view(): VectorView {
+  view(): DecodedChunk {
     const base = new Validity(this.rows, this.valid);
-    return Object.assign(base, { kind: 'boolean' as const, bytes: Uint8Array.from(this.cells) });
+    return Object.assign(base, { kind: 'boolean' as const, bytes: new Uint8Array(this.cells) });
   }
 
   protected read(page: Uint8Array, encoding: Encoding, into: Int32Array): void {
@@ -244,7 +282,7 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
     this.#readPlain(page, new Int32Array(count));
   }
 
-  view(): VectorView {
+  view(): DecodedChunk {
     const base = new Validity(this.rows, this.valid);
     const text = (row: number): string =>
       base.isNull(row) ? '' : this.#texts.text(this.cells[row]!);
@@ -284,7 +322,8 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
   }
 }
 
-function copyBytes(page: Uint8Array, { buffer, byteOffset, byteLength }: BigInt64Array): void {
+function copyBytes(page: Uint8Array, { buffer, byteOffset, byteLength }: ArrayBufferView): void {
+  assert(page.length >= byteLength, 'a page of an object has all its values');
   new Uint8Array(buffer, byteOffset, byteLength).set(page.subarray(0, byteLength));
 }
 

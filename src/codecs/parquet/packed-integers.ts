@@ -6,21 +6,19 @@
  *     deltas   DELTA_BINARY_PACKED: the first value, then blocks of bit-packed differences
  *     planes   BYTE_STREAM_SPLIT: the first bytes of all values, then the second bytes, and so on
  *
- * Numbers are little-endian. Corruption is detected by the file's checksum, so on invalid input the
- * loops only need to terminate. Pure.
+ * Numbers are little-endian, and 64-bit cells are given as their halves. This file parses the
+ * headers and checks all bounds; the loops over values are in unpack-loops.wat. Pure.
  */
 import { assert } from '../../base/assert.ts';
+import { INDEX_BITS_MAX, INPUT, workspaceFor } from './unpack-loops.ts';
 
-/**
- * Up to this bit width, a value spans at most three bytes. Row groups have fewer than 2^17 distinct
- * values.
- */
-const RUN_BITS_MAX = 17;
-/**
- * Padding required after packed integers, because whole words are read. An out-of-bounds read slows
- * down the whole loop.
- */
-export const BYTES_BEHIND = 4;
+/** Bounds on the size of packed values with their headers. Strings may follow them in a page. */
+const VALUE_BYTES_MAX = 16;
+const HEADER_BYTES_MAX = 1024;
+
+function packedPart(bytes: Uint8Array, from: number, values: number): Uint8Array {
+  return bytes.subarray(0, from + HEADER_BYTES_MAX + values * VALUE_BYTES_MAX);
+}
 
 /** Whether the data at byte `from` starts with one run of at least `count` times `value`. */
 export function isOneRun(
@@ -38,79 +36,44 @@ interface PackedRuns {
 }
 
 /** Fills `into` with the values of runs. */
-export function unpackRuns(bytes: Uint8Array, packed: PackedRuns, into: Int32Array): void {
-  const { bits } = packed;
-  const mask = (1 << bits) - 1;
-  const runs = new Runs(bytes, packed, into.length);
-  while (runs.next()) {
+export function unpackRuns(page: Uint8Array, packed: PackedRuns, into: Int32Array): void {
+  const bytes = packedPart(page, packed.from, into.length);
+  const workspace = workspaceFor(bytes, into.byteLength);
+  const { loops, output } = workspace;
+  for (const runs = new Runs(bytes, packed, into.length); runs.next(); ) {
     const { row, until, from, value } = runs;
-    if (value !== PACKED) {
-      into.fill(value, row, until);
-      continue;
-    }
-    for (let i = row, bit = 0; i < until; i++, bit += bits) {
-      const at = from + (bit >>> 3);
-      const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16);
-      into[i] = (word >>> (bit & 7)) & mask;
-    }
+    if (value !== PACKED) loops.fill(value, value, output + row * 4, output + until * 4);
+    else loops.unpack((INPUT + from) * 8, packed.bits, output + row * 4, output + until * 4);
   }
+  workspace.store(into);
 }
 
-/**
- * Fills `into` with values of a dictionary whose numbers are in the runs. All cells of 8 bytes are
- * copied as integers, which takes half as long as copying their halves. Runs that end before the
- * row `first` are skipped.
- */
+/** Fills `into`, from the row `first` on, with the 64-bit entries whose indexes are in the runs. */
 export function unpackNumbered(
-  bytes: Uint8Array,
+  page: Uint8Array,
   packed: PackedRuns,
-  { dictionary, into }: { readonly dictionary: BigInt64Array; readonly into: BigInt64Array },
+  { dictionary, into }: { readonly dictionary: Int32Array; readonly into: Int32Array },
   first = 0,
 ): void {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const runs = new Runs(bytes, packed, into.length);
-  while (runs.next()) {
-    const { row, until, from, value } = runs;
+  const { bits } = packed;
+  const entries = dictionary.length / 2;
+  const bytes = packedPart(page, packed.from, into.length / 2);
+  const workspace = workspaceFor(bytes, into.byteLength);
+  const { loops, output } = workspace;
+  workspace.useDictionary(dictionary);
+  for (const runs = new Runs(bytes, packed, into.length / 2); runs.next(); ) {
+    const { until, from, value } = runs;
     if (until <= first) continue;
-    if (value === PACKED) {
-      unpackEights(view, { from, bits: packed.bits }, dictionary, into.subarray(row, until));
-    } else into.fill(dictionary[value] ?? 0n, row, until);
+    const row = Math.max(runs.row, first);
+    const to = output + row * 8;
+    const end = output + until * 8;
+    const bit = (INPUT + from) * 8 + (row - runs.row) * bits;
+    const isKnown =
+      value === PACKED ? loops.lookUp(bit, bits, entries, to, end) === 1 : value < entries;
+    assert(isKnown, 'a page of an object refers to entries of its dictionary');
+    if (value !== PACKED) loops.fill(dictionary[value * 2]!, dictionary[value * 2 + 1]!, to, end);
   }
-}
-
-/**
- * Unpacks eight values at a time. Eight values fill whole bytes, so their offsets are the same in
- * every group. This takes a third of the time of computing each value's offset.
- */
-function unpackEights(
-  view: DataView,
-  { from, bits }: PackedRuns,
-  dictionary: BigInt64Array,
-  into: BigInt64Array,
-): void {
-  const mask = (1 << bits) - 1;
-  const [byte1, shift1] = [bits >>> 3, bits & 7];
-  const [byte2, shift2] = [(bits * 2) >>> 3, (bits * 2) & 7];
-  const [byte3, shift3] = [(bits * 3) >>> 3, (bits * 3) & 7];
-  const [byte4, shift4] = [(bits * 4) >>> 3, (bits * 4) & 7];
-  const [byte5, shift5] = [(bits * 5) >>> 3, (bits * 5) & 7];
-  const [byte6, shift6] = [(bits * 6) >>> 3, (bits * 6) & 7];
-  const [byte7, shift7] = [(bits * 7) >>> 3, (bits * 7) & 7];
-  let row = 0;
-  let at = from;
-  for (; row + 8 <= into.length; row += 8, at += bits) {
-    into[row] = dictionary[view.getInt32(at, true) & mask]!;
-    into[row + 1] = dictionary[(view.getInt32(at + byte1, true) >>> shift1) & mask]!;
-    into[row + 2] = dictionary[(view.getInt32(at + byte2, true) >>> shift2) & mask]!;
-    into[row + 3] = dictionary[(view.getInt32(at + byte3, true) >>> shift3) & mask]!;
-    into[row + 4] = dictionary[(view.getInt32(at + byte4, true) >>> shift4) & mask]!;
-    into[row + 5] = dictionary[(view.getInt32(at + byte5, true) >>> shift5) & mask]!;
-    into[row + 6] = dictionary[(view.getInt32(at + byte6, true) >>> shift6) & mask]!;
-    into[row + 7] = dictionary[(view.getInt32(at + byte7, true) >>> shift7) & mask]!;
-  }
-  for (let bit = 0; row < into.length; row++, bit += bits) {
-    into[row] = dictionary[(view.getInt32(at + (bit >>> 3), true) >>> (bit & 7)) & mask]!;
-  }
+  workspace.store(into, first * 2);
 }
 
 /** Marks a bit-packed run, which has no single value. */
@@ -130,7 +93,7 @@ class Runs {
   readonly #reader: VarintReader;
 
   constructor(bytes: Uint8Array, { from, bits }: PackedRuns, rows: number) {
-    assert(bits <= RUN_BITS_MAX, `runs of ${bits} bits`);
+    assert(bits <= INDEX_BITS_MAX, `runs of ${bits} bits`);
     this.#rows = rows;
     this.#bits = bits;
     this.#reader = new VarintReader(bytes, from);
@@ -139,7 +102,9 @@ class Runs {
   next(): boolean {
     if (this.until === this.#rows) return false;
     const reader = this.#reader;
-    const header = reader.next();
+    let header = reader.next();
+    // Empty runs are skipped. One of a single value still has that value.
+    for (; header < 2; header = reader.next()) if (header === 0) reader.at += (this.#bits + 7) >> 3;
     const count = header >>> 1;
     this.row = this.until;
     if ((header & 1) === 0) {
@@ -149,6 +114,7 @@ class Runs {
       this.value = PACKED;
       this.until = Math.min(this.#rows, this.row + count * 8);
       this.from = reader.at;
+      reader.requireBits((this.until - this.row) * this.#bits);
       reader.at += count * this.#bits;
     }
     return true;
@@ -159,16 +125,20 @@ class Runs {
  * Fills `into`, the halves of integers of 64 bits, with deltas that begin at byte `from`. Returns
  * where they end.
  */
-export function unpackDeltas(bytes: Uint8Array, from: number, into: Int32Array): number {
+export function unpackDeltas(page: Uint8Array, from: number, into: Int32Array): number {
+  const count = into.length / 2;
+  const bytes = packedPart(page, from, count);
   const reader = new VarintReader(bytes, from);
   const blockValues = reader.next();
   const miniblocks = reader.next();
-  const count = Math.min(reader.next(), into.length / 2);
+  const stored = reader.next();
   const [firstLow, firstHigh] = reader.signed();
   const miniblockValues = blockValues / miniblocks;
-  assert(miniblocks > 0 && miniblockValues >= 1, 'deltas come in blocks');
-  into[0] = firstLow;
-  into[1] = firstHigh;
+  assert(miniblockValues >= 8 && miniblockValues % 8 === 0, 'deltas come in blocks');
+  assert(stored >= count, 'a page has a delta for each value');
+  const workspace = workspaceFor(bytes, into.byteLength);
+  const { loops, output } = workspace;
+  loops.fill(firstLow, firstHigh, output, output + 8);
   for (let row = 1; row < count; ) {
     const [minLow, minHigh] = reader.signed();
     const widthsAt = reader.at;
@@ -176,39 +146,16 @@ export function unpackDeltas(bytes: Uint8Array, from: number, into: Int32Array):
     for (let miniblock = 0; miniblock < miniblocks && row < count; miniblock++) {
       const width = bytes[widthsAt + miniblock]!;
       const until = Math.min(count, row + miniblockValues);
-      let low = into[row * 2 - 2]!;
-      let high = into[row * 2 - 1]!;
-      for (let bit = reader.at * 8; row < until; row++, bit += width) {
-        high = (high + minHigh + carryOf(low, minLow)) | 0;
-        low = (low + minLow) | 0;
-        if (width > 0) {
-          const bits = bitsAt(bytes, bit, Math.min(width, 32));
-          const rest = width > 32 ? bitsAt(bytes, bit + 32, width - 32) : 0;
-          high = (high + rest + carryOf(low, bits)) | 0;
-          low = (low + bits) | 0;
-        }
-        into[row * 2] = low;
-        into[row * 2 + 1] = high;
-      }
+      assert(width <= 64, 'deltas have at most 64 bits');
+      reader.requireBits((until - row) * width);
+      const bit = (INPUT + reader.at) * 8;
+      loops.addDeltas(bit, width, minLow, minHigh, output + row * 8, output + until * 8);
       reader.at += (miniblockValues * width) / 8;
+      row = until;
     }
   }
+  workspace.store(into);
   return reader.at;
-}
-
-/** Returns 1 if the sum of two halves, taken as unsigned, overflows. */
-function carryOf(a: number, b: number): number {
-  return ((a & b) | ((a | b) & ~(a + b))) >>> 31;
-}
-
-/** Returns up to 32 bits. */
-function bitsAt(bytes: Uint8Array, bit: number, width: number): number {
-  const at = bit >>> 3;
-  const shift = bit & 7;
-  const first =
-    bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
-  const word = shift === 0 ? first : (first >>> shift) | (bytes[at + 4]! << (32 - shift));
-  return width === 32 ? word : word & ((1 << width) - 1);
 }
 
 class VarintReader {
@@ -228,6 +175,10 @@ class VarintReader {
       value |= (byte & 0x7f) << shift;
       if (!(byte & 0x80)) return value >>> 0;
     }
+  }
+
+  requireBits(bits: number): void {
+    assert(this.at + bits / 8 <= this.#bytes.length, 'packed integers do not end');
   }
 
   littleEndian(length: number): number {
@@ -260,16 +211,11 @@ export function uniteBytes(
   into: Int32Array,
   { from, until } = { from: 0, until: (into.length * 4) / width },
 ): void {
-  const words = width / 4;
-  const count = into.length / words;
-  for (let word = 0; word < words; word++) {
-    const at = word * 4 * count;
-    for (let value = from; value < until; value++) {
-      into[value * words + word] =
-        planes[at + value]! |
-        (planes[at + count + value]! << 8) |
-        (planes[at + 2 * count + value]! << 16) |
-        (planes[at + 3 * count + value]! << 24);
-    }
-  }
+  assert(planes.length >= into.byteLength, 'packed planes have all bytes of their values');
+  if (from >= until) return;
+  const workspace = workspaceFor(planes.subarray(0, into.byteLength), into.byteLength);
+  const { loops, output } = workspace;
+  const unite = width === 8 ? loops.unite8 : loops.unite4;
+  unite(INPUT + from, into.byteLength / width, output + from * width, output + until * width);
+  workspace.store(into, (from * width) / 4, (until * width) / 4);
 }

@@ -20,6 +20,10 @@ export class PageTexts implements EncodedTexts {
     this.indexes = indexes;
   }
 
+  get size(): number {
+    return this.count;
+  }
+
   /** Appends a string to the list, and returns its index. */
   add(page: Uint8Array, from: number, length: number): number {
     assert(length >= 0 && from + length <= page.length, 'a string of an object is inside its page');

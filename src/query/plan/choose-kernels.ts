@@ -11,7 +11,7 @@
  * the final groups (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
  */
 
-import { valueKeyOf } from '../../scan/api.ts';
+import { valueKeysOf } from '../../scan/api.ts';
 import { mapInputs } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId } from '../analyse/typed.ts';
 import { dividedGrouping } from './divided-grouping.ts';
@@ -57,7 +57,7 @@ export function chooseKernels(
 
 /** A kernel that computes a key for each row costs more than others, and SQL costs most. */
 function costOf(planned: PlannedKernel | undefined): number {
-  return planned === undefined ? 2 : Number(valueKeyOf(planned.kernel) !== undefined);
+  return planned === undefined ? Infinity : valueKeysOf(planned.kernel).length;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Recognises the relations that a tile scan kernel can compute (scan/api.ts): aggregates over one
- * scan with one grouping set, keyed by dimensions, the measure name, one time bin, and one per-row
- * value.
+ * scan with one grouping set, keyed by dimensions, the measure name, one time bin, and per-row
+ * values.
  *
  *     aggregate [host, bin]  avg(cpu)                        keys        host, bin 1m
  *       extend bin := bin(time, 1m)                ──►       aggregates  avg cpu
@@ -83,8 +83,7 @@ export function kernelOf(
   const reader = new AggregateReader(source, rows);
   const calls = complete(aggregates.map((call) => reader.read(call)));
   if (filters === undefined || kernelKeys === undefined || calls === undefined) return undefined;
-  const ofRows = kernelKeys.filter(({ kind }) => kind !== 'series');
-  if (new Set(ofRows.map(({ kind }) => kind)).size < ofRows.length) return undefined;
+  if (kernelKeys.filter(({ kind }) => kind === 'bin').length > 1) return undefined;
   const window = source.window && windowOf(source, source.window, context);
   if (source.window !== undefined && window === undefined) return undefined;
   return {

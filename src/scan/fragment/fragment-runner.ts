@@ -103,6 +103,9 @@ interface RequestContext {
   readonly permits: Semaphore;
 }
 
+/** Stops the other fragments of a request, whose results would be discarded. */
+class TooManyGroups extends Error {}
+
 export class FragmentRunner {
   readonly #options: FragmentRunnerOptions;
   /** Admits fragments with objects. They hold no thread permit while their objects are decoded. */
@@ -137,13 +140,17 @@ export class FragmentRunner {
       signal: AbortSignal.any([signal, controller.signal]),
       permits: new Semaphore(this.#options.threads),
     };
-    const reads = request.parts.map((part, at) => this.#read(part, hot[at] ?? [], reading));
+    const reads = request.parts.map(async (part, at) => {
+      const result = await this.#read(part, hot[at] ?? [], reading);
+      if (result === undefined) throw new TooManyGroups();
+      return result;
+    });
     try {
-      const parts = (await Promise.all(reads)).filter((part) => part !== undefined);
-      return parts.length < reads.length ? { kind: 'too-many' } : { kind: 'read', parts };
+      return { kind: 'read', parts: await Promise.all(reads) };
     } catch (error) {
       controller.abort();
       await Promise.allSettled(reads);
+      if (error instanceof TooManyGroups) return { kind: 'too-many' };
       if (!(error instanceof RunFailure) || error.kind !== 'user') throw error;
       return { kind: 'refused', text: error.message };
     }

@@ -32,7 +32,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 12;
+export const FRAGMENT_FORMAT = 13;
 
 export type Fragment = RowsFragment | GroupsFragment;
 
@@ -78,6 +78,11 @@ export interface GroupsFragment extends FragmentBase {
    * running the statement alone.
    */
   readonly groupsBytesMax?: number;
+  /**
+   * Maximum memory of all blocks of groups before they are merged. It is set if their number is
+   * unknown. Above it, the keys are so nearly unique that SQL is faster.
+   */
+  readonly blockBytesMax?: number;
 }
 
 export type FragmentSource = TileSource | ObjectSource | OverlapSource | GenerationSource;

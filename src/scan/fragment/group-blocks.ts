@@ -5,7 +5,7 @@
  *
  *     its summary suffices ─────────────────► the summary's cells
  *     it does not, or rows are requested ─┬─► the cached rows, if they are in memory
- *                                         └─► the requested rows, decoded for this fragment only
+ *                                         └─► its file, row group by row group
  *
  * Where hot tiles overlap an object, only the rows present in both are compared. Their number is
  * bounded by the late rows, however large the object is:
@@ -14,6 +14,7 @@
  *             └ rows also in a tile ───────► copied ─┐
  *     tiles                                          ┴─ newest versions ──► groups, at the end
  */
+
 import { KERNEL_CELLS_PER_TURN, SUMMARY_CELLS_PER_TURN } from '../../base/limits/query.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { SummaryCache } from '../../magnetic/api.ts';
@@ -22,9 +23,12 @@ import { extractRows } from '../decode-object.ts';
 import type { PartialGroups } from '../kernel/groups/partial-groups.ts';
 import { detailOf, requestedSeriesFilters, summedGroups } from '../kernel/groups/summed-groups.ts';
 import { KernelRun } from '../kernel/kernel-run.ts';
+import { readsBySeries } from '../kernel/row-group-run.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
+import { SharedDerivedTexts } from '../kernel/rows/text-functions.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { isInMemory } from '../kernel-extents.ts';
+import { scanObject } from '../read/scan-object.ts';
 import { RunFailure } from '../run-failure.ts';
 import type { GroupsFragment, ObjectSource, OverlapSource } from './fragment.ts';
 import { newestOf, openTile, type ReadContext, type ReadingThread } from './open-tiles.ts';
@@ -68,6 +72,7 @@ class ObjectReader {
   readonly #thread: ReadingThread;
   readonly #reading: ReadContext;
   readonly #summaries: SummaryCache;
+  readonly #derived = new SharedDerivedTexts();
 
   constructor(kernel: ScanKernel, thread: ReadingThread, reading: ReadContext) {
     this.#kernel = kernel;
@@ -82,6 +87,11 @@ class ObjectReader {
       yield summed;
       return;
     }
+    this.#requireWorker();
+    if (object.tile === undefined && !readsBySeries(this.#kernel)) {
+      yield* this.#scan(object);
+      return;
+    }
     const { tile, drop } = await this.#open(object, false);
     try {
       yield* kernelBlocks(this.#kernel, [tile], this.#reading);
@@ -91,6 +101,7 @@ class ObjectReader {
   }
 
   async *overlap({ objects, tiles }: OverlapSource): AsyncGenerator<PartialGroups, void> {
+    this.#requireWorker();
     const hot = tiles.map((tile) => openTile(this.#thread, tile));
     const shared: OpenTile[] = [];
     for (const object of objects) {
@@ -115,6 +126,25 @@ class ObjectReader {
     yield* kernelBlocks(this.#kernel, newest, this.#reading);
   }
 
+  #requireWorker(): void {
+    if (this.#thread.engine === undefined)
+      throw new RunFailure('for-worker', 'only query workers read the rows of objects');
+  }
+
+  async *#scan(object: ObjectSource): AsyncGenerator<PartialGroups, void> {
+    const release = await this.#reading.fetch?.(object.file.key);
+    try {
+      yield* scanObject(this.#kernel, object, {
+        engine: this.#thread.engine,
+        summaries: this.#summaries,
+        derived: this.#derived,
+        reading: this.#reading,
+      });
+    } finally {
+      release?.();
+    }
+  }
+
   #summed({ resident, place, rows }: ObjectSource): Promise<PartialGroups | undefined> {
     const columns = resident.columns.map(({ id }) => id);
     const seriesFilters = [...this.#kernel.seriesFilters, ...requestedSeriesFilters(rows)];
@@ -130,9 +160,6 @@ class ObjectReader {
     hasVersions: boolean,
   ): Promise<{ readonly tile: OpenTile; readonly drop: () => void }> {
     const { tile, place } = object;
-    if (this.#thread.engine === undefined) {
-      throw new RunFailure('for-worker', 'only query workers read the rows of objects');
-    }
     if (tile !== undefined)
       return { tile: openTile(this.#thread, { tile, place }), drop: () => {} };
     const { signal } = this.#reading;

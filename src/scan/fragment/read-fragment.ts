@@ -6,15 +6,15 @@
  *
  * open-tiles.ts opens the sources in memory, and group-blocks.ts aggregates tiles and objects.
  */
+import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { KERNEL_CELLS_PER_TURN, SEARCHED_ROWS_MAX } from '../../base/limits/query.ts';
 import { imageOf, TileReader, trimmedSnapshot } from '../../memory/api.ts';
 import { decodeObject } from '../decode-object.ts';
 import { MergedGroups } from '../kernel/groups/merged-groups.ts';
-import type { PartialGroups } from '../kernel/groups/partial-groups.ts';
+import { mergedBytes } from '../kernel/groups/partial-groups.ts';
 import { KernelRun } from '../kernel/kernel-run.ts';
 import { RowSelection } from '../kernel/rows/row-selection.ts';
-import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { isBySeriesAndTime, isInMemory, rowsOf } from '../kernel-extents.ts';
 import { type LastRowsRequest, readLastRows } from '../last-values/read-last-rows.ts';
 import type { DecodeRequest } from '../object-cache/cached-object.ts';
@@ -100,29 +100,22 @@ async function groupsOf(
   thread: ReadingThread,
   reading: ReadContext,
 ): Promise<readonly Uint8Array[] | undefined> {
-  const { kernel, sources, groupsBytesMax = Number.POSITIVE_INFINITY } = fragment;
+  const { kernel, sources, groupsBytesMax = Infinity, blockBytesMax } = fragment;
   const tiles = await openRows(sources, thread, reading);
-  const blocks = groupBlocks({ fragment, tiles }, thread, reading);
+  // Blocks are merged here if they have many groups in common.
   const isMerged = !sources.every(isInMemory) && sources.length > 1 && !isBySeriesAndTime(kernel);
+  const merged = isMerged ? new MergedGroups(kernel) : undefined;
   const encoded: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const block of isMerged ? mergedBlock(kernel, blocks) : blocks) {
-    const own = encodeGroups(block);
-    encoded.push(own);
-    bytes += own.length;
-    if (bytes > groupsBytesMax) return undefined;
+  const isTooLarge = () => sumOf(encoded, ({ length }) => length) > groupsBytesMax;
+  let blockBytes = 0;
+  for await (const block of groupBlocks({ fragment, tiles }, thread, reading)) {
+    if (blockBytesMax !== undefined) blockBytes += mergedBytes(block);
+    if (blockBytes > (blockBytesMax ?? 0) || isTooLarge()) return undefined;
+    if (merged) merged.add(block);
+    else encoded.push(encodeGroups(block));
   }
-  return encoded;
-}
-
-/** Merges all blocks into one. Used when they have many groups in common. */
-async function* mergedBlock(
-  kernel: ScanKernel,
-  blocks: AsyncIterable<PartialGroups>,
-): AsyncGenerator<PartialGroups, void> {
-  const merged = new MergedGroups(kernel);
-  for await (const block of blocks) merged.add(block);
-  yield merged.partial();
+  if (merged) encoded.push(encodeGroups(merged.partial()));
+  return isTooLarge() ? undefined : encoded;
 }
 
 /** Returns the groups of a fragment's sources, merged with the partial groups it carries. */

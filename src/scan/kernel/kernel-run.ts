@@ -1,5 +1,5 @@
 /**
- * Runs a kernel: reads the rows one series group at a time, and fills blocks of results.
+ * Runs a kernel over tiles: reads one series group at a time, and fills blocks of results.
  *
  *   advance(cells) … advance(cells) ─► true     a block is complete: slots 0 … slots.count - 1
  *   next(), advance(cells) … ─► true            the next one; after the last, `isOver`
@@ -13,34 +13,21 @@ import { assertDefined } from '../../base/assert.ts';
 import { GroupTable } from '../../base/group-table.ts';
 import { groupsMax } from '../kernel-extents.ts';
 import { BINNED_INTS, BinSlots } from './groups/bin-slots.ts';
-import {
-  type GroupBlocks,
-  type GroupStates,
-  type PartialGroups,
-  partialGroups,
-} from './groups/partial-groups.ts';
+import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
 import { NO_SEGMENT, SeriesGroups } from './groups/series-groups.ts';
 import { TimeBins } from './groups/time-bins.ts';
-import { ValueGroups } from './groups/value-keys.ts';
-import { edgeColumn, halvesColumn, type ResultColumn, textResults } from './results/results.ts';
+import { ValueGroups } from './groups/value-groups.ts';
+import { halvesColumn, type ResultColumn, textResults } from './results/results.ts';
 import { type OpenTile, SliceRows } from './rows/open-tile.ts';
 import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
 import { SharedDerivedTexts } from './rows/text-functions.ts';
-import {
-  type KernelAggregate,
-  type KernelKey,
-  type ScanKernel,
-  valueKeyOf,
-} from './scan-kernel.ts';
-import { type Accumulator, Runs } from './states/accumulator.ts';
-import { AggregateStates, type Edge } from './states/aggregate-states.ts';
-import { EdgeRows } from './states/edge-rows.ts';
+import { type KernelKey, type ScanKernel, valueKeysOf } from './scan-kernel.ts';
+import { RUNS } from './states/accumulator.ts';
+import { States } from './states/states.ts';
 
 /** A block with this many slots is complete when its current group ends. */
-const BLOCK_SLOTS = 16_384;
-/** The runs of the current slice. All kernels of a thread share them, as none keeps them. */
-const RUNS = new Runs();
+export const BLOCK_SLOTS = 16_384;
 /** The cost of a slice without its rows, counted in cells. */
 const SLICE_CELLS = 64;
 
@@ -81,13 +68,16 @@ export class KernelRun implements GroupBlocks {
     this.#kernel = kernel;
     const extents = tiles.map(({ reader }) => reader.descriptor.statistics);
     this.groupsExpected = groupsMax(kernel, extents);
-    const hasValues = valueKeyOf(kernel) !== undefined;
+    const keys = valueKeysOf(kernel);
+    const hasValues = keys.length > 0;
     this.#slotKeys = new Int32Array(BINNED_INTS + Number(hasValues));
     const expected = Math.min(this.groupsExpected, BLOCK_SLOTS);
     const table = hasValues ? new GroupTable(this.#slotKeys.length, expected) : undefined;
     this.slots = table ?? new BinSlots(expected);
     const derived = new SharedDerivedTexts();
-    this.#values = table && new ValueGroups(kernel, table, this.#slotKeys, derived);
+    this.#values =
+      table &&
+      new ValueGroups({ keys, aggregates: kernel.aggregates }, table, this.#slotKeys, derived);
     this.#groups = new SeriesGroups(kernel, tiles);
     this.#filters = new RowFilters(kernel, derived);
     if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
@@ -194,72 +184,15 @@ export class KernelRun implements GroupBlocks {
   #keyColumns(keys: readonly KernelKey[]): readonly ResultColumn[] {
     const { cells } = this.slots;
     let ofSeries = 0;
+    let ofValues = 0;
     return keys.map((key): ResultColumn => {
       if (key.kind === 'bin') return halvesColumn(() => ({ low: cells[1]!, high: cells[2]! }));
-      if (key.kind === 'value') {
-        return assertDefined(this.#values, 'values').key.values.column(
-          (slot) => cells[BINNED_INTS]![slot]!,
-        );
-      }
+      if (key.kind === 'value') return assertDefined(this.#values, 'values').column(ofValues++);
       const at = ofSeries++;
       return textResults(
-        (slot) => this.#groups.keyTile(cells[0]![slot]!),
-        (_, slot) => this.#groups.keyCode(cells[0]![slot]!, at),
+        (slot) => this.#groups.keyTile(cells[0]![slot]!)?.dictionary,
+        (slot) => this.#groups.keyCode(cells[0]![slot]!, at),
       );
     });
-  }
-}
-
-/** Holds the states of a kernel's aggregates, and adds rows to them. */
-export class States {
-  readonly columns: readonly ResultColumn[];
-  readonly accumulators: readonly Accumulator[];
-  readonly #states: AggregateStates;
-  readonly #edges = new Map<Edge, EdgeRows>();
-
-  constructor(aggregates: readonly KernelAggregate[], tiles: readonly OpenTile[]) {
-    this.#states = new AggregateStates(aggregates, (edge, column) =>
-      edgeColumn(this.#edge(edge, tiles), column),
-    );
-    this.columns = this.#states.columns;
-    this.accumulators = [...this.#states.accumulators, ...this.#edges.values()];
-  }
-
-  /** Whether the states should be read and cleared, although few slots are in use. */
-  get areLarge(): boolean {
-    return this.accumulators.some(({ isLarge }) => isLarge === true);
-  }
-
-  reserve(slots: number): void {
-    for (const accumulator of this.accumulators) accumulator.reserve(slots);
-  }
-
-  clear(slots: number): void {
-    for (const accumulator of this.accumulators) accumulator.clear(slots);
-  }
-
-  add(rows: SliceRows, runs: Runs): void {
-    for (const view of this.#states.views.values()) view.bind(rows);
-    for (const accumulator of this.accumulators) {
-      accumulator.bind?.(rows);
-      accumulator.add(runs);
-    }
-  }
-
-  /** Returns the states of the first `slots` slots. They are valid until rows are added. */
-  shared(slots: number): GroupStates {
-    return {
-      states: this.#states.accumulators.map((each) => each.shared(slots)),
-      edges: new Map([...this.#edges].map(([edge, rows]) => [edge, rows.shared(slots)])),
-    };
-  }
-
-  #edge(edge: Edge, tiles: readonly OpenTile[]): EdgeRows {
-    let rows = this.#edges.get(edge);
-    if (rows === undefined) {
-      rows = new EdgeRows(tiles, edge);
-      this.#edges.set(edge, rows);
-    }
-    return rows;
   }
 }

@@ -128,7 +128,7 @@ export type KernelKey<C = KernelColumn> =
   | { readonly kind: 'series'; readonly column: C }
   /** The key is the start of the bin that holds the time. A kernel has one such key at most. */
   | { readonly kind: 'bin'; readonly nanos: bigint }
-  /** `column` is a measure, or computed of each row. SQL is quicker for several such keys. */
+  /** `column` is a measure, or computed of each row. */
   | {
       readonly kind: 'value';
       readonly column: Operand<C>;
@@ -136,8 +136,8 @@ export type KernelKey<C = KernelColumn> =
       readonly functions?: readonly TextFunction[];
     };
 
-export function valueKeyOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
-  return keys.find((key) => key.kind === 'value');
+export function valueKeysOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
+  return keys.filter((key) => key.kind === 'value');
 }
 
 export type Moment = 'stddev_samp' | 'stddev_pop' | 'var_samp' | 'var_pop';

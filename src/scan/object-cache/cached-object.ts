@@ -16,6 +16,8 @@ export interface CachedObject extends ReadableObject {
   readonly table: TableId;
   readonly minTime: bigint;
   readonly maxTime: bigint;
+  /** An upper bound on its series, if they may be many. */
+  readonly series?: number | undefined;
   /** The dimensions that the object has, with their series keys. */
   readonly dimensions: readonly { readonly id: number; readonly name: string }[];
   /** The requested measure columns that exist in the object. */
@@ -74,7 +76,8 @@ export function decodableObject(
     name: assertDefined(table.schema.seriesKey(id), `dimension ${id}`),
   }));
   const { minTime, maxTime } = object;
-  const about = { table: table.id, minTime, maxTime, dimensions };
+  const series = object.series?.count ?? (isDecodable(object, []) ? undefined : object.rows);
+  const about = { table: table.id, minTime, maxTime, dimensions, series };
   const cached = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
   return { file: fileOf(object), resident: cached };
 }
@@ -118,7 +121,7 @@ export function columnsIn(
 }
 
 /**
- * Whether these measure columns of an object may be decoded together. If not, only SQL reads them.
+ * Whether these measure columns of an object may be decoded together into a tile.
  * `textBytesMax` limits the strings of large columns.
  */
 export function isDecodable(

@@ -6,7 +6,6 @@ import { writeObject } from '../../../test/support/objects.ts';
 import { SPILL_FOLDER } from '../../../test/support/spill-folder.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
-import { DECODED_CELLS_MAX } from '../../base/limits/query.ts';
 import { type Engine, openEngine } from '../../engine/api.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { type MagneticStore, objectLayout } from '../../magnetic/api.ts';
@@ -327,29 +326,6 @@ describe('an object that is wanted', () => {
     expect(decoded.map(({ columns }) => columns.length)).toEqual([1, 1, 1, 1, 1]);
   });
 
-  it('is worth waiting for if most others are there, or if it was wanted twice', async () => {
-    const all = [await sealed(), await sealed(), await sealed()].map((wanting) => wanting('d'));
-    const objectCache = newResidents();
-    expect(objectCache.isWorthWaiting(all)).toBe(false);
-    releaseAll(await objectCache.open(all.slice(1), EVERYTHING));
-    expect(objectCache.isWorthWaiting(all)).toBe(true);
-    const others = newResidents();
-    for (let use = 0; use < 2; use++) others.want(all);
-    expect(others.isWorthWaiting(all)).toBe(true);
-    await others.settled();
-    expect(newResidents(100).isWorthWaiting(all)).toBe(false);
-  });
-
-  it('is not worth waiting for if many other columns would be decoded too', async () => {
-    const wanting = await sealed();
-    const objectCache = newResidents();
-    const whole = () => wanting('d', 'b', 'v', 'o', 't').resident;
-    for (let use = 0; use < 2; use++) objectCache.want([wanting('d')], undefined, whole);
-    expect(objectCache.isWorthWaiting([wanting('d')])).toBe(false);
-    expect(objectCache.isWorthWaiting([wanting('d', 'b', 'v')])).toBe(true);
-    await objectCache.settled();
-  });
-
   it('is decoded only after running queries, which decode just their own columns', async () => {
     const wanting = await sealed();
     let endQueries = (): void => {};
@@ -369,7 +345,7 @@ describe('an object that is wanted', () => {
   it('is not when there is too much of it, or no room', async () => {
     const { file, resident } = (await sealed())('d');
     const objectCache = newResidents();
-    const huge = { file, resident: { ...resident, rows: DECODED_CELLS_MAX } };
+    const huge = { file, resident: { ...resident, rows: 20_000_000 } };
     for (let use = 0; use < 5; use++) {
       objectCache.want([huge]);
       objectCache.want([{ file, resident }], 100);

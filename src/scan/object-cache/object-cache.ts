@@ -3,15 +3,14 @@
  * where every thread reads them like hot rows.
  *
  *     statement ──► find() ──► hit: read as a tile in memory
- *              └──► want() ──► miss: SQL reads the objects this time, and a query worker decodes
- *                              them in the background if that is likely to pay off. Or a kernel
- *                              waits for the missing ones: isWorthWaiting()
+ *              └──► want() ──► miss: the files are scanned this time, and a query worker decodes
+ *                              them in the background if that is likely to pay off
  *
  * A small object is decoded with all its columns, a large one with only the requested columns. It
  * is decoded again if a statement needs others. Objects are immutable, so an entry is never stale.
  * An entry stays in memory while it is being read, even if that exceeds the budget.
  *
- * Decoding takes several times as long as a SQL scan, so it does not pay off for objects that are
+ * Decoding takes several times as long as a scan, so it does not pay off for objects that are
  * read once. Nor does it for a set of objects that exceeds the budget, as they would evict each
  * other.
  */
@@ -19,11 +18,7 @@
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
-import {
-  DECODED_CELLS_MAX,
-  OBJECT_CACHE_USES_MIN,
-  OBJECTS_COUNTED_MAX,
-} from '../../base/limits/query.ts';
+import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import type { MemoryPressure } from '../../host/memory-budget.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -77,8 +72,6 @@ interface CacheEntry {
  * Decoding it again for each newly requested column would take longer.
  */
 const WHOLE_CELLS_MAX = 16_000_000;
-/** A statement waits for at most this multiple of the cells that it needs itself. */
-const AWAITED_CELLS_FACTOR_MAX = 2;
 /** Memory lent for decoding, as a multiple of the estimate, since blocks come in fixed sizes. */
 const LENT_SHARE = 5 / 4;
 /** Interval at which the cache releases memory that is needed by the memory store. */
@@ -97,7 +90,7 @@ export class ObjectCache {
    */
   readonly #growth = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
   readonly #queued = new Map<string, DecodableObject>();
-  readonly #decoding = new Map<string, { done: Promise<void>; columns: Columns }>();
+  readonly #decoding = new Map<string, Promise<void>>();
   /** Paths of objects that were forgotten while they were being decoded. */
   readonly #forgotten = new Set<string>();
   #working: Promise<void> | undefined;
@@ -185,21 +178,6 @@ export class ObjectCache {
       this.#queued.set(path, { ...object, resident: { ...cached, columns } });
     }
     this.#begin();
-  }
-
-  /** Whether the missing objects are worth caching, and few enough for a statement to wait. */
-  isWorthWaiting(objects: readonly DecodableObject[]): boolean {
-    const missing = this.#missing(objects);
-    // The statement would also wait for the columns that are cached or being decoded.
-    const cells = sumOf(missing, ({ resident: { path, rows, columns } }) => {
-      const others = unionOf(
-        this.#decoding.get(path)?.columns ?? [],
-        this.#byPath.peek(path)?.columns,
-      );
-      return cachedCells({ rows, columns: unionOf(columns, others) });
-    });
-    const cellsMax = Math.min(DECODED_CELLS_MAX, cellsOf(objects) * AWAITED_CELLS_FACTOR_MAX);
-    return cells <= cellsMax && this.#isWorthDecoding(objects, missing);
   }
 
   /** Whether all the objects fit in the cache and are likely to be queried again. */
@@ -335,7 +313,7 @@ export class ObjectCache {
   async read(object: DecodableObject, use: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
     for (let other = this.#decoding.get(path); other !== undefined; ) {
-      await other.done.catch(() => {});
+      await other.catch(() => {});
       other = this.#decoding.get(path);
     }
     const cached = this.find(object.resident);
@@ -363,7 +341,7 @@ export class ObjectCache {
   async #decode(object: DecodableObject, onTile: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
     const decoding = this.#load(object, onTile);
-    this.#decoding.set(path, { done: decoding, columns: object.resident.columns });
+    this.#decoding.set(path, decoding);
     try {
       await decoding;
     } catch (error) {

@@ -15,10 +15,8 @@ import { DIRECT_SORT_ROWS_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { ObjectPin, PinObject } from '../../../magnetic/api.ts';
 import {
-  cachedBytes,
-  cheapestReading,
+  blockBytesMax,
   extentsOf,
-  extractingShares,
   type Fragment,
   fitsKernel,
   type GroupsFragment,
@@ -28,14 +26,12 @@ import {
   isInOrder,
   isQuickerAsFile,
   isQuickerBySql,
-  isWorthSharing,
   knownGroups,
   type Lookups,
-  type ObjectSource,
   openTile,
   type RowsFragment,
   readersOf,
-  readingOfObjects,
+  readsBySeries,
   requestedRows,
   rowGroupBytes,
   rowsOf,
@@ -45,7 +41,6 @@ import {
   type StreamedScan,
   sampledValues,
   seriesKeyValues,
-  shareObjects,
   type TableSnapshot,
   TileDictionaries,
   type TileSources,
@@ -56,6 +51,7 @@ import type { DirectRows } from '../../plan/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { requestCaching } from './cache-requests.ts';
 import { reportOf, type ScanReport } from './explain.ts';
+import { NO_FRAGMENTS, type ObjectFragments, objectFragments } from './object-fragments.ts';
 import { isCheapToOrder } from './ordering-cost.ts';
 import { type OpenScan, openScan, type ScanDeps, withoutDisabled } from './scan-sources.ts';
 import type { ScannedTable } from './scanned-table.ts';
@@ -92,6 +88,8 @@ export class OpenScans {
   readonly streams: StreamedScan[] = [];
   /** Object fragments that are read, locally or remotely, before the statement runs. */
   readonly parts: Fragment[] = [];
+  /** The same for objects whose files this process scans. */
+  readonly localParts: Fragment[] = [];
   /** The SQL relations of the scans that also read objects, by scan id. */
   readonly relations = new Map<number, SqlTemplate>();
   readonly #deps: ScanDeps;
@@ -145,8 +143,7 @@ export class OpenScans {
       const isShort = hasShortSeries(source, scanned.earlyFilters, this.#thresholds);
       return isShort || isFile(object) ? object : [];
     });
-    const rest = without(found, new Set(files));
-    const sources = { ...rest, objects: [...rest.objects, ...files] };
+    const sources = asFiles(found, files);
     const others = found.objects.filter((object) => !isFile(object));
     if (others.length > 0) this.#requestCaching(scanned, others);
     this.#scans.set(scanId, { ...scan, sources });
@@ -175,23 +172,22 @@ export class OpenScans {
     if (!this.#mayRead(sources)) return undefined;
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
     const answered = this.#answerFromMetadata(scan, kernel);
-    const rest = answered ? without(sources, answered.objects) : sources;
-    if (!objectsOf(rest).every((object) => this.#isDecodable(object, scanned))) return undefined;
+    const rest = this.#shortSeriesAsFiles(
+      answered ? without(sources, answered.objects) : sources,
+      kernel,
+    );
     const overlapped = rest.overlaps.flatMap((overlap) => overlap.objects);
+    if (!overlapped.every((object) => this.#isDecodable(object, scanned))) return undefined;
     if (!this.#fits([...(answered?.summed ?? []), ...overlapped])) return undefined;
     const remote = this.#snapshot.remoteGroups(scanId) ?? [];
     if (!answered && remote.length === 0 && this.#prefersFiles(kernel, rest)) return undefined;
     const described = this.#described(scanned);
     const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(rest.overlaps)];
-    const before =
-      objectsOf(rest).length === 0
-        ? []
-        : this.#objectFragments({ scanned, sources: rest }, kernel, {
-            objects: described.objects(rest.objects),
-            covered: [...(answered?.objects ?? [])],
-          });
+    const before = this.#objectFragments({ scanned, sources: rest }, kernel, described);
     if (before === undefined || !(readsFragments || local.every(isInMemory))) return undefined;
-    const all = [...local, ...before.flat()];
+    const { shares, isShared, isTentative } = before;
+    // Tentative fragments watch their own memory.
+    const all = isTentative ? local : [...local, ...shares.flat()];
     const values = sampledValues(kernel, all, memory.slabs);
     const fits = (groups?: number) => fitsKernel(kernel, extentsOf(all), values, groups);
     if (!(fits() || fits(seriesKeyValues(kernel, kindsOf(rest), memory.slabs)))) return undefined;
@@ -207,17 +203,23 @@ export class OpenScans {
     if (rest.overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const summed = answered ? described.summed(answered.summed, sources.hot) : [];
     this.#objects.push(...overlapped);
-    if (before.length > 0) this.#snapshot.hold(rest.objects);
+    if (shares.length > 0) this.#snapshot.hold(rest.objects);
     const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
     const fragment = { kind: 'part', scanId, kernel, names } as const;
-    const limited = { ...fragment, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
-    this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
-    if (remote.length > 0) this.#fastPaths.recordUse('remote_aggregation');
+    const limited = {
+      ...fragment,
+      ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }),
+      ...(isTentative && { blockBytesMax: this.#blockBytesMax(sources, shares.length) }),
+    };
+    const parts = isTentative && !isShared ? this.localParts : this.parts;
+    parts.push(...shares.map((objects) => ({ ...limited, sources: objects })));
+    if (shares[0]?.[0]?.reading === 'brought') this.#fastPaths.recordUse('file_kernels');
+    if (remote.length > 0 || isShared) this.#fastPaths.recordUse('remote_aggregation');
     const groups = [...remote, ...(answered?.groups ?? [])];
     return {
       ...fragment,
       sources: [...local, ...summed],
-      ...(groups.length + before.length > 0 && { groups }),
+      ...(groups.length + shares.length > 0 && { groups }),
     };
   }
 
@@ -302,50 +304,49 @@ export class OpenScans {
     return scan;
   }
 
-  /**
-   * Distributes the uncached objects over fragments that are read before the statement runs.
-   * Returns undefined if SQL should read them instead. `covered` holds the other objects of the
-   * scan, for which the tile index or summaries provide the result.
-   */
+  /** Returns undefined if SQL should read the uncached objects. Asks the cache for local ones. */
   #objectFragments(
-    scan: OpenScan,
+    { scanned, sources }: OpenScan,
     kernel: ScanKernel,
-    { objects, covered }: { objects: readonly ObjectSource[]; covered: readonly TileObject[] },
-  ): readonly (readonly ObjectSource[])[] | undefined {
-    const { readsFragments = false, objectCache, sharing } = this.#deps;
-    const { plan, request, measures } = scan.scanned;
-    const isSelective = plan.dimensionEquals.length > 0;
-    const shared =
-      sharing && objectCache && isWorthSharing(objects, { sharing, isSelective, objectCache })
-        ? shareObjects(objects, sharing)
-        : undefined;
-    const sources = { ...scan.sources, ...(shared && { objects: [] }) };
-    this.#isInMemory({ scanned: scan.scanned, sources });
-    if (shared !== undefined) this.#fastPaths.recordUse('remote_aggregation');
-    if (shared !== undefined || objects.length === 0) return shared ?? [];
-    if (!readsFragments || objectCache === undefined) return undefined;
-    const reading = readingOfObjects(kernel, scan.sources.objects, request, {
-      bytesMax: objectCache.bytesMax,
-      extractedRowsMax: this.#thresholds.extractedRowsMax,
-      engineBytesMax: this.engineBytesMax,
+    described: DescribedSources,
+  ): ObjectFragments | undefined {
+    const { objects } = sources;
+    const mayScanFiles = this.#fastPaths.allows('file_kernels');
+    const fragments =
+      objects.length === 0
+        ? NO_FRAGMENTS
+        : objectFragments(
+            { scanned, kernel, objects, sources: described.objects(objects), mayScanFiles },
+            this.#deps,
+          );
+    this.#isInMemory({
+      scanned,
+      sources: fragments?.isShared ? { ...sources, objects: [] } : sources,
     });
-    if (reading === 'extracted') return extractingShares(objects);
-    const fits = sumOf(objects, ({ resident }) => cachedBytes(resident)) <= objectCache.bytesMax;
-    if (!fits) return reading === 'decoded' ? extractingShares(objects) : undefined;
-    const { objects: missing, hot } = scan.sources;
-    const rowsInMemory = rowsOf(hot.map(({ statistics }) => statistics));
-    const compared = { missing, covered, rowsInMemory, request, measures, kernel };
-    const cheapest =
-      reading === 'by-sql'
-        ? cheapestReading(compared, objectCache.isWorthWaiting(objects))
-        : reading;
-    if (cheapest === 'by-sql') return undefined;
-    return cheapest === 'decoded' ? objects.map((object) => [object]) : extractingShares(objects);
+    return fragments;
+  }
+
+  #blockBytesMax(sources: TileSources, fragments: number): number {
+    const rows = rowsOf([
+      ...hotOf(sources).map(({ statistics }) => statistics),
+      ...objectsOf(sources),
+    ]);
+    return blockBytesMax(rows, fragments, this.engineBytesMax);
+  }
+
+  /** Treats cached objects as uncached if visiting their series costs more than a scan. */
+  #shortSeriesAsFiles(sources: TileSources, kernel: ScanKernel): TileSources {
+    const files = sources.hot
+      .filter((source) => hasShortSeries(source, kernel, this.#thresholds))
+      .flatMap(({ object }) =>
+        object && this.#deps.magnetic.isAvailableLocally(object) ? object : [],
+      );
+    return files.length === 0 || readsBySeries(kernel) ? sources : asFiles(sources, files);
   }
 
   /** Whether SQL should read the files of cached objects instead of running the kernel. */
   #prefersFiles(kernel: ScanKernel, { hot, overlaps }: TileSources): boolean {
-    if (overlaps.length > 0 || !isQuickerBySql(kernel, hot, this.#thresholds)) return false;
+    if (overlaps.length > 0 || !isQuickerBySql(kernel, hot)) return false;
     return hot.every(({ object }) => !object || this.#deps.magnetic.isAvailableLocally(object));
   }
 
@@ -469,6 +470,11 @@ export class OpenScans {
       });
     });
   }
+}
+
+function asFiles(sources: TileSources, cached: readonly TileObject[]): TileSources {
+  const rest = without(sources, new Set(cached));
+  return { ...rest, objects: [...rest.objects, ...cached] };
 }
 
 /** Objects that overlap hot rows are read all the same, which adds no distinct value. */

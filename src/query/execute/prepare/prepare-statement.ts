@@ -93,13 +93,14 @@ export interface PreparedQuery {
   };
 }
 
-/** Thrown instead of waiting for series indexes. Pass the plan to prepareWithLookups(). */
-export class LookupsNeeded extends Error {
-  override readonly name = 'LookupsNeeded';
+/**
+ * Thrown instead of waiting for series indexes. Pass the plan to prepareWithLookups(). It is not an
+ * Error, because every lookup would pay for the stack trace.
+ */
+export class LookupsNeeded {
   readonly planned: PlannedQuery;
 
   constructor(planned: PlannedQuery) {
-    super();
     this.planned = planned;
   }
 }
@@ -225,11 +226,12 @@ function opened(
     throw withAllManifests(error, snapshot.tiles, () => readsOf(planned));
   }
   if (whole === undefined) return undefined;
-  const { statement, own } =
+  const { statement, own: split } =
     deps.readers && fastPaths.allows('parallel_scan')
       ? takeLocalFragments(whole.statement, deps.readers)
       : { statement: whole.statement, own: [] };
-  if (own.length > 0) fastPaths.recordUse('parallel_scan');
+  if (split.length > 0) fastPaths.recordUse('parallel_scan');
+  const own = [...scans.localParts, ...split];
   recordFastPaths(statement, whole.plan, fastPaths);
   const lines = explained && [
     ...unloadLines(unload),

@@ -38,6 +38,8 @@ export interface ScanDeps {
   readonly sharing?: Sharing;
   /** Whether fragments and object summaries can be read before the statement runs. */
   readonly readsFragments?: boolean;
+  /** Whether the fragments of an earlier attempt have produced too many groups. */
+  readonly hasManyGroups?: boolean;
   /**
    * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
    * overlap are deduplicated.

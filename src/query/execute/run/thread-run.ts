@@ -276,7 +276,7 @@ export class InPlaceRun implements PageSource {
   #isOver = false;
 
   constructor(
-    thread: ReadingThread,
+    thread: RunningThread,
     statement: GroupsStatement | RowsStatement,
     { release, inWorker }: { readonly release: () => void; readonly inWorker?: () => PageSource },
   ) {

@@ -14,6 +14,7 @@
  * cores would only slow each other down and leave no threads for file I/O, so concurrency is
  * limited and accounts are served in turn (semaphore.ts).
  */
+
 import { crc32 } from 'node:zlib';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
@@ -32,12 +33,7 @@ import { nodeDisk } from '../../../host/node-disk.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
 import type { Slabs } from '../../../memory/api.ts';
-import {
-  type FragmentResult,
-  type ReadingThread,
-  RunFailure,
-  TileDictionaries,
-} from '../../../scan/api.ts';
+import { type FragmentResult, RunFailure, TileDictionaries } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type {
@@ -48,9 +44,10 @@ import type {
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
 import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
+import { SparePages } from '../run/page-buffer.ts';
 import { fitsInPlace } from '../run/scan-placement.ts';
 import { type Statement, withRead } from '../run/statement.ts';
-import { InPlaceRun } from '../run/thread-run.ts';
+import { InPlaceRun, type RunningThread } from '../run/thread-run.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
 import type { PageRequest, PageSource } from '../run/worker-protocol.ts';
 import { UnloadPages } from '../unload/unload-pages.ts';
@@ -117,7 +114,7 @@ export class StatementPages {
   readonly #options: StatementPagesOptions;
   readonly #permits: Semaphore;
   readonly #streaming = new Semaphore(QUERIES_STREAMING_MAX, { lineMax: QUERIES_WAITING_MAX });
-  readonly #mainThread: ReadingThread;
+  readonly #mainThread: RunningThread;
 
   constructor(options: StatementPagesOptions) {
     this.#options = options;
@@ -128,6 +125,7 @@ export class StatementPages {
       slabs: options.slabs,
       dictionaries: new TileDictionaries(),
       summaries,
+      pages: new SparePages(),
     };
     this.#permits = new Semaphore(options.workerPool.workers * QUERIES_RUNNING_PER_WORKER, {
       lineMax: QUERIES_WAITING_MAX,

@@ -204,7 +204,8 @@ export class StatementPreparer {
     request: StatementRequest,
     signal: AbortSignal,
   ): Promise<PreparedStatement> {
-    const { sharing: _, ...alone } = this.#depsFor(request, true);
+    const { sharing: _, ...deps } = this.#depsFor(request, true);
+    const alone = { ...deps, hasManyGroups: true };
     if (this.#options.shared === undefined)
       return await this.#local(request, signal, alone, planned);
     return await this.#shared(request, signal, alone, planned);

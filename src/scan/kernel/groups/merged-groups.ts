@@ -13,6 +13,7 @@ import type { ResultColumn } from '../results/results.ts';
 import { halvesColumn } from '../results/results.ts';
 import type { KernelKey, ScanKernel } from '../scan-kernel.ts';
 import { AggregateStates, type Edge, keyType } from '../states/aggregate-states.ts';
+import { KeyValues } from './key-values.ts';
 import {
   type EdgeState,
   type GroupBlocks,
@@ -20,7 +21,6 @@ import {
   type PartialGroups,
   partialGroups,
 } from './partial-groups.ts';
-import { KeyValues } from './value-keys.ts';
 
 export class MergedGroups implements GroupBlocks {
   readonly columns: readonly ResultColumn[];

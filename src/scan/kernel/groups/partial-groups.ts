@@ -6,6 +6,7 @@
  *   states   intermediate aggregate states, such as sums and counts instead of means
  *   values   the value of each aggregate that is a column of the first or last row
  */
+import { sumOf } from '../../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { ColumnType, ListType } from '../../../engine/api.ts';
 import { FilledColumn } from '../results/filled-column.ts';
@@ -89,6 +90,20 @@ export function partialGroups(
       (aggregate, at) => edgeOf(aggregate) && column(keys.length + at, aggregateType(aggregate)),
     ),
   };
+}
+
+/** The memory of a slot in a hash table, and of a string in a map apart from its characters. */
+const SLOT_BYTES = 24;
+const TEXT_BYTES = 100;
+
+/** Estimates the memory that the groups take when they are merged. */
+export function mergedBytes({ groups, keys, states, values }: PartialGroups): number {
+  const bytesOf = (part: unknown): number => {
+    if (ArrayBuffer.isView(part)) return part.byteLength;
+    return Array.isArray(part) ? sumOf(part, (text: string) => TEXT_BYTES + text.length) : 0;
+  };
+  const parts = [...keys, ...states, ...values].flatMap((each) => Object.values(each ?? {}));
+  return groups * SLOT_BYTES + sumOf(parts, bytesOf);
 }
 
 /** The output of one kernel, or the merged output of several. */

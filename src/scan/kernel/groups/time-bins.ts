@@ -8,8 +8,8 @@
  * Most runs are in the bin after that of the previous run, which is found by integers alone.
  */
 import { assert } from '../../../base/assert.ts';
-import { NO_INTS } from '../rows/column-view.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
+import { NO_INTS } from '../rows/stored-cells.ts';
 
 export const BIN_NANOS_MIN = 1_000_000n;
 export const BIN_NANOS_MAX = 1n << 52n;

@@ -1,10 +1,8 @@
 /** Computes the columns of a kernel's result from the states of its slots. */
-import { assertNever } from '../../../base/assert.ts';
-import type { StoredType } from '../../../base/types.ts';
-import type { ColumnType, ScanColumn } from '../../../engine/api.ts';
-import type { TileReader } from '../../../memory/api.ts';
-import type { OpenTile } from '../rows/open-tile.ts';
+
+import type { ColumnType, ScanColumn, ScanDictionary } from '../../../engine/api.ts';
 import { seriesCode } from '../rows/series-filter.ts';
+import { StoredCells } from '../rows/stored-cells.ts';
 import type { KernelColumn, Moment, Operand, PairStatistic } from '../scan-kernel.ts';
 import { newInts } from '../small-arrays.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
@@ -100,128 +98,71 @@ export function momentColumn(states: Moments, statistic: Moment | PairStatistic)
 
 /** Looks up a column in the first or last row of each group. */
 export function edgeColumn(states: EdgeRows, column: KernelColumn): ResultColumn {
-  switch (column.kind) {
-    case 'time':
-      return { write: (out, from, until) => writeTimes(states, out, from, until) };
-    case 'measure_name':
-    case 'dimension':
-      return textColumn(states, (tile, slot) =>
-        seriesCode(tile, tile.reader.seriesOf(states.slice[slot]!), column),
-      );
-    case 'measure':
-      return edgeMeasure(states, column);
-    default:
-      return assertNever(column, 'column');
-  }
+  if (column.kind === 'time')
+    return { write: (out, from, until) => writeTimes(states, out, from, until) };
+  const cells = new StoredCells();
+  /** Returns the number of the slot's cell, or -1 for NULL. */
+  const cellOf = (slot: number): number => {
+    const source = states.sources[states.source[slot]!];
+    if (source === undefined || !cells.locate(source, states.slice[slot]!, column)) return -1;
+    return cells.isNull(states.row[slot]!) ? -1 : cells.base + states.row[slot]!;
+  };
+  if (column.kind === 'measure' && column.type !== 'varchar') return edgeCells(cells, cellOf);
+  return textResults(
+    (slot) => {
+      const source = states.sources[states.source[slot]!];
+      return source?.reader ? source.dictionary : source?.chunkOf(column)?.dictionary;
+    },
+    (slot) => {
+      const source = states.sources[states.source[slot]!]!;
+      if (source.reader && column.kind !== 'measure')
+        return seriesCode(source, source.reader.seriesOf(states.slice[slot]!), column);
+      const cell = cellOf(slot);
+      return cell < 0 ? -1 : cells.ints[cell]!;
+    },
+  );
 }
 
 function writeTimes(states: EdgeRows, out: ScanColumn, from: number, until: number): void {
   const { cells32 } = out;
   for (let slot = from; slot < until; slot++) {
-    if (states.tile[slot]! < 0) out.setNull(slot - from);
+    if (states.source[slot]! < 0) out.setNull(slot - from);
     else setInteger(cells32, slot - from, states.timeLow[slot]!, states.timeHigh[slot]!);
   }
 }
 
-interface Measure {
-  readonly columnId: number;
-  readonly type: StoredType;
-}
-
-function edgeMeasure(states: EdgeRows, measure: Measure): ResultColumn {
-  const { columnId, type } = measure;
-  const cells = new FoundCells(states, columnId);
-  if (type === 'varchar') {
-    return textColumn(states, ({ reader }, slot) => {
-      const byte = cells.byteOf(reader, slot);
-      return byte < 0 ? -1 : reader.slabs.i32[cells.slab]![byte >>> 2]!;
-    });
-  }
-  const isBoolean = type === 'boolean';
+function edgeCells(cells: StoredCells, cellOf: (slot: number) => number): ResultColumn {
   return {
     write(out, from, until) {
-      const bytes = isBoolean ? out.bytes : undefined;
+      const bytes = out.type === 'boolean' ? out.bytes : undefined;
       const { cells32 } = out;
       for (let slot = from; slot < until; slot++) {
-        const reader = states.tiles[states.tile[slot]!]?.reader;
-        const byte = reader === undefined ? -1 : cells.byteOf(reader, slot);
-        if (reader === undefined || byte < 0) {
-          out.setNull(slot - from);
-        } else if (bytes !== undefined) {
-          bytes[slot - from] = reader.slabs.u8[cells.slab]![byte]!;
-        } else {
-          const ints = reader.slabs.i32[cells.slab]!;
-          setInteger(cells32, slot - from, ints[byte >>> 2]!, ints[(byte >>> 2) + 1]!);
-        }
+        const cell = cellOf(slot);
+        if (cell < 0) out.setNull(slot - from);
+        else if (bytes !== undefined) bytes[slot - from] = cells.bytes[cell]!;
+        else setInteger(cells32, slot - from, cells.ints[cell * 2]!, cells.ints[cell * 2 + 1]!);
       }
     },
   };
 }
 
-/** Finds the values of a column in the first or last rows of groups. */
-class FoundCells {
-  /** The slab of the value that was looked up last. */
-  slab = 0;
-  readonly #states: EdgeRows;
-  readonly #columnId: number;
-  /** The layout of the row before, which most rows share. */
-  #layout: ReturnType<TileReader['layoutOf']> | undefined;
-  #columnSlot = -1;
-
-  constructor(states: EdgeRows, columnId: number) {
-    this.#states = states;
-    this.#columnId = columnId;
-  }
-
-  /** Returns where the value begins in its slab, or -1 for NULL. */
-  byteOf(reader: TileReader, slot: number): number {
-    const slice = this.#states.slice[slot]!;
-    const row = this.#states.row[slot]!;
-    const layout = reader.layoutOf(slice);
-    if (layout !== this.#layout) {
-      this.#layout = layout;
-      this.#columnSlot = layout.slotOf(this.#columnId);
-    }
-    const columnSlot = this.#columnSlot;
-    if (columnSlot < 0) return -1;
-    this.slab = reader.slabOf(slice);
-    if (reader.mayHaveNulls(slice, columnSlot)) {
-      const bits = reader.slabs.u8[this.slab]!;
-      const byte = bits[reader.nullsByte(slice, columnSlot) + (row >>> 3)]!;
-      if ((byte & (1 << (row & 7))) !== 0) return -1;
-    }
-    return reader.columnByte(slice, columnSlot) + row * layout.cellBytesAt(columnSlot);
-  }
-}
-
-function textColumn(
-  states: EdgeRows,
-  codeOf: (tile: OpenTile, slot: number) => number,
-): ResultColumn {
-  return textResults((slot) => states.tiles[states.tile[slot]!], codeOf);
-}
-
-/**
- * Writes strings. Each slot has a code in the dictionary of a tile, which may differ from slot to
- * slot.
- */
+/** Writes strings. Each slot has a code in its own dictionary, and is NULL if it has none. */
 export function textResults(
-  tileOf: (slot: number) => OpenTile | undefined,
-  codeOf: (tile: OpenTile, slot: number) => number,
+  dictionaryOf: (slot: number) => ScanDictionary | undefined,
+  codeOf: (slot: number) => number,
 ): ResultColumn {
   return {
     write(out, from, until) {
       const codes = newInts(until - from);
       for (let slot = from; slot < until; ) {
-        const first = slot;
-        const tile = tileOf(slot);
-        for (; slot < until && tileOf(slot) === tile; slot++) {
-          if (tile === undefined) out.setNull(slot - from);
-          else codes[slot - from] = codeOf(tile, slot);
+        const row = slot - from;
+        const dictionary = dictionaryOf(slot);
+        for (; slot < until && dictionaryOf(slot) === dictionary; slot++) {
+          if (dictionary === undefined) out.setNull(slot - from);
+          else codes[slot - from] = codeOf(slot);
         }
-        if (tile === undefined) continue;
-        const row = first - from;
-        out.putCodes(tile.dictionary, codes, { from: row, until: slot - from, row });
+        if (dictionary !== undefined)
+          out.putCodes(dictionary, codes, { from: row, until: slot - from, row });
       }
     },
   };

@@ -157,8 +157,8 @@ function grownSingles(old: Float32Array, length: number): Float32Array {
 }
 
 /** Compares the range stored at `offset` with the value. */
-function compared(
-  ends: Float32Array,
+export function compared(
+  ends: ArrayLike<number>,
   offset: number,
   operator: KernelComparison,
   value: number,

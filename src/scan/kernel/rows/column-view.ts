@@ -1,8 +1,8 @@
 /**
- * Locates the values of one column for the selected rows of a slice. Values are indexed by position
- * in the selection: if rows were filtered out, numbers are gathered into a dense copy.
+ * Locates the values of one column for the selected rows of a vector. Values are indexed by
+ * position in the selection: if rows were filtered out, numbers are gathered into a dense copy.
  *
- *   bind(rows) ──►  isAbsent        no row of the slice has a value
+ *   bind(rows) ──►  isAbsent        no row of the vector has a value
  *                   valid[pos]      0 where the row is NULL; undefined if none is
  *                   doubles[base + pos]                         double, and bigint as a double
  *                   ints[2 (base + pos)] low, [… + 1] high      bigint, timestamp, double
@@ -11,22 +11,23 @@
  *
  *                   ints[base + row]                            varchar: codes
  *                   bytes[base + row]                           boolean
+ *
+ * In a row group, dimensions and the measure name are strings like others. In a slice, they are
+ * only absent or present.
  */
-import { assertNever } from '../../../base/assert.ts';
+
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { StoredType } from '../../../base/types.ts';
-import type { Operand } from '../scan-kernel.ts';
-import { IN_PLACE, type SliceRows } from './open-tile.ts';
+import type { KernelColumn, Operand } from '../scan-kernel.ts';
+import { IN_PLACE, SliceRows, type VectorRows } from './open-tile.ts';
 import { seriesCode } from './series-filter.ts';
+import { NO_BYTES, NO_DOUBLES, NO_INTS, StoredCells } from './stored-cells.ts';
 
 const HIGH = 2 ** 32;
-export const NO_DOUBLES: Float64Array = new Float64Array(0);
-export const NO_INTS: Int32Array = new Int32Array(0);
 /** Stands for `valid` where that is undefined. */
 export const ALL_VALID = new Uint8Array(CHUNK_ROWS_MAX).fill(1);
-const NO_BYTES = new Uint8Array(0);
 
-/** Values of the rows of a slice. The members are those of ColumnView. */
+/** Values of the rows of a vector. The members are those of ColumnView. */
 export interface BoundValues {
   readonly isAbsent: boolean;
   readonly valid: Uint8Array | undefined;
@@ -35,14 +36,14 @@ export interface BoundValues {
   readonly ints: Int32Array;
 }
 
-export type RowRange = Pick<SliceRows, 'from' | 'until'>;
+export type RowRange = Pick<VectorRows, 'from' | 'until'>;
 
 /** Computes a column from others. */
-export interface ComputedValues<R extends RowRange = SliceRows> extends BoundValues {
+export interface ComputedValues<R extends RowRange = VectorRows> extends BoundValues {
   bind(rows: R): void;
 }
 
-/** Cells of 8 bytes for the rows of a slice. */
+/** Cells of 8 bytes for the rows of a vector. */
 export class RowCells {
   isAbsent = false;
   valid: Uint8Array | undefined;
@@ -70,7 +71,7 @@ export class ShownValues implements BoundValues {
   }
 
   /** Converts the exposed cells from indexing by row number to indexing by selection position. */
-  protected gather(rows: SliceRows, as: 'double' | 'integer' | 'integer as double'): void {
+  protected gather(rows: VectorRows, as: 'double' | 'integer' | 'integer as double'): void {
     const { order, from, until } = rows;
     if (order === IN_PLACE && as !== 'integer as double') return;
     this.#copies ??= new RowCells();
@@ -103,8 +104,8 @@ export class ShownValues implements BoundValues {
 export class ColumnView extends ShownValues implements ComputedValues {
   readonly column: Operand;
   bytes: Uint8Array = NO_BYTES;
-  /** The number of the cell that the first row of a measure's chunk has in its slab. */
-  storedBase = 0;
+  /** The column as it is stored, with its dictionary. */
+  readonly stored = new StoredCells();
   readonly #isDouble: boolean;
   readonly #computed: ComputedValues | undefined;
   /** The memory of `valid`, which is allocated for the first slice with NULLs. */
@@ -118,62 +119,42 @@ export class ColumnView extends ShownValues implements ComputedValues {
     this.#computed = computed;
   }
 
-  bind(rows: SliceRows): void {
+  bind(rows: VectorRows): void {
     const { column } = this;
     if (this.#computed !== undefined) {
       this.#computed.bind(rows);
       this.show(this.#computed);
-    } else if (column.kind === 'measure') this.#bindMeasure(rows, column);
-    else if (column.kind !== 'computed') {
-      this.isAbsent = column.kind !== 'time' && seriesCode(rows.tile, rows.series, column) < 0;
-    }
+    } else if (column.kind === 'measure') this.#bindStored(rows, column, column.type);
+    else if (column.kind === 'time' || column.kind === 'computed') this.isAbsent = false;
+    else if (rows instanceof SliceRows)
+      this.isAbsent = seriesCode(rows.tile, rows.series, column) < 0;
+    else this.#bindStored(rows, column, 'varchar');
   }
 
-  #bindMeasure(
-    rows: SliceRows,
-    { columnId, type }: { readonly columnId: number; readonly type: StoredType },
-  ): void {
-    const { reader } = rows.tile;
-    const { slice } = rows;
-    const slot = reader.layoutOf(slice).slotOf(columnId);
-    this.isAbsent = slot < 0;
-    if (slot < 0) return;
-    const slab = reader.slabOf(slice);
-    const byte = reader.columnByte(slice, slot);
-    this.ints = reader.slabs.i32[slab]!;
-    switch (type) {
-      case 'double':
-      case 'bigint':
-      case 'timestamp':
-        this.doubles = reader.slabs.f64[slab]!;
-        this.base = byte >>> 3;
-        this.storedBase = this.base;
-        this.gather(
-          rows,
-          type === 'double' ? type : this.#isDouble ? 'integer as double' : 'integer',
-        );
-        break;
-      case 'varchar':
-        this.base = byte >>> 2;
-        break;
-      case 'boolean':
-        this.bytes = reader.slabs.u8[slab]!;
-        this.base = byte;
-        break;
-      default:
-        assertNever(type, 'stored type');
+  #bindStored(rows: VectorRows, column: KernelColumn, type: StoredType): void {
+    const { stored } = this;
+    this.isAbsent = !stored.locate(rows.source, rows.slice, column);
+    if (this.isAbsent) return;
+    this.ints = stored.ints;
+    this.base = stored.base;
+    if (type === 'boolean') this.bytes = stored.bytes;
+    else if (type !== 'varchar') {
+      this.doubles = stored.doubles;
+      this.gather(
+        rows,
+        type === 'double' ? type : this.#isDouble ? 'integer as double' : 'integer',
+      );
     }
-    this.valid = reader.mayHaveNulls(slice, slot) ? this.#validIn(rows, slot) : undefined;
+    this.valid = stored.bits && this.#validIn(rows, stored.bits);
   }
 
-  #validIn({ tile, slice, order, from, until }: SliceRows, slot: number): Uint8Array {
-    const bits = tile.reader.slabs.u8[tile.reader.slabOf(slice)]!;
-    const first = tile.reader.nullsByte(slice, slot);
+  #validIn({ order, from, until }: VectorRows, bits: Uint8Array): Uint8Array {
+    const { firstBit, nullBit } = this.stored;
     this.#valid ??= new Uint8Array(CHUNK_ROWS_MAX);
     const valid = this.#valid;
     for (let at = from; at < until; at++) {
-      const row = order[at]!;
-      valid[at] = ((bits[(first + (row >> 3)) | 0]! >> (row & 7)) & 1) ^ 1;
+      const bit = (firstBit + order[at]!) | 0;
+      valid[at] = ((bits[bit >> 3]! >> (bit & 7)) & 1) ^ nullBit;
     }
     return valid;
   }

@@ -1,12 +1,14 @@
 /** Compares two values in each row: columns, computed expressions or constants. */
+
 import type { KernelComparison } from '../scan-kernel.ts';
+import { compared } from './chunk-ranges.ts';
 import { ALL_VALID, type ColumnView, type ComputedValues } from './column-view.ts';
 import {
   type ColumnRanges,
   IN_PLACE,
   type OpenTile,
   type Passing,
-  type SliceRows,
+  type VectorRows,
 } from './open-tile.ts';
 import type { RowTest } from './row-test.ts';
 
@@ -45,6 +47,7 @@ export class Comparison implements RowTest {
   readonly #range: ComparisonOptions['range'];
   /** The constant that `range` compares with. */
   readonly #value: number;
+  readonly #isExact: boolean;
   /** The column's slot and cached ranges for the slice of the last passing() call. */
   #tile: OpenTile | undefined;
   #layout: unknown;
@@ -60,12 +63,19 @@ export class Comparison implements RowTest {
     this.#isDouble = isDouble;
     this.#range = range;
     this.#value = Number(range?.value);
+    this.#isExact = isDouble || Number.isSafeInteger(this.#value);
     this.#isSmall = (this.#value | 0) === this.#value;
   }
 
-  passing({ tile, slice }: SliceRows): Passing {
+  passing({ source: tile, slice }: VectorRows): Passing {
     const column = this.#range?.view.column;
     if (this.#range === undefined || column?.kind !== 'measure') return 'some';
+    if (tile.reader === undefined) {
+      const bounds = this.#isExact ? tile.boundsOf(column) : undefined;
+      // The bounds say nothing about NULLs, so they never prove that all rows pass.
+      const passing = bounds && compared(bounds, 0, this.#range.operator, this.#value);
+      return passing === 'none' ? passing : 'some';
+    }
     const { columnId, type } = column;
     const layout = tile.reader.layoutOf(slice);
     // Tiles have few layouts, and thousands of slices.
@@ -73,8 +83,7 @@ export class Comparison implements RowTest {
       this.#layout = layout;
       this.#tile = tile;
       this.#slot = layout.slotOf(columnId);
-      const isExact = this.#isDouble || Number.isSafeInteger(this.#value);
-      this.#ranges = isExact ? tile.ranges?.ofColumn(columnId) : undefined;
+      this.#ranges = this.#isExact ? tile.ranges?.ofColumn(columnId) : undefined;
     }
     if (this.#slot < 0) return 'none';
     if (this.#ranges === undefined) return 'some';
@@ -89,7 +98,7 @@ export class Comparison implements RowTest {
     );
   }
 
-  narrow(rows: SliceRows, out: Int32Array): void {
+  narrow(rows: VectorRows, out: Int32Array): void {
     const [left, right] = this.#sides;
     left.bind(rows);
     right.bind(rows);
@@ -102,7 +111,7 @@ export class Comparison implements RowTest {
   }
 
   /** Writes the rows that pass, and returns their number. */
-  #ofDoubles({ order, from, until }: SliceRows, out: Int32Array): number {
+  #ofDoubles({ order, from, until }: VectorRows, out: Int32Array): number {
     const { doubles: x, base: a, valid: hasX } = this.#sides[0];
     const { doubles: y, base: b, valid: hasY } = this.#sides[1];
     const [isInPlace, isConstant] = [order === IN_PLACE, this.#range !== undefined];
@@ -121,7 +130,7 @@ export class Comparison implements RowTest {
   }
 
   /** Compares with a constant of 32 bits. All values beyond these are on one side of it. */
-  #ofSmall({ order, from, until }: SliceRows, out: Int32Array): number {
+  #ofSmall({ order, from, until }: VectorRows, out: Int32Array): number {
     const { ints, base, valid } = this.#sides[0];
     const isInPlace = order === IN_PLACE;
     const [passes, constant] = [this.#passes, this.#value | 0];
@@ -140,7 +149,7 @@ export class Comparison implements RowTest {
     return count;
   }
 
-  #ofIntegers({ order, from, until }: SliceRows, out: Int32Array): number {
+  #ofIntegers({ order, from, until }: VectorRows, out: Int32Array): number {
     const { ints: x, base: a, valid: hasX = ALL_VALID } = this.#sides[0];
     const { ints: y, base: b, valid: hasY = ALL_VALID } = this.#sides[1];
     const passes = this.#passes;

@@ -1,12 +1,16 @@
 /**
- * Describes a tile that is open for reading, the rows of the slice that is being read, and ranges
- * of times, by which these are narrowed.
+ * Describes the sources of a kernel's rows, and the vectors in which it reads them. A vector has up
+ * to CHUNK_ROWS_MAX consecutive rows, and a selection of those that have passed the filters so far.
+ *
+ *     tile in memory    ├ host a ┤├ host b ┤├ host c ┤     a vector is a slice of one series
+ *     row group         ├ a a b b b c c d ┤├ d e e f ┤     a vector ignores the ends of series
+ *
+ * Operators take any vector. In a slice they may rely on constant dimensions and ascending times.
  */
-import { larger, smaller } from '../../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
-import type { KernelComparison, TimeRange } from '../scan-kernel.ts';
+import type { KernelColumn, KernelComparison } from '../scan-kernel.ts';
 
 export interface SourceDictionary extends ScanDictionary {
   /** An upper bound on the codes. */
@@ -39,6 +43,33 @@ export interface OpenTile {
   readonly ranges: KnownRanges | undefined;
 }
 
+/** A row group of an object. It decodes a column when an operator first asks for it. */
+export interface OpenRowGroup extends Pick<OpenTile, 'index' | 'place'> {
+  /** Only tiles have a reader. */
+  readonly reader?: undefined;
+  /** No row is outside these times. */
+  readonly minTime: bigint;
+  readonly maxTime: bigint;
+  /** Returns undefined if the column is NULL in all rows. */
+  chunkOf(column: KernelColumn): ColumnChunk | undefined;
+  /** Returns the smallest and the largest number of a measure, if they are known and none is NaN. */
+  boundsOf(column: KernelColumn): readonly [number, number] | undefined;
+}
+
+/** The values of one column in a row group. The arrays are used as ColumnView describes. */
+export interface ColumnChunk {
+  readonly doubles: Float64Array;
+  readonly ints: Int32Array;
+  readonly bytes: Uint8Array;
+  /** A bit for each row, which is 0 for NULL. Undefined if no row is NULL. */
+  readonly validBits: Uint8Array | undefined;
+  readonly dictionary: ColumnDictionary;
+}
+
+export type ColumnDictionary = SourceDictionary & Required<Pick<SourceDictionary, 'size' | 'utf8'>>;
+
+export type VectorSource = OpenTile | OpenRowGroup;
+
 /** Which rows pass a filter, as far as is known without reading them. */
 export type Passing = 'all' | 'none' | 'some';
 
@@ -68,34 +99,35 @@ export interface ColumnRanges {
 export const IN_PLACE = Int32Array.from({ length: CHUNK_ROWS_MAX }, (_, row) => row);
 
 /**
- * The selection vector of one slice: the chunk row numbers in `order` at the positions [from,
- * until). The object is reused across slices, as there may be millions.
+ * A vector and its selection: the row numbers in `order` at the positions [from, until). The object
+ * is reused, as there may be millions of vectors.
  */
-export class SliceRows {
-  tile: OpenTile;
+export class VectorRows {
+  source: VectorSource;
+  /** The number of a tile's slice, or the position of row 0 in a row group. */
   slice = 0;
-  series = 0;
   /** The rows ascend, until they are grouped by their values. */
   order: Int32Array = IN_PLACE;
   from = 0;
   until = 0;
+  /** All rows of the vector, whatever is selected. */
+  firstRow = 0;
+  endRow = 0;
   /** The row before the first one that passes, if values of previous rows are read. */
   before: SliceRows | undefined;
   /** The rows that count as previous ones. */
   counted: SliceRows | undefined;
 
-  constructor(tile: OpenTile) {
-    this.tile = tile;
+  constructor(source: VectorSource) {
+    this.source = source;
   }
 
-  /** Selects all rows of a slice. */
-  begin(tile: OpenTile, slice: number): this {
-    const { reader } = tile;
-    this.tile = tile;
+  /** Moves to a vector, and selects all its rows. */
+  moveTo(slice: number, firstRow: number, endRow: number): void {
     this.slice = slice;
-    this.series = reader.seriesOf(slice);
-    this.select(IN_PLACE, reader.rowFrom(slice), reader.rowUntil(slice));
-    return this;
+    this.firstRow = firstRow;
+    this.endRow = endRow;
+    this.select(IN_PLACE, firstRow, endRow);
   }
 
   select(order: Int32Array, from: number, until: number): void {
@@ -105,74 +137,29 @@ export class SliceRows {
   }
 }
 
+/** A vector whose rows belong to one series and are in order of time. */
+export class SliceRows extends VectorRows {
+  tile: OpenTile;
+  series = 0;
+
+  constructor(tile: OpenTile) {
+    super(tile);
+    this.tile = tile;
+  }
+
+  /** Selects all rows of a slice. */
+  begin(tile: OpenTile, slice: number): this {
+    const { reader } = tile;
+    this.source = tile;
+    this.tile = tile;
+    this.series = reader.seriesOf(slice);
+    this.moveTo(slice, reader.rowFrom(slice), reader.rowUntil(slice));
+    return this;
+  }
+}
+
 export function timeAt({ reader }: OpenTile, slice: number, row: number): bigint {
   const ints = reader.slabs.i32[reader.slabOf(slice)]!;
   const at = (reader.timeByte(slice) >>> 2) + row * 2;
   return (BigInt(ints[at + 1]!) << 32n) | BigInt(ints[at]! >>> 0);
-}
-
-/** Returns the range of the times that are in both ranges. */
-export function narrowed(a: TimeRange, b: TimeRange): TimeRange {
-  const from = a.from === undefined ? b.from : larger(a.from, b.from ?? a.from);
-  const until = a.until === undefined ? b.until : smaller(a.until, b.until ?? a.until);
-  if (from === undefined) return until === undefined ? {} : { until };
-  return until === undefined ? { from } : { from, until };
-}
-
-/**
- * The two halves of a time. The high half may exceed 32 bits, and the limit is then before or after
- * every time that can be stored.
- */
-interface Limit {
-  readonly low: number;
-  readonly high: number;
-}
-
-/** Narrows rows that are in place to those within a range of times. */
-export class TimeClamp {
-  readonly #from: Limit | undefined;
-  readonly #until: Limit | undefined;
-
-  constructor({ from, until }: TimeRange) {
-    this.#from = from === undefined ? undefined : limitAt(from);
-    this.#until = until === undefined ? undefined : limitAt(until);
-  }
-
-  clamp(rows: SliceRows): void {
-    if (rows.from === rows.until) return;
-    const { reader } = rows.tile;
-    const ints = reader.slabs.i32[reader.slabOf(rows.slice)]!;
-    const base = reader.timeByte(rows.slice) >>> 2;
-    if (this.#from !== undefined && isBefore(ints, base + rows.from * 2, this.#from)) {
-      rows.from = firstNotBefore(ints, base, rows, this.#from);
-    }
-    if (rows.from === rows.until || this.#until === undefined) return;
-    if (isBefore(ints, base + (rows.until - 1) * 2, this.#until)) return;
-    rows.until = firstNotBefore(ints, base, rows, this.#until);
-  }
-}
-
-function limitAt(time: bigint): Limit {
-  return { low: Number(BigInt.asUintN(32, time)), high: Number(time >> 32n) };
-}
-
-function isBefore(ints: Int32Array, at: number, { low, high }: Limit): boolean {
-  const own = ints[at + 1]!;
-  return own < high || (own === high && ints[at]! >>> 0 < low);
-}
-
-function firstNotBefore(
-  ints: Int32Array,
-  base: number,
-  { from, until }: SliceRows,
-  limit: Limit,
-): number {
-  let first = from;
-  let last = until;
-  while (first < last) {
-    const middle = (first + last) >>> 1;
-    if (isBefore(ints, base + middle * 2, limit)) first = middle + 1;
-    else last = middle;
-  }
-  return first;
 }

@@ -10,12 +10,14 @@
  * tiles lie between. If two series of one tile alternate, hardly any row would stay beside another.
  * Sorting such rows is left to SQL.
  */
+
 import { assertDefined } from '../../../base/assert.ts';
 import { dividedSlices, TileReader } from '../../../memory/api.ts';
 import { NO_SEGMENT, SeriesGroups } from '../groups/series-groups.ts';
 import type { ScanKernel } from '../scan-kernel.ts';
-import { IN_PLACE, type OpenTile, SliceRows, TimeClamp, timeAt } from './open-tile.ts';
+import { IN_PLACE, type OpenTile, SliceRows, timeAt } from './open-tile.ts';
 import { RowFilters } from './row-selection.ts';
+import { TimeClamp } from './time-ranges.ts';
 
 const NONE = -1;
 const UNKNOWN = -2;

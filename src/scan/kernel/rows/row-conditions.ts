@@ -4,17 +4,19 @@
  * A predicate is true, false or NULL for a row. A negated test keeps the rows for which it is
  * false, so NOT is pushed down to the leaves, swapping AND and OR on the way (De Morgan's laws).
  */
+
 import { assert, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { KernelComparison, Operand, RowFilter, SeriesFilter } from '../scan-kernel.ts';
 import { Constant } from './calculations.ts';
 import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
-import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, TimeClamp } from './open-tile.ts';
+import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 import { SharedDerivedTexts } from './text-functions.ts';
 import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
+import { TimeTest } from './time-ranges.ts';
 
 /** Makes the view of what is tested. */
 export type ViewOf = (operand: Operand, as?: 'stored' | 'double') => ColumnView;
@@ -49,9 +51,11 @@ export function rowTest(
     case 'is-null':
       return new NullTest(viewOf(filter.column), !isNegated);
     case 'time':
-      return new TimeTest(new TimeClamp(filter.range), !isNegated);
+      return new TimeTest(filter.range, !isNegated);
     case 'series':
-      return new OfSeriesTest(filter.filter, !isNegated);
+      return new OfSeriesTest(filter.filter, !isNegated, () =>
+        rowTest(filter.filter, viewOf, derived, isNegated),
+      );
     case 'and':
     case 'or': {
       const tests = filter.operands.map((each) => rowTest(each, viewOf, derived, isNegated));
@@ -79,7 +83,7 @@ abstract class ColumnTest implements RowTest {
     return 'some';
   }
 
-  narrow(rows: SliceRows, out: Int32Array): void {
+  narrow(rows: VectorRows, out: Int32Array): void {
     const view = this.#view;
     view.bind(rows);
     if (view.isAbsent) rows.select(out, 0, 0);
@@ -88,7 +92,7 @@ abstract class ColumnTest implements RowTest {
   }
 
   /** Narrows rows that all have a value. */
-  protected abstract pass(view: ColumnView, rows: SliceRows, out: Int32Array): void;
+  protected abstract pass(view: ColumnView, rows: VectorRows, out: Int32Array): void;
 }
 
 class OfText extends ColumnTest {
@@ -101,14 +105,15 @@ class OfText extends ColumnTest {
     this.#passing = expected ? MATCH : NO_MATCH;
   }
 
-  protected pass({ ints, base }: ColumnView, rows: SliceRows, out: Int32Array): void {
-    const { tile, order, from, until } = rows;
+  protected pass({ ints, base, stored }: ColumnView, rows: VectorRows, out: Int32Array): void {
+    const { source, order, from, until } = rows;
+    const tested = this.#test.tested.of(source.index, stored.dictionary);
     const [passing, isInPlace] = [this.#passing, order === IN_PLACE];
     let count = 0;
     // The inner loop calls nothing, so that its arrays are looked up once.
     for (let at = from; at < until; ) {
-      this.#test.matches(tile, ints[base + order[at]!]!);
-      const results = this.#test.resultsOf(tile);
+      this.#test.resultOf(tested, ints[base + order[at]!]!);
+      const { results } = tested;
       for (; at < until; at++) {
         const row = isInPlace ? at : order[at]!;
         const code = ints[(base + row) | 0]!;
@@ -130,7 +135,7 @@ class OfFlag extends ColumnTest {
     this.#expected = expected ? 1 : 0;
   }
 
-  protected pass(view: ColumnView, rows: SliceRows, out: Int32Array): void {
+  protected pass(view: ColumnView, rows: VectorRows, out: Int32Array): void {
     keepMarked(rows, view, this.#expected, out);
   }
 }
@@ -145,16 +150,16 @@ class NullTest implements RowTest {
     this.#isNull = isNull;
   }
 
-  passing({ tile, slice }: SliceRows): Passing {
+  passing({ source: { reader }, slice }: VectorRows): Passing {
     const { column } = this.#view;
-    if (column.kind !== 'measure') return 'some';
-    const slot = tile.reader.layoutOf(slice).slotOf(column.columnId);
+    if (column.kind !== 'measure' || reader === undefined) return 'some';
+    const slot = reader.layoutOf(slice).slotOf(column.columnId);
     if (slot < 0) return this.#isNull ? 'all' : 'none';
-    if (tile.reader.mayHaveNulls(slice, slot)) return 'some';
+    if (reader.mayHaveNulls(slice, slot)) return 'some';
     return this.#isNull ? 'none' : 'all';
   }
 
-  narrow(rows: SliceRows, out: Int32Array): void {
+  narrow(rows: VectorRows, out: Int32Array): void {
     this.#view.bind(rows);
     const { isAbsent, valid } = this.#view;
     if (!isAbsent && valid !== undefined) keepValid(rows, valid, this.#isNull ? 0 : 1, out);
@@ -162,57 +167,28 @@ class NullTest implements RowTest {
   }
 }
 
-/** Tests the time. The rows of a slice are in its order. */
-class TimeTest implements RowTest {
-  readonly #times: TimeClamp;
-  readonly #isInside: boolean;
-  /** The rows of the slice that are inside of the range. */
-  #inside: SliceRows | undefined;
-
-  constructor(times: TimeClamp, isInside: boolean) {
-    this.#times = times;
-    this.#isInside = isInside;
-  }
-
-  passing({ tile, slice }: SliceRows): Passing {
-    this.#inside ??= new SliceRows(tile);
-    const inside = this.#inside.begin(tile, slice);
-    const all = inside.until - inside.from;
-    this.#times.clamp(inside);
-    const count = inside.until - inside.from;
-    if (count > 0 && count < all) return 'some';
-    return count > 0 === this.#isInside ? 'all' : 'none';
-  }
-
-  narrow(rows: SliceRows, out: Int32Array): void {
-    const { from, until } = this.#inside!;
-    keepMarked(
-      rows,
-      { bytes: INSIDE.fill(0).fill(1, from, until), base: 0 },
-      this.#isInside ? 1 : 0,
-      out,
-    );
-  }
-}
-
-const INSIDE = new Uint8Array(CHUNK_ROWS_MAX);
-
-/** Tests the series of the slice, to which all its rows belong. */
+/** Tests dimensions and the measure name: once for a slice, and row by row in other vectors. */
 class OfSeriesTest implements RowTest {
   readonly #seriesTest: SeriesTest;
   readonly #expected: boolean;
+  readonly #newRowTest: () => RowTest;
+  #rowTest: RowTest | undefined;
 
-  constructor(filter: SeriesFilter, expected: boolean) {
+  constructor(filter: SeriesFilter, expected: boolean, newRowTest: () => RowTest) {
     this.#seriesTest = seriesTest([filter]);
     this.#expected = expected;
+    this.#newRowTest = newRowTest;
   }
 
-  passing({ tile, series }: SliceRows): Passing {
-    return this.#seriesTest(tile, series) === this.#expected ? 'all' : 'none';
+  passing(rows: VectorRows): Passing {
+    if (rows instanceof SliceRows)
+      return this.#seriesTest(rows.tile, rows.series) === this.#expected ? 'all' : 'none';
+    this.#rowTest ??= this.#newRowTest();
+    return this.#rowTest.passing(rows);
   }
 
-  narrow(): void {
-    assert(false, 'rows of a series do not differ');
+  narrow(rows: VectorRows, out: Int32Array): void {
+    this.#rowTest!.narrow(rows, out);
   }
 }
 
@@ -229,7 +205,7 @@ abstract class Tests {
     this.#deciding = deciding;
   }
 
-  passing(rows: SliceRows): Passing {
+  passing(rows: VectorRows): Passing {
     this.undecidedCount = 0;
     for (const test of this.#tests) {
       const passing = test.passing(rows);
@@ -254,7 +230,7 @@ export class AllTest extends Tests implements RowTest {
     return true;
   }
 
-  narrow(rows: SliceRows, out: Int32Array): void {
+  narrow(rows: VectorRows, out: Int32Array): void {
     if (rows.order === IN_PLACE) this.#skipBlocks(rows, out);
     for (let at = 0; at < this.undecidedCount && rows.from < rows.until; at++) {
       this.undecided[at]!.narrow(rows, out);
@@ -262,7 +238,7 @@ export class AllTest extends Tests implements RowTest {
   }
 
   /** The blocks that any test excludes need not be read for the others. */
-  #skipBlocks(rows: SliceRows, out: Int32Array): void {
+  #skipBlocks(rows: VectorRows, out: Int32Array): void {
     const { from, until } = rows;
     let blocks = 0;
     let passing = 0;
@@ -289,7 +265,7 @@ class AnyTest extends Tests implements RowTest {
     super(tests, 'all');
   }
 
-  narrow(rows: SliceRows, out: Int32Array): void {
+  narrow(rows: VectorRows, out: Int32Array): void {
     const { order, from, until } = rows;
     this.#passed.bytes.fill(0);
     for (let at = 0; at < this.undecidedCount; at++) {

@@ -3,14 +3,16 @@
  * name are decided once for each series, then the time narrows each slice, and filters on measures
  * are decided row by row.
  */
+
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { SliceFilter } from '../../../memory/api.ts';
 import type { ScanKernel } from '../scan-kernel.ts';
-import { type OpenTile, SliceRows, TimeClamp } from './open-tile.ts';
+import { type OpenTile, SliceRows, type VectorRows } from './open-tile.ts';
 import { AllTest, rowTest } from './row-conditions.ts';
 import { viewOf } from './row-values.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 import type { SharedDerivedTexts } from './text-functions.ts';
+import { TimeClamp } from './time-ranges.ts';
 
 export type ScanFilters = Pick<ScanKernel, 'time' | 'seriesFilters' | 'rowFilters'>;
 
@@ -57,7 +59,11 @@ export class RowFilters {
   /** Narrows the rows, which stay valid until the next call. Returns false if none is left. */
   apply(rows: SliceRows): boolean {
     this.#times?.clamp(rows);
-    if (rows.from === rows.until) return false;
+    return rows.from < rows.until && this.test(rows);
+  }
+
+  /** Like apply(), but only with the row filters. */
+  test(rows: VectorRows): boolean {
     if (this.#test === undefined) return true;
     const passing = this.#test.passing(rows);
     if (passing !== 'some') return passing === 'all';

@@ -5,23 +5,23 @@
  * The narrowing loops write every row and advance only past one that passes. They are branch-free,
  * because mispredicted branches are slow when results vary from row to row.
  */
-import { IN_PLACE, type Passing, type SliceRows } from './open-tile.ts';
+import { IN_PLACE, type Passing, type VectorRows } from './open-tile.ts';
 
 export interface RowTest {
   /** Returns which rows of the slice pass, as far as is known without reading them. */
-  passing(rows: SliceRows): Passing;
+  passing(rows: VectorRows): Passing;
   /** Returns false if no row passes in a block of the slice of the last passing() call. */
   mayPass?(block: number): boolean;
   /**
    * Leaves the rows that pass, in their order. They are written to `out`, which may be the list that
    * they are in. It may only be called after passing() has returned `some` for the slice.
    */
-  narrow(rows: SliceRows, out: Int32Array): void;
+  narrow(rows: VectorRows, out: Int32Array): void;
 }
 
 /** Keeps the rows whose byte at `base + row`, which is 0 or 1, equals `expected`. */
 export function keepMarked(
-  rows: SliceRows,
+  rows: VectorRows,
   { bytes, base }: { readonly bytes: Uint8Array; readonly base: number },
   expected: 0 | 1,
   out: Int32Array,
@@ -39,7 +39,7 @@ export function keepMarked(
 
 /** Keeps the non-NULL rows if `expected` is 1, or else the NULL rows. */
 export function keepValid(
-  rows: SliceRows,
+  rows: VectorRows,
   valid: Uint8Array,
   expected: 0 | 1,
   out: Int32Array,
@@ -55,6 +55,6 @@ export function keepValid(
 }
 
 /** Sets the bytes of the selected rows to 1. */
-export function mark({ order, from, until }: SliceRows, bytes: Uint8Array): void {
+export function mark({ order, from, until }: VectorRows, bytes: Uint8Array): void {
   for (let at = from; at < until; at++) bytes[order[at]!] = 1;
 }

@@ -15,7 +15,7 @@ import {
   RowCells,
   ShownValues,
 } from './column-view.ts';
-import { IN_PLACE, type SliceRows } from './open-tile.ts';
+import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { rowTest } from './row-conditions.ts';
 import { keepMarked, mark, type RowTest } from './row-test.ts';
 
@@ -54,7 +54,7 @@ class ValuesOfRows extends ShownValues {
   protected put(
     { isAbsent, valid, base, ints }: BoundValues,
     first: number,
-    { order, from, until }: Pick<SliceRows, 'order' | 'from' | 'until'>,
+    { order, from, until }: Pick<VectorRows, 'order' | 'from' | 'until'>,
   ): void {
     const { hasValue } = this;
     const own = this.cells.ints;
@@ -71,7 +71,7 @@ class ValuesOfRows extends ShownValues {
   }
 
   /** Exposes the values of the selected rows. */
-  protected showFor(rows: SliceRows): void {
+  protected showFor(rows: VectorRows): void {
     const { order, from, until } = rows;
     const { hasValue } = this;
     this.show(this.cells);
@@ -92,7 +92,7 @@ class Previous extends ValuesOfRows implements ComputedValues {
     this.#column = column;
   }
 
-  bind(rows: SliceRows): void {
+  bind(rows: VectorRows): void {
     // A row that fails a filter of the window is still a previous one.
     const counted = assertDefined(rows.counted, 'the rows of a window');
     const { order, from, until } = counted;
@@ -126,7 +126,7 @@ class Choice extends ValuesOfRows implements ComputedValues {
     this.#otherwise = otherwise;
   }
 
-  bind(rows: SliceRows): void {
+  bind(rows: VectorRows): void {
     const { order, from, until } = rows;
     let rest = this.#otherwise;
     let isDivided = false;
@@ -159,16 +159,15 @@ class Choice extends ValuesOfRows implements ComputedValues {
   }
 
   /** Prefills a constant ELSE value, so that the remaining rows need not be found. */
-  #begin({ tile, slice }: SliceRows): void {
+  #begin({ firstRow: from, endRow: until }: VectorRows): void {
     const otherwise = this.#otherwise;
-    const [from, until] = [tile.reader.rowFrom(slice), tile.reader.rowUntil(slice)];
     this.#taken.bytes.fill(0, from, until);
     if (!(otherwise instanceof Constant)) return;
     this.hasValue.fill(otherwise.isAbsent ? 0 : 1, from, until);
     if (!otherwise.isAbsent) this.cells.ints.set(otherwise.ints.subarray(0, until * 2));
   }
 
-  #put(values: ComputedValues, rows: SliceRows): void {
+  #put(values: ComputedValues, rows: VectorRows): void {
     values.bind(rows);
     this.put(values, rows.from, rows);
   }

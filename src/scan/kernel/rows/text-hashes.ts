@@ -2,18 +2,22 @@
  * Presents a varchar measure as 64-bit hashes of its strings. They are the same in all tiles and
  * processes, so that distinct strings can be counted like distinct integers.
  */
+
 import { hash32Range } from '../../../base/hash.ts';
 import type { Operand } from '../scan-kernel.ts';
+import { ByDictionary } from './by-dictionary.ts';
 import { ColumnView, type ComputedValues, RowCells } from './column-view.ts';
-import type { SliceRows } from './open-tile.ts';
+import type { VectorRows } from './open-tile.ts';
 
-/** An entry of the direct-mapped cache has the code, one more than the tile's index, and the hash. */
+/** An entry of the direct-mapped cache has the code, the tag of its dictionary, and the hash. */
 const ENTRY_INTS = 4;
 /** The cache has at most this many entries; a power of two. */
 const ENTRIES_MAX = 2 ** 17;
 
 export class TextHashes extends RowCells implements ComputedValues {
   readonly #codes: ColumnView;
+  #lastTag = 0;
+  readonly #tags = new ByDictionary(() => ++this.#lastTag);
   #cache = new Int32Array(ENTRY_INTS);
 
   constructor(column: Operand) {
@@ -21,17 +25,17 @@ export class TextHashes extends RowCells implements ComputedValues {
     this.#codes = new ColumnView(column);
   }
 
-  bind(rows: SliceRows): void {
+  bind(rows: VectorRows): void {
     this.#codes.bind(rows);
     const { isAbsent, valid, ints: codes, base } = this.#codes;
     this.isAbsent = isAbsent;
     this.valid = valid;
     if (isAbsent) return;
-    const { tile, order, from, until } = rows;
-    const { dictionary } = tile.reader;
+    const { source, order, from, until } = rows;
+    const { dictionary } = this.#codes.stored;
     const cache = this.#cacheFor(dictionary.size);
     const mask = cache.length / ENTRY_INTS - 1;
-    const tag = tile.index + 1;
+    const tag = this.#tags.of(source.index, dictionary);
     const { ints } = this;
     for (let at = from; at < until; at++) {
       if (valid !== undefined && valid[at] === 0) continue;

@@ -1,5 +1,5 @@
 /**
- * Tests strings against a condition, at most once for each code of a tile's dictionary, and on
+ * Tests strings against a condition, at most once for each code of a dictionary, and on
  * their bytes where possible (byte-matcher.ts).
  *
  * Strings are tested when a row first has them. Rows are grouped by series, so this visits a large
@@ -9,9 +9,11 @@
  * A test for equality reads no strings at all if the codes of its constants have been looked up
  * (text-lookups.ts).
  */
+
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
 import type { TextCondition } from '../scan-kernel.ts';
+import { ByDictionary } from './by-dictionary.ts';
 import { type ByteMatcher, byteMatcher } from './byte-matcher.ts';
 import type { SeriesSource, SourceDictionary } from './open-tile.ts';
 import type { DerivedTexts } from './text-functions.ts';
@@ -25,17 +27,27 @@ const UNKNOWN = 3;
 /** A whole page is tested once this many of its strings have been requested. */
 const SWEEP_REQUESTS = { cheap: 2, costly: 8 };
 
+/** What is known about the strings of one dictionary. */
+interface Tested {
+  readonly dictionary: SourceDictionary;
+  /** The result for each code. The array is replaced when it grows. */
+  results: Uint8Array;
+  /** How many strings of each page were tested one by one, by its first code. */
+  requests: Map<number, number> | undefined;
+}
+
+function untested(dictionary: SourceDictionary): Tested {
+  return { dictionary, results: new Uint8Array(64), requests: undefined };
+}
+
 export class TextTest {
+  readonly tested = new ByDictionary(untested);
   readonly #matches: (text: string) => boolean;
   readonly #bytes: ByteMatcher | undefined;
   readonly #derived: DerivedTexts | undefined;
   /** The result if the functions return NULL. */
   readonly #ofNull: number;
   readonly #equality: Equality | undefined;
-  /** The cached results for each tile, by dictionary code. */
-  readonly #results: Uint8Array[] = [];
-  /** For each tile, how many strings of each page were tested one by one, by its first code. */
-  readonly #requests: Map<number, number>[] = [];
 
   constructor(condition: TextCondition, derived?: DerivedTexts) {
     this.#matches = matcherOf(condition);
@@ -45,26 +57,24 @@ export class TextTest {
     this.#equality = derived ? undefined : equalityOf(condition);
   }
 
-  matches(tile: SeriesSource, code: number): boolean {
-    return (this.resultsOf(tile)[code] || this.#evaluate(tile, code)) === MATCH;
+  matches({ index, reader }: SeriesSource, code: number): boolean {
+    return this.resultOf(this.tested.of(index, reader.dictionary), code) === MATCH;
   }
 
-  /** Returns the cached results for a tile. The array is valid until another string is tested. */
-  resultsOf({ index }: SeriesSource): Uint8Array {
-    this.#results[index] ??= new Uint8Array(64);
-    return this.#results[index];
+  resultOf(tested: Tested, code: number): number {
+    return tested.results[code] || this.#evaluate(tested, code);
   }
 
-  #evaluate(tile: SeriesSource, code: number): number {
-    const { dictionary } = tile.reader;
-    if (this.#requests[tile.index] === undefined) {
-      this.#requests[tile.index] = new Map();
-      if (this.#fillFromCodes(tile)) return this.resultsOf(tile)[code]!;
+  #evaluate(tested: Tested, code: number): number {
+    const { dictionary } = tested;
+    if (tested.requests === undefined) {
+      tested.requests = new Map();
+      if (this.#fillFromCodes(tested)) return tested.results[code]!;
     }
-    const results = this.#reserve(tile, dictionary.size ?? code + 1);
+    const results = this.#reserve(tested, dictionary.size ?? code + 1);
     results[code] = this.#test(dictionary, code);
     const page = this.#bytes && dictionary.pageOf?.(code);
-    if (page !== undefined && this.#isRequestedOften(tile, page.from)) {
+    if (page !== undefined && this.#isRequestedOften(tested.requests, page.from)) {
       for (let each = page.from; each < page.until; each++) {
         results[each] ||= this.#test(dictionary, each);
       }
@@ -72,21 +82,20 @@ export class TextTest {
     return results[code]!;
   }
 
-  #isRequestedOften({ index }: SeriesSource, page: number): boolean {
-    const requests = this.#requests[index]!;
+  #isRequestedOften(requests: Map<number, number>, page: number): boolean {
     const count = (requests.get(page) ?? 0) + 1;
     requests.set(page, count);
     return count >= (this.#bytes?.isCheap ? SWEEP_REQUESTS.cheap : SWEEP_REQUESTS.costly);
   }
 
   /** Returns false unless the codes of all constants are known. */
-  #fillFromCodes(tile: SeriesSource): boolean {
-    const { size, knownCodes } = tile.reader.dictionary;
+  #fillFromCodes(tested: Tested): boolean {
+    const { size, knownCodes } = tested.dictionary;
     if (this.#equality === undefined || size === undefined || knownCodes === undefined)
       return false;
     const { texts, isNegated } = this.#equality;
     if (!texts.every((text) => knownCodes.has(text))) return false;
-    const results = this.#reserve(tile, size).fill(isNegated ? MATCH : NO_MATCH);
+    const results = this.#reserve(tested, size).fill(isNegated ? MATCH : NO_MATCH);
     for (const text of texts) {
       const code = knownCodes.get(text)!;
       if (code >= 0 && code < size) results[code] = isNegated ? NO_MATCH : MATCH;
@@ -105,13 +114,13 @@ export class TextTest {
     return isMatch ? MATCH : NO_MATCH;
   }
 
-  /** Returns the results of a tile, with space for at least this many codes. */
-  #reserve(tile: SeriesSource, codes: number): Uint8Array {
-    const results = this.resultsOf(tile);
+  /** Returns the results, with space for at least this many codes. */
+  #reserve(tested: Tested, codes: number): Uint8Array {
+    const { results } = tested;
     if (codes <= results.length) return results;
     const larger = new Uint8Array(Math.max(codes, 2 * results.length));
     larger.set(results);
-    this.#results[tile.index] = larger;
+    tested.results = larger;
     return larger;
   }
 }

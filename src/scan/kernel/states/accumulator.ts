@@ -11,8 +11,9 @@
  * The simplest accumulators are here, too: counts, and sums of doubles.
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { type ColumnView, NO_DOUBLES } from '../rows/column-view.ts';
-import type { SliceRows } from '../rows/open-tile.ts';
+import type { ColumnView } from '../rows/column-view.ts';
+import type { VectorRows } from '../rows/open-tile.ts';
+import { NO_DOUBLES } from '../rows/stored-cells.ts';
 import { extendedDoubles, extendedInts } from '../small-arrays.ts';
 
 export interface Accumulator {
@@ -23,7 +24,7 @@ export interface Accumulator {
   /** Resets the slots from 0 up to, not including, `slots` to their state before the first row. */
   clear(slots: number): void;
   /** Sets the slice whose rows are added next. Views are bound separately, as they are shared. */
-  bind?(rows: SliceRows): void;
+  bind?(rows: VectorRows): void;
   /** Adds rows of the bound slice. */
   add(runs: Runs): void;
   /**
@@ -94,6 +95,9 @@ export class Runs {
   }
 }
 
+/** The runs of the current vector. All kernels of a thread share them, as none keeps them. */
+export const RUNS = new Runs();
+
 /** Adds the number of each group to the sum of its slot. */
 export function addTo(sums: Float64Array, cells: Float64Array, slotOf: Int32Array): void {
   for (let at = 0; at < cells.length; at++) sums[slotOf[at]!]! += cells[at]!;
@@ -138,27 +142,26 @@ export class DoubleSums extends ColumnAccumulator<DoubleSumState> {
   }
 
   add({ count, slots, from, until }: Runs): void {
-    for (let i = 0; i < count; i++) this.#add(slots[i]!, from[i]!, until[i]!);
-  }
-
-  #add(slot: number, from: number, until: number): void {
     const { doubles, base, valid, isAbsent } = this.view;
     if (isAbsent) return;
     const { sums, counts } = this.state;
-    let sum = sums[slot]!;
-    if (valid === undefined) {
-      for (let at = base + from, end = base + until; at < end; at++) sum += doubles[at]!;
-      counts[slot]! += until - from;
-    } else {
-      let count = 0;
-      for (let row = from; row < until; row++) {
-        if (valid[row] === 0) continue;
-        sum += doubles[base + row]!;
-        count++;
+    for (let i = 0; i < count; i++) {
+      const slot = slots[i]!;
+      const first = from[i]!;
+      const end = until[i]!;
+      let sum = sums[slot]!;
+      let added = end - first;
+      if (valid === undefined) {
+        for (let at = base + first, last = base + end; at < last; at++) sum += doubles[at]!;
+      } else {
+        for (let at = first; at < end; at++) {
+          if (valid[at] === 0) added--;
+          else sum += doubles[base + at]!;
+        }
       }
-      counts[slot]! += count;
+      sums[slot] = sum;
+      counts[slot]! += added;
     }
-    sums[slot] = sum;
   }
 
   merge({ sums, counts }: DoubleSumState, slotOf: Int32Array): void {

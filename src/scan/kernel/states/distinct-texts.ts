@@ -3,13 +3,18 @@
  *
  *     slot 0  host a, b, a  ─►  pairs (0, a), (0, b)  ─►  2
  *
- * All rows of a series have the same value, so each run of rows is visited once.
+ * All rows of a slice have the same value, so each of its runs is visited once.
  */
 
-import { GroupTable, grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/group-table.ts';
+import { NULL_NUMBER } from '../groups/key-values.ts';
+import { PairTable } from '../groups/pair-table.ts';
+import { ValueKey } from '../groups/value-keys.ts';
 import { countColumn } from '../results/results.ts';
-import type { SliceRows } from '../rows/open-tile.ts';
+import { ColumnView } from '../rows/column-view.ts';
+import { SliceRows, type VectorRows } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
+import { vectorLoops } from '../rows/vector-loops.ts';
 import type { KernelColumn } from '../scan-kernel.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
@@ -25,15 +30,15 @@ export type DistinctTextState = {
 
 export class DistinctTexts implements MergingAccumulator {
   readonly #column: KernelColumn;
-  readonly #numbers = new Map<string, number>();
-  #pairs = new GroupTable(2);
-  readonly #pair = new Int32Array(2);
+  readonly #key: ValueKey;
+  #pairs = new PairTable();
   #counts: Int32Array = new Int32Array(0);
-  /** The number of the current series' string, or -1 if it has none. */
-  #number = -1;
+  /** The number of the string that all bound rows have, if they are a slice. */
+  #number: number | undefined;
 
   constructor(column: KernelColumn) {
     this.#column = column;
+    this.#key = new ValueKey(new ColumnView(column), 'varchar');
   }
 
   get isLarge(): boolean {
@@ -45,44 +50,57 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   clear(slots: number): void {
-    this.#pairs = new GroupTable(2);
+    this.#pairs = new PairTable();
     this.#counts.fill(0, 0, slots);
   }
 
-  bind({ tile, series }: SliceRows): void {
-    const code = seriesCode(tile, series, this.#column);
-    this.#number = code < 0 ? -1 : this.#numberOf(tile.dictionary.text(code));
+  bind(rows: VectorRows): void {
+    if (rows instanceof SliceRows) {
+      const { tile, series } = rows;
+      const code = seriesCode(tile, series, this.#column);
+      this.#number = code < 0 ? NULL_NUMBER : this.#key.values.ofText(tile.dictionary.text(code));
+    } else {
+      this.#number = undefined;
+      const loops = vectorLoops();
+      loops.beginRuns(rows);
+      this.#key.bind(rows);
+      this.#key.splitRuns(rows);
+      const until = loops.listRuns(rows, rows.until - rows.from);
+      this.#key.number(rows, { positions: loops.runStarts, from: 0, until });
+    }
   }
 
-  add({ count, slots }: Runs): void {
-    if (this.#number < 0) return;
-    for (let i = 0; i < count; i++) this.#add(slots[i]!, this.#number);
+  add({ count, slots, until }: Runs): void {
+    if (this.#number !== undefined) {
+      for (let i = 0; i < count; i++) this.#add(slots[i]!, this.#number);
+      return;
+    }
+    const { numbers } = this.#key;
+    const { runStarts } = vectorLoops();
+    // The runs of slots and those of strings both cover the rows in order.
+    for (let i = 0, run = 0; i < count; ) {
+      this.#add(slots[i]!, numbers[run]!);
+      const ahead = until[i]! - runStarts[run + 1]!;
+      if (ahead <= 0) i++;
+      if (ahead >= 0) run++;
+    }
   }
 
   #add(slot: number, number: number): void {
     const known = this.#pairs.count;
-    this.#pair[0] = slot;
-    this.#pair[1] = number;
-    if (this.#pairs.slotOf(this.#pair) === known) this.#counts[slot]!++;
-  }
-
-  #numberOf(text: string): number {
-    const known = this.#numbers.get(text);
-    if (known !== undefined) return known;
-    this.#numbers.set(text, this.#numbers.size);
-    return this.#numbers.size - 1;
+    if (number !== NULL_NUMBER && this.#pairs.numberOf(slot, number) === known)
+      this.#counts[slot]!++;
   }
 
   /** The pairs are those of all slots that are in use. */
   shared(): DistinctTextState {
-    const [slots, numbers] = this.#pairs.cells as [Int32Array, Int32Array];
-    const { count } = this.#pairs;
-    const texts = [...this.#numbers.keys()];
-    return { slots: slots.slice(0, count), numbers: numbers.slice(0, count), texts };
+    const { lefts, rights, count } = this.#pairs;
+    const { texts } = this.#key.values;
+    return { slots: lefts.slice(0, count), numbers: rights.slice(0, count), texts };
   }
 
   merge({ slots, numbers, texts }: DistinctTextState, slotOf: Int32Array): void {
-    const own = texts.map((text) => this.#numberOf(text));
+    const own = texts.map((text) => this.#key.values.ofText(text));
     for (let at = 0; at < slots.length; at++) this.#add(slotOf[slots[at]!]!, own[numbers[at]!]!);
   }
 

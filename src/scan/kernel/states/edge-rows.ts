@@ -1,73 +1,91 @@
 /**
- * Finds the row with the smallest or the largest time of each slot. A run is in order of time, so
- * only its first or last row is looked at. Of rows with the same time the first that came stays.
+ * Finds the row with the smallest or the largest time of each slot. A slice is in order of time, so
+ * only the first or last row of its runs is looked at. Of rows with the same time, the first stays.
  */
 
 import { grownInts } from '../../../base/group-table.ts';
-import type { OpenTile, SliceRows } from '../rows/open-tile.ts';
+import { SliceRows, type VectorRows, type VectorSource } from '../rows/open-tile.ts';
+import { StoredCells, TIME } from '../rows/stored-cells.ts';
 import type { Accumulator, Runs } from './accumulator.ts';
 
 export class EdgeRows implements Accumulator {
   timeLow: Int32Array = new Int32Array(0);
   timeHigh: Int32Array = new Int32Array(0);
-  /** The index of the row's tile, or -1 before a row has come. */
-  tile: Int32Array = new Int32Array(0);
+  /** The index of the row's source, or -1 before a row has come. */
+  source: Int32Array = new Int32Array(0);
   slice: Int32Array = new Int32Array(0);
   row: Int32Array = new Int32Array(0);
-  readonly tiles: readonly OpenTile[];
+  readonly sources: readonly VectorSource[];
   readonly #isLast: boolean;
-  #rows: SliceRows | undefined;
-  #ints: Int32Array = new Int32Array(0);
-  #base = 0;
+  #rows: VectorRows | undefined;
+  readonly #times = new StoredCells();
 
-  constructor(tiles: readonly OpenTile[], which: 'first' | 'last') {
-    this.tiles = tiles;
+  constructor(sources: readonly VectorSource[], which: 'first' | 'last') {
+    this.sources = sources;
     this.#isLast = which === 'last';
   }
 
   reserve(slots: number): void {
-    const from = this.tile.length;
-    for (const name of ['timeLow', 'timeHigh', 'tile', 'slice', 'row'] as const) {
+    const from = this.source.length;
+    for (const name of ['timeLow', 'timeHigh', 'source', 'slice', 'row'] as const) {
       this[name] = grownInts(this[name], slots);
     }
-    this.tile.fill(-1, from);
+    this.source.fill(-1, from);
   }
 
   clear(slots: number): void {
-    this.tile.fill(-1, 0, slots);
+    this.source.fill(-1, 0, slots);
   }
 
-  bind(rows: SliceRows): void {
-    const { reader } = rows.tile;
+  bind(rows: VectorRows): void {
     this.#rows = rows;
-    this.#ints = reader.slabs.i32[reader.slabOf(rows.slice)]!;
-    this.#base = reader.timeByte(rows.slice) >>> 2;
+    this.#times.locate(rows.source, rows.slice, TIME);
   }
 
   add({ count, slots, from, until }: Runs): void {
-    for (let i = 0; i < count; i++) this.#add(slots[i]!, from[i]!, until[i]!);
+    const rows = this.#rows!;
+    const isInOrder = rows instanceof SliceRows;
+    for (let i = 0; i < count; i++) {
+      const row = isInOrder
+        ? rows.order[this.#isLast ? until[i]! - 1 : from[i]!]!
+        : this.#search(from[i]!, until[i]!);
+      this.#add(slots[i]!, row);
+    }
   }
 
-  #add(slot: number, from: number, until: number): void {
+  #search(from: number, until: number): number {
+    const { order } = this.#rows!;
+    const { ints, base } = this.#times;
+    const direction = this.#isLast ? 1 : -1;
+    let best = (base + order[from]!) << 1;
+    for (let at = from + 1; at < until; at++) {
+      const cell = (base + order[at]!) << 1;
+      const sign = ints[cell | 1]! - ints[best | 1]! || (ints[cell]! >>> 0) - (ints[best]! >>> 0);
+      if (sign * direction > 0) best = cell;
+    }
+    return (best >> 1) - base;
+  }
+
+  #add(slot: number, row: number): void {
     const rows = this.#rows!;
-    const row = rows.order[this.#isLast ? until - 1 : from]!;
-    const low = this.#ints[this.#base + row * 2]!;
-    const high = this.#ints[this.#base + row * 2 + 1]!;
-    if (this.tile[slot]! >= 0) {
+    const { ints, base } = this.#times;
+    const low = ints[(base + row) * 2]!;
+    const high = ints[(base + row) * 2 + 1]!;
+    if (this.source[slot]! >= 0) {
       const sign = high - this.timeHigh[slot]! || (low >>> 0) - (this.timeLow[slot]! >>> 0);
       if (this.#isLast ? sign <= 0 : sign >= 0) return;
     }
     this.timeLow[slot] = low;
     this.timeHigh[slot] = high;
-    this.tile[slot] = rows.tile.index;
+    this.source[slot] = rows.source.index;
     this.slice[slot] = rows.slice;
     this.row[slot] = row;
   }
 
   /** Returns where the rows were found. The values of their columns are sent beside it. */
   shared(slots: number) {
-    const place = Int32Array.from(this.tile.subarray(0, slots), (index) =>
-      index < 0 ? -1 : this.tiles[index]!.place,
+    const place = Int32Array.from(this.source.subarray(0, slots), (index) =>
+      index < 0 ? -1 : this.sources[index]!.place,
     );
     return {
       timeLow: this.timeLow.subarray(0, slots),

@@ -3,7 +3,8 @@
  * because 0 and -0 are equal and are written differently.
  */
 
-import { type ColumnView, NO_DOUBLES, NO_INTS } from '../rows/column-view.ts';
+import type { ColumnView } from '../rows/column-view.ts';
+import { NO_DOUBLES, NO_INTS } from '../rows/stored-cells.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 type DoubleExtremeState = {

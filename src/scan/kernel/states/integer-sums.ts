@@ -7,7 +7,8 @@
  * moved on. Only the final sum has to fit 64 bits, and not those on the way.
  */
 
-import { type ColumnView, NO_DOUBLES } from '../rows/column-view.ts';
+import type { ColumnView } from '../rows/column-view.ts';
+import { NO_DOUBLES } from '../rows/stored-cells.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 const LIMB = 2 ** 32;

@@ -13,7 +13,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import { grownInts } from '../../../base/group-table.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
-import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
+import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 /** A run consists of five integers, which have this order. */
@@ -58,9 +58,9 @@ export class TimeSeries implements MergingAccumulator {
   }
 
   /** The times and columns of a slice lie in one slab. */
-  bind({ tile, slice, order }: SliceRows): void {
+  bind({ source, slice, order }: VectorRows): void {
     this.#order = order;
-    const { reader } = tile;
+    const reader = assertDefined(source.reader, 'the tile of a time series');
     const slab = assertDefined(reader.slabs.i32[reader.slabOf(slice)], 'a slab');
     this.#times = reader.timeByte(slice) >>> 2;
     if (this.#memories[this.#memory] === slab) return;
@@ -93,7 +93,7 @@ export class TimeSeries implements MergingAccumulator {
 
   #addRows(slot: number, from: number, until: number): void {
     const time = this.#times + from * 2;
-    const value = (this.#view.storedBase + from) * 2;
+    const value = (this.#view.stored.base + from) * 2;
     this.#push({ slot, memory: this.#memory, time, value, points: until - from });
   }
 

@@ -1,0 +1,104 @@
+/** Assigns numbers to the distinct values of a grouping key, and turns them back into results. */
+import { GroupTable } from '../../../base/group-table.ts';
+import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
+import type { ResultColumn } from '../results/results.ts';
+import type { PartialColumn } from './partial-groups.ts';
+
+/** The number of NULL. Those of values are higher. */
+export const NULL_NUMBER = 0;
+
+export class KeyValues {
+  readonly #type: ColumnType;
+  readonly #texts = [''];
+  readonly #numbers = new Map<string, number>();
+  readonly #cells = new GroupTable(2);
+  readonly #cell = new Int32Array(2);
+  /** High halves of the first cells: 0 and -0 are equal, and are written differently. */
+  readonly #highs: number[] = [];
+
+  constructor(type: ColumnType) {
+    this.#type = type;
+  }
+
+  /** The highest number. */
+  get count(): number {
+    return this.#numbers.size + this.#cells.count;
+  }
+
+  /** The strings by their numbers. */
+  get texts(): readonly string[] {
+    return this.#texts;
+  }
+
+  ofText(text: string): number {
+    let number = this.#numbers.get(text);
+    if (number === undefined) {
+      number = this.#texts.push(text) - 1;
+      this.#numbers.set(text, number);
+    }
+    return number;
+  }
+
+  /** Numbers a value by the halves of its cell. Booleans have only the first one. */
+  ofCell(low: number, high: number): number {
+    this.#cell[0] = low;
+    this.#cell[1] = high;
+    if (this.#type === 'double') normalize(this.#cell);
+    const slot = this.#cells.slotOf(this.#cell);
+    if (slot === this.#highs.length) this.#highs.push(high);
+    return slot + 1;
+  }
+
+  /** Returns the number of each group's value in a column of groups. */
+  ofColumn(column: PartialColumn, groups: number): Int32Array {
+    if (column.kind === 'texts') {
+      const numbers = column.texts.map((text) => this.ofText(text));
+      return column.codes.map((code) => (code < 0 ? NULL_NUMBER : numbers[code]!));
+    }
+    const { cells32, isNull } = column;
+    const bytes = new Uint8Array(cells32.buffer, cells32.byteOffset);
+    return Int32Array.from({ length: groups }, (_, group) => {
+      if (isNull?.[group] === 1) return NULL_NUMBER;
+      return this.#type === 'boolean'
+        ? this.ofCell(bytes[group]!, 0)
+        : this.ofCell(cells32[group * 2]!, cells32[group * 2 + 1]!);
+    });
+  }
+
+  /** Returns the column of results whose slots have values with these numbers. */
+  column(numberOf: (slot: number) => number): ResultColumn {
+    const dictionary = scanDictionary(this.#texts);
+    return {
+      write: (out, from, until) => {
+        const isText = this.#type === 'varchar';
+        const bytes = this.#type === 'boolean' ? out.bytes : undefined;
+        const { cells32 } = out;
+        const lows = this.#cells.cells[0]!;
+        for (let row = 0; row < until - from; row++) {
+          const number = numberOf(from + row);
+          if (number === NULL_NUMBER) out.setNull(row);
+          else if (isText) out.fillText(dictionary, number, row, row + 1);
+          else if (bytes !== undefined) bytes[row] = lows[number - 1]!;
+          else {
+            cells32[row * 2] = lows[number - 1]!;
+            cells32[row * 2 + 1] = this.#highs[number - 1]!;
+          }
+        }
+      },
+    };
+  }
+}
+
+const SIGN = 1 << 31;
+const INFINITY = 0x7ff00000;
+
+/** Canonicalizes a double, so that both zeros share one cell, and so do all NaNs. */
+function normalize(cell: Int32Array): void {
+  const low = cell[0]!;
+  const high = cell[1]!;
+  const size = high & ~SIGN;
+  if (low === 0 && size === 0) cell[1] = 0;
+  if (size < INFINITY || (size === INFINITY && low === 0)) return;
+  cell[0] = 0;
+  cell[1] = INFINITY | (1 << 19);
+}

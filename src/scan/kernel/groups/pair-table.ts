@@ -1,0 +1,76 @@
+/**
+ * Assigns dense numbers to pairs of integers, in order of first appearance. Unlike a GroupTable, it
+ * keeps the pairs in its buckets, so a lookup touches one cache line, and it takes whole vectors.
+ */
+import { grownInts } from '../../../base/group-table.ts';
+import type { RowRange } from '../rows/column-view.ts';
+
+/** A bucket has a pair, and one more than its number. That is 0 in an empty bucket. */
+const BUCKET_INTS = 3;
+const BUCKETS_MIN = 64;
+
+export class PairTable {
+  count = 0;
+  /** The pairs by their numbers. The arrays are replaced when they grow. */
+  lefts: Int32Array = new Int32Array(BUCKETS_MIN / 2);
+  rights: Int32Array = new Int32Array(BUCKETS_MIN / 2);
+  #buckets = new Int32Array(BUCKETS_MIN * BUCKET_INTS);
+  /** The hash is shifted by this many bits. */
+  #shift = Math.clz32(BUCKETS_MIN - 1);
+
+  /** Replaces each of `rights` in the range with the number of its pair. */
+  numberAll(lefts: Int32Array, rights: Int32Array, { from, until }: RowRange): void {
+    for (let at = from; at < until; ) {
+      const left = lefts[at]!;
+      const right = rights[at]!;
+      const number = this.numberOf(left, right);
+      do rights[at++] = number;
+      while (at < until && rights[at] === right && lefts[at] === left);
+    }
+  }
+
+  numberOf(left: number, right: number): number {
+    const bucket = this.#bucketOf(left, right);
+    const stored = this.#buckets[bucket + 2]!;
+    return stored > 0 ? stored - 1 : this.#add(bucket, left, right);
+  }
+
+  #bucketOf(left: number, right: number): number {
+    const buckets = this.#buckets;
+    const hash = Math.imul(Math.imul(left, 0x85ebca6b) + right, 0x9e3779b1);
+    let bucket = (hash >>> this.#shift) * BUCKET_INTS;
+    while (
+      buckets[bucket + 2] !== 0 &&
+      (buckets[bucket] !== left || buckets[bucket + 1] !== right)
+    ) {
+      bucket += BUCKET_INTS;
+      if (bucket === buckets.length) bucket = 0;
+    }
+    return bucket;
+  }
+
+  #add(bucket: number, left: number, right: number): number {
+    const number = this.count++;
+    this.lefts[number] = left;
+    this.rights[number] = right;
+    this.#store(bucket, number);
+    if (this.count === this.lefts.length) this.#grow();
+    return number;
+  }
+
+  #store(bucket: number, number: number): void {
+    this.#buckets[bucket] = this.lefts[number]!;
+    this.#buckets[bucket + 1] = this.rights[number]!;
+    this.#buckets[bucket + 2] = number + 1;
+  }
+
+  #grow(): void {
+    this.lefts = grownInts(this.lefts, 2 * this.count);
+    this.rights = grownInts(this.rights, 2 * this.count);
+    this.#buckets = new Int32Array(2 * this.#buckets.length);
+    this.#shift--;
+    for (let number = 0; number < this.count; number++) {
+      this.#store(this.#bucketOf(this.lefts[number]!, this.rights[number]!), number);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/** Locates a column of one vector, in a tile's slabs or in a decoded chunk of a row group. */
+import { assert } from '../../../base/assert.ts';
+import type { TileReader } from '../../../memory/api.ts';
+import type { KernelColumn } from '../scan-kernel.ts';
+import type { ColumnChunk, ColumnDictionary, VectorSource } from './open-tile.ts';
+
+export const TIME: KernelColumn = { kind: 'time' };
+
+export const NO_DOUBLES: Float64Array = new Float64Array(0);
+export const NO_INTS: Int32Array = new Int32Array(0);
+export const NO_BYTES: Uint8Array = new Uint8Array(0);
+
+function noText(): never {
+  assert(false, 'only strings have a dictionary');
+}
+
+export const NO_DICTIONARY: ColumnDictionary = { size: 0, text: noText, utf8: noText };
+
+export class StoredCells {
+  doubles = NO_DOUBLES;
+  ints = NO_INTS;
+  bytes = NO_BYTES;
+  /** The cell of row 0, counted in cells of the column's size. */
+  base = 0;
+  dictionary = NO_DICTIONARY;
+  /** Undefined if no row is NULL. Otherwise row r is NULL if bit `firstBit + r` is `nullBit`. */
+  bits: Uint8Array | undefined;
+  firstBit = 0;
+  nullBit = 0;
+
+  /**
+   * Returns false if the column is NULL in all rows. A tile stores dimensions and the measure name
+   * with its series, so they can be located only in a row group.
+   */
+  locate(source: VectorSource, slice: number, column: KernelColumn): boolean {
+    if (source.reader !== undefined) return this.#inSlice(source.reader, slice, column);
+    const chunk = source.chunkOf(column);
+    if (chunk !== undefined) this.#inChunk(chunk, slice);
+    return chunk !== undefined;
+  }
+
+  isNull(row: number): boolean {
+    const bit = this.firstBit + row;
+    return this.bits !== undefined && ((this.bits[bit >> 3]! >> (bit & 7)) & 1) === this.nullBit;
+  }
+
+  #inChunk(chunk: ColumnChunk, firstRow: number): void {
+    this.doubles = chunk.doubles;
+    this.ints = chunk.ints;
+    this.bytes = chunk.bytes;
+    this.dictionary = chunk.dictionary;
+    this.base = firstRow;
+    this.bits = chunk.validBits;
+    this.firstBit = firstRow;
+    this.nullBit = 0;
+  }
+
+  #inSlice(reader: TileReader, slice: number, column: KernelColumn): boolean {
+    const { slabs } = reader;
+    const slab = reader.slabOf(slice);
+    this.ints = slabs.i32[slab]!;
+    this.bits = undefined;
+    if (column.kind !== 'measure') {
+      this.base = reader.timeByte(slice) >>> 3;
+      return true;
+    }
+    const slot = reader.layoutOf(slice).slotOf(column.columnId);
+    if (slot < 0) return false;
+    const byte = reader.columnByte(slice, slot);
+    if (column.type === 'varchar') {
+      this.dictionary = reader.dictionary;
+      this.base = byte >>> 2;
+    } else if (column.type === 'boolean') {
+      this.bytes = slabs.u8[slab]!;
+      this.base = byte;
+    } else {
+      this.doubles = slabs.f64[slab]!;
+      this.base = byte >>> 3;
+    }
+    if (reader.mayHaveNulls(slice, slot)) {
+      this.bits = slabs.u8[slab]!;
+      this.firstBit = reader.nullsByte(slice, slot) << 3;
+      this.nullBit = 1;
+    }
+    return true;
+  }
+}

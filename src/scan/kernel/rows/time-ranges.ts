@@ -1,0 +1,117 @@
+/** Narrows vectors to ranges of time. */
+
+import { larger, smaller } from '../../../base/arithmetic.ts';
+import type { TimeRange } from '../scan-kernel.ts';
+import { type Passing, SliceRows, type VectorRows } from './open-tile.ts';
+import type { RowTest } from './row-test.ts';
+import { StoredCells, TIME } from './stored-cells.ts';
+import { vectorLoops } from './vector-loops.ts';
+
+const TIME_MAX = 2n ** 63n - 1n;
+
+/** Returns the range of the times that are in both ranges. */
+export function narrowed(a: TimeRange, b: TimeRange): TimeRange {
+  const from = a.from === undefined ? b.from : larger(a.from, b.from ?? a.from);
+  const until = a.until === undefined ? b.until : smaller(a.until, b.until ?? a.until);
+  if (from === undefined) return until === undefined ? {} : { until };
+  return until === undefined ? { from } : { from, until };
+}
+
+/**
+ * The two halves of a time. The high half may exceed 32 bits, and the limit is then before or after
+ * every time that can be stored.
+ */
+interface Limit {
+  readonly low: number;
+  readonly high: number;
+}
+
+/** Narrows rows that are in place to those within a range of times. */
+export class TimeClamp {
+  readonly #from: Limit | undefined;
+  readonly #until: Limit | undefined;
+
+  constructor({ from, until }: TimeRange) {
+    this.#from = from === undefined ? undefined : limitAt(from);
+    this.#until = until === undefined ? undefined : limitAt(until);
+  }
+
+  clamp(rows: SliceRows): void {
+    if (rows.from === rows.until) return;
+    const { reader } = rows.tile;
+    const ints = reader.slabs.i32[reader.slabOf(rows.slice)]!;
+    const base = reader.timeByte(rows.slice) >>> 2;
+    if (this.#from !== undefined && isBefore(ints, base + rows.from * 2, this.#from)) {
+      rows.from = firstNotBefore(ints, base, rows, this.#from);
+    }
+    if (rows.from === rows.until || this.#until === undefined) return;
+    if (isBefore(ints, base + (rows.until - 1) * 2, this.#until)) return;
+    rows.until = firstNotBefore(ints, base, rows, this.#until);
+  }
+}
+
+function limitAt(time: bigint): Limit {
+  return { low: Number(BigInt.asUintN(32, time)), high: Number(time >> 32n) };
+}
+
+function isBefore(ints: Int32Array, at: number, { low, high }: Limit): boolean {
+  const own = ints[at + 1]!;
+  return own < high || (own === high && ints[at]! >>> 0 < low);
+}
+
+function firstNotBefore(
+  ints: Int32Array,
+  base: number,
+  { from, until }: SliceRows,
+  limit: Limit,
+): number {
+  let first = from;
+  let last = until;
+  while (first < last) {
+    const middle = (first + last) >>> 1;
+    if (isBefore(ints, base + middle * 2, limit)) first = middle + 1;
+    else last = middle;
+  }
+  return first;
+}
+
+/** Keeps the rows inside a range of times, or those outside it. */
+export class TimeTest implements RowTest {
+  readonly #clamp: TimeClamp;
+  /** The range with both ends, limited to the times that can be stored. */
+  readonly #range: { readonly first: bigint; readonly last: bigint; readonly isInside: boolean };
+  readonly #times = new StoredCells();
+  #slice: SliceRows | undefined;
+
+  constructor(range: TimeRange, isInside: boolean) {
+    const first = larger(range.from ?? -TIME_MAX - 1n, -TIME_MAX - 1n);
+    const last = smaller(range.until === undefined ? TIME_MAX : range.until - 1n, TIME_MAX);
+    this.#range = { first, last, isInside };
+    this.#clamp = new TimeClamp(range);
+  }
+
+  passing(rows: VectorRows): Passing {
+    const inside = this.#inside(rows);
+    if (inside === 'some' || this.#range.isInside) return inside;
+    return inside === 'all' ? 'none' : 'all';
+  }
+
+  #inside({ source, slice, firstRow, endRow }: VectorRows): Passing {
+    if (source.reader === undefined) {
+      const { minTime, maxTime } = source;
+      const { first, last } = this.#range;
+      if (first > last || first > maxTime || last < minTime) return 'none';
+      return first <= minTime && maxTime <= last ? 'all' : 'some';
+    }
+    this.#slice ??= new SliceRows(source);
+    this.#clamp.clamp(this.#slice.begin(source, slice));
+    const count = this.#slice.until - this.#slice.from;
+    if (count === 0) return 'none';
+    return count < endRow - firstRow ? 'some' : 'all';
+  }
+
+  narrow(rows: VectorRows, out: Int32Array): void {
+    this.#times.locate(rows.source, rows.slice, TIME);
+    vectorLoops().selectBetween(rows, this.#times, this.#range, out);
+  }
+}
