@@ -17,11 +17,13 @@
  *   --keep DIRECTORY     keeps the peers and the data of all systems, for later runs to reuse
  *   --reload             loads this checkout's data again, although it has been kept
  */
-import { comparison, medianMs, type Outcome } from './fleet/measure.ts';
+
+import { comparison, medianMs, type Outcome, warmed } from './fleet/measure.ts';
 import { measureClickHouse, measureVictoriaMetrics } from './fleet/peers.ts';
 import { type Scenario, scenarioOf } from './fleet/scenario.ts';
 import { measureTessera } from './fleet/tessera.ts';
 import { reportTransfers } from './fleet/transfers.ts';
+import type { FleetQuery } from './fleet/workloads.ts';
 import { listFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { describeMachine } from './lib/machine.ts';
@@ -56,7 +58,7 @@ async function compare(harness: Harness, scenario: Scenario): Promise<Outcome> {
     const outcome = chosen.includes(name) ? await measurePeer(harness, scenario) : undefined;
     if (outcome !== undefined) others.push(outcome);
   }
-  for (const query of scenario.queries) {
+  for (const query of scenario.queries.flatMap(withWarm)) {
     const time = `${query.name.padEnd(22)}${medianMs(own, query).toFixed(1).padStart(8)} ms`;
     const ratios = others.flatMap((other) => comparison(query, own, other) ?? []);
     console.log([time, ...ratios].join('  '));
@@ -68,8 +70,15 @@ async function compare(harness: Harness, scenario: Scenario): Promise<Outcome> {
 }
 
 /** Compares the first query, which by default reads one series, with that of the first fleet. */
-function reportGrowth({ queries: [query] }: Scenario, own: Outcome, first: Outcome): void {
-  if (query === undefined) return;
-  const ratio = medianMs(own, query) / medianMs(first, query);
-  console.log(`growth    ${query.name}: ${ratio.toFixed(2)} of the time among ${SIZES[0]} series`);
+function reportGrowth({ queries }: Scenario, own: Outcome, first: Outcome): void {
+  for (const query of queries.slice(0, 1).flatMap(withWarm)) {
+    const ratio = medianMs(own, query) / medianMs(first, query);
+    console.log(
+      `growth    ${query.name}: ${ratio.toFixed(2)} of the time among ${SIZES[0]} series`,
+    );
+  }
+}
+
+function withWarm(query: FleetQuery): readonly FleetQuery[] {
+  return query.isLookup ? [query, warmed(query)] : [query];
 }

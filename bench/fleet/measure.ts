@@ -6,7 +6,7 @@ import type { FleetQuery } from './workloads.ts';
 
 export interface Outcome {
   readonly name: string;
-  /** The runs of each query, by its name. */
+  /** The first runs of each query after a start, by its name, and by warmed() its later runs. */
   readonly runs: ReadonlyMap<string, readonly TimedRows[]>;
   readonly bytes: number;
 }
@@ -15,6 +15,29 @@ export interface Outcome {
 const RUNS_MIN = 3;
 const RUNS_MAX = 41;
 const QUERY_MS = 1500;
+/** The runs that are not timed, between the first and the later ones. All ask for other series. */
+const WARM_UP = { first: 5000, runs: 500, ms: 5000 };
+
+/** Names the runs of a query in a server that has compiled its code and cached its indexes. */
+export function warmed(query: FleetQuery): FleetQuery {
+  return { ...query, name: `${query.name}, warm` };
+}
+
+type Execute = (query: FleetQuery, run: number) => Promise<TimedRows>;
+
+/** Measures the queries for a few series again, after a warm-up. */
+export async function measureWarm(
+  queries: readonly FleetQuery[],
+  execute: Execute,
+): Promise<Outcome['runs']> {
+  const all = new Map<string, readonly TimedRows[]>();
+  for (const query of queries.filter(({ isLookup }) => isLookup)) {
+    for (let run = 0, ms = 0; run < WARM_UP.runs && ms < WARM_UP.ms; run++)
+      ms += (await execute(query, WARM_UP.first + run)).ms;
+    all.set(warmed(query).name, await repeat((run) => execute(query, RUNS_MAX + run)));
+  }
+  return all;
+}
 
 export async function repeat(
   execute: (run: number) => Promise<TimedRows>,
@@ -28,11 +51,11 @@ export async function repeat(
 
 export async function measure(
   queries: readonly FleetQuery[],
-  execute: (query: FleetQuery, run: number) => Promise<TimedRows>,
+  execute: Execute,
 ): Promise<Outcome['runs']> {
   const all = new Map<string, readonly TimedRows[]>();
   for (const query of queries) all.set(query.name, await repeat((run) => execute(query, run)));
-  return all;
+  return new Map([...all, ...(await measureWarm(queries, execute))]);
 }
 
 export function medianMs({ runs }: Outcome, { name }: FleetQuery): number {

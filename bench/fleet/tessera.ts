@@ -6,7 +6,7 @@ import { peakMemoryBytes, readBytes } from '../lib/machine.ts';
 import type { TimedRows } from '../lib/tsbs/system.ts';
 import { DIALECT, Tessera } from '../lib/tsbs/tessera.ts';
 import { bodiesOf } from './lines.ts';
-import { type Outcome, repeat } from './measure.ts';
+import { measureWarm, type Outcome, repeat } from './measure.ts';
 import { Home, type Scenario, tesseraHome } from './scenario.ts';
 import { type Dialect, type FleetQuery, HOUR_MS, TABLE } from './workloads.ts';
 
@@ -40,6 +40,10 @@ export async function measureTessera(
   home.markLoaded();
   const runs = new Map<string, readonly TimedRows[]>();
   for (const query of scenario.queries) runs.set(query.name, await measureReads(tessera, query));
+  const warm = await measureWarm(scenario.queries, ({ sql }, run) =>
+    tessera.executeSql(sql(run, SQL)),
+  );
+  for (const [name, later] of warm) runs.set(name, later);
   const bytes = tessera.objectBytes();
   await harness.stop();
   return { name: program === undefined ? 'Tessera' : `other ${tessera.version}`, runs, bytes };

@@ -18,6 +18,8 @@ export interface FleetQuery {
   readonly name: string;
   /** The number of leading columns that identify a row of the result. */
   readonly keys: number;
+  /** Whether it is so quick that a server's warm-up matters. */
+  readonly isLookup?: true;
   /** Each run asks for other series. */
   sql(run: number, dialect: Dialect): string;
   /** A selector of the same samples. */
@@ -70,11 +72,13 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
     queries: ({ fromMs }) => [
       {
         name: 'one meter',
+        isLookup: true,
         keys: 1,
         sql: (run) => `SELECT time, kwh FROM ${TABLE} WHERE meter = ${one(run)} ORDER BY time`,
       },
       {
         name: 'its newest row',
+        isLookup: true,
         keys: 1,
         sql: (run) =>
           `SELECT time, kwh FROM ${TABLE} WHERE meter = ${one(run + 500)} ` +
@@ -82,6 +86,7 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
       },
       {
         name: 'ten meters',
+        isLookup: true,
         keys: 2,
         sql: (run) => `SELECT meter, time, kwh FROM ${TABLE} WHERE meter IN (${ten(run)})`,
       },
@@ -132,6 +137,7 @@ export function scrapes({ series }: Pick<Scope, 'series'>): Workload {
     queries: ({ fromMs }) => [
       {
         name: 'one graph',
+        isLookup: true,
         keys: 1,
         sql: (run) =>
           `SELECT time, value FROM ${TABLE} WHERE measure_name = '${metricOf(run)}' ` +
