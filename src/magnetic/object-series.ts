@@ -87,19 +87,23 @@ export async function readKeyAt(
   }
 }
 
-/** Lists the series of an object with these dimensions. `starts` is computed if it is omitted. */
+/**
+ * Lists the series of an object with these dimensions, or only those with the ascending numbers
+ * `chosen`. `starts` is computed if it is omitted.
+ */
 export async function readSeries(
   file: ObjectColumns,
   dimensions: readonly number[],
   starts?: Int32Array,
+  chosen?: Int32Array,
 ): Promise<readonly ObjectSeries[]> {
   const keys = keyColumnsOf(dimensions);
   const bounds = starts ?? (await seriesStarts(file, keys));
-  const positions = bounds.subarray(0, -1);
+  const positions = chosen?.map((series) => bounds[series]!) ?? bounds.subarray(0, -1);
   const series = Array.from(positions, (from, at) => ({
     dimensions: [] as { id: number; value: string }[],
     measureName: '',
-    rows: bounds[at + 1]! - from,
+    rows: bounds[(chosen?.[at] ?? at) + 1]! - from,
   }));
   for (const key of keys) {
     await readKeyAt(file, { key, positions }, (at, value) => {

@@ -6,8 +6,8 @@
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { REPLACING_LOADS_MAX } from '../base/limits/write.ts';
-import { type MsRange } from '../base/ms-ranges.ts';
-import { type Catalog, type TableEntry } from '../catalog/api.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
+import type { Catalog, TableEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import {
   type RejectedReports,
@@ -21,7 +21,7 @@ import { changedTimes } from './changed-times.ts';
 import type { CrashPoint } from './crash-points.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
-import { type SealJob, type SealResult } from './seal-protocol.ts';
+import type { SealJob, SealResult } from './seal-protocol.ts';
 import type { SealRecord, TileCommits, TileRead } from './tile-commits.ts';
 import type { TileSettings } from './tile-settings.ts';
 import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';

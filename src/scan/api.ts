@@ -38,7 +38,6 @@ export { columnsRead, mapColumns, textsParsed, textsParsedBy } from './kernel/ma
 export { FilledColumn } from './kernel/results/filled-column.ts';
 export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
 export { inOrder, sortedRows } from './kernel/results/row-order.ts';
-export { readsBySeries } from './kernel/row-group-run.ts';
 export type { OpenTile } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
 export type { ScanFilters } from './kernel/rows/row-selection.ts';
@@ -115,6 +114,7 @@ export {
   scansFiles,
   shareObjects,
 } from './object-reading.ts';
+export { lateSeries } from './overlap/late-series.ts';
 export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
 export { requestedRows } from './reading-costs.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';

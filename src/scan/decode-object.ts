@@ -17,12 +17,15 @@ import type { AbortSignalLike, Engine, RunOptions } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
   type ColumnContent,
+  keyColumnsOf,
   ObjectColumns,
   type ObjectSummary,
+  readKeyAt,
   readSeries,
   readSummary,
   type SeriesTexts,
   SummaryCache,
+  seriesStarts,
 } from '../magnetic/api.ts';
 import {
   LentChunks,
@@ -43,7 +46,9 @@ import {
 } from './deletion-list.ts';
 import type { ObjectSource } from './fragment/fragment.ts';
 import { passingCells, requestedSeriesFilters } from './kernel/groups/summed-groups.ts';
+import { matcherOf } from './kernel/rows/text-test.ts';
 import type { SeriesFilter } from './kernel/scan-kernel.ts';
+import { keyColumnOf } from './lookup/find-series.ts';
 import {
   type CachedObject,
   cachedBytes,
@@ -51,7 +56,7 @@ import {
   type Points,
   seriesKeyOf,
 } from './object-cache/cached-object.ts';
-import { RunFailure } from './run-failure.ts';
+import { RunFailure, TooManyGroups } from './run-failure.ts';
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
@@ -156,17 +161,49 @@ function textOf(column: SeriesTexts | undefined): (series: number) => string | u
   return (series) => column?.texts[codes?.[series] ?? -1];
 }
 
-/** Reads the series of an object that has no summary from its key columns. */
-async function seriesOf({ dimensions, ...object }: CachedObject): Promise<readonly SealedSeries[]> {
+async function seriesOf(object: CachedObject): Promise<readonly SealedSeries[]> {
+  return (await seriesInKeys(object, [])).series;
+}
+
+/**
+ * Reads the series of an object that has no summary from its key columns, without those that fail
+ * a condition on one column. Throws TooManyGroups if more than `seriesMax` are left.
+ */
+function seriesInKeys(
+  { dimensions, ...object }: CachedObject,
+  filters: readonly SeriesFilter[],
+  seriesMax = Infinity,
+): Promise<SeriesRanges> {
   const names = new Map(dimensions.map(({ id, name }) => [id, name]));
-  const { path } = object.base ?? object;
-  const series = await ObjectColumns.with(nodeDisk, path, (file) =>
-    readSeries(file, [...names.keys()]),
-  );
-  return series.map(({ dimensions: values, measureName, rows }) => {
-    const named = values.map(({ id, value }) => ({ id, name: names.get(id)!, value }));
-    return { definition: { dimensions: named, measureName }, rows };
+  const ids = [...names.keys()];
+  return ObjectColumns.with(nodeDisk, (object.base ?? object).path, async (file) => {
+    const starts = await seriesStarts(file, keyColumnsOf(ids));
+    let chosen = starts.subarray(1).map((_, series) => series);
+    for (const filter of filters.filter((each) => each.kind === 'text')) {
+      const matches = matcherOf(filter.condition);
+      const positions = chosen.map((series) => starts[series]!);
+      const passing: number[] = [];
+      await readKeyAt(file, { key: keyColumnOf(filter.column), positions }, (at, text) => {
+        if (matches(text)) passing.push(chosen[at]!);
+      });
+      chosen = Int32Array.from(passing);
+    }
+    if (chosen.length > seriesMax) throw new TooManyGroups();
+    const found = await readSeries(file, ids, starts, chosen);
+    const series = found.map(({ dimensions: values, measureName, rows }) => {
+      const named = values.map(({ id, value }) => ({ id, name: names.get(id)!, value }));
+      return { definition: { dimensions: named, measureName }, rows };
+    });
+    const stretches: { from: number; until: number }[] = [];
+    for (const each of chosen) addRange(stretches, starts[each]!, starts[each + 1]!);
+    return { series, stretches };
   });
+}
+
+function addRange(ranges: { from: number; until: number }[], from: number, until: number): void {
+  const last = ranges.at(-1);
+  if (last?.until === from) last.until = until;
+  else ranges.push({ from, until });
 }
 
 /**
@@ -216,6 +253,8 @@ interface ExtractOptions extends RunOptions {
   readonly hasVersions?: boolean;
   /** Series that fail these filters may be left out. */
   readonly seriesFilters?: readonly SeriesFilter[];
+  /** The most series to build of an object without a summary. */
+  readonly seriesMax?: number | undefined;
 }
 
 interface Extract {
@@ -232,12 +271,12 @@ interface Extract {
  *     requested                    ▓▓▓▓                              host b, 02:00 to 04:00
  *     rows read  ────────────────[1080, 1800)──────────────────      by position in the file
  *
- * An object without a summary is read in full. Throws EngineError and RunFailure.
+ * Without a summary, whole series are read. Throws EngineError, RunFailure and TooManyGroups.
  */
 export async function extractRows(
   thread: { readonly engine: Engine | undefined; readonly summaries?: SummaryCache },
   { resident: object, rows: request }: Pick<ObjectSource, 'resident' | 'rows'>,
-  { hasVersions = false, seriesFilters = [], ...options }: ExtractOptions,
+  { hasVersions = false, seriesFilters = [], seriesMax, ...options }: ExtractOptions,
 ): Promise<ReturnType<SealedTile['open']>> {
   const kept = thread.summaries ?? new SummaryCache(nodeDisk, 0);
   const file = object.base ?? object;
@@ -247,10 +286,8 @@ export async function extractRows(
     return { stretches, series: summedSeries(summary, object, rows) };
   });
   const { engine } = thread;
-  const extract = found ?? {
-    series: await seriesOf(object),
-    stretches: [{ from: 0, until: file.rows }],
-  };
+  const filters = [...requestedSeriesFilters(request), ...seriesFilters];
+  const extract = found ?? (await seriesInKeys(object, filters, seriesMax));
   const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
   const rows = sumOf(stretches, ({ from, until }) => until - from);
   const bytes = cachedBytes({ rows, columns: object.columns });
@@ -339,9 +376,7 @@ export function extractOf(
     if (passing[next] !== cell) continue;
     next++;
     if (spans[cell]! < firstSpan || spans[cell]! > lastSpan) continue;
-    const last = stretches.at(-1);
-    if (last?.until === from) last.until = at;
-    else stretches.push({ from, until: at });
+    addRange(stretches, from, at);
     add(counts, series[cell]!, rows[cell]!);
   }
   return { stretches, rows: counts };

@@ -13,7 +13,8 @@ import { noOtherFields } from '../base/fast-paths.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { encodeGroups } from './fragment/fragment.ts';
-import type { PartialColumn, PartialGroups } from './kernel/groups/partial-groups.ts';
+import type { PartialColumn } from './kernel/groups/key-values.ts';
+import type { PartialGroups } from './kernel/groups/partial-groups.ts';
 import type { KernelAggregate, ScanKernel, TimeRange } from './kernel/scan-kernel.ts';
 
 export interface KnownGroups {

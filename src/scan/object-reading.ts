@@ -9,6 +9,7 @@
  *
  *     few rows, or more values than SQL could keep ────► always
  *     it reads by series, or very many columns ────────► never
+ *     conditions on measures, sketches, large strings ─► if summaries or memory have most rows
  *     otherwise ───────────────────────────────────────► until it finds too many groups
  *
  * In a cluster, the objects of a scan can be distributed over several processes:
@@ -26,7 +27,7 @@ import { SEAL_PIECE_BYTES } from '../base/limits/write.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../magnetic/api.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import type { Fragment, ObjectSource } from './fragment/fragment.ts';
+import type { Fragment } from './fragment/fragment.ts';
 import { readsBySeries } from './kernel/row-group-run.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
 import type { RowFilter, ScanKernel } from './kernel/scan-kernel.ts';
@@ -160,7 +161,7 @@ export function scansFiles(
   objects: readonly TileObject[],
   { request, measures }: Omit<FileScan, 'earlyFilters'>,
   { extractedRowsMax, textBytesMax, engineBytesMax = Infinity }: ReadingLimits,
-): 'always' | 'tentatively' | 'never' {
+): 'always' | 'tentatively' | 'if-minor' | 'never' {
   const isReadable = (object: TileObject): boolean =>
     readsBySeries(kernel)
       ? isDecodable(object, measures, textBytesMax)
@@ -171,7 +172,12 @@ export function scansFiles(
   const valuesMax = Math.min(SQL_VALUES_MAX, engineBytesMax / SQL_VALUE_BYTES);
   if (values > valuesMax && kernel.aggregates.some(keepsValues)) return 'always';
   const columns = measures.length + kernel.keys.length + kernel.seriesFilters.length;
-  return readsBySeries(kernel) || columns > SCANNED_COLUMNS_MAX ? 'never' : 'tentatively';
+  if (readsBySeries(kernel) || columns > SCANNED_COLUMNS_MAX) return 'never';
+  const favoursSql =
+    kernel.rowFilters.length > 0 ||
+    kernel.aggregates.some(keepsValues) ||
+    objects.some((object) => textBytesOf(columnsIn(object, measures)) > 0);
+  return favoursSql ? 'if-minor' : 'tentatively';
 }
 
 /** Whether SQL holds all values in memory. It can spill the digests of distinct strings. */
@@ -190,9 +196,7 @@ export function blockBytesMax(rows: number, fragments: number, engineBytesMax = 
 }
 
 /** Divides any number of objects among a bounded number of fragments. */
-export function scannedShares(
-  objects: readonly ObjectSource[],
-): readonly (readonly ObjectSource[])[] {
+export function scannedShares<Source>(objects: readonly Source[]): readonly (readonly Source[])[] {
   const count = Math.min(objects.length, SCANNING_FRAGMENTS_MAX);
   return Array.from({ length: count }, (_, part) =>
     objects.filter((_, at) => Math.floor((at * count) / objects.length) === part),

@@ -20,3 +20,8 @@ export class RunFailure extends Error {
     this.kind = kind;
   }
 }
+
+/** Ends a fragment whose groups or series exceed their limit. Its statement then starts again. */
+export class TooManyGroups extends Error {
+  override readonly name = 'TooManyGroups';
+}

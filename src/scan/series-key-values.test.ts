@@ -63,5 +63,5 @@ test('SQL computes a percentile only if its values fit in the memory of the engi
         engineBytesMax,
       },
     );
-  expect([reading(2 ** 30), reading(72e6)]).toEqual(['tentatively', 'always']);
+  expect([reading(2 ** 30), reading(72e6)]).toEqual(['if-minor', 'always']);
 });

@@ -11,6 +11,8 @@ export interface SizeThresholds {
   readonly fileRowsMin: number;
   /** Maximum rows that a kernel decodes for one statement instead of leaving the objects to SQL. */
   readonly extractedRowsMax: number;
+  /** The largest share of a scan's rows that a kernel reads from files if SQL reads them faster. */
+  readonly fileShareMax: number;
   /** Minimum number of cells for which a second query worker joins a scan. */
   readonly parallelCellsMin: number;
   /** Rows that top-N expects in a row group when it estimates how many groups it can skip. */
@@ -25,6 +27,7 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   summaryRowsMin: 100_000,
   fileRowsMin: 100_000,
   extractedRowsMax: EXTRACTED_ROWS_MAX,
+  fileShareMax: 1 / 2,
   parallelCellsMin: FRAGMENT_CELLS_MIN,
   topGroupRows: 100_000,
   manySeriesMin: 5000,

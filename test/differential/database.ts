@@ -47,6 +47,7 @@ const LOWERED: SizeThresholds = {
   summaryRowsMin: 1,
   fileRowsMin: 1,
   extractedRowsMax: 1000,
+  fileShareMax: 1,
   parallelCellsMin: 200,
   topGroupRows: 0,
   manySeriesMin: 1,
@@ -62,6 +63,8 @@ interface ExecutorSettings {
   readonly hasThread?: true;
   /** Whether no object fits in the disk cache, so that all scans stream through it. */
   readonly isStreamed?: true;
+  /** Whether the engine has its usual memory although the thresholds are lowered. */
+  readonly hasMemory?: true;
 }
 
 const EXECUTOR_SETTINGS = {
@@ -71,7 +74,8 @@ const EXECUTOR_SETTINGS = {
   'cold-default': { thresholds: SIZE_THRESHOLDS, cacheBytes: 1 },
   remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
   thread: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
-  streamed: { thresholds: LOWERED, cacheBytes: 1, isStreamed: true },
+  streamed: { thresholds: LOWERED, cacheBytes: 1, isStreamed: true, hasMemory: true },
+  files: { thresholds: LOWERED, cacheBytes: 1, hasMemory: true },
 } satisfies Record<string, ExecutorSettings>;
 
 type QueryService = ReturnType<typeof createQueryService>;
@@ -302,7 +306,7 @@ export class Database {
   }
 
   #newExecutor(name: Executor): QueryService {
-    const { thresholds, cacheBytes, isRemote, isStreamed }: ExecutorSettings =
+    const { thresholds, cacheBytes, isRemote, isStreamed, hasMemory }: ExecutorSettings =
       EXECUTOR_SETTINGS[name];
     const { catalog, memory, clock } = this.world;
     const magnetic = isStreamed ? this.#uncached : this.#magnetic;
@@ -347,9 +351,9 @@ export class Database {
         onFailed: unexpected,
       }),
       thresholds,
-      // With this limit, a window over a few hundred rows needs several passes. Each would fetch
-      // all objects of a streamed scan again.
-      engineBytesMax: thresholds === LOWERED && !isStreamed ? 4096 : 64 * MB,
+      // With this limit, a window over a few hundred rows needs several passes, and a scan of
+      // files soon gives way to SQL.
+      engineBytesMax: thresholds === LOWERED && !hasMemory ? 4096 : 64 * MB,
       readFragments,
       logger,
       overlapFinder: this.#overlaps,

@@ -242,6 +242,21 @@ const HISTORIES = {
     }
     await table.compact(['0', '1']);
   },
+
+  /** Only one host has late and newer rows, which are hot, and overlap all objects of a window. */
+  async corrected(table, { rows }) {
+    const isReplaced = ({ host }: Row, at: number): boolean => host === 'b' && at % 23 === 0;
+    const isLate = ({ host }: Row, at: number): boolean => host === 'b' && at % 29 === 1;
+    await table.write(
+      rows.flatMap((row, at) => (isReplaced(row, at) ? stale(row) : isLate(row, at) ? [] : row)),
+    );
+    await table.seal({ cut: false });
+    await table.compact(['0', '1']);
+    await table.write(
+      rows.filter((row, at) => isReplaced(row, at) || isLate(row, at)),
+      { version: 2 },
+    );
+  },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
 
 /** The name of a layout is also that of its table in the database `iot`. */

@@ -20,7 +20,7 @@ let database: Database;
 
 function recordOf(meter: number, reading: number): object {
   const measures = [
-    ['n', 'BIGINT', meter * 100 + reading],
+    ['n', 'BIGINT', meter * 100 + Math.floor(reading)],
     ['x', 'DOUBLE', random.integer(1e9) / 1024],
     ['level', 'BIGINT', random.integer(7) - 3],
     ['ok', 'BOOLEAN', random.integer(3) === 0],
@@ -38,6 +38,16 @@ function recordOf(meter: number, reading: number): object {
   };
 }
 
+async function write(Records: readonly object[], Version: number): Promise<void> {
+  const request = {
+    DatabaseName: 'iot',
+    TableName: 'meters',
+    CommonAttributes: { Version },
+    Records,
+  };
+  expect(await database.world.post(JSON.stringify(request))).toHaveProperty('RecordsIngested');
+}
+
 beforeAll(async () => {
   database = await Database.open();
   const { catalog, clock } = database.world;
@@ -52,8 +62,7 @@ beforeAll(async () => {
     const Records = Array.from({ length: 5 * READINGS }, (_, at) =>
       recordOf(meter + (at % 5), READINGS - Math.floor(at / 5)),
     );
-    const request = JSON.stringify({ DatabaseName: 'iot', TableName: 'meters', Records });
-    expect(await database.world.post(request)).toHaveProperty('RecordsIngested');
+    await write(Records, 1);
   }
   await database.seal('meters', { cut: true });
 });
@@ -71,9 +80,9 @@ async function compare(text: string): Promise<string> {
   const scan = '/*+ NO_FAST_PATHS(series_index, last_value_cache) */';
   const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql}`);
   expect(expected).toHaveProperty('rows.0');
-  const actual = await database.query(`${scan} ${sql}`, 'cold-default');
+  const actual = await database.query(`${scan} ${sql}`, 'files');
   expect(difference(expected, actual, { isOrdered: false, approximate: [] })).toBeUndefined();
-  return JSON.stringify(await database.query(`${scan} EXPLAIN ANALYZE ${sql}`, 'cold-default'));
+  return JSON.stringify(await database.query(`${scan} EXPLAIN ANALYZE ${sql}`, 'files'));
 }
 
 const QUERIES = [
@@ -91,23 +100,30 @@ const QUERIES = [
   'SELECT count(*), max(x) FROM $ WHERE n < 0',
 ];
 
-describe.each(['as sealed', 'with a deletion list'])('an object %s', (state) => {
+test('SQL takes over when a scan finds that its keys are nearly unique', async () => {
+  const sql = 'SELECT max(c), count(*) FROM (SELECT n, count(*) AS c FROM $ GROUP BY 1)';
+  const plan = await database.query(`EXPLAIN ${sql.replace('$', 'iot.meters')}`, 'files');
+  expect(JSON.stringify(plan)).toContain('file_kernels');
+  expect(await compare(sql)).not.toContain('Tile kernel 1:');
+});
+
+/** Replaces a row of some meters, with and without a zone, and adds one between two others. */
+async function writeLateRows(): Promise<void> {
+  const Records = [5, 6, 3001, 6999].flatMap((meter) => [recordOf(meter, 1), recordOf(meter, 3.5)]);
+  await write(Records, 2);
+}
+
+describe.each(['as sealed', 'with a deletion list', 'with late rows'])('an object %s', (state) => {
   beforeAll(async () => {
-    const hasList = state !== 'as sealed';
-    if (hasList) await database.execute('DELETE FROM iot.meters WHERE n % 997 = 5');
+    if (state === 'with a deletion list')
+      await database.execute('DELETE FROM iot.meters WHERE n % 997 = 5');
+    if (state === 'with late rows') await writeLateRows();
     const [object] = storedObjects();
     expect(object?.rows).toBeGreaterThan(OBJECT_ROW_GROUP_ROWS);
-    expect(object?.base !== undefined).toBe(hasList);
+    expect(object?.base !== undefined).toBe(state !== 'as sealed');
   });
 
   test.each(QUERIES)('%s', async (sql) => {
-    expect(await compare(sql)).toContain('Tile kernel 1:');
+    expect(await compare(sql)).toMatch(/Tile kernel 1:.*file_kernels/);
   });
-});
-
-test('SQL takes over when a scan finds that its keys are nearly unique', async () => {
-  const sql = 'SELECT max(c), count(*) FROM (SELECT n, count(*) AS c FROM $ GROUP BY 1)';
-  const plan = await database.query(`EXPLAIN ${sql.replace('$', 'iot.meters')}`, 'cold-default');
-  expect(JSON.stringify(plan)).toContain('file_kernels');
-  expect(await compare(sql)).not.toContain('Tile kernel 1:');
 });

@@ -288,6 +288,8 @@ export const KERNEL_CELLS_PER_TURN = 500_000;
  * cost of ten milliseconds.
  */
 export const EXTRACTED_ROWS_MAX = 100_000;
+/** Series that are built of one large object to compare them with late rows: about 15 MB. */
+export const EXTRACTED_SERIES_MAX = 25_000;
 /** Summary cells that are merged before yielding to the event loop: a millisecond. */
 export const SUMMARY_CELLS_PER_TURN = 10_000;
 /**

@@ -14,6 +14,7 @@ import { Validity, type VectorView } from '../../base/vector-view.ts';
 import {
   isOneRun,
   uniteBytes,
+  unpackBits,
   unpackDeltas,
   unpackNumbered,
   unpackRuns,
@@ -268,9 +269,8 @@ class BooleanChunk extends Chunk<Int32Array<ArrayBuffer>> {
 
   protected read(page: Uint8Array, encoding: Encoding, into: Int32Array): void {
     if (encoding === 'RLE') unpackRuns(page, { from: 4, bits: 1 }, into);
-    else if (encoding === 'PLAIN') {
-      for (let row = 0; row < into.length; row++) into[row] = (page[row >> 3]! >> (row & 7)) & 1;
-    } else throw unknownEncoding(encoding);
+    else if (encoding === 'PLAIN') unpackBits(page, into);
+    else throw unknownEncoding(encoding);
   }
 }
 

@@ -48,6 +48,14 @@ export function unpackRuns(page: Uint8Array, packed: PackedRuns, into: Int32Arra
   workspace.store(into);
 }
 
+/** Fills `into` with one bit each, which is the PLAIN encoding of booleans. */
+export function unpackBits(page: Uint8Array, into: Int32Array): void {
+  assert(page.length * 8 >= into.length, 'packed booleans do not end');
+  const workspace = workspaceFor(packedPart(page, 0, into.length), into.byteLength);
+  workspace.loops.unpack(INPUT * 8, 1, workspace.output, workspace.output + into.byteLength);
+  workspace.store(into);
+}
+
 /** Fills `into`, from the row `first` on, with the 64-bit entries whose indexes are in the runs. */
 export function unpackNumbered(
   page: Uint8Array,

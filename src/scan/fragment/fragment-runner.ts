@@ -37,7 +37,7 @@ import { extentsOf, fitsKernel } from '../kernel-extents.ts';
 import type { FragmentRunnerMetrics } from '../metrics.ts';
 import { withLocalPaths } from '../object-cache/cached-object.ts';
 import type { ObjectCache } from '../object-cache/object-cache.ts';
-import { RunFailure } from '../run-failure.ts';
+import { RunFailure, TooManyGroups } from '../run-failure.ts';
 import { sampledValues } from '../sampled-values.ts';
 import {
   type Fragment,
@@ -102,9 +102,6 @@ interface RequestContext {
   readonly signal: AbortSignal;
   readonly permits: Semaphore;
 }
-
-/** Stops the other fragments of a request, whose results would be discarded. */
-class TooManyGroups extends Error {}
 
 export class FragmentRunner {
   readonly #options: FragmentRunnerOptions;

@@ -15,7 +15,11 @@
  *     tiles                                          ┴─ newest versions ──► groups, at the end
  */
 
-import { KERNEL_CELLS_PER_TURN, SUMMARY_CELLS_PER_TURN } from '../../base/limits/query.ts';
+import {
+  EXTRACTED_SERIES_MAX,
+  KERNEL_CELLS_PER_TURN,
+  SUMMARY_CELLS_PER_TURN,
+} from '../../base/limits/query.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { SummaryCache } from '../../magnetic/api.ts';
 import { copiedTile, rowsApart } from '../../memory/api.ts';
@@ -51,7 +55,7 @@ export async function* groupBlocks(
 ): AsyncGenerator<PartialGroups, void> {
   const { kernel, sources } = fragment;
   yield* kernelBlocks(kernel, tiles, reading);
-  const objects = new ObjectReader(kernel, thread, reading);
+  const objects = new ObjectReader(fragment, thread, reading);
   let cells = 0;
   for (const source of sources) {
     if (source.kind !== 'object' && source.kind !== 'contest') continue;
@@ -69,13 +73,20 @@ export async function* groupBlocks(
 
 class ObjectReader {
   readonly #kernel: ScanKernel;
+  /** Only a fragment that may give up gets objects with any number of series to extract. */
+  readonly #seriesMax: number | undefined;
   readonly #thread: ReadingThread;
   readonly #reading: ReadContext;
   readonly #summaries: SummaryCache;
   readonly #derived = new SharedDerivedTexts();
 
-  constructor(kernel: ScanKernel, thread: ReadingThread, reading: ReadContext) {
+  constructor(
+    { kernel, blockBytesMax }: GroupsFragment,
+    thread: ReadingThread,
+    reading: ReadContext,
+  ) {
     this.#kernel = kernel;
+    this.#seriesMax = blockBytesMax === undefined ? undefined : EXTRACTED_SERIES_MAX;
     this.#thread = thread;
     this.#reading = reading;
     this.#summaries = thread.summaries ?? new SummaryCache(nodeDisk, 0);
@@ -167,6 +178,7 @@ class ObjectReader {
     const { slabs, drop, ...own } = await extractRows(this.#thread, object, {
       hasVersions,
       seriesFilters: this.#kernel.seriesFilters,
+      seriesMax: this.#seriesMax,
       signal,
     }).finally(release);
     const extracted = openTile({ slabs, dictionaries: new TileDictionaries() }, { ...own, place });

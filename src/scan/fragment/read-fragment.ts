@@ -18,6 +18,7 @@ import { RowSelection } from '../kernel/rows/row-selection.ts';
 import { isBySeriesAndTime, isInMemory, rowsOf } from '../kernel-extents.ts';
 import { type LastRowsRequest, readLastRows } from '../last-values/read-last-rows.ts';
 import type { DecodeRequest } from '../object-cache/cached-object.ts';
+import { TooManyGroups } from '../run-failure.ts';
 import {
   decodeGroups,
   encodeGroups,
@@ -63,7 +64,10 @@ export async function readFragment(
   }
   if (!('kernel' in fragment))
     return { groups: [], tiles: await search(fragment, thread, reading) };
-  const groups = await groupsOf(fragment, thread, reading);
+  const groups = await groupsOf(fragment, thread, reading).catch((error: unknown) => {
+    if (error instanceof TooManyGroups) return undefined;
+    throw error;
+  });
   return groups && { groups, tiles: tiles.map(({ tile }) => tileOf(tile)) };
 }
 

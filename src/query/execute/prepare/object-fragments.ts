@@ -1,17 +1,20 @@
 /** Distributes the uncached objects of a kernel's scan over fragments, which are read first. */
+
+import type { FastPaths } from '../../../base/fast-paths.ts';
 import {
   isDecodable,
   isWorthSharing,
   type ObjectSource,
+  rowsOf,
   type ScanKernel,
-  SIZE_THRESHOLDS,
+  type SizeThresholds,
   scannedShares,
   scansFiles,
   shareObjects,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ScanDeps } from './scan-sources.ts';
-import type { ScannedTable } from './scanned-table.ts';
+import type { DescribedSources, ScannedTable } from './scanned-table.ts';
 
 export interface ObjectFragments {
   /** The sources of each fragment. */
@@ -22,24 +25,29 @@ export interface ObjectFragments {
   readonly isTentative: boolean;
 }
 
-export const NO_FRAGMENTS: ObjectFragments = { shares: [], isShared: false, isTentative: false };
+const NO_FRAGMENTS: ObjectFragments = { shares: [], isShared: false, isTentative: false };
 
-interface KernelScan {
+/** What is known about a kernel's scan while its work is divided. */
+export interface KernelScan {
   readonly scanned: ScannedTable;
   readonly kernel: ScanKernel;
-  readonly objects: readonly TileObject[];
-  /** The same objects, to be read through the object cache. */
-  readonly sources: readonly ObjectSource[];
-  readonly mayScanFiles: boolean;
+  readonly deps: ScanDeps;
+  readonly thresholds: SizeThresholds;
+  readonly fastPaths: FastPaths;
+  readonly described: DescribedSources;
 }
 
-/** Returns undefined if SQL should read the objects instead. */
+/** Returns undefined if SQL should read the objects, and with them all `rows` of the scan. */
 export function objectFragments(
-  { scanned, kernel, objects, sources, mayScanFiles }: KernelScan,
-  deps: ScanDeps,
+  objects: readonly TileObject[],
+  rows: number,
+  scan: KernelScan,
 ): ObjectFragments | undefined {
-  const { objectCache, sharing, engineBytesMax, thresholds = SIZE_THRESHOLDS } = deps;
-  const textBytesMax = objectCache?.textBytesMax ?? 0;
+  if (objects.length === 0) return NO_FRAGMENTS;
+  const { scanned, deps, described } = scan;
+  const sources = described.objects(objects);
+  const { objectCache, sharing } = deps;
+  const textBytesMax = objectCache?.textBytesMax;
   const isSelective = scanned.plan.dimensionEquals.length > 0;
   const isShared =
     sharing !== undefined &&
@@ -47,12 +55,24 @@ export function objectFragments(
     isWorthSharing(sources, { sharing, isSelective, objectCache });
   if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax)))
     return { shares: shareObjects(sources, sharing), isShared, isTentative: false };
-  if (!(deps.readsFragments && mayScanFiles)) return undefined;
-  const limits = { extractedRowsMax: thresholds.extractedRowsMax, textBytesMax, engineBytesMax };
-  const verdict = scansFiles(kernel, objects, scanned, limits);
-  const isTentative = verdict === 'tentatively';
-  if (verdict === 'never' || (isTentative && deps.hasManyGroups)) return undefined;
+  const verdict = fileVerdict(objects, scan);
+  const isMinor = rowsOf(objects) <= rows * scan.thresholds.fileShareMax;
+  if (verdict === 'never' || (verdict === 'if-minor' && !isMinor)) return undefined;
   const files = sources.map((source) => ({ ...source, reading: 'brought' }) as const);
   const shares = isShared ? shareObjects(files, sharing) : scannedShares(files);
-  return { shares, isShared, isTentative };
+  return { shares, isShared, isTentative: verdict !== 'always' };
+}
+
+/** Returns whether this attempt of the statement should scan the files of these objects. */
+export function fileVerdict(
+  objects: readonly TileObject[],
+  { scanned, kernel, deps, thresholds, fastPaths }: KernelScan,
+): ReturnType<typeof scansFiles> {
+  if (!(deps.readsFragments && fastPaths.allows('file_kernels'))) return 'never';
+  const verdict = scansFiles(kernel, objects, scanned, {
+    extractedRowsMax: thresholds.extractedRowsMax,
+    textBytesMax: deps.objectCache?.textBytesMax ?? 0,
+    engineBytesMax: deps.engineBytesMax,
+  });
+  return deps.hasManyGroups && verdict !== 'always' ? 'never' : verdict;
 }

@@ -15,23 +15,16 @@ import { DIRECT_SORT_ROWS_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { ObjectPin, PinObject } from '../../../magnetic/api.ts';
 import {
-  blockBytesMax,
-  extentsOf,
   type Fragment,
-  fitsKernel,
   type GroupsFragment,
   hasShortSeries,
   isDecodable,
-  isInMemory,
   isInOrder,
   isQuickerAsFile,
-  isQuickerBySql,
-  knownGroups,
   type Lookups,
   openTile,
   type RowsFragment,
   readersOf,
-  readsBySeries,
   requestedRows,
   rowGroupBytes,
   rowsOf,
@@ -39,8 +32,6 @@ import {
   SIZE_THRESHOLDS,
   type SizeThresholds,
   type StreamedScan,
-  sampledValues,
-  seriesKeyValues,
   type TableSnapshot,
   TileDictionaries,
   type TileSources,
@@ -48,22 +39,13 @@ import {
 import type { TileObject } from '../../../tiles/api.ts';
 import { isLargeJoin } from '../../lower/api.ts';
 import type { DirectRows } from '../../plan/api.ts';
-import { columnName } from '../../plan/api.ts';
 import { requestCaching } from './cache-requests.ts';
 import { reportOf, type ScanReport } from './explain.ts';
-import { NO_FRAGMENTS, type ObjectFragments, objectFragments } from './object-fragments.ts';
+import { kernelWork } from './kernel-work.ts';
 import { isCheapToOrder } from './ordering-cost.ts';
 import { type OpenScan, openScan, type ScanDeps, withoutDisabled } from './scan-sources.ts';
 import type { ScannedTable } from './scanned-table.ts';
-import {
-  DescribedSources,
-  hotOf,
-  kindsOf,
-  largeObjects,
-  objectsOf,
-  summable,
-  without,
-} from './scanned-table.ts';
+import { asFiles, DescribedSources, hotOf, kindsOf, objectsOf } from './scanned-table.ts';
 import { tableRelation } from './table-relation.ts';
 import { type ScanOrder, topScanOf } from './top-scan.ts';
 
@@ -101,8 +83,8 @@ export class OpenScans {
   readonly #objects: TileObject[] = [];
   readonly #streamed: TileObject[] = [];
   readonly #scans = new Map<number, OpenScan>();
-  /** Objects that need not be read, by the numbers of their scans. */
-  readonly #unread = new Map<number, ReadonlySet<TileObject>>();
+  /** Number of objects that need not be read, by scan id. */
+  readonly #unread = new Map<number, number>();
   /** Number of cached objects that SQL reads from their files, by scan id. */
   readonly #asFiles = new Map<number, number>();
   /** Ids of the scans that have requested objects from the object cache. */
@@ -164,88 +146,30 @@ export class OpenScans {
 
   /** Returns the fragment for the scan's kernel, or undefined if the kernel cannot run. */
   kernel(scanned: ScannedTable): GroupsFragment | undefined {
-    const { readsFragments = false, memory, sharing } = this.#deps;
-    const { scan: scanId, kernel: planned } = scanned.plan;
+    const { scan: scanId } = scanned.plan;
     const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
-    const { sources } = scan;
-    if (!this.#mayRead(sources)) return undefined;
+    if (!this.#mayRead(scan.sources)) return undefined;
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
-    const answered = this.#answerFromMetadata(scan, kernel);
-    const rest = this.#shortSeriesAsFiles(
-      answered ? without(sources, answered.objects) : sources,
+    const work = kernelWork(scan, {
+      scanned,
       kernel,
-    );
-    const overlapped = rest.overlaps.flatMap((overlap) => overlap.objects);
-    if (!overlapped.every((object) => this.#isDecodable(object, scanned))) return undefined;
-    if (!this.#fits([...(answered?.summed ?? []), ...overlapped])) return undefined;
-    const remote = this.#snapshot.remoteGroups(scanId) ?? [];
-    if (!answered && remote.length === 0 && this.#prefersFiles(kernel, rest)) return undefined;
-    const described = this.#described(scanned);
-    const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(rest.overlaps)];
-    const before = this.#objectFragments({ scanned, sources: rest }, kernel, described);
-    if (before === undefined || !(readsFragments || local.every(isInMemory))) return undefined;
-    const { shares, isShared, isTentative } = before;
-    // Tentative fragments watch their own memory.
-    const all = isTentative ? local : [...local, ...shares.flat()];
-    const values = sampledValues(kernel, all, memory.slabs);
-    const fits = (groups?: number) => fitsKernel(kernel, extentsOf(all), values, groups);
-    if (!(fits() || fits(seriesKeyValues(kernel, kindsOf(rest), memory.slabs)))) return undefined;
-
-    if (answered) {
-      if (answered.groups.length > 0)
-        this.#fastPaths.recordUse(scan.lookups?.groups ? 'series_index' : 'tile_index');
-      if (answered.summed.length > 0) this.#fastPaths.recordUse('summaries');
-      this.#unread.set(scanId, answered.objects);
-      this.#objects.push(...answered.summed);
-      for (const { bytes } of answered.objects) this.bytes -= bytes;
-    }
-    if (rest.overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
-    const summed = answered ? described.summed(answered.summed, sources.hot) : [];
-    this.#objects.push(...overlapped);
-    if (shares.length > 0) this.#snapshot.hold(rest.objects);
-    const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
-    const fragment = { kind: 'part', scanId, kernel, names } as const;
-    const limited = {
-      ...fragment,
-      ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }),
-      ...(isTentative && { blockBytesMax: this.#blockBytesMax(sources, shares.length) }),
-    };
-    const parts = isTentative && !isShared ? this.localParts : this.parts;
-    parts.push(...shares.map((objects) => ({ ...limited, sources: objects })));
-    if (shares[0]?.[0]?.reading === 'brought') this.#fastPaths.recordUse('file_kernels');
-    if (remote.length > 0 || isShared) this.#fastPaths.recordUse('remote_aggregation');
-    const groups = [...remote, ...(answered?.groups ?? [])];
-    return {
-      ...fragment,
-      sources: [...local, ...summed],
-      ...(groups.length + shares.length > 0 && { groups }),
-    };
-  }
-
-  /**
-   * Finds the objects whose rows need not be read, because the tile index, their series indexes or
-   * their summaries provide the aggregates. Returns undefined if there are none.
-   */
-  #answerFromMetadata({ scanned, sources, lookups }: OpenScan, kernel: ScanKernel) {
-    const { readsFragments } = this.#deps;
-    const all = [...sources.objects, ...largeObjects(sources.hot, this.#thresholds)];
-    if (all.length === 0 && lookups?.groups === undefined) return undefined;
-    const facts =
-      groupsOfIndexes(lookups, sources, all) ??
-      (this.#fastPaths.allows('tile_index')
-        ? knownGroups(kernel, all, scanned.request)
-        : undefined);
-    const found =
-      readsFragments && this.#fastPaths.allows('summaries')
-        ? summable(scanned, kernel, facts?.rest ?? all, this.#thresholds)
-        : [];
-    // These files are pinned all at once, whereas fragments read their files in turn.
-    const summed = this.#fits(found) ? found : [];
-    const objects = new Set([...(facts?.objects ?? []), ...summed]);
-    return objects.size === 0
-      ? undefined
-      : { objects, summed, groups: facts ? [facts.groups] : [] };
+      deps: this.#deps,
+      thresholds: this.#thresholds,
+      fastPaths: this.#fastPaths,
+      described: this.#described(scanned),
+      remoteGroups: this.#snapshot.remoteGroups(scanId) ?? [],
+      fits: (objects) => this.#fits(objects),
+      requestCaching: (sources) => void this.#isInMemory({ scanned, sources }),
+    });
+    if (work === undefined) return undefined;
+    this.#unread.set(scanId, work.unread.size);
+    for (const { bytes } of work.unread) this.bytes -= bytes;
+    this.#objects.push(...work.pinned);
+    if (work.held.length > 0) this.#snapshot.hold(work.held);
+    this.parts.push(...work.parts);
+    this.localParts.push(...work.localParts);
+    return work.fragment;
   }
 
   /**
@@ -302,52 +226,6 @@ export class OpenScans {
     if (lookedUp.length > 0 && !isFleet)
       this.#requestCaching(scanned, [...lookedUp, ...kindsOf(sources).objects]);
     return scan;
-  }
-
-  /** Returns undefined if SQL should read the uncached objects. Asks the cache for local ones. */
-  #objectFragments(
-    { scanned, sources }: OpenScan,
-    kernel: ScanKernel,
-    described: DescribedSources,
-  ): ObjectFragments | undefined {
-    const { objects } = sources;
-    const mayScanFiles = this.#fastPaths.allows('file_kernels');
-    const fragments =
-      objects.length === 0
-        ? NO_FRAGMENTS
-        : objectFragments(
-            { scanned, kernel, objects, sources: described.objects(objects), mayScanFiles },
-            this.#deps,
-          );
-    this.#isInMemory({
-      scanned,
-      sources: fragments?.isShared ? { ...sources, objects: [] } : sources,
-    });
-    return fragments;
-  }
-
-  #blockBytesMax(sources: TileSources, fragments: number): number {
-    const rows = rowsOf([
-      ...hotOf(sources).map(({ statistics }) => statistics),
-      ...objectsOf(sources),
-    ]);
-    return blockBytesMax(rows, fragments, this.engineBytesMax);
-  }
-
-  /** Treats cached objects as uncached if visiting their series costs more than a scan. */
-  #shortSeriesAsFiles(sources: TileSources, kernel: ScanKernel): TileSources {
-    const files = sources.hot
-      .filter((source) => hasShortSeries(source, kernel, this.#thresholds))
-      .flatMap(({ object }) =>
-        object && this.#deps.magnetic.isAvailableLocally(object) ? object : [],
-      );
-    return files.length === 0 || readsBySeries(kernel) ? sources : asFiles(sources, files);
-  }
-
-  /** Whether SQL should read the files of cached objects instead of running the kernel. */
-  #prefersFiles(kernel: ScanKernel, { hot, overlaps }: TileSources): boolean {
-    if (overlaps.length > 0 || !isQuickerBySql(kernel, hot)) return false;
-    return hot.every(({ object }) => !object || this.#deps.magnetic.isAvailableLocally(object));
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
@@ -463,29 +341,11 @@ export class OpenScans {
       const parts = this.parts.filter(({ scanId }) => scanId === id);
       return reportOf(scan, this.#snapshot.tiles, {
         asFiles: this.#asFiles.get(id) ?? 0,
-        unread: this.#unread.get(id)?.size ?? 0,
+        unread: this.#unread.get(id) ?? 0,
         parts: parts.length,
         processes: readersOf(parts, sharing?.readers() ?? []).size,
         localFragments: own.filter(({ scanId }) => scanId === id).length,
       });
     });
   }
-}
-
-function asFiles(sources: TileSources, cached: readonly TileObject[]): TileSources {
-  const rest = without(sources, new Set(cached));
-  return { ...rest, objects: [...rest.objects, ...cached] };
-}
-
-/** Objects that overlap hot rows are read all the same, which adds no distinct value. */
-function groupsOfIndexes(
-  lookups: Lookups | undefined,
-  sources: TileSources,
-  candidates: readonly TileObject[],
-): ReturnType<typeof knownGroups> {
-  if (lookups?.groups === undefined) return undefined;
-  const covered = new Set(lookups.groups.objects);
-  const objects = kindsOf({ ...sources, overlaps: [] }).objects.filter((one) => covered.has(one));
-  const rest = candidates.filter((object) => !covered.has(object));
-  return { groups: lookups.groups.encoded, objects, rest };
 }

@@ -193,13 +193,19 @@ export function objectsOf({ objects, overlaps }: TileSources): readonly TileObje
   return [...objects, ...overlaps.flatMap((overlap) => overlap.objects)];
 }
 
-/** Removes the given objects, cached or not, from the sources that need no deduplication. */
-export function without(sources: TileSources, objects: ReadonlySet<TileObject>): TileSources {
-  return {
-    ...sources,
-    hot: sources.hot.filter(({ object }) => object === undefined || !objects.has(object)),
-    objects: sources.objects.filter((object) => !objects.has(object)),
-  };
+/** Removes the given objects, cached or not, from the sources. */
+export function without(sources: TileSources, removed: ReadonlySet<TileObject>): TileSources {
+  const restOf = ({ hot, objects }: Overlap): Overlap => ({
+    hot: hot.filter(({ object }) => object === undefined || !removed.has(object)),
+    objects: objects.filter((object) => !removed.has(object)),
+  });
+  return { ...sources, ...restOf(sources), overlaps: sources.overlaps.map(restOf) };
+}
+
+/** Treats cached objects, which need no deduplication, as uncached. */
+export function asFiles(sources: TileSources, cached: readonly TileObject[]): TileSources {
+  const rest = without(sources, new Set(cached));
+  return { ...rest, objects: [...rest.objects, ...cached] };
 }
 
 /** Returns the objects that the request covers fully and whose summaries may replace their rows. */

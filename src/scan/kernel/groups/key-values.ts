@@ -2,7 +2,18 @@
 import { GroupTable } from '../../../base/group-table.ts';
 import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
-import type { PartialColumn } from './partial-groups.ts';
+
+/** The values of a column in partial groups (partial-groups.ts). */
+export type PartialColumn =
+  /** Each group has an index into `texts`, or -1 for NULL. */
+  | { readonly kind: 'texts'; readonly codes: Int32Array; readonly texts: readonly string[] }
+  /** Each group has two integers, the low and the high half. Booleans have one byte each. */
+  | {
+      readonly kind: 'cells';
+      readonly cells32: Int32Array;
+      /** 1 for each group whose value is NULL. Undefined if there are no NULLs. */
+      readonly isNull: Uint8Array | undefined;
+    };
 
 /** The number of NULL. Those of values are higher. */
 export const NULL_NUMBER = 0;

@@ -13,11 +13,10 @@ import type { ResultColumn } from '../results/results.ts';
 import { halvesColumn } from '../results/results.ts';
 import type { KernelKey, ScanKernel } from '../scan-kernel.ts';
 import { AggregateStates, type Edge, keyType } from '../states/aggregate-states.ts';
-import { KeyValues } from './key-values.ts';
+import { KeyValues, type PartialColumn } from './key-values.ts';
 import {
   type EdgeState,
   type GroupBlocks,
-  type PartialColumn,
   type PartialGroups,
   partialGroups,
 } from './partial-groups.ts';

@@ -14,6 +14,7 @@ import type { ResultColumn } from '../results/results.ts';
 import type { ScanKernel } from '../scan-kernel.ts';
 import type { SharedState } from '../states/accumulator.ts';
 import { aggregateType, type Edge, edgeOf, keyType } from '../states/aggregate-states.ts';
+import type { PartialColumn } from './key-values.ts';
 
 export interface GroupStates {
   /** In the same order as in AggregateStates. */
@@ -38,17 +39,6 @@ export interface PartialGroups extends GroupStates {
   /** The values of each aggregate, or undefined if it is computed from a state. */
   readonly values: readonly (PartialColumn | undefined)[];
 }
-
-export type PartialColumn =
-  /** Each group has an index into `texts`, or -1 for NULL. */
-  | { readonly kind: 'texts'; readonly codes: Int32Array; readonly texts: readonly string[] }
-  /** Each group has two integers, the low and the high half. Booleans have one byte each. */
-  | {
-      readonly kind: 'cells';
-      readonly cells32: Int32Array;
-      /** 1 for each group whose value is NULL. Undefined if there are no NULLs. */
-      readonly isNull: Uint8Array | undefined;
-    };
 
 /** Returns the values of a result column for the first `groups` groups. */
 function partialColumn(

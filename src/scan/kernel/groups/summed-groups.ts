@@ -32,7 +32,8 @@ import type {
 import type { SharedState } from '../states/accumulator.ts';
 import { type Edge, edgeOf, stateKeyOf } from '../states/aggregate-states.ts';
 import type { DistinctTextState } from '../states/distinct-texts.ts';
-import type { EdgeState, PartialColumn, PartialGroups } from './partial-groups.ts';
+import type { PartialColumn } from './key-values.ts';
+import type { EdgeState, PartialGroups } from './partial-groups.ts';
 import { chosenStates, seriesChoice } from './series-choice.ts';
 
 export interface SummedObject {

@@ -271,6 +271,10 @@ class AnyTest extends Tests implements RowTest {
     for (let at = 0; at < this.undecidedCount; at++) {
       if (at > 0) keepMarked(rows, this.#passed, 0, this.#tested);
       this.undecided[at]!.narrow(rows, this.#tested);
+      if (rows.until - rows.from === until - from) {
+        rows.select(order, from, until);
+        return;
+      }
       mark(rows, this.#passed.bytes);
       rows.select(order, from, until);
     }

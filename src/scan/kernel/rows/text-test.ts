@@ -43,7 +43,9 @@ function untested(dictionary: SourceDictionary): Tested {
 export class TextTest {
   readonly tested = new ByDictionary(untested);
   readonly #matches: (text: string) => boolean;
-  readonly #bytes: ByteMatcher | undefined;
+  readonly #condition: TextCondition;
+  /** It is compiled for the first dictionary that has bytes, which those of summaries have not. */
+  #bytes: ByteMatcher | undefined;
   readonly #derived: DerivedTexts | undefined;
   /** The result if the functions return NULL. */
   readonly #ofNull: number;
@@ -53,7 +55,7 @@ export class TextTest {
     this.#matches = matcherOf(condition);
     this.#derived = derived;
     this.#ofNull = condition.kind === 'is-null' ? MATCH : UNKNOWN;
-    this.#bytes = derived ? undefined : byteMatcher(condition);
+    this.#condition = condition;
     this.#equality = derived ? undefined : equalityOf(condition);
   }
 
@@ -70,6 +72,7 @@ export class TextTest {
     if (tested.requests === undefined) {
       tested.requests = new Map();
       if (this.#fillFromCodes(tested)) return tested.results[code]!;
+      if (dictionary.utf8 && !this.#derived) this.#bytes ??= byteMatcher(this.#condition);
     }
     const results = this.#reserve(tested, dictionary.size ?? code + 1);
     results[code] = this.#test(dictionary, code);

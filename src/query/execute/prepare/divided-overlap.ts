@@ -1,0 +1,42 @@
+/**
+ * Divides a kernel's work on objects that a few late rows overlap. One late row overlaps every
+ * object of a re-tiled window in time, but can replace rows of only one series.
+ *
+ *     the series of the late rows   extracted from the objects, and deduplicated with these rows
+ *     all other series              read from summaries or scanned, as if nothing were late
+ */
+import { type GroupsFragment, lateSeries, type Overlap, scannedShares } from '../../../scan/api.ts';
+import { fileVerdict, type KernelScan } from './object-fragments.ts';
+import { summable } from './scanned-table.ts';
+
+type OverlapPart = Pick<GroupsFragment, 'kernel' | 'sources'>;
+
+/** Returns no parts if the overlap is better read whole. The caller pins its objects. */
+export function dividedOverlap(overlap: Overlap, scan: KernelScan): readonly OverlapPart[] {
+  const { objects, hot } = overlap;
+  const { scanned, kernel, deps, thresholds, described, fastPaths } = scan;
+  const verdict = fileVerdict(objects, scan);
+  if (verdict === 'always' || verdict === 'never') return [];
+  const series = lateSeries(
+    hot.filter(({ object }) => !object),
+    deps.memory.slabs,
+  );
+  if (series === undefined) return [];
+  const late = { ...kernel, seriesFilters: [...kernel.seriesFilters, ...series.late] };
+  const others = { ...kernel, seriesFilters: [...kernel.seriesFilters, series.others] };
+  const summed = fastPaths.allows('summaries')
+    ? summable(scanned, others, objects, thresholds)
+    : [];
+  const sources = [
+    ...described.summed(summed, []),
+    ...described.objects(
+      objects.filter((object) => !summed.includes(object)),
+      'kept',
+    ),
+    ...described.tiles(hot.filter(({ object }) => object)),
+  ];
+  return [
+    { kernel: late, sources: described.overlaps([overlap]) },
+    ...scannedShares(sources).map((share) => ({ kernel: others, sources: share })),
+  ];
+}
