@@ -31,8 +31,8 @@ describe('the memory budget', () => {
     const fixture = new Fixture();
     const { budget } = fixture;
     fixture.threads = [
-      { kind: 'query', heapBytes: 30, engineBytes: 20, summaryBytes: 10 },
-      { kind: 'sealing', heapBytes: 5, engineBytes: 7, summaryBytes: 0 },
+      { kind: 'query', heapBytes: 30, engineBytes: 20, summaryBytes: 10, zoneMapBytes: 3 },
+      { kind: 'sealing', heapBytes: 5, engineBytes: 7, summaryBytes: 0, zoneMapBytes: 0 },
     ];
     budget.add(cacheInHeap('summary_cache', { bytes: 15, clear() {} }));
     budget.add({ name: 'memory_store', bytes: () => 50 });
@@ -40,7 +40,8 @@ describe('the memory budget', () => {
       runtime: 80,
       main_heap: 85,
       summary_cache: 25,
-      query_heap: 20,
+      zone_map_cache: 3,
+      query_heap: 17,
       query_engine: 20,
       sealing_heap: 5,
       sealing_engine: 7,

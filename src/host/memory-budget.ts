@@ -21,22 +21,18 @@ import {
   MEMORY_RECLAIM_MS,
   MEMORY_RETAINED_SHARE_MAX,
 } from '../base/limits/memory.ts';
+import { CACHES } from './cache-counts.ts';
 import type { ProcessMemory } from './process-memory.ts';
-import type { Reclaim, ThreadUsage } from './thread-memory.ts';
+import type { Cache, Reclaim, ThreadUsage } from './thread-memory.ts';
 import type { Timers } from './timers.ts';
 
 /** The values of the `consumer` label of the metric. */
 const CONSUMERS = [
   'runtime',
   'memory_store',
-  'object_cache',
-  'last_value_cache',
+  ...CACHES,
   'remote_rows',
   'free_slabs',
-  'summary_cache',
-  'manifest_cache',
-  'block_cache',
-  'plan_cache',
   'series_cache',
   'open_results',
   'request_bodies',
@@ -64,10 +60,7 @@ export interface MemoryConsumer {
 }
 
 /** Describes a cache in the main thread's heap. */
-export function cacheInHeap(
-  name: ConsumerName,
-  cache: { readonly bytes: number; clear(): void },
-): MemoryConsumer {
+export function cacheInHeap(name: ConsumerName, cache: Cache): MemoryConsumer {
   return { name, bytes: () => cache.bytes, isInHeap: true, evict: () => cache.clear() };
 }
 
@@ -148,9 +141,10 @@ export class MemoryBudget {
       usage[name] += held;
       if (isInHeap) usage.main_heap -= held;
     }
-    for (const { kind, heapBytes, engineBytes, summaryBytes } of threads.usage()) {
-      usage[`${kind}_heap`] += Math.max(0, heapBytes - summaryBytes);
+    for (const { kind, heapBytes, engineBytes, summaryBytes, zoneMapBytes } of threads.usage()) {
+      usage[`${kind}_heap`] += Math.max(0, heapBytes - summaryBytes - zoneMapBytes);
       usage.summary_cache += summaryBytes;
+      usage.zone_map_cache += zoneMapBytes;
       if (kind !== 'request') usage[`${kind}_engine`] += engineBytes;
     }
     return usage;

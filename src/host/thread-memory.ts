@@ -3,7 +3,7 @@
  * which every thread inherits from the main thread.
  *
  *   main ── requests to reclaim (one counter each) ──► thread
- *   main ◄── heap, engine and summary bytes (one slot per thread) ── thread
+ *   main ◄── heap, engine and cache bytes (one slot per thread) ──── thread
  *
  * Threads poll the table, so the figures of a thread that is busy in JavaScript may be outdated.
  */
@@ -21,16 +21,17 @@ const KINDS = ['request', 'query', 'sealing'] as const;
 const RECLAIMS = ['trim', 'collect', 'evict'] as const;
 const TABLE_KEY = 'tessera.threadMemory';
 /** A slot has the fields of ThreadUsage, in their order. */
-const SLOT_FIELDS = 4;
+const SLOT_FIELDS = 5;
 
 export type Reclaim = (typeof RECLAIMS)[number];
 
 export interface ThreadUsage {
   readonly kind: (typeof KINDS)[number];
-  /** The JavaScript heap and its buffers, including the summary cache. */
+  /** The JavaScript heap and its buffers, including the caches. */
   readonly heapBytes: number;
   readonly engineBytes: number;
   readonly summaryBytes: number;
+  readonly zoneMapBytes: number;
 }
 
 interface SharedTable {
@@ -67,10 +68,15 @@ export class ThreadMemoryTable {
     const threads: ThreadUsage[] = [];
     for (let slot = 0; slot < owners.length; slot++) {
       if (owners[slot] === 0) continue;
-      const [kind = 0, heapBytes = 0, engineBytes = 0, summaryBytes = 0] = slots.subarray(
-        slot * SLOT_FIELDS,
-      );
-      threads.push({ kind: KINDS[kind] ?? 'request', heapBytes, engineBytes, summaryBytes });
+      const [kind = 0, heapBytes = 0, engineBytes = 0, summaryBytes = 0, zoneMapBytes = 0] =
+        slots.subarray(slot * SLOT_FIELDS);
+      threads.push({
+        kind: KINDS[kind] ?? 'request',
+        heapBytes,
+        engineBytes,
+        summaryBytes,
+        zoneMapBytes,
+      });
     }
     return threads;
   }
@@ -92,29 +98,40 @@ export interface ThreadConsumers {
     usedBytes(): number;
     releaseMemory(options: { readonly includesCache: boolean }): void;
   };
-  readonly summaries?: { readonly bytes: number; clear(): void };
+  readonly summaries?: Cache;
+  readonly zoneMaps?: Cache;
+}
+
+export interface Cache {
+  readonly bytes: number;
+  clear(): void;
 }
 
 /** Reports the calling thread's memory until the thread ends, and reclaims memory on request. */
 export function joinMemoryBudget(
   kind: ThreadUsage['kind'],
-  { engine, summaries }: ThreadConsumers = {},
+  { engine, summaries, zoneMaps }: ThreadConsumers = {},
 ): void {
   const table = sharedTable();
   if (table === undefined) return;
   const { requests, owners, slots } = table;
   const slot = owners.findIndex((_, at) => Atomics.compareExchange(owners, at, 0, threadId) === 0);
   const handled = requests.slice();
+  const caches = [summaries, zoneMaps];
   const poll = (): void => {
     const [trims, collects, evicts] = RECLAIMS.map((_, at) => {
       const before = handled[at];
       handled[at] = Atomics.load(requests, at);
       return handled[at] !== before;
     });
-    if (evicts) summaries?.clear();
+    if (evicts) for (const cache of caches) cache?.clear();
     if (collects) collectGarbageAfter(table.limitBytes * GARBAGE_COLLECTED_SHARES_MIN.worker);
     if (trims) engine?.releaseMemory({ includesCache: collects === true });
-    const bytes = [systemMemory.heapBytes(), engine?.usedBytes() ?? 0, summaries?.bytes ?? 0];
+    const bytes = [
+      systemMemory.heapBytes(),
+      engine?.usedBytes() ?? 0,
+      ...caches.map((cache) => cache?.bytes ?? 0),
+    ];
     if (slot >= 0) slots.set([KINDS.indexOf(kind), ...bytes], slot * SLOT_FIELDS);
   };
   poll();

@@ -7,6 +7,7 @@ import { crc32 } from 'node:zlib';
 import { LRUCache } from 'lru-cache';
 import { RANGED_READS_AT_ONCE_MAX } from '../base/limits/series-index.ts';
 import { Semaphore } from '../base/semaphore.ts';
+import { CacheCounts } from '../host/cache-counts.ts';
 import { type Disk, type DiskFile, isMissing } from '../host/disk.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import type { CheckedRange } from '../tiles/api.ts';
@@ -39,6 +40,8 @@ const ENTRY_BYTES = 250;
 /** Reading this many bytes more costs less than another request. */
 const GAP_BYTES_MAX = 16 * 1024;
 
+const COUNTS = new CacheCounts('block_cache');
+
 export class BlockCache {
   readonly #source: RangeSource;
   readonly #entries: LRUCache<string, Entry>;
@@ -46,9 +49,10 @@ export class BlockCache {
 
   constructor(source: RangeSource, bytesMax: number) {
     this.#source = source;
-    this.#entries = new LRUCache({
+    this.#entries = new LRUCache<string, Entry>({
       maxSize: Math.max(1, Math.floor(bytesMax)),
       sizeCalculation: ({ bytes }) => bytes + ENTRY_BYTES,
+      disposeAfter: COUNTS.disposeAfter,
     });
   }
 
@@ -118,7 +122,9 @@ export class ObjectBlocks {
     decode: Decode<T>,
     entries: LRUCache<string, Entry> | undefined,
   ): Promise<readonly T[]> {
-    const values = ranges.map((range) => entries?.get(this.#keyOf(range))?.value as T);
+    const values = ranges.map(
+      (range) => (entries && COUNTS.found(entries.get(this.#keyOf(range))))?.value as T,
+    );
     const runs: number[][] = [];
     let end = Number.NEGATIVE_INFINITY;
     for (const [at, [offset, bytes]] of ranges.entries()) {

@@ -14,6 +14,7 @@ import { ServiceError } from '../base/errors.ts';
 import { MANIFEST_READS_AT_ONCE_MAX, MANIFEST_TRIES_MAX } from '../base/limits/manifests.ts';
 import { Semaphore } from '../base/semaphore.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
+import { CacheCounts } from '../host/cache-counts.ts';
 import { nextTurn } from '../host/timers.ts';
 import {
   type LoadedManifests,
@@ -52,6 +53,8 @@ const TILE_BYTES = 400;
 const OBJECT_BYTES = 500;
 const DECODED_AT_ONCE_MAX = 4;
 
+const COUNTS = new CacheCounts('manifest_cache');
+
 export class ManifestCache {
   readonly #options: ManifestCacheOptions;
   readonly #idle: LRUCache<string, TileTree>;
@@ -62,7 +65,10 @@ export class ManifestCache {
 
   constructor(options: ManifestCacheOptions) {
     this.#options = options;
-    this.#idle = new LRUCache({ maxSize: Math.max(1, Math.floor(options.idleBytesMax)) });
+    this.#idle = new LRUCache({
+      maxSize: Math.max(1, Math.floor(options.idleBytesMax)),
+      disposeAfter: COUNTS.disposeAfter,
+    });
   }
 
   get bytes(): number {
@@ -78,7 +84,7 @@ export class ManifestCache {
   newReader(): LoadedManifests {
     const found = new Map<string, TileTree>();
     return ({ key }) => {
-      const tree = found.get(key) ?? this.#held.get(key)?.tree ?? this.#idle.get(key);
+      const tree = found.get(key) ?? COUNTS.found(this.#held.get(key)?.tree ?? this.#idle.get(key));
       if (tree !== undefined) found.set(key, tree);
       return tree;
     };

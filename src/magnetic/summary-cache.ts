@@ -15,6 +15,7 @@
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../base/arithmetic.ts';
 import { ALL_TIMES } from '../base/types.ts';
+import { CacheCounts } from '../host/cache-counts.ts';
 import type { Disk } from '../host/disk.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
 import { ObjectColumns, type RowGroup } from './object-columns.ts';
@@ -32,8 +33,10 @@ export interface SummaryProjection {
   readonly detail?: SummaryDetail;
 }
 
+const COUNTS = new CacheCounts('summary_cache');
+
 /** The caches share one memory budget, which #trim() enforces. */
-const SHARED = { maxSize: Number.MAX_SAFE_INTEGER };
+const SHARED = { maxSize: Number.MAX_SAFE_INTEGER, disposeAfter: COUNTS.disposeAfter };
 /** The largest share of the memory that coarse summaries take. */
 const COARSE_SHARE_MAX = 1 / 2;
 /** Heap memory of the location of one column chunk. */
@@ -65,6 +68,7 @@ export class SummaryCache {
     this.#coarse = new LRUCache({
       maxSize: Math.max(1, Math.floor(bytesMax * COARSE_SHARE_MAX)),
       sizeCalculation: (coarse) => coarse.memoryBytes,
+      disposeAfter: COUNTS.disposeAfter,
     });
   }
 
@@ -79,7 +83,7 @@ export class SummaryCache {
 
   /** Opens an object, and parses its footer only if it is not cached. The caller closes it. */
   async open(path: string): Promise<ObjectColumns> {
-    const file = await ObjectColumns.open(this.#disk, path, this.#footers.get(path));
+    const file = await ObjectColumns.open(this.#disk, path, COUNTS.found(this.#footers.get(path)));
     this.#footers.set(path, file.groups);
     this.#trim();
     return file;
@@ -87,7 +91,7 @@ export class SummaryCache {
 
   async rowGroups(path: string): Promise<readonly RowGroup[]> {
     const cached = this.#footers.get(path);
-    if (cached !== undefined) return cached;
+    if (cached !== undefined) return COUNTS.found(cached);
     const file = await this.open(path);
     await file.close();
     return file.groups;
@@ -106,7 +110,7 @@ export class SummaryCache {
     const name = detail && `${path} ${detail.spanNanos} ${detail.isBySeries}`;
     const coarse = name === undefined ? undefined : this.#coarse.get(name);
     const used = coarse?.use(columns, use);
-    if (used !== undefined) return used.result;
+    if (used !== undefined) return COUNTS.found(used).result;
     const summary = await this.#whole(path, columns);
     let result: T;
     if (name === undefined || detail === undefined || !hasMore(summary, detail)) {
@@ -130,8 +134,9 @@ export class SummaryCache {
 
   async #whole(path: string, columns: readonly number[]): Promise<ObjectSummary | undefined> {
     const cached = this.#packed.get(path);
-    if (cached !== undefined && columns.every((id) => cached.columns.includes(id)))
-      return cached.summary;
+    const hasColumns = columns.every((id) => cached?.columns.includes(id));
+    const found = COUNTS.found(hasColumns ? cached : undefined);
+    if (found !== undefined) return found.summary;
     const all = [...new Set([...(cached?.columns ?? []), ...columns])];
     const arrays = {
       get: (name: string) => this.#arrays.get(`${path} ${name}`),

@@ -2,14 +2,14 @@
 import { MEMORY_STORE_PRESSURE_SHARE } from '../base/limits/memory.ts';
 import type { Config } from '../host/config/config.ts';
 import { HeapTuner } from '../host/heap-tuning.ts';
-import { MemoryBudget, type MemoryConsumers } from '../host/memory-budget.ts';
+import { cacheInHeap, MemoryBudget, type MemoryConsumers } from '../host/memory-budget.ts';
 import { systemMemory } from '../host/process-memory.ts';
 import { seriesCacheBytes, seriesCaches } from '../host/series-cache-limits.ts';
 import { ThreadMemoryTable } from '../host/thread-memory.ts';
 import { systemTimers } from '../host/timers.ts';
 import { bodyBufferBytes } from '../http/body-buffers.ts';
 import type { MemoryStore } from '../memory/api.ts';
-import type { LastValueCache, ObjectCache } from '../scan/api.ts';
+import { type LastValueCache, type ObjectCache, ZONE_MAPS } from '../scan/api.ts';
 import { requestThreadsOf } from './request-threads/request-threads.ts';
 
 const SEALING_THREADS = 1;
@@ -31,6 +31,7 @@ export function openMemoryBudget(config: Config): MemoryBudget {
     isInHeap: true,
     evict: () => seriesCaches.clear(),
   });
+  budget.add(cacheInHeap('zone_map_cache', ZONE_MAPS));
   budget.watch();
   return budget;
 }

@@ -1,6 +1,7 @@
 /** Metrics of the data directory's disk, of the backup, of the memory budget, and of cluster membership. */
 import { Counter, Gauge } from 'prom-client';
 import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
+import { CACHES, CacheCounts, type CacheEvent } from '../host/cache-counts.ts';
 import type { DiskMetrics } from '../host/disk-space.ts';
 import type { MemoryBudget } from '../host/memory-budget.ts';
 import type { Registry } from '../host/metrics.ts';
@@ -121,6 +122,26 @@ export function memoryBudgetMetrics(
     registers,
     collect() {
       this.set(PRESSURE_LEVELS[budget.pressure]);
+    },
+  });
+  cacheCounter(registry, 'hits', 'Lookups that each cache has answered, in all threads.');
+  cacheCounter(registry, 'misses', 'Lookups that each cache could not answer.');
+  cacheCounter(
+    registry,
+    'evictions',
+    'Entries that each cache has dropped to stay within its limit.',
+  );
+}
+
+function cacheCounter(registry: Registry, event: CacheEvent, help: string): void {
+  new Counter({
+    name: `tessera_memory_cache_${event}_total`,
+    help,
+    labelNames: ['cache'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const cache of CACHES) this.inc({ cache }, new CacheCounts(cache).total(event));
     },
   });
 }

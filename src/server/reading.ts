@@ -5,6 +5,7 @@ import type { ShardId } from '../base/brand.ts';
 import type { Caller } from '../base/caller.ts';
 import { queryConcurrencyOf } from '../catalog/api.ts';
 import type { ReadFragments } from '../cluster/api.ts';
+import { cacheInHeap } from '../host/memory-budget.ts';
 import {
   type BackupReport,
   type ChangeRows,
@@ -72,6 +73,7 @@ export function openReading(
     ...(hot && { hot }),
   };
   const overlapFinder = new Overlaps({ catalog, memory, magnetic, disk: context.platform.disk });
+  context.platform.memoryBudget.add(cacheInHeap('overlap_cache', overlapFinder));
   const sent = others && remoteFragmentMetrics(context.registry);
   return {
     workerPool,

@@ -21,6 +21,7 @@ import {
 } from '../../base/limits/query.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { Catalog, CatalogChange, TableEntry } from '../../catalog/api.ts';
+import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type { MemoryStore, SnapshotRequest, TileImage } from '../../memory/api.ts';
 import type { TileIndex, TileObject } from '../../tiles/api.ts';
@@ -66,6 +67,8 @@ interface Update {
   readonly added: readonly TileObject[];
 }
 
+const COUNTS = new CacheCounts('last_value_cache');
+
 export class LastValueCache {
   readonly #options: LastValueCacheOptions;
   readonly #entries: LRUCache<TableId, LastValueEntry>;
@@ -81,6 +84,7 @@ export class LastValueCache {
       maxSize: Math.max(1, Math.floor(options.bytesMax)),
       sizeCalculation: ({ bytes }) => bytes,
       dispose: ({ tile }) => tile.drop(),
+      disposeAfter: COUNTS.disposeAfter,
     });
     options.catalog.onChange((change) => this.#follow(change));
   }
@@ -97,9 +101,8 @@ export class LastValueCache {
     columns: Columns,
   ): LastValues | undefined {
     const entry = this.#entries.get(table);
-    if (entry === undefined) return undefined;
-    entry.unusedUpdates = 0;
-    return entry.hasColumns(columns) ? entry.valuesFor(tiles, request) : undefined;
+    if (entry !== undefined) entry.unusedUpdates = 0;
+    return COUNTS.found(entry?.hasColumns(columns) ? entry.valuesFor(tiles, request) : undefined);
   }
 
   /** Records that a statement has to read these objects only for their last rows. */

@@ -20,6 +20,7 @@ import { sumOf } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
 import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
+import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MemoryPressure } from '../../host/memory-budget.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
@@ -79,6 +80,8 @@ const TRIM_MS = 1000;
 /** The largest fraction of the cache that one object may take when it is cached on write. */
 const WRITE_THROUGH_SHARE_MAX = 1 / 4;
 
+const COUNTS = new CacheCounts('object_cache');
+
 export class ObjectCache {
   readonly #options: ObjectCacheOptions;
   readonly #byPath: LRUCache<string, CacheEntry>;
@@ -105,6 +108,7 @@ export class ObjectCache {
       maxSize: Number.MAX_SAFE_INTEGER,
       sizeCalculation: ({ tile }) => Math.max(1, tile.bytes),
       dispose: ({ tile }) => tile.drop(),
+      disposeAfter: COUNTS.disposeAfter,
     });
     this.#stopTrimming = options.spare?.timers.every(TRIM_MS, () => this.#trim());
   }
@@ -142,7 +146,11 @@ export class ObjectCache {
   }
 
   /** Returns undefined unless the object is cached with all requested columns. */
-  find({ path, columns }: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
+  find(object: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
+    return COUNTS.found(this.#find(object));
+  }
+
+  #find({ path, columns }: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
     const cached = this.#byPath.get(path);
     const isWhole = columns.every(({ id }) => cached?.columns.some((one) => one.id === id));
     return isWhole ? cached?.tile : undefined;
@@ -244,7 +252,7 @@ export class ObjectCache {
   }
 
   #missing(objects: readonly DecodableObject[]): readonly DecodableObject[] {
-    return objects.filter(({ resident }) => this.find(resident) === undefined);
+    return objects.filter(({ resident }) => this.#find(resident) === undefined);
   }
 
   /** Adds other columns, but no large ones if their strings would be too many to decode. */
@@ -297,7 +305,7 @@ export class ObjectCache {
   async #decodeRequested(object: DecodableObject): Promise<void> {
     const { magnetic, onFailed } = this.#options;
     const { file, resident } = object;
-    if (!magnetic.isAvailableLocally(file) || this.find(resident) !== undefined) return;
+    if (!magnetic.isAvailableLocally(file) || this.#find(resident) !== undefined) return;
     try {
       await this.read(object, () => {});
     } catch (error) {

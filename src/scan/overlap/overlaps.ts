@@ -23,6 +23,7 @@ import {
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { Catalog, TableSchema } from '../../catalog/api.ts';
+import { CacheCounts } from '../../host/cache-counts.ts';
 import type { Disk } from '../../host/disk.ts';
 import { type MagneticStore, type ObjectSummary, readSummary } from '../../magnetic/api.ts';
 import { type MemoryStore, type SeriesTimes, spaceOf } from '../../memory/api.ts';
@@ -37,10 +38,13 @@ export interface OverlapsOptions {
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
+const COUNTS = new CacheCounts('overlap_cache');
+
 export class Overlaps {
   readonly #options: OverlapsOptions;
   readonly #times = new LRUCache<string, SeriesTimes>({
     maxSize: SERIES_TIMES_BYTES_MAX,
+    disposeAfter: COUNTS.disposeAfter,
     sizeCalculation: ({ coordinates, starts, times }) =>
       Math.max(1, coordinates.byteLength + starts.byteLength + times.byteLength),
   });
@@ -59,9 +63,18 @@ export class Overlaps {
     });
   }
 
+  get bytes(): number {
+    return this.#times.calculatedSize;
+  }
+
+  /** An object is then assumed to overlap, until a write or a change of its tile loads it again. */
+  clear(): void {
+    this.#times.clear();
+  }
+
   mayOverlap(generation: GenerationId, { key }: TileObject): boolean {
     const { memory } = this.#options;
-    const times = this.#times.get(key);
+    const times = COUNTS.found(this.#times.get(key));
     const usage = memory.usageOf(generation);
     if (times === undefined || usage === undefined || usage.series > OVERLAP_SERIES_MAX)
       return true;
@@ -70,7 +83,7 @@ export class Overlaps {
 
   /** Resolves with the time ranges of the object's series; undefined if no summary is available. */
   async timesOf(object: TileObject, tile: TileId): Promise<SeriesTimes | undefined> {
-    const cached = this.#times.get(object.key);
+    const cached = COUNTS.found(this.#times.get(object.key));
     if (cached !== undefined || this.#withoutSummary.has(object.key)) return cached;
     await this.#summaryLoads.run(() => this.#read(object, tile));
     return this.#times.get(object.key);

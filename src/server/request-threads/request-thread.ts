@@ -16,6 +16,7 @@ import { Dispatcher } from '../../http/dispatcher.ts';
 import { decodedWritesCounter, wireMetrics } from '../../http/metrics.ts';
 import { ExchangeForwarder } from '../../http/threads/exchange-forwarder.ts';
 import { queryMetrics } from '../../query/execute/api.ts';
+import { ZONE_MAPS } from '../../scan/api.ts';
 import type {
   LogLevel,
   NewConnection,
@@ -28,7 +29,7 @@ const port = assertDefined(parentPort, 'the port of a request thread');
 const { verifies, defaultRegion, keyPair, cacheBytesMax, manualClock, logsDebug } =
   workerData as RequestThreadSettings;
 seriesCaches.limitBytes = cacheBytesMax;
-joinMemoryBudget('request');
+joinMemoryBudget('request', { zoneMaps: ZONE_MAPS });
 
 const send = batchingSender<ToMain>(port, AFTER_TURN);
 const registry = new Registry();

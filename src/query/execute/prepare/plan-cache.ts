@@ -17,6 +17,7 @@ import {
   PLAN_CACHE_ENTRIES_MAX,
 } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
+import { CacheCounts } from '../../../host/cache-counts.ts';
 import type { ScanKernel } from '../../../scan/api.ts';
 import type { AnalysedQuery, ColumnRef } from '../../analyse/api.ts';
 import { mapOperands, operandsOf, walk, walkExpression } from '../../analyse/tree.ts';
@@ -69,9 +70,12 @@ const VARIANTS_MAX = 8;
 /** A rough estimate of a plan's size in the heap, per character of its fingerprint. */
 const PLAN_BYTES_PER_CHAR = 64;
 
+const COUNTS = new CacheCounts('plan_cache');
+
 export class PlanCache {
   readonly #templates = new LRUCache<string, readonly PlanTemplate[]>({
     max: PLAN_CACHE_ENTRIES_MAX,
+    disposeAfter: COUNTS.disposeAfter,
   });
 
   get bytes(): number {
@@ -90,6 +94,12 @@ export class PlanCache {
     lookup: CatalogLookup,
     context: PlanContext,
   ): { readonly form: Fingerprint | undefined; readonly known?: FoundQuery } {
+    const found = this.#find(sql, lookup, context);
+    COUNTS.found(found.known);
+    return found;
+  }
+
+  #find(sql: string, lookup: CatalogLookup, context: PlanContext): ReturnType<PlanCache['find']> {
     const form = fingerprintOf(sql);
     const template =
       form && this.#templates.get(form.text)?.find((each) => fits(each, form.constants));

@@ -13,13 +13,7 @@ import {
   type VectorView,
 } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
-import {
-  computedColumn,
-  FilledColumn,
-  inOrder,
-  RunFailure,
-  sortedRows,
-} from '../../../scan/api.ts';
+import { computedColumn, FilledColumn, firstRows, inOrder, RunFailure } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
 
@@ -114,7 +108,7 @@ export class DirectStream implements ResultStream {
       nullsFirst,
     }));
     const from = Math.min(this.#skipped, count);
-    const left = sortedRows(count, by).subarray(from, Math.min(count, from + this.#remaining));
+    const left = firstRows(count, by, from + this.#remaining).subarray(from);
     this.#skipped -= from;
     this.#remaining -= left.length;
     return { columns, left };

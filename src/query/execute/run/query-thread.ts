@@ -18,7 +18,7 @@ import { post } from '../../../host/thread-messages.ts';
 import { giveWay } from '../../../host/thread-priority.ts';
 import { PinClient, SummaryCache } from '../../../magnetic/api.ts';
 import { imageMemory, Slabs } from '../../../memory/api.ts';
-import { TileDictionaries } from '../../../scan/api.ts';
+import { TileDictionaries, ZONE_MAPS } from '../../../scan/api.ts';
 import { registerFunctions } from '../../functions/register-functions.ts';
 import type { FilesLocation } from '../unload/files-task.ts';
 import { SparePages } from './page-buffer.ts';
@@ -61,7 +61,7 @@ registerFunctions(engine, (bytes) => {
 
 const summaries = new SummaryCache(nodeDisk, settings.summaryBytesMax);
 const thread = { engine, slabs, dictionaries, summaries, pages, files };
-joinMemoryBudget('query', thread);
+joinMemoryBudget('query', { engine, summaries, zoneMaps: ZONE_MAPS });
 
 function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): void {
   post(port, message, memory);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scanDictionary } from '../../../engine/api.ts';
 import { FilledColumn } from './filled-column.ts';
-import { compareValues, type RowOrder, sortedRows } from './row-order.ts';
+import { compareValues, firstRows, type RowOrder, sortedRows } from './row-order.ts';
 
 type Value = string | number | bigint | null;
 
@@ -50,7 +50,7 @@ test('rows are in the order that comparing them pair by pair gives', () => {
     }),
     { maxLength: 3 },
   );
-  const cases = fc.tuple(columns, fc.nat({ max: 30 })).chain(([all, rows]) =>
+  const cases = fc.tuple(columns, fc.nat({ max: 100 })).chain(([all, rows]) =>
     fc
       .tuple(
         ...all.map(({ type }) =>
@@ -68,7 +68,10 @@ test('rows are in the order that comparing them pair by pair gives', () => {
         column: filled(type, values[at] ?? []),
         ...direction,
       }));
-      expect([...sortedRows(rows, order)]).toEqual(expected(rows, order));
+      const sorted = expected(rows, order);
+      expect([...sortedRows(rows, order)]).toEqual(sorted);
+      for (const count of [0, 1, 2, 5, Number.POSITIVE_INFINITY])
+        expect([...firstRows(rows, order, count)]).toEqual(sorted.slice(0, count));
     }),
     { numRuns: 500 },
   );

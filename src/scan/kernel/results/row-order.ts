@@ -45,6 +45,25 @@ export function sortedRows(rows: number, order: readonly RowOrder[]): Int32Array
   return sorted;
 }
 
+/** Selecting is faster than sorting if at most this share of the rows is needed. */
+const SELECTED_SHARE_MAX = 1 / 16;
+
+/** Returns the first `count` of sortedRows(). Most other rows are compared only once. */
+export function firstRows(rows: number, order: readonly RowOrder[], count: number): Int32Array {
+  if (order.length === 0 || count > rows * SELECTED_SHARE_MAX)
+    return sortedRows(rows, order).subarray(0, Math.min(rows, count));
+  const compare = (a: number, b: number): number => compareRows(a, b, order);
+  const best: number[] = [];
+  let bound: number | undefined;
+  for (let row = 0; row < rows; row++) {
+    if (bound !== undefined && compare(row, bound) >= 0) continue;
+    if (best.push(row) < 2 * count) continue;
+    best.sort(compare).splice(count);
+    bound = best.at(-1);
+  }
+  return Int32Array.from(best.sort(compare).slice(0, count));
+}
+
 function isInOrder(rows: number, order: readonly RowOrder[]): boolean {
   const [first] = order;
   if (first === undefined) return true;

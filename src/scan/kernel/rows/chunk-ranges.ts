@@ -10,6 +10,7 @@
 
 import { LRUCache } from 'lru-cache';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
+import { CacheCounts } from '../../../host/cache-counts.ts';
 import type { KernelComparison } from '../scan-kernel.ts';
 import {
   BLOCK_ROWS,
@@ -183,14 +184,25 @@ export function compared(
   }
 }
 
+const COUNTS = new CacheCounts('zone_map_cache');
+
 const BY_TILE = new LRUCache<number, RangesOfTile>({
   max: TILES_MAX,
   dispose: (ranges) => ranges.forget(),
+  disposeAfter: COUNTS.disposeAfter,
 });
+
+/** The zone maps of this thread, for the memory budget. */
+export const ZONE_MAPS = {
+  get bytes(): number {
+    return bytesKept;
+  },
+  clear: (): void => BY_TILE.clear(),
+};
 
 /** Returns the ranges of a tile whose rows never change. */
 export function rangesOf(tile: number): KnownRanges {
-  let ranges = BY_TILE.get(tile);
+  let ranges = COUNTS.found(BY_TILE.get(tile));
   if (ranges === undefined) {
     while (bytesKept > BYTES_MAX) BY_TILE.pop();
     ranges = new RangesOfTile();
