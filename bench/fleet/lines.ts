@@ -6,6 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Random } from '../lib/random.ts';
 import type { Scenario } from './scenario.ts';
 
+type Fleet = Pick<Scenario, 'workload' | 'series' | 'readings' | 'fromMs'>;
+
 const LINES_PER_BODY = 10_000;
 const LINE_BYTES_MAX = 128;
 /** One of this many series is replaced in the course of the history. */
@@ -18,7 +20,7 @@ const POINT = 0x2e;
 
 /** Yields request bodies, each no earlier than it is due at the given rate. */
 export async function* bodiesOf(
-  scenario: Scenario,
+  scenario: Fleet,
   rowsPerSecond = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<Buffer> {
   let dueMs = performance.now();
@@ -29,7 +31,7 @@ export async function* bodiesOf(
   }
 }
 
-function* generate({ workload, series, readings, fromMs }: Scenario): Generator<Buffer> {
+function* generate({ workload, series, readings, fromMs }: Fleet): Generator<Buffer> {
   const random = new Random(1);
   const counters = Float64Array.from({ length: series }, () => random.whole(0, 1_000_000));
   const keys = new Texts(2 * series, (at) => {

@@ -88,11 +88,15 @@ export class BenchServer {
 
   /** Returns the sum of a metric's series, optionally only those that contain `labels`. */
   async metric(name: string, labels = ''): Promise<number> {
-    const text = await (await fetch(`${this.url}/metrics`)).text();
-    return text
-      .split('\n')
-      .filter((line) => new RegExp(`^${name}[ {]`).test(line) && line.includes(labels))
+    return (await this.metricSeries(name))
+      .filter((line) => line.includes(labels))
       .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0);
+  }
+
+  /** Returns the line of each series of a metric. */
+  async metricSeries(name: string): Promise<readonly string[]> {
+    const text = await (await fetch(`${this.url}/metrics`)).text();
+    return text.split('\n').filter((line) => new RegExp(`^${name}[ {]`).test(line));
   }
 
   /** Advances the manual clock and waits for the background work that becomes due. */

@@ -103,6 +103,10 @@ export class Tessera implements System {
     return this.#running.metric(name, labels);
   }
 
+  metricSeries(name: string): Promise<readonly string[]> {
+    return this.#running.metricSeries(name);
+  }
+
   /** Preparing requests blocks this thread, so callers with concurrent work lower the limit. */
   async load(rows: Iterable<CpuRow>, preparedBytesMax?: number): Promise<number> {
     const { port } = this.#running;

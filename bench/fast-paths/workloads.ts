@@ -1,0 +1,69 @@
+/** The tables and queries of the dashboard, fleet and random-query benchmarks, at one size. */
+import { bodiesOf } from '../fleet/lines.ts';
+import { SQL as FLEET_SQL } from '../fleet/tessera.ts';
+import { HOUR_MS, meters } from '../fleet/workloads.ts';
+import { Random } from '../lib/random.ts';
+import { cpuRows, END_MS, rowCount } from '../lib/tsbs/cpu-data.ts';
+import { queryTypes } from '../lib/tsbs/queries.ts';
+import { sqlOf } from '../lib/tsbs/sql.ts';
+import { DIALECT, type Tessera } from '../lib/tsbs/tessera.ts';
+import { TESSERA } from '../questions/dialects.ts';
+import { eventWorkload, metricWorkload } from '../questions/workloads.ts';
+
+export interface AblatedWorkload {
+  readonly hours: number;
+  readonly queries: readonly string[];
+  load(tessera: Tessera): Promise<unknown>;
+}
+
+interface Size {
+  readonly rows: number;
+  readonly seed: number;
+}
+
+const HOSTS = 100;
+const READINGS = 64;
+/** The event workload has this many shapes of queries. */
+const RANDOM_QUERIES = 12;
+
+export const WORKLOADS: Readonly<Record<string, (size: Size) => AblatedWorkload>> = {
+  dashboards({ rows }) {
+    const scope = { hosts: HOSTS, hours: Math.ceil(rows / rowCount({ hosts: HOSTS, hours: 1 })) };
+    return {
+      hours: scope.hours,
+      queries: queryTypes(scope, 1).map(({ queries }) => sqlOf(queries[0]!, DIALECT)),
+      load: (tessera) => tessera.load(cpuRows(scope, END_MS - scope.hours * HOUR_MS)),
+    };
+  },
+  fleet({ rows }) {
+    const series = Math.ceil(rows / READINGS);
+    const workload = meters({ series });
+    const hours = (READINGS * workload.intervalMs) / HOUR_MS;
+    const scope = { series, readings: READINGS, fromMs: END_MS - hours * HOUR_MS };
+    return {
+      hours,
+      queries: workload.queries(scope).map(({ sql }) => sql(0, FLEET_SQL)),
+      async load(tessera) {
+        await tessera.createTable('fleet', hours + 24, workload.partitionKey);
+        await tessera.streamLines('fleet', bodiesOf({ ...scope, workload }));
+      },
+    };
+  },
+  metrics: (size) => generated(metricWorkload, size),
+  events: (size) => generated(eventWorkload, size),
+};
+
+function generated(generate: typeof eventWorkload, { rows, seed }: Size): AblatedWorkload {
+  const size = { rows, queries: RANDOM_QUERIES, untilMs: END_MS };
+  const { table, queries, lines } = generate(new Random(seed), size);
+  const hours = (table.untilMs - table.fromMs) / HOUR_MS;
+  return {
+    hours,
+    queries: queries.map(({ sql }) => sql(TESSERA('bench.generated'))),
+    async load(tessera) {
+      await tessera.createTable('generated', hours + 24);
+      for (const phase of ['old', 'recent', 'late'] as const)
+        await tessera.loadLines('generated', lines(phase));
+    },
+  };
+}
