@@ -65,7 +65,7 @@ export class ManifestCache {
 
   constructor(options: ManifestCacheOptions) {
     this.#options = options;
-    this.#idle = new LRUCache({
+    this.#idle = new LRUCache<string, TileTree>({
       maxSize: Math.max(1, Math.floor(options.idleBytesMax)),
       disposeAfter: COUNTS.disposeAfter,
     });

@@ -65,7 +65,7 @@ export class SummaryCache {
   constructor(disk: Disk, bytesMax: number) {
     this.#disk = disk;
     this.#bytesMax = bytesMax;
-    this.#coarse = new LRUCache({
+    this.#coarse = new LRUCache<string, CoarseSummary>({
       maxSize: Math.max(1, Math.floor(bytesMax * COARSE_SHARE_MAX)),
       sizeCalculation: (coarse) => coarse.memoryBytes,
       disposeAfter: COUNTS.disposeAfter,

@@ -80,7 +80,7 @@ export class LastValueCache {
 
   constructor(options: LastValueCacheOptions) {
     this.#options = options;
-    this.#entries = new LRUCache({
+    this.#entries = new LRUCache<TableId, LastValueEntry>({
       maxSize: Math.max(1, Math.floor(options.bytesMax)),
       sizeCalculation: ({ bytes }) => bytes,
       dispose: ({ tile }) => tile.drop(),
