@@ -18,7 +18,7 @@ afterAll(() => database.close());
 
 async function expectSameEverywhere(sql: string): Promise<void> {
   const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql.replace('$table', 'iot.hot')}`);
-  expect(expected).toHaveProperty('rows');
+  expect(expected, JSON.stringify(expected)).toHaveProperty('rows');
   const how = { isOrdered: false, approximate: [true, true] };
   for (const layout of LAYOUTS) {
     for (const executor of EXECUTORS) {
@@ -37,6 +37,7 @@ test.each([
   'SELECT corr(n, d) FILTER (WHERE b), regr_slope(counter, n) FILTER (WHERE b) FROM $table',
   'SELECT max(host, 3), min(s, 3) FROM $table GROUP BY hour(time)',
   'SELECT n FROM (SELECT *, row_number() OVER (PARTITION BY host, region ORDER BY time) AS r FROM $table WHERE n % 70 BETWEEN 1 AND 50) WHERE r = 1',
+  'SELECT time, r FROM (SELECT *, row_number() OVER (PARTITION BY host ORDER BY time DESC) AS r FROM $table WHERE n + counter >= 1 AND n + counter < 500) WHERE r <= 3',
   'SELECT count(*) FROM $table GROUP BY GROUPING SETS ((), ())',
 ])('%s', expectSameEverywhere);
 

@@ -6,6 +6,7 @@
  * inside the parentheses.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
+import { SPARE_KEY_SLOT } from '../../base/sql-template.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
 import type {
@@ -19,6 +20,10 @@ import type {
 import { physicalType } from '../analyse/types.ts';
 import { type ExpressionContext, expressionText, isWrittenNull } from './expression.ts';
 import { isConstant } from './select.ts';
+
+function sortKeyText(key: SortKey, context: ExpressionContext): string {
+  return `${expressionText(key.expression, context)}${directionText(key)}`;
+}
 
 export function directionText(key: SortKey): string {
   return `${key.descending ? ' DESC' : ' ASC'} NULLS ${key.nullsFirst ? 'FIRST' : 'LAST'}`;
@@ -86,16 +91,11 @@ function windowCallText(call: WindowCall, context: ExpressionContext): string {
 
 function overText(call: WindowCall, context: ExpressionContext): string {
   const partitions = call.partitionBy.map((key) => expressionText(key, context));
-  // DuckDB turns a limited row_number() into an aggregate. If its only key is a plain column, it
-  // searches the input's filters for proof that the key is not NULL, and fails on any range.
-  const hidesKey = call.overload.name === 'row_number' && call.orderBy.length === 1;
-  const orders = call.orderBy.map((key) => {
-    const text = expressionText(key.expression, context);
-    return `${hidesKey ? `least(${text})` : text}${directionText(key)}`;
-  });
+  const orders = call.orderBy.map((key) => sortKeyText(key, context));
+  const spare = call.overload.name === 'row_number' && orders.length === 1 ? SPARE_KEY_SLOT : '';
   return [
     partitions.length === 0 ? '' : `PARTITION BY ${partitions.join(', ')}`,
-    orders.length === 0 ? '' : `ORDER BY ${orders.join(', ')}`,
+    orders.length === 0 ? '' : `ORDER BY ${orders.join(', ')}${spare}`,
     call.frame === undefined ? '' : frameText(call.frame, context),
   ]
     .filter((text) => text !== '')

@@ -10,7 +10,7 @@
 
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import { renderSql } from '../../../base/sql-template.ts';
+import { renderSql, withSpareKeys } from '../../../base/sql-template.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { fetchObject, type PinObject } from '../../../magnetic/api.ts';
@@ -157,10 +157,17 @@ export class ThreadRun {
       this.#rows += sumOf(scan.objects, ({ rows }) => rows);
       add(scan.scanId, source);
     }
-    const bound = renderSql(sql, (scanId) =>
-      engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text')),
-    );
-    return await engine.run(bound, { signal: this.#reading.signal, isLarge, threadBytes });
+    const tableOf = (scanId: number) =>
+      engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text'));
+    const options = { signal: this.#reading.signal, isLarge, threadBytes };
+    try {
+      return await engine.run(renderSql(sql, tableOf), options);
+    } catch (error) {
+      const isInternal = error instanceof EngineError && error.kind === 'internal';
+      const plain = isInternal ? withSpareKeys(sql) : undefined;
+      if (plain === undefined) throw error;
+      return await engine.run(renderSql(plain, tableOf), options);
+    }
   }
 
   async #source(part: Fragment): Promise<ScanSource> {
