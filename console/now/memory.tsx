@@ -16,6 +16,7 @@ const LABELS: Readonly<Record<string, string>> = {
   free_slabs: 'Free space for rows',
   summary_cache: 'Summary caches',
   zone_map_cache: 'Zone maps',
+  ordinal_cache: 'Ordinals of strings',
   overlap_cache: 'Time ranges of series',
   block_cache: 'Block cache',
   manifest_cache: 'Manifest cache',

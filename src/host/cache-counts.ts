@@ -4,12 +4,14 @@
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
+/** The caches of which other threads than the main one may have their own. */
+export const THREAD_CACHES = ['summary_cache', 'zone_map_cache', 'ordinal_cache'] as const;
+
 /** These are also their names as consumers of the memory budget. */
 export const CACHES = [
   'object_cache',
   'last_value_cache',
-  'summary_cache',
-  'zone_map_cache',
+  ...THREAD_CACHES,
   'overlap_cache',
   'manifest_cache',
   'block_cache',

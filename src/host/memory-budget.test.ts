@@ -31,8 +31,8 @@ describe('the memory budget', () => {
     const fixture = new Fixture();
     const { budget } = fixture;
     fixture.threads = [
-      { kind: 'query', heapBytes: 30, engineBytes: 20, summaryBytes: 10, zoneMapBytes: 3 },
-      { kind: 'sealing', heapBytes: 5, engineBytes: 7, summaryBytes: 0, zoneMapBytes: 0 },
+      { kind: 'query', heapBytes: 30, engineBytes: 20, cacheBytes: [10, 3] },
+      { kind: 'sealing', heapBytes: 5, engineBytes: 7, cacheBytes: [] },
     ];
     budget.add(cacheInHeap('summary_cache', { bytes: 15, clear() {} }));
     budget.add({ name: 'memory_store', bytes: () => 50 });

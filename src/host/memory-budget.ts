@@ -21,7 +21,7 @@ import {
   MEMORY_RECLAIM_MS,
   MEMORY_RETAINED_SHARE_MAX,
 } from '../base/limits/memory.ts';
-import { CACHES } from './cache-counts.ts';
+import { CACHES, THREAD_CACHES } from './cache-counts.ts';
 import type { ProcessMemory } from './process-memory.ts';
 import type { Cache, Reclaim, ThreadUsage } from './thread-memory.ts';
 import type { Timers } from './timers.ts';
@@ -141,10 +141,9 @@ export class MemoryBudget {
       usage[name] += held;
       if (isInHeap) usage.main_heap -= held;
     }
-    for (const { kind, heapBytes, engineBytes, summaryBytes, zoneMapBytes } of threads.usage()) {
-      usage[`${kind}_heap`] += Math.max(0, heapBytes - summaryBytes - zoneMapBytes);
-      usage.summary_cache += summaryBytes;
-      usage.zone_map_cache += zoneMapBytes;
+    for (const { kind, heapBytes, engineBytes, cacheBytes } of threads.usage()) {
+      usage[`${kind}_heap`] += Math.max(0, heapBytes - sumOf(cacheBytes, (bytes) => bytes));
+      for (const [at, name] of THREAD_CACHES.entries()) usage[name] += cacheBytes[at] ?? 0;
       if (kind !== 'request') usage[`${kind}_engine`] += engineBytes;
     }
     return usage;

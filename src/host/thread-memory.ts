@@ -13,6 +13,7 @@ import {
   MEMORY_CHECK_MS,
   MEMORY_THREADS_MAX,
 } from '../base/limits/memory.ts';
+import { THREAD_CACHES } from './cache-counts.ts';
 import { collectGarbageAfter } from './garbage-collection.ts';
 import { systemMemory } from './process-memory.ts';
 
@@ -21,7 +22,7 @@ const KINDS = ['request', 'query', 'sealing'] as const;
 const RECLAIMS = ['trim', 'collect', 'evict'] as const;
 const TABLE_KEY = 'tessera.threadMemory';
 /** A slot has the fields of ThreadUsage, in their order. */
-const SLOT_FIELDS = 5;
+const SLOT_FIELDS = 3 + THREAD_CACHES.length;
 
 export type Reclaim = (typeof RECLAIMS)[number];
 
@@ -30,8 +31,8 @@ export interface ThreadUsage {
   /** The JavaScript heap and its buffers, including the caches. */
   readonly heapBytes: number;
   readonly engineBytes: number;
-  readonly summaryBytes: number;
-  readonly zoneMapBytes: number;
+  /** In the order of THREAD_CACHES. */
+  readonly cacheBytes: readonly number[];
 }
 
 interface SharedTable {
@@ -68,15 +69,9 @@ export class ThreadMemoryTable {
     const threads: ThreadUsage[] = [];
     for (let slot = 0; slot < owners.length; slot++) {
       if (owners[slot] === 0) continue;
-      const [kind = 0, heapBytes = 0, engineBytes = 0, summaryBytes = 0, zoneMapBytes = 0] =
-        slots.subarray(slot * SLOT_FIELDS);
-      threads.push({
-        kind: KINDS[kind] ?? 'request',
-        heapBytes,
-        engineBytes,
-        summaryBytes,
-        zoneMapBytes,
-      });
+      const fields = slots.subarray(slot * SLOT_FIELDS, (slot + 1) * SLOT_FIELDS);
+      const [kind = 0, heapBytes = 0, engineBytes = 0, ...cacheBytes] = fields;
+      threads.push({ kind: KINDS[kind] ?? 'request', heapBytes, engineBytes, cacheBytes });
     }
     return threads;
   }
@@ -98,8 +93,7 @@ export interface ThreadConsumers {
     usedBytes(): number;
     releaseMemory(options: { readonly includesCache: boolean }): void;
   };
-  readonly summaries?: Cache;
-  readonly zoneMaps?: Cache;
+  readonly caches?: Partial<Record<(typeof THREAD_CACHES)[number], Cache>>;
 }
 
 export interface Cache {
@@ -110,14 +104,14 @@ export interface Cache {
 /** Reports the calling thread's memory until the thread ends, and reclaims memory on request. */
 export function joinMemoryBudget(
   kind: ThreadUsage['kind'],
-  { engine, summaries, zoneMaps }: ThreadConsumers = {},
+  { engine, caches: named }: ThreadConsumers = {},
 ): void {
   const table = sharedTable();
   if (table === undefined) return;
   const { requests, owners, slots } = table;
   const slot = owners.findIndex((_, at) => Atomics.compareExchange(owners, at, 0, threadId) === 0);
   const handled = requests.slice();
-  const caches = [summaries, zoneMaps];
+  const caches = THREAD_CACHES.map((name) => named?.[name]);
   const poll = (): void => {
     const [trims, collects, evicts] = RECLAIMS.map((_, at) => {
       const before = handled[at];

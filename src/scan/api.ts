@@ -65,6 +65,7 @@ export type {
   TimeRange,
 } from './kernel/scan-kernel.ts';
 export { valueKeysOf } from './kernel/scan-kernel.ts';
+export { OrdinalCache } from './kernel/texts/ordinal-cache.ts';
 export {
   extentsOf,
   fitsKernel,
@@ -84,6 +85,7 @@ export type { LastRowsRequest } from './last-values/read-last-rows.ts';
 export { keysOnly } from './lookup/distinct-terms.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups } from './lookup/series-lookups.ts';
+export { fitsOrdinals } from './many-texts.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,

@@ -7,7 +7,12 @@ import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
 import { columnsRead, textsParsedBy } from './kernel/map-columns.ts';
-import { type KernelAggregate, type ScanKernel, valueKeysOf } from './kernel/scan-kernel.ts';
+import {
+  countedTextsOf,
+  type KernelAggregate,
+  type ScanKernel,
+  valueKeysOf,
+} from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
 import { cachedCells } from './object-cache/cached-object.ts';
@@ -70,7 +75,9 @@ export function fitsKernel(
   const counted =
     sumOf(aggregates, (each) => countedOf(each, kernel, extents, seriesGroups)) *
     Math.max(1, (values?.seen ?? 0) / VALUES_GUESSED);
-  const { seen, unseen } = values ?? { seen: 1, unseen: valueKeysOf(kernel).length > 0 ? rows : 0 };
+  // A string that is counted takes as much as a group.
+  const hasValues = valueKeysOf(kernel).length + countedTextsOf(kernel).length > 0;
+  const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
   const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
   const states = groups * (1 + aggregates.length);
   return states + counted + rows * pointsOf(aggregates) <= KERNEL_STATES_MAX;

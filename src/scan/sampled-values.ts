@@ -7,13 +7,15 @@
  * The fraction of all rows with an unseen value is about the fraction of the sample whose value was
  * seen once (the Good-Turing estimate). At worst, each of these rows has a unique value.
  */
+
+import { sumOf } from '../base/arithmetic.ts';
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
 import type { FragmentSource } from './fragment/fragment.ts';
 import { openTile } from './fragment/open-tiles.ts';
 import { TileDictionaries } from './fragment/tile-dictionaries.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
 import { textsParsed } from './kernel/map-columns.ts';
-import { type ScanKernel, valueKeysOf } from './kernel/scan-kernel.ts';
+import { countedTextsOf, type ScanKernel, valueKeysOf } from './kernel/scan-kernel.ts';
 import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-extents.ts';
 import { RunFailure } from './run-failure.ts';
 
@@ -23,18 +25,38 @@ const ROWS_MIN = 16 * SAMPLE_ROWS;
 /** Added to the count of values seen once, as a margin for sampling error. */
 const SAMPLING_MARGIN_ROWS = 3;
 
-/** Returns undefined if there is no such key, or if the rows are few or not all in memory. */
+/** The groups of a sample. */
+export interface Sample extends SampledValues {
+  /** The number of sampled rows in each group. */
+  readonly counts: Float64Array;
+  /** The number of rows that each sampled one stands for. */
+  readonly step: number;
+  /** The average size of the strings in a group's keys. */
+  readonly textBytes: number;
+}
+
+/** Samples the values of the keys, together with the strings that are counted exactly. */
 export function sampledValues(
   kernel: ScanKernel,
   sources: readonly FragmentSource[],
   slabs: Slabs,
 ): SampledValues | undefined {
-  const keys = valueKeysOf(kernel);
-  if (keys.length === 0 || kernel.window || keys.some(({ column }) => textsParsed(column) > 0))
+  const keys = [...valueKeysOf(kernel), ...countedTextsOf(kernel)];
+  return keys.length === 0 ? undefined : sampleOf({ ...kernel, keys }, sources, slabs, SAMPLE_ROWS);
+}
+
+/** Groups about `size` rows. Returns undefined if the rows are few or not all in memory. */
+export function sampleOf(
+  kernel: ScanKernel,
+  sources: readonly FragmentSource[],
+  slabs: Slabs,
+  size: number,
+): Sample | undefined {
+  if (kernel.window || valueKeysOf(kernel).some(({ column }) => textsParsed(column) > 0))
     return undefined;
   const rows = rowsOf(extentsOf(sources));
   if (rows < ROWS_MIN || !sources.every(isInMemory)) return undefined;
-  const step = Math.ceil(rows / SAMPLE_ROWS);
+  const step = Math.ceil(rows / size);
   const thread = { slabs, dictionaries: new TileDictionaries() };
   const tiles = sources
     .flatMap((source) => (source.kind === 'contest' ? source.tiles : source))
@@ -42,10 +64,7 @@ export function sampledValues(
     .map((tile, place) => ({ ...openTile(thread, { tile, place }, place), ranges: undefined }));
   // Patterns may take too long for the main thread.
   const rowFilters = kernel.rowFilters.filter((filter) => textsParsed(filter) === 0);
-  const run = new KernelRun(
-    { ...kernel, rowFilters, keys, aggregates: [{ kind: 'count-rows' }] },
-    tiles,
-  );
+  const run = new KernelRun({ ...kernel, rowFilters, aggregates: [{ kind: 'count-rows' }] }, tiles);
   try {
     run.nextBlock();
   } catch (error) {
@@ -53,7 +72,10 @@ export function sampledValues(
     if (error instanceof RunFailure) return undefined;
     throw error;
   }
-  const counts = run.partial().states[0]?.['counts'] as Float64Array;
+  const { groups: seen, keys, states } = run.partial();
+  const counts = states[0]?.['counts'] as Float64Array;
   const once = counts.filter((count) => count === 1).length;
-  return { seen: counts.length, unseen: (once + SAMPLING_MARGIN_ROWS) * step };
+  const texts = keys.flatMap((key) => (key.kind === 'texts' ? key.texts : []));
+  const textBytes = sumOf(texts, (text) => Buffer.byteLength(text)) / Math.max(1, seen);
+  return { seen, unseen: (once + SAMPLING_MARGIN_ROWS) * step, counts, step, textBytes };
 }

@@ -92,6 +92,7 @@ const QUERIES = [
   'SELECT zone, state, bin(time, 30d), ok, level, sum(x) FROM $ GROUP BY 1, 2, 3, 4, 5',
   'SELECT meter, sum(n) FROM $ WHERE time > ago(71d) AND time <= ago(7d) - 1h GROUP BY 1',
   'SELECT measure_name, count(DISTINCT meter), count(DISTINCT zone) FROM $ WHERE ok GROUP BY 1',
+  'SELECT level, count(DISTINCT state) FROM $ GROUP BY 1',
   'SELECT zone, max_by(state, time), min_by(meter, time), max_by(ok, time), min_by(x, time), max(time) FROM $ GROUP BY 1',
   "SELECT count(*), sum(x) FROM $ WHERE zone <> 'zone 3' OR state LIKE '%7' OR NOT time < ago(20d)",
   "SELECT sum(CASE WHEN measure_name = 'gas' THEN n WHEN zone IS NULL THEN level END) FROM $",

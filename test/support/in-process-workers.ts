@@ -13,6 +13,7 @@ import {
   type Fragment,
   type FragmentResult,
   type LastRowsRequest,
+  OrdinalCache,
   type ReadingThread,
   RunFailure,
   TileDictionaries,
@@ -40,7 +41,13 @@ export class InProcessWorkers implements QueryPool {
   constructor(engine: Engine, { slabs }: MemoryStore, options: InProcessOptions) {
     const summaries = new SummaryCache(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
     this.workers = options.workers;
-    this.#thread = { engine, slabs, dictionaries: new TileDictionaries(), summaries };
+    this.#thread = {
+      engine,
+      slabs,
+      dictionaries: new TileDictionaries(),
+      summaries,
+      ordinals: new OrdinalCache(Infinity),
+    };
     this.#options = options;
   }
 

@@ -340,6 +340,12 @@ export const SUMMED_CELLS = 10;
  * left to DuckDB, which can use the disk.
  */
 export const KERNEL_STATES_MAX = 4 * 1024 * 1024;
+/** Memory of a kernel that groups or counts many strings, if its worker's share is not smaller. */
+export const KERNEL_TEXT_BYTES_MAX = 2 * 1024 ** 3;
+/** Each query worker caches ordinals of strings in this fraction of its share of the memory. */
+export const ORDINAL_CACHE_SHARE = 1 / 4;
+/** The largest size of that cache. */
+export const ORDINAL_CACHE_BYTES_MAX = 512 * 1024 * 1024;
 
 /**
  * Nodes in the expressions that a kernel evaluates, at up to 20 KB each. Larger expressions are

@@ -25,9 +25,10 @@ import { isMeasure } from './predicate.ts';
 const STANDARD_ERROR = 0.023;
 
 type Aggregate = KernelAggregate<ColumnRef>;
+type CallKind = Exclude<Aggregate['kind'], 'distinct-texts'> | 'count-if';
 
 /** The overloads that kernels implement, and the kind of aggregate that each becomes. */
-export const KERNEL_AGGREGATES = new Map<string, Aggregate['kind'] | 'count-if'>([
+export const KERNEL_AGGREGATES = new Map<string, CallKind>([
   ['count() -> bigint', 'count-rows'],
   ['count<T>(T) -> bigint', 'count'],
   ['count_if(boolean) -> bigint', 'count-if'],
@@ -83,19 +84,15 @@ export class AggregateReader {
     return when && filtered(aggregate, when);
   }
 
-  #ofDistinctValues(
-    kind: Aggregate['kind'] | 'count-if',
-    [argument]: readonly Expression[],
-  ): Aggregate | undefined {
+  #ofDistinctValues(kind: CallKind, [argument]: readonly Expression[]): Aggregate | undefined {
     const column = this.#input.sourceOf(argument);
-    const isExact = kind === 'count' && column !== undefined && belongsToSeries(column);
-    return isExact ? { kind: 'distinct', column } : undefined;
+    if (kind !== 'count' || column === undefined) return undefined;
+    if (belongsToSeries(column)) return { kind: 'distinct', column };
+    const isText = isMeasure(column) && column.type.kind === 'varchar';
+    return isText ? { kind: 'distinct-texts', column } : undefined;
   }
 
-  #aggregate(
-    kind: Aggregate['kind'] | 'count-if',
-    [first, second]: readonly Expression[],
-  ): Aggregate | undefined {
+  #aggregate(kind: CallKind, [first, second]: readonly Expression[]): Aggregate | undefined {
     if (kind === 'count-rows' || first === undefined) return { kind: 'count-rows' };
     const column = this.#input.sourceOf(first);
     switch (kind) {
@@ -202,6 +199,9 @@ function filtered(aggregate: Aggregate, when: RowFilter<ColumnRef>): Aggregate |
     case 'first':
     case 'last':
     case 'time-series':
+      return undefined;
+    // Kernels compute no strings.
+    case 'distinct-texts':
       return undefined;
     case 'count':
     case 'sum-integer':

@@ -48,6 +48,7 @@ const AGGREGATES: Readonly<Record<KernelAggregate['kind'], KernelAggregate>> = {
   'time-series': { kind: 'time-series', column: DOUBLE },
   percentile: { kind: 'percentile', column: DOUBLE, at: 0.5 },
   distinct: { kind: 'distinct', column: BIGINT },
+  'distinct-texts': { kind: 'distinct-texts', column: TEXT },
 };
 
 /** Has a kernel group the rows by host. */

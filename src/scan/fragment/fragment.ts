@@ -32,7 +32,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 13;
+export const FRAGMENT_FORMAT = 14;
 
 export type Fragment = RowsFragment | GroupsFragment;
 
@@ -83,6 +83,8 @@ export interface GroupsFragment extends FragmentBase {
    * unknown. Above it, the keys are so nearly unique that SQL is faster.
    */
   readonly blockBytesMax?: number;
+  /** Set if merging would cost more than reading, so that one thread reads all. It is never sent. */
+  readonly hasManyTexts?: true;
 }
 
 export type FragmentSource = TileSource | ObjectSource | OverlapSource | GenerationSource;

@@ -31,6 +31,7 @@ import { readsBySeries } from '../kernel/row-group-run.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import { SharedDerivedTexts } from '../kernel/rows/text-functions.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
+import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
 import { isInMemory } from '../kernel-extents.ts';
 import { scanObject } from '../read/scan-object.ts';
 import { RunFailure } from '../run-failure.ts';
@@ -54,7 +55,7 @@ export async function* groupBlocks(
   reading: ReadContext,
 ): AsyncGenerator<PartialGroups, void> {
   const { kernel, sources } = fragment;
-  yield* kernelBlocks(kernel, tiles, reading);
+  yield* kernelBlocks(kernel, tiles, reading, thread.ordinals);
   const objects = new ObjectReader(fragment, thread, reading);
   let cells = 0;
   for (const source of sources) {
@@ -196,8 +197,9 @@ async function* kernelBlocks(
   kernel: ScanKernel,
   tiles: readonly OpenTile[],
   reading: Pick<ReadContext, 'turn'>,
+  ordinals?: OrdinalCache,
 ): AsyncGenerator<PartialGroups, void> {
-  const run = new KernelRun(kernel, tiles);
+  const run = new KernelRun(kernel, tiles, ordinals);
   for (;;) {
     while (!run.advance(KERNEL_CELLS_PER_TURN)) await reading.turn();
     yield run.partial();

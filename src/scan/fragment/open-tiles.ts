@@ -5,6 +5,7 @@ import type { SummaryCache } from '../../magnetic/api.ts';
 import { newestVersions, type Slabs, TileReader } from '../../memory/api.ts';
 import { rangesOf } from '../kernel/rows/chunk-ranges.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
+import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
 import { rowsOf } from '../kernel-extents.ts';
 import type { FragmentSource, TileSource } from './fragment.ts';
 import type { TileDictionaries } from './tile-dictionaries.ts';
@@ -17,6 +18,8 @@ export interface ReadingThread {
   readonly dictionaries: TileDictionaries;
   /** Caches summaries across statements. Without it, each summary is read every time. */
   readonly summaries?: SummaryCache;
+  /** Without it, each statement maps the codes of its strings to ordinals anew. */
+  readonly ordinals?: OrdinalCache;
 }
 
 /** Scheduling and cancellation for the reads of one statement or fragment. */

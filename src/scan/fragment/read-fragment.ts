@@ -130,9 +130,9 @@ export async function readGroups(
 ): Promise<GroupsSource> {
   const { kernel, groups } = fragment;
   if (groups === undefined && fragment.sources.every(isInMemory)) {
-    const run = new KernelRun(kernel, tiles);
+    const run = new KernelRun(kernel, tiles, thread.ordinals);
     while (!run.advance(KERNEL_CELLS_PER_TURN)) await reading.turn();
-    return new GroupsSource(fragment, run, () => new KernelRun(kernel, tiles));
+    return new GroupsSource(fragment, run, () => new KernelRun(kernel, tiles, thread.ordinals));
   }
   const merged = new MergedGroups(kernel);
   merged.rowsRead = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));

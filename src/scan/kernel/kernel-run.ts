@@ -15,16 +15,18 @@ import { groupsMax } from '../kernel-extents.ts';
 import { BINNED_INTS, BinSlots } from './groups/bin-slots.ts';
 import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
 import { NO_SEGMENT, SeriesGroups } from './groups/series-groups.ts';
+import { SlotList } from './groups/slot-list.ts';
 import { TimeBins } from './groups/time-bins.ts';
 import { ValueGroups } from './groups/value-groups.ts';
 import { halvesColumn, type ResultColumn, textResults } from './results/results.ts';
 import { type OpenTile, SliceRows } from './rows/open-tile.ts';
 import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
-import { SharedDerivedTexts } from './rows/text-functions.ts';
 import { type KernelKey, type ScanKernel, valueKeysOf } from './scan-kernel.ts';
 import { RUNS } from './states/accumulator.ts';
 import { States } from './states/states.ts';
+import type { OrdinalCache } from './texts/ordinal-cache.ts';
+import { ScanOrdinals } from './texts/text-ordinals.ts';
 
 /** A block with this many slots is complete when its current group ends. */
 export const BLOCK_SLOTS = 16_384;
@@ -37,7 +39,7 @@ export class KernelRun implements GroupBlocks {
    * Each slot has the number of its group of series, the halves of its bin's start, and a number for
    * its value, if a key has values.
    */
-  readonly slots: GroupTable | BinSlots;
+  readonly slots: GroupTable | SlotList | BinSlots;
   readonly #slotKeys: Int32Array;
   readonly columns: readonly ResultColumn[];
   /** The number of rows that were read, or passed over because their times were enough. */
@@ -63,7 +65,7 @@ export class KernelRun implements GroupBlocks {
   #reserved = 0;
   #hasMoved = false;
 
-  constructor(kernel: ScanKernel, opened: readonly OpenTile[]) {
+  constructor(kernel: ScanKernel, opened: readonly OpenTile[], cache?: OrdinalCache) {
     const tiles = kernel.window === undefined ? opened : cutApart(kernel, opened);
     this.#kernel = kernel;
     const extents = tiles.map(({ reader }) => reader.descriptor.statistics);
@@ -72,19 +74,21 @@ export class KernelRun implements GroupBlocks {
     const hasValues = keys.length > 0;
     this.#slotKeys = new Int32Array(BINNED_INTS + Number(hasValues));
     const expected = Math.min(this.groupsExpected, BLOCK_SLOTS);
-    const table = hasValues ? new GroupTable(this.#slotKeys.length, expected) : undefined;
-    this.slots = table ?? new BinSlots(expected);
-    const derived = new SharedDerivedTexts();
-    this.#values =
-      table &&
-      new ValueGroups({ keys, aggregates: kernel.aggregates }, table, this.#slotKeys, derived);
-    this.#groups = new SeriesGroups(kernel, tiles);
-    this.#filters = new RowFilters(kernel, derived);
-    if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
-    this.#states = new States(kernel.aggregates, tiles);
     const bin = kernel.keys.find((key) => key.kind === 'bin');
-    this.#bins = bin && new TimeBins(bin.nanos, this.#slotKeys);
     const [tile] = tiles;
+    const table = tile?.reader.descriptor.table;
+    const ordinals = new ScanOrdinals(undefined, cache && ((name) => cache.of(`${table} ${name}`)));
+    if (hasValues) {
+      const width = this.#slotKeys.length;
+      const slots = bin ? new GroupTable(width, expected) : new SlotList(width);
+      this.#values = new ValueGroups({ ...kernel, keys }, slots, this.#slotKeys, ordinals);
+      this.slots = slots;
+    } else this.slots = new BinSlots(expected);
+    this.#groups = new SeriesGroups(kernel, tiles);
+    this.#filters = new RowFilters(kernel, ordinals);
+    if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
+    this.#states = new States(kernel.aggregates, tiles, ordinals);
+    this.#bins = bin && new TimeBins(bin.nanos, this.#slotKeys);
     this.#rows = tile && new SliceRows(tile);
     this.columns = [...this.#keyColumns(kernel.keys), ...this.#states.columns];
   }
@@ -92,7 +96,10 @@ export class KernelRun implements GroupBlocks {
   /** Adds rows of the bin that #slotKeys has. */
   readonly #addRun = (from: number, until: number): void => {
     if (this.#values === undefined) RUNS.push(this.slots.slotOf(this.#slotKeys), from, until);
-    else this.#values.group(from, until, RUNS);
+    else {
+      if (this.#bins) this.#values.beginCombination();
+      this.#values.group(from, until, RUNS);
+    }
   };
 
   /** Reads about `cells` cells. Returns true once a block is complete. */
@@ -133,6 +140,7 @@ export class KernelRun implements GroupBlocks {
     this.#hasMoved = true;
     this.#isReady = false;
     this.#states.clear(this.slots.count);
+    this.#values?.clear();
     this.slots.clear();
   }
 
@@ -149,6 +157,7 @@ export class KernelRun implements GroupBlocks {
     this.#isGroupBegun = true;
     this.#segment = this.#groups.firstSegment(this.#group);
     this.#slotKeys[0] = this.#group;
+    this.#values?.beginCombination();
     // Without keys there is one result, even where there are no rows.
     if (this.#kernel.keys.length === 0) this.#reserve(this.slots.slotOf(this.#slotKeys));
   }

@@ -5,9 +5,9 @@
  */
 import { assert } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { GroupTable } from '../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import { type PartialGroups, partialGroups } from './groups/partial-groups.ts';
+import { SlotList } from './groups/slot-list.ts';
 import { ValueGroups } from './groups/value-groups.ts';
 import { BLOCK_SLOTS } from './kernel-run.ts';
 import type { RowRange } from './rows/column-view.ts';
@@ -17,6 +17,7 @@ import type { SharedDerivedTexts } from './rows/text-functions.ts';
 import type { RowFilter, ScanKernel } from './scan-kernel.ts';
 import { RUNS } from './states/accumulator.ts';
 import { States } from './states/states.ts';
+import { ScanOrdinals } from './texts/text-ordinals.ts';
 
 /** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
 export function readsBySeries({ window, aggregates }: ScanKernel): boolean {
@@ -27,7 +28,7 @@ export class RowGroupRun {
   readonly #kernel: ScanKernel;
   readonly #rows: VectorRows;
   readonly #filters: RowFilters;
-  readonly #slots = new GroupTable(1);
+  readonly #slots = new SlotList(1);
   readonly #values: ValueGroups | undefined;
   readonly #states: States;
   #reserved = 0;
@@ -42,13 +43,14 @@ export class RowGroupRun {
       { kind: 'time', range: time },
       ...rowFilters,
     ];
+    const ordinals = new ScanOrdinals(derived);
     this.#kernel = kernel;
     this.#rows = new VectorRows(source);
-    this.#filters = new RowFilters({ time: {}, rowFilters: filters }, derived);
-    this.#states = new States(aggregates, [source]);
+    this.#filters = new RowFilters({ time: {}, rowFilters: filters }, ordinals);
+    this.#states = new States(aggregates, [source], ordinals);
     const combination = new Int32Array(1);
     if (keys.length === 0) this.#slots.slotOf(combination);
-    else this.#values = new ValueGroups(kernel, this.#slots, combination, derived);
+    else this.#values = new ValueGroups(kernel, this.#slots, combination, ordinals);
     this.#reserve();
   }
 

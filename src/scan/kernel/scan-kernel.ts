@@ -140,6 +140,13 @@ export function valueKeysOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
   return keys.filter((key) => key.kind === 'value');
 }
 
+/** Returns the columns whose distinct strings are counted exactly, as if they were keys. */
+export function countedTextsOf({ aggregates }: ScanKernel): readonly KernelKey[] {
+  return aggregates.flatMap((each) =>
+    each.kind === 'distinct-texts' ? { kind: 'value', column: each.column } : [],
+  );
+}
+
 export type Moment = 'stddev_samp' | 'stddev_pop' | 'var_samp' | 'var_pop';
 
 export type PairStatistic = 'corr' | 'covar_samp' | 'covar_pop' | 'regr_slope' | 'regr_intercept';
@@ -174,7 +181,9 @@ export type KernelAggregate<C = KernelColumn> =
    * The number of distinct values: approximate for a measure that is not a boolean, and exact for
    * dimensions and measure_name.
    */
-  | { readonly kind: 'distinct'; readonly column: Operand<C> };
+  | { readonly kind: 'distinct'; readonly column: Operand<C> }
+  /** The exact number of distinct values of a varchar measure. */
+  | { readonly kind: 'distinct-texts'; readonly column: C };
 
 export interface ScanKernel<C = KernelColumn> {
   readonly keys: readonly KernelKey<C>[];

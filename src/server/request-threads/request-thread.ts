@@ -29,7 +29,7 @@ const port = assertDefined(parentPort, 'the port of a request thread');
 const { verifies, defaultRegion, keyPair, cacheBytesMax, manualClock, logsDebug } =
   workerData as RequestThreadSettings;
 seriesCaches.limitBytes = cacheBytesMax;
-joinMemoryBudget('request', { zoneMaps: ZONE_MAPS });
+joinMemoryBudget('request', { caches: { zone_map_cache: ZONE_MAPS } });
 
 const send = batchingSender<ToMain>(port, AFTER_TURN);
 const registry = new Registry();

@@ -12,6 +12,7 @@ import {
   extentsOf,
   type FragmentSource,
   fitsKernel,
+  fitsOrdinals,
   type GroupsFragment,
   hasShortSeries,
   isDecodable,
@@ -90,10 +91,15 @@ export function kernelWork(open: OpenScan, scan: StatementScan): KernelWork | un
   scan.requestCaching(before?.isShared ? { ...rest, objects: [] } : rest);
   if (before === undefined || !(deps.readsFragments || local.every(isInMemory))) return undefined;
   const { shares, isShared, isTentative } = before;
-  // Tentative fragments watch their own memory.
-  if (!fitsMemory(isTentative ? local : [...local, ...shares.flat()], rest, scan)) return undefined;
-
   const late = divided.flat();
+  // Tentative fragments watch their own memory.
+  const isSmall = fitsMemory(isTentative ? local : [...local, ...shares.flat()], rest, scan);
+  if (!isSmall) {
+    const isAlone = shares.length + late.length + remoteGroups.length === 0;
+    const memory = { slabs: deps.memory.slabs, bytesMax: deps.engineBytesMax };
+    if (!(isAlone && fitsOrdinals(kernel, local, memory))) return undefined;
+  }
+
   if (answered.groups.length > 0)
     fastPaths.recordUse(lookups?.groups ? 'series_index' : 'tile_index');
   if (answered.summed.length > 0) fastPaths.recordUse('summaries');
@@ -110,6 +116,7 @@ export function kernelWork(open: OpenScan, scan: StatementScan): KernelWork | un
     kernel,
     names,
     sources: [...local, ...summed],
+    ...(!isSmall && { hasManyTexts: true }),
   };
   const count = shares.length + late.length;
   const partOf = (part: Partial<GroupsFragment>, mayGiveUp: boolean): GroupsFragment => ({

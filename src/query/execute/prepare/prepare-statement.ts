@@ -11,7 +11,7 @@
 
 import { ServiceError } from '../../../base/errors.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
-import { LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
+import { DIRECT_SORT_ROWS_MAX, LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
 import { withRelations } from '../../../base/sql-template.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
@@ -28,6 +28,7 @@ import {
 } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
+import type { DirectResult } from '../../plan/api.ts';
 import { type PlannedPasses, type QueryPlan, sqlPlan, windowPasses } from '../../plan/api.ts';
 import { type LocalReaders, nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
@@ -280,7 +281,8 @@ function statementOf(
     .map((table) => table.plan.kernel && scans.kernel(table))
     .filter((each) => each !== undefined);
   const [scan] = groups;
-  if (direct && scan) return { plan, statement: { kind: 'groups', types, scan, result: direct } };
+  if (direct && scan && !(scan.hasManyTexts && sortsMany(direct)))
+    return { plan, statement: { kind: 'groups', types, scan, result: direct } };
   const running = new Set(groups.map(({ scanId }) => scanId));
   const left = sqlPlan(plan, planned, { running, exactScans: true });
   const isSorted = sortsAllRows(left);
@@ -356,4 +358,9 @@ function tablesOf(
   { scans }: QueryPlan,
 ): readonly ScannedTable[] {
   return scans.map((scan) => new ScannedTable(scan, lookup, now));
+}
+
+/** Whether SQL would be faster at sorting this result, if it has many groups. */
+function sortsMany({ order, limit, offset = 0n }: DirectResult): boolean {
+  return order.length > 0 && (limit === undefined || limit + offset > DIRECT_SORT_ROWS_MAX);
 }

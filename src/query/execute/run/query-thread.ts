@@ -8,6 +8,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
+import { ORDINAL_CACHE_BYTES_MAX, ORDINAL_CACHE_SHARE } from '../../../base/limits/query.ts';
 import { UNLOAD_DISK_BYTES_MAX, UNLOAD_DISK_SHARE_MAX } from '../../../base/limits/unload.ts';
 import { REGEXP_V8_FLAGS } from '../../../base/text/java-regexp.ts';
 import { EngineError, openEngine } from '../../../engine/api.ts';
@@ -18,7 +19,7 @@ import { post } from '../../../host/thread-messages.ts';
 import { giveWay } from '../../../host/thread-priority.ts';
 import { PinClient, SummaryCache } from '../../../magnetic/api.ts';
 import { imageMemory, Slabs } from '../../../memory/api.ts';
-import { TileDictionaries, ZONE_MAPS } from '../../../scan/api.ts';
+import { OrdinalCache, TileDictionaries, ZONE_MAPS } from '../../../scan/api.ts';
 import { registerFunctions } from '../../functions/register-functions.ts';
 import type { FilesLocation } from '../unload/files-task.ts';
 import { SparePages } from './page-buffer.ts';
@@ -60,8 +61,14 @@ registerFunctions(engine, (bytes) => {
 });
 
 const summaries = new SummaryCache(nodeDisk, settings.summaryBytesMax);
-const thread = { engine, slabs, dictionaries, summaries, pages, files };
-joinMemoryBudget('query', { engine, summaries, zoneMaps: ZONE_MAPS });
+const ordinals = new OrdinalCache(
+  Math.min(ORDINAL_CACHE_BYTES_MAX, settings.memoryBytesMax * ORDINAL_CACHE_SHARE),
+);
+const thread = { engine, slabs, dictionaries, summaries, ordinals, pages, files };
+joinMemoryBudget('query', {
+  engine,
+  caches: { summary_cache: summaries, zone_map_cache: ZONE_MAPS, ordinal_cache: ordinals },
+});
 
 function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): void {
   post(port, message, memory);
@@ -127,6 +134,7 @@ async function end(run: number): Promise<void> {
   runs.delete(run);
   await threadRun.close();
   pinClients.delete(run);
+  ordinals.trim();
   send({ kind: 'ended', run });
 }
 

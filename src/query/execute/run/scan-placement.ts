@@ -76,6 +76,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
     case 'groups': {
       const { scan, result } = statement;
       const { limit = Infinity, outputs } = result;
+      if (scan.hasManyTexts) return false;
       // Assumes that summaries cover all objects.
       if (!scan.sources.every((source) => isInMemory(source) || isSummed(source))) return false;
       const { kernel, sources } = scan;
@@ -205,7 +206,7 @@ function groupFragments(
   // The scan is small enough for one thread, so no further estimate is needed.
   if (kernelCells(kernel, sources) < cellsMin) return [];
   if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
-  if (!isDivisible(kernel)) return [];
+  if (!isDivisible(kernel) || part.hasManyTexts) return [];
   const { groups: _, ...read } = part;
   const fragments = splitFragment({ ...read, groupsBytesMax }, threads, cellsMin);
   const tiles = sources.filter(isInMemory);

@@ -1,7 +1,9 @@
 /** Assigns numbers to the distinct values of a grouping key, and turns them back into results. */
 import { GroupTable } from '../../../base/group-table.ts';
-import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
+import type { ColumnType } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
+import { newInts } from '../small-arrays.ts';
+import { TextTable } from '../texts/text-table.ts';
 
 /** The values of a column in partial groups (partial-groups.ts). */
 export type PartialColumn =
@@ -20,34 +22,21 @@ export const NULL_NUMBER = 0;
 
 export class KeyValues {
   readonly #type: ColumnType;
-  readonly #texts = [''];
-  readonly #numbers = new Map<string, number>();
+  /** The number of a string is its ordinal. */
+  readonly texts: TextTable;
   readonly #cells = new GroupTable(2);
   readonly #cell = new Int32Array(2);
   /** High halves of the first cells: 0 and -0 are equal, and are written differently. */
   readonly #highs: number[] = [];
 
-  constructor(type: ColumnType) {
+  constructor(type: ColumnType, texts = new TextTable()) {
+    this.texts = texts;
     this.#type = type;
   }
 
   /** The highest number. */
   get count(): number {
-    return this.#numbers.size + this.#cells.count;
-  }
-
-  /** The strings by their numbers. */
-  get texts(): readonly string[] {
-    return this.#texts;
-  }
-
-  ofText(text: string): number {
-    let number = this.#numbers.get(text);
-    if (number === undefined) {
-      number = this.#texts.push(text) - 1;
-      this.#numbers.set(text, number);
-    }
-    return number;
+    return this.texts.count + this.#cells.count;
   }
 
   /** Numbers a value by the halves of its cell. Booleans have only the first one. */
@@ -63,7 +52,7 @@ export class KeyValues {
   /** Returns the number of each group's value in a column of groups. */
   ofColumn(column: PartialColumn, groups: number): Int32Array {
     if (column.kind === 'texts') {
-      const numbers = column.texts.map((text) => this.ofText(text));
+      const numbers = column.texts.map((text) => this.texts.ofText(text));
       return column.codes.map((code) => (code < 0 ? NULL_NUMBER : numbers[code]!));
     }
     const { cells32, isNull } = column;
@@ -78,23 +67,31 @@ export class KeyValues {
 
   /** Returns the column of results whose slots have values with these numbers. */
   column(numberOf: (slot: number) => number): ResultColumn {
-    const dictionary = scanDictionary(this.#texts);
+    if (this.#type === 'varchar') return this.#textColumn(numberOf);
     return {
       write: (out, from, until) => {
-        const isText = this.#type === 'varchar';
         const bytes = this.#type === 'boolean' ? out.bytes : undefined;
         const { cells32 } = out;
         const lows = this.#cells.cells[0]!;
         for (let row = 0; row < until - from; row++) {
           const number = numberOf(from + row);
           if (number === NULL_NUMBER) out.setNull(row);
-          else if (isText) out.fillText(dictionary, number, row, row + 1);
           else if (bytes !== undefined) bytes[row] = lows[number - 1]!;
           else {
             cells32[row * 2] = lows[number - 1]!;
             cells32[row * 2 + 1] = this.#highs[number - 1]!;
           }
         }
+      },
+    };
+  }
+
+  #textColumn(numberOf: (slot: number) => number): ResultColumn {
+    return {
+      write: (out, from, until) => {
+        const codes = newInts(until - from);
+        for (let row = 0; row < codes.length; row++) codes[row] = numberOf(from + row) || -1;
+        out.putCodes(this.texts, codes, { from: 0, until: codes.length, row: 0 });
       },
     };
   }

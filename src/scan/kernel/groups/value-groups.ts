@@ -18,15 +18,18 @@ import { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
 import { NO_INTS, TIME } from '../rows/stored-cells.ts';
-import type { SharedDerivedTexts } from '../rows/text-functions.ts';
 import { vectorLoops } from '../rows/vector-loops.ts';
 import type { KernelKey, ScanKernel } from '../scan-kernel.ts';
 import type { Runs } from '../states/accumulator.ts';
+import type { ScanOrdinals } from '../texts/text-ordinals.ts';
 import { PairTable } from './pair-table.ts';
+import type { SlotList } from './slot-list.ts';
 import { type Positions, ValueKey } from './value-keys.ts';
 
 /** Rows are not reordered if runs of equal values are at least this long on average. */
 const RUN_ROWS_MIN = 3;
+/** With more values than this, few repeat within a vector, so reordering gains nothing. */
+const REORDERED_VALUES_MAX = 4 * CHUNK_ROWS_MAX;
 
 export class ValueGroups {
   readonly #keys: readonly ValueKey[];
@@ -34,10 +37,14 @@ export class ValueGroups {
   readonly #pairs: readonly PairTable[];
   /** The combined numbers of the bound runs, or of the rows if they are being reordered. */
   readonly #numbers: Int32Array;
-  readonly #slots: GroupTable;
+  readonly #slots: GroupTable | SlotList;
   readonly #combination: Int32Array;
   /** One more than the slot that each number had last, or 0. */
   #lastSlots = NO_INTS;
+  /** The slots from this one on have the current values of the other keys. */
+  #firstSlot = 0;
+  /** The last slot of each bound run's number, as of bind(). */
+  readonly #slotsOfRuns = new Int32Array(CHUNK_ROWS_MAX);
   readonly #order = new Int32Array(CHUNK_ROWS_MAX);
   /** The original selection, if the rows are being reordered. */
   #unordered: Int32Array | undefined;
@@ -50,15 +57,18 @@ export class ValueGroups {
   /** Rows that are only counted need no order. */
   readonly #areRowsRead: boolean;
 
-  /** The caller fills `combination`, which is a key of `slots`, except for its last integer. */
+  /**
+   * The caller fills `combination`, which is a key of `slots`, except for its last integer. A list
+   * of slots suffices if it never returns to an earlier combination.
+   */
   constructor(
     { keys, aggregates }: Pick<ScanKernel, 'keys' | 'aggregates'>,
-    slots: GroupTable,
+    slots: GroupTable | SlotList,
     combination: Int32Array,
-    derived: SharedDerivedTexts,
+    ordinals: ScanOrdinals,
   ) {
     this.#areRowsRead = aggregates.some(({ kind }) => kind !== 'count-rows');
-    this.#keys = keys.map((key) => valueKeyOf(key, derived));
+    this.#keys = keys.map((key) => valueKeyOf(key, ordinals));
     this.#pairs = keys.slice(1).map(() => new PairTable());
     this.#numbers = this.#keys.at(-1)!.numbers;
     this.#slots = slots;
@@ -76,6 +86,17 @@ export class ValueGroups {
     });
   }
 
+  /** To be called whenever the caller's part of the combination may have changed. */
+  beginCombination(): void {
+    this.#firstSlot = this.#slots.count;
+  }
+
+  /** To be called before the slots are cleared. */
+  clear(): void {
+    const numbers = this.#slots.cells.at(-1)!;
+    for (let slot = 0; slot < this.#slots.count; slot++) this.#lastSlots[numbers[slot]!] = 0;
+  }
+
   /** Sets the rows that are grouped next. */
   bind(rows: VectorRows): void {
     const { from, until } = rows;
@@ -85,23 +106,30 @@ export class ValueGroups {
       key.bind(rows);
       key.splitRuns(rows);
     }
-    const runs = loops.listRuns(rows, Math.ceil((until - from) / RUN_ROWS_MIN));
+    const runRowsMin = this.#highest > REORDERED_VALUES_MAX ? 1 : RUN_ROWS_MIN;
+    const runs = loops.listRuns(rows, Math.ceil((until - from) / runRowsMin));
     this.#count = 0;
     this.#unordered = runs === 0 ? rows.order : undefined;
     if (runs === 0) this.#number(rows, { positions: IN_PLACE, from, until });
     else this.#number(rows, { positions: loops.runStarts, from: 0, until: runs });
+    // A loop without branches lets the processor wait for several cache misses at once.
+    const [slots, lastSlots, numbers] = [this.#slotsOfRuns, this.#lastSlots, this.#numbers];
+    for (let run = 0; run < runs; run++) slots[run] = lastSlots[numbers[run]!]! - 1;
+  }
+
+  get #highest(): number {
+    return (this.#pairs.at(-1) ?? this.#keys[0]!.values).count;
   }
 
   #number(rows: VectorRows, some: Positions): void {
     const keys = this.#keys;
     keys[0]!.number(rows, some);
-    let highest = keys[0]!.values.count;
     for (let at = 1; at < keys.length; at++) {
       const pairs = this.#pairs[at - 1]!;
       keys[at]!.number(rows, some);
       pairs.numberAll(keys[at - 1]!.numbers, keys[at]!.numbers, some);
-      highest = pairs.count;
     }
+    const highest = this.#highest;
     if (highest < this.#offsets.length) return;
     this.#offsets = new Int32Array((highest + 32) * 2);
     this.#lastSlots = grownInts(this.#lastSlots, this.#offsets.length);
@@ -121,7 +149,12 @@ export class ValueGroups {
     let run = this.#count;
     for (let first = from; first < until; ) {
       const end = runStarts[run + 1]!;
-      runs.push(this.#slotOf(numbers[run]!), first, Math.min(end, until));
+      const last = this.#slotsOfRuns[run]!;
+      runs.push(
+        last >= this.#firstSlot ? last : this.#slotOf(numbers[run]!),
+        first,
+        Math.min(end, until),
+      );
       if (end <= until) run++;
       first = end;
     }
@@ -160,8 +193,7 @@ export class ValueGroups {
   #slotOf(number: number): number {
     const combination = this.#combination;
     const last = this.#lastSlots[number]! - 1;
-    // Without other keys, a number keeps its slot.
-    if (last >= 0 && combination.length === 1) return last;
+    if (last >= this.#firstSlot) return last;
     combination[combination.length - 1] = number;
     const slot = this.#slots.slotOf(combination);
     this.#lastSlots[number] = slot + 1;
@@ -169,9 +201,11 @@ export class ValueGroups {
   }
 }
 
-function valueKeyOf(key: KernelKey, derived: SharedDerivedTexts): ValueKey {
+function valueKeyOf(key: KernelKey, ordinals: ScanOrdinals): ValueKey {
   if (key.kind === 'bin')
     return new ValueKey(new ColumnView(TIME, 'stored', new BinStarts(key.nanos)), 'bigint');
-  const texts = key.kind === 'value' ? derived.of(key.functions) : undefined;
-  return new ValueKey(viewOf(key.column), columnTypeOf(key.column), texts);
+  const type = columnTypeOf(key.column);
+  const functions = key.kind === 'value' ? key.functions : undefined;
+  const texts = type === 'varchar' ? ordinals.of(key.column, functions) : undefined;
+  return new ValueKey(viewOf(key.column), type, texts);
 }

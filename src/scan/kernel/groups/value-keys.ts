@@ -1,6 +1,6 @@
 /**
- * Numbers the values that a grouping key has in the rows of a vector. A string is looked up once
- * for each code of its dictionary, and other values pass through a cache of recent ones.
+ * Numbers the values that a grouping key has in the rows of a vector. The number of a string is its
+ * ordinal (texts/text-ordinals.ts), and other values pass through a cache of recent ones.
  *
  *     state     idle  idle  error  idle
  *     numbers     1     1     2      1
@@ -9,12 +9,11 @@
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ColumnType } from '../../../engine/api.ts';
-import { ByDictionary } from '../rows/by-dictionary.ts';
 import type { ColumnView, RowRange } from '../rows/column-view.ts';
-import { type ColumnDictionary, IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
+import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import { NO_INTS } from '../rows/stored-cells.ts';
-import type { DerivedTexts } from '../rows/text-functions.ts';
 import { vectorLoops } from '../rows/vector-loops.ts';
+import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { KeyValues, NULL_NUMBER } from './key-values.ts';
 
 /** The direct-mapped cache has 2^11 entries of four integers: the halves of a cell, and its number. */
@@ -35,19 +34,15 @@ export class ValueKey {
   readonly numbers = new Int32Array(CHUNK_ROWS_MAX);
   readonly #type: ColumnType;
   readonly #view: ColumnView;
-  readonly #derived: DerivedTexts | undefined;
+  readonly #ordinals: TextOrdinals | undefined;
   readonly #recent: Int32Array;
-  /**
-   * For each code, one more than the number of its value, or 0 until it occurs. Pages of such an
-   * array that no code falls into are never touched, and so take no memory.
-   */
-  readonly #ofCodes = new ByDictionary(({ size }: ColumnDictionary) => new Int32Array(size));
 
-  constructor(view: ColumnView, type: ColumnType, derived?: DerivedTexts) {
-    this.values = new KeyValues(type);
+  /** Strings need `ordinals`. */
+  constructor(view: ColumnView, type: ColumnType, ordinals?: TextOrdinals) {
+    this.values = new KeyValues(type, ordinals?.table);
     this.#type = type;
     this.#view = view;
-    this.#derived = derived;
+    this.#ordinals = ordinals;
     this.#recent = type === 'varchar' || type === 'boolean' ? NO_INTS : new Int32Array(RECENT_INTS);
   }
 
@@ -69,7 +64,7 @@ export class ValueKey {
   /** Numbers the values at some positions of the bound rows. */
   number(rows: VectorRows, some: Positions): void {
     if (this.#view.isAbsent) this.numbers.fill(NULL_NUMBER, some.from, some.until);
-    else if (this.#type === 'varchar') this.#numberTexts(rows, some);
+    else if (this.#ordinals) this.#numberTexts(rows, some, this.#ordinals);
     else if (this.#type === 'boolean') this.#numberFlags(rows, some);
     else this.#numberCells(some);
   }
@@ -86,15 +81,13 @@ export class ValueKey {
     }
   }
 
-  #numberTexts(rows: VectorRows, some: Positions): void {
+  #numberTexts(rows: VectorRows, some: Positions, ordinals: TextOrdinals): void {
     const { ints, base, stored } = this.#view;
-    const { dictionary } = stored;
-    const cached = this.#ofCodes.of(rows.source.index, dictionary);
-    for (let i = this.#knownTexts(rows, some, some.from, cached); i < some.until; ) {
-      const code = ints[base + rows.order[some.positions[i]!]!]!;
-      const text = this.#derived ? this.#derived.of(dictionary, code) : dictionary.text(code);
-      cached[code] = 1 + (text === null ? NULL_NUMBER : this.values.ofText(text));
-      i = this.#knownTexts(rows, some, i, cached);
+    ordinals.bind(rows.source, stored.dictionary);
+    const { mapping } = ordinals;
+    for (let i = this.#knownTexts(rows, some, some.from, mapping); i < some.until; ) {
+      this.numbers[i] = ordinals.ordinalOf(ints[base + rows.order[some.positions[i]!]!]!);
+      i = this.#knownTexts(rows, some, i + 1, mapping);
     }
   }
 

@@ -8,8 +8,15 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import type { ColumnType, ScanColumn, ScanDictionary, VectorView } from '../../../engine/api.ts';
+import {
+  type ColumnType,
+  type ScanColumn,
+  type ScanDictionary,
+  scanDictionary,
+  type VectorView,
+} from '../../../engine/api.ts';
 import { extendedInts } from '../small-arrays.ts';
+import { TextTable } from '../texts/text-table.ts';
 
 export class FilledColumn implements ScanColumn {
   readonly type: ColumnType;
@@ -22,6 +29,8 @@ export class FilledColumn implements ScanColumn {
   isNull: Uint8Array | undefined;
   /** The first is the string of rows that have none. */
   readonly #texts = [''];
+  /** Replaces #texts if all strings come from this table. They are then decoded only when read. */
+  #table: TextTable | undefined;
   #lastDictionary: ScanDictionary | undefined;
   #lastCode = -1;
 
@@ -92,7 +101,12 @@ export class FilledColumn implements ScanColumn {
     const { isNull } = this;
     const cells = this.#ensureCapacity(until);
     const rows = until - from;
-    if (this.type === 'varchar') return new FilledTexts(this.#texts, cells, { isNull, from, rows });
+    if (this.type === 'varchar')
+      return new FilledTexts(this.#table ?? scanDictionary(this.#texts), cells, {
+        isNull,
+        from,
+        rows,
+      });
     const allValid = isNull === undefined;
     const isRowNull = (row: number) => isNull?.[from + row] === 1;
     const { buffer, byteOffset } = cells;
@@ -134,7 +148,10 @@ export class FilledColumn implements ScanColumn {
 
   /** Rows of a series follow each other, so the last string is often the next one. */
   #numberOf(dictionary: ScanDictionary, code: number): number {
+    if (this.#texts.length === 1 && dictionary instanceof TextTable) this.#table ??= dictionary;
+    if (dictionary === this.#table) return code;
     if (dictionary !== this.#lastDictionary || code !== this.#lastCode) {
+      assert(this.#table === undefined, 'a key has one table of strings');
       this.#lastDictionary = dictionary;
       this.#lastCode = code;
       this.#texts.push(dictionary.text(code));
@@ -152,13 +169,13 @@ class FilledTexts implements TextRows {
   readonly kind = 'varchar';
   readonly rows: number;
   readonly allValid: boolean;
-  readonly #texts: readonly string[];
+  readonly #texts: ScanDictionary;
   readonly #numbers: Int32Array;
   readonly #isNull: Uint8Array | undefined;
   readonly #from: number;
 
   constructor(
-    texts: readonly string[],
+    texts: ScanDictionary,
     numbers: Int32Array,
     rows: {
       readonly isNull: Uint8Array | undefined;
@@ -179,6 +196,6 @@ class FilledTexts implements TextRows {
   }
 
   text(row: number): string {
-    return this.#texts[this.#numbers[this.#from + row]!]!;
+    return this.#texts.text(this.#numbers[this.#from + row]!);
   }
 }

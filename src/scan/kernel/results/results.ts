@@ -6,7 +6,6 @@ import { StoredCells } from '../rows/stored-cells.ts';
 import type { KernelColumn, Moment, Operand, PairStatistic } from '../scan-kernel.ts';
 import { newInts } from '../small-arrays.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
-import type { IntegerSums } from '../states/integer-sums.ts';
 import type { Moments } from '../states/moments.ts';
 
 export interface ResultColumn {
@@ -63,20 +62,6 @@ export function halvesColumn(
       for (let slot = from; slot < until; slot++) {
         if (has?.[slot] === 0) out.setNull(slot - from);
         else setInteger(cells32, slot - from, low[slot]!, high[slot]!);
-      }
-    },
-  };
-}
-
-export function integerSumColumn(states: IntegerSums): ResultColumn {
-  return {
-    write(out, from, until) {
-      const { cells32 } = out;
-      const { state } = states;
-      for (let slot = from; slot < until; slot++) {
-        if (state.counts[slot] === 0) out.setNull(slot - from);
-        else if (!states.fits(slot)) throw new RangeError('bigint addition overflow');
-        else setInteger(cells32, slot - from, state.low[slot]!, state.middle[slot]!);
       }
     },
   };

@@ -8,13 +8,13 @@
 import { assert, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { KernelComparison, Operand, RowFilter, SeriesFilter } from '../scan-kernel.ts';
+import { ScanOrdinals } from '../texts/text-ordinals.ts';
 import { Constant } from './calculations.ts';
 import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
 import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
-import { SharedDerivedTexts } from './text-functions.ts';
 import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
 import { TimeTest } from './time-ranges.ts';
 
@@ -24,7 +24,7 @@ export type ViewOf = (operand: Operand, as?: 'stored' | 'double') => ColumnView;
 export function rowTest(
   filter: RowFilter,
   viewOf: ViewOf,
-  derived = new SharedDerivedTexts(),
+  ordinals = new ScanOrdinals(),
   isNegated = false,
 ): RowTest {
   switch (filter.kind) {
@@ -43,8 +43,9 @@ export function rowTest(
       return new Comparison([left!, right!], { operator, isNegated, isDouble });
     }
     case 'text': {
-      const test = new TextTest(filter.condition, derived.of(filter.functions));
-      return new OfText(viewOf(filter.column), test, !isNegated);
+      const { column, condition, functions } = filter;
+      const test = new TextTest(condition, functions && ordinals.of(column, functions));
+      return new OfText(viewOf(column), test, !isNegated);
     }
     case 'flag':
       return new OfFlag(viewOf(filter.column), !isNegated);
@@ -54,15 +55,15 @@ export function rowTest(
       return new TimeTest(filter.range, !isNegated);
     case 'series':
       return new OfSeriesTest(filter.filter, !isNegated, () =>
-        rowTest(filter.filter, viewOf, derived, isNegated),
+        rowTest(filter.filter, viewOf, ordinals, isNegated),
       );
     case 'and':
     case 'or': {
-      const tests = filter.operands.map((each) => rowTest(each, viewOf, derived, isNegated));
+      const tests = filter.operands.map((each) => rowTest(each, viewOf, ordinals, isNegated));
       return (filter.kind === 'and') === isNegated ? new AnyTest(tests) : new AllTest(tests);
     }
     case 'not':
-      return rowTest(filter.operand, viewOf, derived, !isNegated);
+      return rowTest(filter.operand, viewOf, ordinals, !isNegated);
     default:
       return assertNever(filter, 'row filter');
   }
@@ -107,7 +108,7 @@ class OfText extends ColumnTest {
 
   protected pass({ ints, base, stored }: ColumnView, rows: VectorRows, out: Int32Array): void {
     const { source, order, from, until } = rows;
-    const tested = this.#test.tested.of(source.index, stored.dictionary);
+    const tested = this.#test.bind(source, stored.dictionary);
     const [passing, isInPlace] = [this.#passing, order === IN_PLACE];
     let count = 0;
     // The inner loop calls nothing, so that its arrays are looked up once.

@@ -7,11 +7,11 @@
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { SliceFilter } from '../../../memory/api.ts';
 import type { ScanKernel } from '../scan-kernel.ts';
+import type { ScanOrdinals } from '../texts/text-ordinals.ts';
 import { type OpenTile, SliceRows, type VectorRows } from './open-tile.ts';
 import { AllTest, rowTest } from './row-conditions.ts';
 import { viewOf } from './row-values.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
-import type { SharedDerivedTexts } from './text-functions.ts';
 import { TimeClamp } from './time-ranges.ts';
 
 export type ScanFilters = Pick<ScanKernel, 'time' | 'seriesFilters' | 'rowFilters'>;
@@ -49,11 +49,11 @@ export class RowFilters {
 
   constructor(
     { time, rowFilters }: Pick<ScanFilters, 'time' | 'rowFilters'>,
-    derived?: SharedDerivedTexts,
+    ordinals?: ScanOrdinals,
   ) {
     if ((time.from ?? time.until) !== undefined) this.#times = new TimeClamp(time);
     if (rowFilters.length === 0) return;
-    this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf, derived)));
+    this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf, ordinals)));
   }
 
   /** Narrows the rows, which stay valid until the next call. Returns false if none is left. */

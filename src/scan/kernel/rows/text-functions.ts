@@ -53,7 +53,7 @@ export class DerivedTexts {
   }
 }
 
-/** Gives the filters and keys of a kernel the same DerivedTexts for the same functions. */
+/** Gives all row groups of a fragment the same DerivedTexts for the same functions. */
 export class SharedDerivedTexts {
   #byFunctions: Map<string, DerivedTexts> | undefined;
 

@@ -13,10 +13,16 @@
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
 import type { TextCondition } from '../scan-kernel.ts';
+import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { ByDictionary } from './by-dictionary.ts';
 import { type ByteMatcher, byteMatcher } from './byte-matcher.ts';
-import type { SeriesSource, SourceDictionary } from './open-tile.ts';
-import type { DerivedTexts } from './text-functions.ts';
+import type {
+  ColumnDictionary,
+  SeriesSource,
+  SourceDictionary,
+  VectorSource,
+} from './open-tile.ts';
+import { NO_BYTES } from './stored-cells.ts';
 
 /** The cached result for a string: 0 if untested, or one of these. */
 export const NO_MATCH = 1;
@@ -41,17 +47,19 @@ function untested(dictionary: SourceDictionary): Tested {
 }
 
 export class TextTest {
-  readonly tested = new ByDictionary(untested);
+  readonly #tested = new ByDictionary(untested);
   readonly #matches: (text: string) => boolean;
   readonly #condition: TextCondition;
   /** It is compiled for the first dictionary that has bytes, which those of summaries have not. */
   #bytes: ByteMatcher | undefined;
-  readonly #derived: DerivedTexts | undefined;
+  /** Present if the condition tests the results of functions, each of which is tested once. */
+  readonly #derived: TextOrdinals | undefined;
+  readonly #byOrdinal = { results: NO_BYTES };
   /** The result if the functions return NULL. */
   readonly #ofNull: number;
   readonly #equality: Equality | undefined;
 
-  constructor(condition: TextCondition, derived?: DerivedTexts) {
+  constructor(condition: TextCondition, derived?: TextOrdinals) {
     this.#matches = matcherOf(condition);
     this.#derived = derived;
     this.#ofNull = condition.kind === 'is-null' ? MATCH : UNKNOWN;
@@ -60,7 +68,13 @@ export class TextTest {
   }
 
   matches({ index, reader }: SeriesSource, code: number): boolean {
-    return this.resultOf(this.tested.of(index, reader.dictionary), code) === MATCH;
+    return this.resultOf(this.#tested.of(index, reader.dictionary), code) === MATCH;
+  }
+
+  /** Prepares resultOf() for the codes of a column in this source. */
+  bind(source: VectorSource, dictionary: ColumnDictionary): Tested {
+    this.#derived?.bind(source, dictionary);
+    return this.#tested.of(source.index, dictionary);
   }
 
   resultOf(tested: Tested, code: number): number {
@@ -107,18 +121,27 @@ export class TextTest {
   }
 
   #test(dictionary: SourceDictionary, code: number): number {
-    if (this.#derived !== undefined) {
-      const text = this.#derived.of(dictionary, code);
-      if (text === null) return this.#ofNull;
-      return this.#matches(text) ? MATCH : NO_MATCH;
-    }
+    if (this.#derived !== undefined) return this.#testDerived(this.#derived, code);
     const span = this.#bytes && dictionary.utf8?.(code);
     const isMatch = (span && this.#bytes?.matches(span)) ?? this.#matches(dictionary.text(code));
     return isMatch ? MATCH : NO_MATCH;
   }
 
+  #testDerived(derived: TextOrdinals, code: number): number {
+    const ordinal = derived.cheapOrdinalOf(code);
+    if (ordinal < 0) return this.#testText(derived.textOf(code));
+    const results = this.#reserve(this.#byOrdinal, ordinal + 1);
+    results[ordinal] ||= this.#testText(ordinal === 0 ? null : derived.table.text(ordinal));
+    return results[ordinal];
+  }
+
+  #testText(text: string | null): number {
+    if (text === null) return this.#ofNull;
+    return this.#matches(text) ? MATCH : NO_MATCH;
+  }
+
   /** Returns the results, with space for at least this many codes. */
-  #reserve(tested: Tested, codes: number): Uint8Array {
+  #reserve(tested: Pick<Tested, 'results'>, codes: number): Uint8Array {
     const { results } = tested;
     if (codes <= results.length) return results;
     const larger = new Uint8Array(Math.max(codes, 2 * results.length));

@@ -15,7 +15,6 @@ import {
   countColumn,
   doubleColumn,
   halvesColumn,
-  integerSumColumn,
   momentColumn,
   type ResultColumn,
 } from '../results/results.ts';
@@ -31,6 +30,7 @@ import type {
   PairStatistic,
   ScanKernel,
 } from '../scan-kernel.ts';
+import { ScanOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator } from './accumulator.ts';
 import { Counts, DoubleSums } from './accumulator.ts';
 import { DistinctTexts } from './distinct-texts.ts';
@@ -63,9 +63,15 @@ export class AggregateStates {
   readonly accumulators: MergingAccumulator[] = [];
   readonly views = new Map<string, ColumnView>();
   readonly #edgeColumn: EdgeColumn;
+  readonly #ordinals: ScanOrdinals;
   readonly #byKey = new Map<string, MergingAccumulator>();
 
-  constructor(aggregates: readonly KernelAggregate[], edgeColumn: EdgeColumn) {
+  constructor(
+    aggregates: readonly KernelAggregate[],
+    edgeColumn: EdgeColumn,
+    ordinals = new ScanOrdinals(),
+  ) {
+    this.#ordinals = ordinals;
     this.#edgeColumn = edgeColumn;
     this.columns = aggregates.map((aggregate, at) => this.#columnOf(aggregate, at));
   }
@@ -90,9 +96,7 @@ export class AggregateStates {
         return doubleColumn(() => ({ has: state.counts, values: state.sums, isMean }));
       }
       case 'sum-integer':
-        return integerSumColumn(
-          this.#state(key, () => new IntegerSums(this.#view(aggregate.column))),
-        );
+        return this.#state(key, () => new IntegerSums(this.#view(aggregate.column)));
       case 'stddev_samp':
       case 'stddev_pop':
       case 'var_samp':
@@ -109,10 +113,12 @@ export class AggregateStates {
       }
       case 'time-series':
         return this.#state(key, () => new TimeSeries(this.#view(aggregate.column))).column;
+      case 'distinct-texts':
+        return this.#distinctTexts(aggregate.column, key);
       case 'distinct': {
         const { column } = aggregate;
         if (column.kind !== 'measure' && column.kind !== 'computed') {
-          return this.#state(key, () => new DistinctTexts(column)).column;
+          return this.#distinctTexts(column, key);
         }
         const view = column.type === 'varchar' ? this.#hashes(column) : this.#view(column);
         return this.#state(key, () => new DistinctValues(view, cellsOf(column))).column;
@@ -125,6 +131,10 @@ export class AggregateStates {
       default:
         return assertNever(kind, 'aggregate');
     }
+  }
+
+  #distinctTexts(column: KernelColumn, key: string): ResultColumn {
+    return this.#state(key, () => new DistinctTexts(column, this.#ordinals.of(column))).column;
   }
 
   #moments({ kind, column }: OfMoments, x: Operand, key: string): ResultColumn {
@@ -251,6 +261,7 @@ export function aggregateType(aggregate: KernelAggregate): ColumnType | ListType
     case 'count-rows':
     case 'count':
     case 'distinct':
+    case 'distinct-texts':
     case 'sum-integer':
       return 'bigint';
     case 'min':

@@ -1,9 +1,8 @@
 /**
- * Counts the distinct values of a dimension, or of the measure name, in each slot.
+ * Counts the distinct strings of a column in each slot, exactly. Each slot has a sparse bitmap of
+ * their ordinals, whose words are found through a hash table.
  *
- *     slot 0  host a, b, a  ─►  pairs (0, a), (0, b)  ─►  2
- *
- * All rows of a slice have the same value, so each of its runs is visited once.
+ *     slot 0  ordinals 1, 2, 1, 33  ─►  word (0, 0): 110   word (0, 1): 10  ─►  3
  */
 
 import { grownInts } from '../../../base/group-table.ts';
@@ -16,9 +15,10 @@ import { SliceRows, type VectorRows } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import { vectorLoops } from '../rows/vector-loops.ts';
 import type { KernelColumn } from '../scan-kernel.ts';
+import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
-/** With more pairs, of some 30 bytes each, a block of results is complete. */
+/** With more pairs, of up to 36 bytes each, a block of results is complete. */
 const PAIRS_MAX = 2 ** 20;
 
 /** Pairs of a slot and the number of a string. */
@@ -31,18 +31,22 @@ export type DistinctTextState = {
 export class DistinctTexts implements MergingAccumulator {
   readonly #column: KernelColumn;
   readonly #key: ValueKey;
-  #pairs = new PairTable();
+  /** Numbers the words by their slot and their position in its bitmap. */
+  #places = new PairTable();
+  #words: Int32Array = new Int32Array(0);
+  /** The number of bits that are set. */
+  #pairs = 0;
   #counts: Int32Array = new Int32Array(0);
-  /** The number of the string that all bound rows have, if they are a slice. */
+  /** The number of the string that all bound rows have, if it belongs to their series. */
   #number: number | undefined;
 
-  constructor(column: KernelColumn) {
+  constructor(column: KernelColumn, ordinals: TextOrdinals) {
     this.#column = column;
-    this.#key = new ValueKey(new ColumnView(column), 'varchar');
+    this.#key = new ValueKey(new ColumnView(column), 'varchar', ordinals);
   }
 
   get isLarge(): boolean {
-    return this.#pairs.count > PAIRS_MAX;
+    return this.#pairs > PAIRS_MAX;
   }
 
   reserve(slots: number): void {
@@ -50,15 +54,18 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   clear(slots: number): void {
-    this.#pairs = new PairTable();
+    this.#places = new PairTable();
+    this.#words = new Int32Array(0);
+    this.#pairs = 0;
     this.#counts.fill(0, 0, slots);
   }
 
   bind(rows: VectorRows): void {
-    if (rows instanceof SliceRows) {
+    if (rows instanceof SliceRows && this.#column.kind !== 'measure') {
       const { tile, series } = rows;
       const code = seriesCode(tile, series, this.#column);
-      this.#number = code < 0 ? NULL_NUMBER : this.#key.values.ofText(tile.dictionary.text(code));
+      const { texts } = this.#key.values;
+      this.#number = code < 0 ? NULL_NUMBER : texts.ofUtf8(tile.reader.dictionary.utf8(code));
     } else {
       this.#number = undefined;
       const loops = vectorLoops();
@@ -87,20 +94,36 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   #add(slot: number, number: number): void {
-    const known = this.#pairs.count;
-    if (number !== NULL_NUMBER && this.#pairs.numberOf(slot, number) === known)
-      this.#counts[slot]!++;
+    if (number === NULL_NUMBER) return;
+    const place = this.#places.numberOf(slot, number >>> 5);
+    if (place === this.#words.length) this.#words = grownInts(this.#words, 2 * place + 16);
+    const word = this.#words[place]!;
+    const added = ~(word >>> (number & 31)) & 1;
+    this.#words[place] = word | (1 << (number & 31));
+    this.#counts[slot]! += added;
+    this.#pairs += added;
   }
 
-  /** The pairs are those of all slots that are in use. */
+  /** The pairs are those of all slots. Their strings are renumbered, as the table may have more. */
   shared(): DistinctTextState {
-    const { lefts, rights, count } = this.#pairs;
-    const { texts } = this.#key.values;
-    return { slots: lefts.slice(0, count), numbers: rights.slice(0, count), texts };
+    const { lefts, rights, count } = this.#places;
+    const table = this.#key.values.texts;
+    const [slots, numbers] = [new Int32Array(this.#pairs), new Int32Array(this.#pairs)];
+    const renumbered = new Int32Array(table.count + 1);
+    const texts: string[] = [];
+    for (let place = 0, pair = 0; place < count; place++) {
+      for (let word = this.#words[place]!; word !== 0; word &= word - 1) {
+        const ordinal = 32 * rights[place]! + 31 - Math.clz32(word & -word);
+        renumbered[ordinal] ||= texts.push(table.text(ordinal));
+        slots[pair] = lefts[place]!;
+        numbers[pair++] = renumbered[ordinal] - 1;
+      }
+    }
+    return { slots, numbers, texts };
   }
 
   merge({ slots, numbers, texts }: DistinctTextState, slotOf: Int32Array): void {
-    const own = texts.map((text) => this.#key.values.ofText(text));
+    const own = texts.map((text) => this.#key.values.texts.ofText(text));
     for (let at = 0; at < slots.length; at++) this.#add(slotOf[slots[at]!]!, own[numbers[at]!]!);
   }
 

@@ -1,76 +1,115 @@
 /**
  * Adds up 64-bit integers exactly. A sum consists of three parts, which are kept as doubles:
  *
- *   sum = top · 2^64 + middle · 2^32 + low        0 <= low, middle < 2^32; top has the sign
+ *   sum = top · 2^64 + middle · 2^32 + low
  *
- * A run has at most CHUNK_ROWS_MAX rows, so the sums of its halves are exact. Then the carries are
- * moved on. Only the final sum has to fit 64 bits, and not those on the way.
+ * The halves of the values are added to `low` and `middle`. Carries are moved on before these parts
+ * could become inexact, and before they are read. Then 0 <= low, middle < 2^32, and top has the
+ * sign. Only the final sum has to fit 64 bits, and not those on the way.
  */
 
+import type { ScanColumn } from '../../../engine/api.ts';
+import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import { NO_DOUBLES } from '../rows/stored-cells.ts';
-import { ColumnAccumulator, type Runs } from './accumulator.ts';
+import { extendedDoubles, newDoubles } from '../small-arrays.ts';
+import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 const LIMB = 2 ** 32;
 const SIGN = 2 ** 31;
+/** Up to this size, a part can take the halves of another run and stay exact. */
+const PART_MAX = 2 ** 52;
 
-type IntegerSumState = {
-  readonly low: Float64Array;
-  readonly middle: Float64Array;
-  readonly top: Float64Array;
-  readonly counts: Float64Array;
-};
+/** The cells of a slot are adjacent, so that a row of a large grouping touches one cache line. */
+const LOW = 0;
+const MIDDLE = 1;
+const TOP = 2;
+const COUNT = 3;
+const SLOT_CELLS = 4;
 
-export class IntegerSums extends ColumnAccumulator<IntegerSumState> {
+type IntegerSumState = Readonly<Record<'low' | 'middle' | 'top' | 'counts', Float64Array>>;
+
+export class IntegerSums implements MergingAccumulator, ResultColumn {
+  readonly #view: ColumnView;
+  #cells = NO_DOUBLES;
+
   constructor(view: ColumnView) {
-    super(view, { low: NO_DOUBLES, middle: NO_DOUBLES, top: NO_DOUBLES, counts: NO_DOUBLES });
+    this.#view = view;
+  }
+
+  reserve(slots: number): void {
+    this.#cells = extendedDoubles(this.#cells, slots * SLOT_CELLS);
+  }
+
+  clear(slots: number): void {
+    this.#cells.fill(0, 0, slots * SLOT_CELLS);
   }
 
   add({ count, slots, from, until }: Runs): void {
-    for (let i = 0; i < count; i++) this.#add(slots[i]!, from[i]!, until[i]!);
-  }
-
-  #add(slot: number, from: number, until: number): void {
-    const { ints, base, valid, isAbsent } = this.view;
+    const { ints, base, valid, isAbsent } = this.#view;
     if (isAbsent) return;
-    let low = 0;
-    let high = 0;
-    let count = 0;
-    for (let row = from; row < until; row++) {
-      if (valid !== undefined && valid[row] === 0) continue;
-      const at = (base + row) * 2;
-      low += ints[at]! >>> 0;
-      high += ints[at + 1]!;
-      count++;
+    const cells = this.#cells;
+    for (let i = 0; i < count; i++) {
+      const at = slots[i]! * SLOT_CELLS;
+      let low = cells[at + LOW]!;
+      let middle = cells[at + MIDDLE]!;
+      let rows = 0;
+      for (let row = from[i]!, end = until[i]!; row < end; row++) {
+        if (valid !== undefined && valid[row] === 0) continue;
+        low += ints[(base + row) << 1]! >>> 0;
+        middle += ints[((base + row) << 1) | 1]!;
+        rows++;
+      }
+      cells[at + LOW] = low;
+      cells[at + MIDDLE] = middle;
+      cells[at + COUNT]! += rows;
+      if (low + Math.abs(middle) > PART_MAX) carry(cells, at);
     }
-    this.state.counts[slot]! += count;
-    this.#addLimbs(slot, low, high);
   }
 
-  #addLimbs(slot: number, low: number, high: number): void {
-    const own = this.state;
-    const lowSum = own.low[slot]! + low;
-    const carry = Math.floor(lowSum / LIMB);
-    own.low[slot] = lowSum - carry * LIMB;
-    const highSum = own.middle[slot]! + high + carry;
-    const carryHigh = Math.floor(highSum / LIMB);
-    own.middle[slot] = highSum - carryHigh * LIMB;
-    own.top[slot]! += carryHigh;
+  shared(slots: number): IntegerSumState {
+    const cells = this.#cells;
+    for (let slot = 0; slot < slots; slot++) carry(cells, slot * SLOT_CELLS);
+    const part = (cell: number): Float64Array => {
+      const values = newDoubles(slots);
+      for (let slot = 0; slot < slots; slot++) values[slot] = cells[slot * SLOT_CELLS + cell]!;
+      return values;
+    };
+    return { low: part(LOW), middle: part(MIDDLE), top: part(TOP), counts: part(COUNT) };
   }
 
   merge({ low, middle, top, counts }: IntegerSumState, slotOf: Int32Array): void {
-    const own = this.state;
-    for (let at = 0; at < low.length; at++) {
-      const slot = slotOf[at]!;
-      this.#addLimbs(slot, low[at]!, middle[at]!);
-      own.top[slot]! += top[at]!;
-      own.counts[slot]! += counts[at]!;
+    const cells = this.#cells;
+    for (let other = 0; other < low.length; other++) {
+      const at = slotOf[other]! * SLOT_CELLS;
+      cells[at + LOW]! += low[other]!;
+      cells[at + MIDDLE]! += middle[other]!;
+      cells[at + TOP]! += top[other]!;
+      cells[at + COUNT]! += counts[other]!;
+      carry(cells, at);
     }
   }
 
-  fits(slot: number): boolean {
-    const { middle, top } = this.state;
-    const isNegative = middle[slot]! >= SIGN;
-    return top[slot] === (isNegative ? -1 : 0);
+  /** Throws RangeError if a sum does not fit a bigint. */
+  write(out: ScanColumn, from: number, until: number): void {
+    const { cells32 } = out;
+    const cells = this.#cells;
+    for (let row = 0; row < until - from; row++) {
+      const at = (from + row) * SLOT_CELLS;
+      carry(cells, at);
+      if (cells[at + TOP] !== (cells[at + MIDDLE]! >= SIGN ? -1 : 0))
+        throw new RangeError('bigint addition overflow');
+      cells32[2 * row] = cells[at + LOW]!;
+      cells32[2 * row + 1] = cells[at + MIDDLE]!;
+      if (cells[at + COUNT] === 0) out.setNull(row);
+    }
+  }
+}
+
+function carry(cells: Float64Array, slotAt: number): void {
+  for (let at = slotAt + LOW; at < slotAt + TOP; at++) {
+    const carried = Math.floor(cells[at]! / LIMB);
+    cells[at]! -= carried * LIMB;
+    cells[at + 1]! += carried;
   }
 }

@@ -3,6 +3,7 @@ import type { GroupStates } from '../groups/partial-groups.ts';
 import { edgeColumn, type ResultColumn } from '../results/results.ts';
 import type { VectorRows, VectorSource } from '../rows/open-tile.ts';
 import type { KernelAggregate } from '../scan-kernel.ts';
+import type { ScanOrdinals } from '../texts/text-ordinals.ts';
 import type { Accumulator, Runs } from './accumulator.ts';
 import { AggregateStates, type Edge } from './aggregate-states.ts';
 import { EdgeRows } from './edge-rows.ts';
@@ -13,9 +14,15 @@ export class States {
   readonly #states: AggregateStates;
   readonly #edges = new Map<Edge, EdgeRows>();
 
-  constructor(aggregates: readonly KernelAggregate[], sources: readonly VectorSource[]) {
-    this.#states = new AggregateStates(aggregates, (edge, column) =>
-      edgeColumn(this.#edge(edge, sources), column),
+  constructor(
+    aggregates: readonly KernelAggregate[],
+    sources: readonly VectorSource[],
+    ordinals: ScanOrdinals,
+  ) {
+    this.#states = new AggregateStates(
+      aggregates,
+      (edge, column) => edgeColumn(this.#edge(edge, sources), column),
+      ordinals,
     );
     this.columns = this.#states.columns;
     this.accumulators = [...this.#states.accumulators, ...this.#edges.values()];

@@ -1,0 +1,27 @@
+/** Assigns slots like a GroupTable, for a caller that requests each key only once. */
+import { grownInts } from '../../../base/group-table.ts';
+
+export class SlotList {
+  count = 0;
+  capacity = 16;
+  /** The keys, with one array for each of their integers, which is indexed by slot. */
+  readonly cells: Int32Array[];
+
+  constructor(width: number) {
+    this.cells = Array.from({ length: width }, () => new Int32Array(this.capacity));
+  }
+
+  clear(): void {
+    this.count = 0;
+  }
+
+  slotOf(key: Int32Array): number {
+    const { cells } = this;
+    if (this.count === this.capacity) {
+      this.capacity *= 2;
+      for (const [at, old] of cells.entries()) cells[at] = grownInts(old, this.capacity);
+    }
+    for (let at = 0; at < key.length; at++) cells[at]![this.count] = key[at]!;
+    return this.count++;
+  }
+}

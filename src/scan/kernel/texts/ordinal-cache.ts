@@ -1,0 +1,74 @@
+/**
+ * Keeps the global ordinals of string columns across the statements of one thread.
+ *
+ *     tile 1   code 0 ─┐  code 1 ─────┐
+ *     tile 2   code 7 ─┴► 1 "/cart"   └► 2 "/search"
+ *
+ * Dictionaries only grow, so a mapping is never stale. The strings of tiles that have gone remain
+ * until their whole column is evicted.
+ */
+import { LRUCache } from 'lru-cache';
+import { sumOf } from '../../../base/arithmetic.ts';
+import { grownInts } from '../../../base/group-table.ts';
+import type { ScanDictionary } from '../../../engine/api.ts';
+import { CacheCounts } from '../../../host/cache-counts.ts';
+import { TextTable } from './text-table.ts';
+
+const COUNTS = new CacheCounts('ordinal_cache');
+const COLUMNS_MAX = 64;
+/** The mapping of a dictionary that has grown gets room for further codes. */
+const GROWTH = 1.25;
+
+/** The ordinals of a column's strings, or of the results of some functions on them. */
+export class ColumnOrdinals {
+  readonly table = new TextTable();
+  readonly #mappings = new WeakMap<ScanDictionary, Int32Array>();
+  #mappedBytes = 0;
+
+  /** An upper bound, because the pages of a mapping in which no code is used take no memory. */
+  get bytes(): number {
+    return this.table.bytes + this.#mappedBytes;
+  }
+
+  /** Returns, for each code below `size`, one more than its ordinal, or 0 if that is unknown. */
+  mappingOf(dictionary: ScanDictionary, size: number): Int32Array {
+    const old = this.#mappings.get(dictionary);
+    if (old !== undefined && old.length >= size) return old;
+    const mapping = old ? grownInts(old, Math.ceil(GROWTH * size)) : new Int32Array(size);
+    this.#mappings.set(dictionary, mapping);
+    this.#mappedBytes += mapping.byteLength - (old?.byteLength ?? 0);
+    return mapping;
+  }
+}
+
+export class OrdinalCache {
+  readonly #bytesMax: number;
+  readonly #columns = new LRUCache<string, ColumnOrdinals>({
+    max: COLUMNS_MAX,
+    disposeAfter: COUNTS.disposeAfter,
+  });
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get bytes(): number {
+    return sumOf([...this.#columns.values()], ({ bytes }) => bytes);
+  }
+
+  /** A statement may use the result until it ends, even after an eviction. */
+  of(name: string): ColumnOrdinals {
+    const column = COUNTS.found(this.#columns.get(name)) ?? new ColumnOrdinals();
+    this.#columns.set(name, column);
+    return column;
+  }
+
+  /** Columns grow while they are read, so this is to be called after each statement. */
+  trim(): void {
+    while (this.bytes > this.#bytesMax) this.#columns.pop();
+  }
+
+  clear(): void {
+    this.#columns.clear();
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * Translates the codes of a string column, which differ between tiles and row groups, into ordinals
+ * that hold for the whole scan. A code is translated when a row first has it.
+ */
+import type { ColumnDictionary, VectorSource } from '../rows/open-tile.ts';
+import { NO_DICTIONARY, NO_INTS } from '../rows/stored-cells.ts';
+import { type DerivedTexts, SharedDerivedTexts } from '../rows/text-functions.ts';
+import type { Operand, TextFunction } from '../scan-kernel.ts';
+import { ColumnOrdinals } from './ordinal-cache.ts';
+import type { TextTable } from './text-table.ts';
+
+/** Filters add strings only to a table below this size, because nothing bounds their number. */
+const FILTERED_BYTES_MAX = 1024 * 1024;
+/** With more codes than this for each row that is read, a mapping costs more than it saves. */
+const CODES_PER_ROW_MAX = 256;
+
+export class TextOrdinals {
+  readonly table: TextTable;
+  /** The mapping of the bound dictionary, as ColumnOrdinals defines it. It may be empty. */
+  mapping = NO_INTS;
+  readonly #column: ColumnOrdinals;
+  readonly #derived: DerivedTexts | undefined;
+  #dictionary = NO_DICTIONARY;
+
+  constructor(column: ColumnOrdinals, derived: DerivedTexts | undefined) {
+    this.table = column.table;
+    this.#column = column;
+    this.#derived = derived;
+  }
+
+  /** Sets the dictionary to which the codes of later calls refer. */
+  bind(source: VectorSource, dictionary: ColumnDictionary): void {
+    if (dictionary === this.#dictionary) return;
+    this.#dictionary = dictionary;
+    // Each snapshot has another reader, whereas the tile's own dictionary outlives the statement.
+    const lasting = source.reader === undefined ? dictionary : source.dictionary;
+    const { size } = dictionary;
+    const rows = source.reader?.descriptor.statistics.rows ?? size;
+    this.mapping =
+      size > rows * CODES_PER_ROW_MAX ? NO_INTS : this.#column.mappingOf(lasting, size);
+  }
+
+  ordinalOf(code: number): number {
+    if (code >= this.mapping.length) return this.#intern(code);
+    this.mapping[code] ||= 1 + this.#intern(code);
+    return this.mapping[code] - 1;
+  }
+
+  /** Like ordinalOf(), but returns -1 instead of adding to a large table. */
+  cheapOrdinalOf(code: number): number {
+    const known = (this.mapping[code] ?? 0) - 1;
+    return known >= 0 || this.table.bytes > FILTERED_BYTES_MAX ? known : this.ordinalOf(code);
+  }
+
+  /** Returns the string of a code, after any functions. */
+  textOf(code: number): string | null {
+    return this.#derived ? this.#derived.of(this.#dictionary, code) : this.#dictionary.text(code);
+  }
+
+  #intern(code: number): number {
+    if (this.#derived === undefined) return this.table.ofUtf8(this.#dictionary.utf8(code));
+    const text = this.textOf(code);
+    return text === null ? 0 : this.table.ofText(text);
+  }
+}
+
+/** Gives the filters, keys and aggregates of a kernel the same ordinals for the same strings. */
+export class ScanOrdinals {
+  readonly #derived: SharedDerivedTexts;
+  readonly #cached: ((name: string) => ColumnOrdinals) | undefined;
+  #byName: Map<string, TextOrdinals> | undefined;
+
+  /** `cached` provides the ordinals of measures. Without it, they last only for this scan. */
+  constructor(derived = new SharedDerivedTexts(), cached?: (name: string) => ColumnOrdinals) {
+    this.#derived = derived;
+    this.#cached = cached;
+  }
+
+  of(column: Operand, functions?: readonly TextFunction[]): TextOrdinals {
+    const name = JSON.stringify([column, functions]);
+    this.#byName ??= new Map();
+    let ordinals = this.#byName.get(name);
+    if (ordinals === undefined) {
+      const cached = column.kind === 'measure' ? this.#cached?.(name) : undefined;
+      ordinals = new TextOrdinals(cached ?? new ColumnOrdinals(), this.#derived.of(functions));
+      this.#byName.set(name, ordinals);
+    }
+    return ordinals;
+  }
+}

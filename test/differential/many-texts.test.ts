@@ -1,0 +1,103 @@
+/**
+ * Compares kernels that group and count strings by their ordinals with SQL. The generated campaigns
+ * have too few rows to be sampled, and too few strings to fill a block of groups.
+ */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { seededRandom } from '../support/seeded-random.ts';
+import { testSeed } from '../support/test-seed.ts';
+import { Database } from './database.ts';
+import { difference } from './results.ts';
+
+const START_MS = Date.UTC(2024, 5, 1);
+const random = seededRandom(testSeed);
+let database: Database;
+
+/** Half of the rows have one of a few values, so that any sample has repeats. */
+function skewed(): number {
+  return random.integer(random.integer(2) === 0 ? 100 : 1_000_000);
+}
+
+function recordOf(row: number): object {
+  const page = skewed();
+  const measures = [
+    ['trace', 'VARCHAR', `trace ${row}`],
+    ['size', 'BIGINT', random.integer(2 ** 31) - 2 ** 30],
+    ['visitor', 'VARCHAR', `vïsitor ${skewed()}`],
+    [
+      'url',
+      'VARCHAR',
+      `https://example.com/${'section/'.repeat(9)}${page}${page % 3 ? '' : '?a=1'}`,
+    ],
+  ].filter((_, at) => at === 0 || random.integer(10) > 0);
+  return {
+    Dimensions: [{ Name: 'service', Value: `service ${row % 3}` }],
+    MeasureName: 'request',
+    MeasureValueType: 'MULTI',
+    MeasureValues: measures.map(([Name, Type, value]) => ({ Name, Type, Value: `${value}` })),
+    Time: `${START_MS + row * 100}`,
+  };
+}
+
+async function write(from: number, until: number, Version = 1): Promise<void> {
+  for (let first = from; first < until; first += 100) {
+    const Records = Array.from({ length: 100 }, (_, at) => recordOf(first + at));
+    const request = {
+      DatabaseName: 'iot',
+      TableName: 'web',
+      CommonAttributes: { Version },
+      Records,
+    };
+    expect(await database.world.post(JSON.stringify(request))).toHaveProperty('RecordsIngested');
+  }
+}
+
+beforeAll(async () => {
+  database = await Database.open();
+  const { catalog, clock } = database.world;
+  clock.set(START_MS + 3 * 3_600_000);
+  const retention = { memoryHours: 24, magneticDays: 365 };
+  await catalog.own.createTable({ database: 'iot', table: 'web', retention });
+});
+afterAll(() => database.close());
+
+/** Resolves with whether a kernel has computed the result. */
+async function compare(text: string): Promise<boolean> {
+  const sql = text.replace('$', 'iot.web');
+  const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql}`);
+  expect(expected).toHaveProperty('rows.0');
+  const comparison = { isOrdered: sql.includes('ORDER BY'), approximate: [] };
+  expect(difference(expected, await database.query(sql), comparison)).toBeUndefined();
+  return JSON.stringify(await database.query(`EXPLAIN ${sql}`)).includes('Tile kernel 1:');
+}
+
+const QUERIES = [
+  "SELECT visitor, count(*), sum(size) FROM $ WHERE visitor <> '' GROUP BY 1 ORDER BY 2, 1 LIMIT 9",
+  'SELECT visitor, max_by(url, time) FROM $ GROUP BY 1 ORDER BY 1',
+  'SELECT service, visitor, sum(size) FROM $ GROUP BY 1, 2',
+  'SELECT bin(time, 1h), visitor, min(size) FROM $ GROUP BY 1, 2',
+  "SELECT count(*) FROM $ WHERE url_extract_path(url) LIKE '%7' OR url_extract_query(url) IS NULL",
+  "SELECT url_extract_path(url), count(*) FROM $ WHERE url_extract_path(url) LIKE '%7' GROUP BY 1",
+  'SELECT bin(time, 5m), service, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1, 2',
+  'SELECT url_extract_query(url), count(DISTINCT url) FROM $ WHERE size > 0 GROUP BY 1',
+  "SELECT visitor, count(*) FROM $ WHERE time < '2024-06-01 00:00:03' GROUP BY 1",
+  'SELECT count(DISTINCT visitor) FROM $ WHERE size > 1070000000',
+];
+
+/** Each state finds the ordinals that the earlier ones have cached. */
+describe.each([
+  ['in hot tiles', () => write(0, 60_000)],
+  ['after their dictionaries have grown', () => write(59_000, 62_000, 2)],
+])('strings %s', (_, change) => {
+  beforeAll(change);
+
+  test.each(QUERIES)('%s', async (sql) => {
+    expect(await compare(sql)).toBe(true);
+  });
+});
+
+test.each([
+  'SELECT trace, count(*) FROM $ GROUP BY 1 ORDER BY 2, 1 LIMIT 3',
+  'SELECT count(DISTINCT trace) FROM $',
+])('unique strings are left to SQL: %s', async (sql) => {
+  expect(await compare(sql)).toBe(false);
+});
