@@ -80,5 +80,5 @@ function reportGrowth({ queries }: Scenario, own: Outcome, first: Outcome): void
 }
 
 function withWarm(query: FleetQuery): readonly FleetQuery[] {
-  return query.isLookup ? [query, warmed(query)] : [query];
+  return query.isAlsoWarm ? [query, warmed(query)] : [query];
 }

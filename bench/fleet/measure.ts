@@ -25,13 +25,13 @@ export function warmed(query: FleetQuery): FleetQuery {
 
 type Execute = (query: FleetQuery, run: number) => Promise<TimedRows>;
 
-/** Measures the queries for a few series again, after a warm-up. */
+/** Measures some of the queries again, after a warm-up. */
 export async function measureWarm(
   queries: readonly FleetQuery[],
   execute: Execute,
 ): Promise<Outcome['runs']> {
   const all = new Map<string, readonly TimedRows[]>();
-  for (const query of queries.filter(({ isLookup }) => isLookup)) {
+  for (const query of queries.filter(({ isAlsoWarm }) => isAlsoWarm)) {
     for (let run = 0, ms = 0; run < WARM_UP.runs && ms < WARM_UP.ms; run++)
       ms += (await execute(query, WARM_UP.first + run)).ms;
     all.set(warmed(query).name, await repeat((run) => execute(query, RUNS_MAX + run)));

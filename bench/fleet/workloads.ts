@@ -18,8 +18,8 @@ export interface FleetQuery {
   readonly name: string;
   /** The number of leading columns that identify a row of the result. */
   readonly keys: number;
-  /** Whether it is so quick that a server's warm-up matters. */
-  readonly isLookup?: true;
+  /** Whether it is measured again after a warm-up. */
+  readonly isAlsoWarm?: true;
   /** Each run asks for other series. */
   sql(run: number, dialect: Dialect): string;
   /** A selector of the same samples. */
@@ -72,13 +72,13 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
     queries: ({ fromMs }) => [
       {
         name: 'one meter',
-        isLookup: true,
+        isAlsoWarm: true,
         keys: 1,
         sql: (run) => `SELECT time, kwh FROM ${TABLE} WHERE meter = ${one(run)} ORDER BY time`,
       },
       {
         name: 'its newest row',
-        isLookup: true,
+        isAlsoWarm: true,
         keys: 1,
         sql: (run) =>
           `SELECT time, kwh FROM ${TABLE} WHERE meter = ${one(run + 500)} ` +
@@ -86,7 +86,7 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
       },
       {
         name: 'ten meters',
-        isLookup: true,
+        isAlsoWarm: true,
         keys: 2,
         sql: (run) => `SELECT meter, time, kwh FROM ${TABLE} WHERE meter IN (${ten(run)})`,
       },
@@ -137,7 +137,7 @@ export function scrapes({ series }: Pick<Scope, 'series'>): Workload {
     queries: ({ fromMs }) => [
       {
         name: 'one graph',
-        isLookup: true,
+        isAlsoWarm: true,
         keys: 1,
         sql: (run) =>
           `SELECT time, value FROM ${TABLE} WHERE measure_name = '${metricOf(run)}' ` +
@@ -160,7 +160,7 @@ export function scrapes({ series }: Pick<Scope, 'series'>): Workload {
 function scansOf(measure: string, group: string, fromMs: number): readonly FleetQuery[] {
   const all = `SELECT count(*), avg(${measure}) FROM ${TABLE}`;
   return [
-    { name: 'whole table', keys: 0, sql: () => all },
+    { name: 'whole table', keys: 0, isAlsoWarm: true, sql: () => all },
     {
       name: 'whole table by hour',
       keys: 1,
