@@ -41,8 +41,8 @@ async function measure(harness: Harness, name: string, workload: AblatedWorkload
   const tessera = new Tessera({ dataDir, hours, takes: 'lines' });
   await harness.start(tessera);
   await workload.load(tessera);
-  const measureAll = async (disabled: readonly FastPath[]): Promise<void> => {
-    for (const sql of queries) {
+  const measureAll = async (disabled: readonly FastPath[], some = queries): Promise<void> => {
+    for (const sql of some) {
       for (const path of await pathsOf(tessera, hinted(sql, disabled))) {
         // Any hint keeps a statement off the request threads, so the baseline stays off them too.
         const baseline: readonly FastPath[] =
@@ -65,6 +65,10 @@ async function measure(harness: Harness, name: string, workload: AblatedWorkload
   await tessera.settle();
   await measureAll([]);
   await measureAll(['object_cache', 'last_value_cache']);
+  for (const load of workload.lateLoads ?? []) {
+    await load(tessera);
+    await measureAll([], queries.slice(0, 1));
+  }
 }
 
 function hinted(sql: string, disabled: readonly FastPath[]): string {

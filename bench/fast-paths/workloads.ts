@@ -14,6 +14,8 @@ export interface AblatedWorkload {
   readonly hours: number;
   readonly queries: readonly string[];
   load(tessera: Tessera): Promise<unknown>;
+  /** Each writes late rows to the sealed table. The first query is then measured again. */
+  readonly lateLoads?: readonly AblatedWorkload['load'][];
 }
 
 interface Size {
@@ -25,6 +27,18 @@ const HOSTS = 100;
 const READINGS = 64;
 /** The event workload has this many shapes of queries. */
 const RANDOM_QUERIES = 12;
+
+const SENSORS = 1000;
+const OTHER_QUERIES = [
+  'SELECT bin(time, 1h), avg(level) FROM $ GROUP BY 1',
+  'SELECT 1',
+  'SELECT count(*), min(time), max(time) FROM $',
+  'SELECT max_by(level, time) FROM $ GROUP BY site',
+  'SELECT hour(time), avg(level) FROM $ GROUP BY 1',
+  'SELECT max(step) FROM (SELECT level - lag(level) OVER (PARTITION BY id ORDER BY time) AS step FROM $)',
+  "SELECT count(*) FROM $ WHERE site = 's1' AND level IN (SELECT level FROM $ WHERE id = 'i2')",
+  "SELECT reduce(array_agg(level), DOUBLE '0', (s, x) -> s + x, s -> s) FROM $ WHERE site = 's1' GROUP BY id",
+];
 
 export const WORKLOADS: Readonly<Record<string, (size: Size) => AblatedWorkload>> = {
   dashboards({ rows }) {
@@ -49,9 +63,33 @@ export const WORKLOADS: Readonly<Record<string, (size: Size) => AblatedWorkload>
       },
     };
   },
+  /** Statements for the paths that the other workloads never take. */
+  others({ rows }) {
+    const minutes = Math.ceil(rows / SENSORS);
+    const hours = Math.ceil(minutes / 60);
+    const write = (tessera: Tessera, from: number, until: number) =>
+      tessera.loadLines('sensors', sensorLines(from, until, minutes));
+    return {
+      hours,
+      queries: OTHER_QUERIES.map((sql) => sql.replaceAll('$', 'bench.sensors')),
+      async load(tessera) {
+        await tessera.createTable('sensors', hours + 24);
+        await write(tessera, 0, SENSORS);
+      },
+      lateLoads: [(tessera) => write(tessera, -2, 0), (tessera) => write(tessera, 0, 2)],
+    };
+  },
   metrics: (size) => generated(metricWorkload, size),
   events: (size) => generated(eventWorkload, size),
 };
+
+function* sensorLines(from: number, until: number, minutes: number): Generator<string> {
+  const random = new Random(until + 1);
+  for (let timeMs = END_MS - minutes * 60_000; timeMs < END_MS; timeMs += 60_000) {
+    for (let id = from; id < until; id++)
+      yield `reading,id=i${id},site=s${id % 50} level=${random.whole(0, 9999) / 100} ${timeMs}000000\n`;
+  }
+}
 
 function generated(generate: typeof eventWorkload, { rows, seed }: Size): AblatedWorkload {
   const size = { rows, queries: RANDOM_QUERIES, untilMs: END_MS };

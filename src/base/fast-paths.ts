@@ -22,21 +22,27 @@ export const FAST_PATH_DESCRIPTIONS = [
   ],
   ['scan_filters', 'evaluates other predicates in the scan, before SQL reads the rows'],
   ['kernels', 'aggregates the columns of tiles in place, without SQL'],
-  ['file_kernels', 'runs a kernel on the row groups of uncached objects, instead of SQL'],
+  [
+    'file_kernels',
+    'runs a kernel or a search on the row groups of uncached objects, instead of SQL',
+  ],
+  ['semi_joins', 'evaluates IN with a sub-query of strings in a kernel, on their ordinals'],
   ['lag_kernels', 'computes lag() in a kernel, without sorting'],
   ['window_passes', 'computes large windows in several passes, each over some of the partitions'],
   ['two_phase_aggregation', 'lets SQL aggregate the groups of a kernel instead of rows'],
   ['direct_groups', 'sorts, limits and returns the groups of a kernel without SQL'],
   ['direct_rows', 'returns rows of tiles without SQL'],
-  ['top_rows', 'reads only the newest or oldest rows for ORDER BY time with LIMIT'],
-  ['top_in_memory', 'passes SQL only the first rows of tiles for ORDER BY a measure with LIMIT'],
+  [
+    'top_rows',
+    'finds the rows of ORDER BY a time or number with LIMIT before it reads other columns',
+  ],
   ['top_bins', 'reads only the newest or oldest bins for ORDER BY a bin of time with LIMIT'],
-  ['top_values', 'skips row groups of objects for ORDER BY a numeric measure with LIMIT'],
   ['last_rows', 'reads only the last row of each series for max_by(x, time) and similar queries'],
   ['last_value_cache', 'takes the last rows of sealed series from a cache instead of from objects'],
   ['tile_index', 'takes count(*), min(time) and max(time) of objects from the tile index'],
   ['summaries', 'aggregates the stored summaries of objects instead of their rows'],
-  ['object_cache', 'reads objects as decoded columns in memory instead of as Parquet files'],
+  ['object_cache', 'reads objects as decoded series in memory instead of as Parquet files'],
+  ['column_cache', 'scans packed columns in memory instead of Parquet files'],
   ['overlap_check', 'skips deduplication if summaries prove that late rows replace no stored row'],
   ['memory_deduplication', 'finds the newest version of each row in memory instead of by a join'],
   ['parallel_scan', 'divides a scan among the query workers'],
@@ -52,6 +58,12 @@ export const FAST_PATH_DESCRIPTIONS = [
 export type FastPath = (typeof FAST_PATH_DESCRIPTIONS)[number][0];
 
 export const FAST_PATHS: readonly FastPath[] = FAST_PATH_DESCRIPTIONS.map(([name]) => name);
+
+/** Names that hints still accept, and the fast paths that now do their work. */
+export const FORMER_FAST_PATHS: ReadonlyMap<string, readonly FastPath[]> = new Map([
+  ['top_in_memory', ['top_rows']],
+  ['top_values', ['top_rows']],
+]);
 
 /** The fast paths that one statement may use, and those that it does use. */
 export class FastPaths {

@@ -10,6 +10,7 @@ export const THREAD_CACHES = ['summary_cache', 'zone_map_cache', 'ordinal_cache'
 /** These are also their names as consumers of the memory budget. */
 export const CACHES = [
   'object_cache',
+  'column_cache',
   'last_value_cache',
   ...THREAD_CACHES,
   'overlap_cache',

@@ -131,7 +131,6 @@ export {
 } from './summarise-object.ts';
 export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
-export { rowGroupExtremes, type TopRows, topRowsRelation } from './top-rows.ts';
 export {
   OBJECT_ROW_GROUP_ROWS,
   objectOrder,

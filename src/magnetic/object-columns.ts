@@ -7,6 +7,7 @@ import { type ColumnMetaData, parquetMetadata } from 'hyparquet';
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import {
+  type DecodedChunk,
   type Decompress,
   decodeChunk,
   hasValues,
@@ -16,7 +17,6 @@ import {
   readTail,
   zstdDecoder,
 } from '../codecs/parquet/api.ts';
-import type { VectorView } from '../engine/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
 import { type ColumnContent, objectColumn } from './object-layout.ts';
 
@@ -37,6 +37,7 @@ export interface ChunkLocation extends Pick<ColumnMetaData, 'type' | 'codec'> {
   readonly hasValues: boolean;
   /** The smallest and the largest value, if doubles hold them exactly. A chunk with NaN has none. */
   readonly bounds: readonly [number, number] | undefined;
+  readonly bloomFilter: { readonly offset: number; readonly length: number } | undefined;
 }
 
 /**
@@ -109,7 +110,7 @@ export class ObjectColumns {
    * the next call, or until the object is closed. If `needed` is given, only these rows of the
    * group may be accessed.
    */
-  async read(group: RowGroup, held: ColumnContent, needed?: RowRange): Promise<VectorView> {
+  async read(group: RowGroup, held: ColumnContent, needed?: RowRange): Promise<DecodedChunk> {
     const { bytes, ...column } = await this.readPages(group, held);
     const rows = group.until - group.from;
     if (this.#memory.byteLength < rows * ROW_BYTES)
@@ -152,6 +153,7 @@ async function readGroups(file: DiskFile): Promise<readonly RowGroup[]> {
 function locationOf(column: ColumnMetaData): ChunkLocation {
   const { type, codec, total_uncompressed_size: uncompressedBytes } = column;
   const { offset, bytes } = pagesOf(column);
+  const { bloom_filter_offset: filterAt, bloom_filter_length: length } = column;
   return {
     type,
     codec,
@@ -160,6 +162,7 @@ function locationOf(column: ColumnMetaData): ChunkLocation {
     uncompressedBytes: Number(uncompressedBytes),
     hasValues: hasValues(column),
     bounds: boundsOf(column),
+    bloomFilter: filterAt && length ? { offset: Number(filterAt), length } : undefined,
   };
 }
 

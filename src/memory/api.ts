@@ -14,7 +14,8 @@
 export type { LentMemory } from './chunks/arena.ts';
 export { halvesOf } from './chunks/halves.ts';
 export { LentChunks } from './chunks/lent-chunks.ts';
-export { type SlabFeed, type SlabHandle, Slabs } from './chunks/slabs.ts';
+export type { SharedBlock, SharedBlocks } from './chunks/shared-blocks.ts';
+export { byteOf, type SlabFeed, type SlabHandle, Slabs, slabOf } from './chunks/slabs.ts';
 export type {
   DimensionValue,
   GenerationUsage,

@@ -4,6 +4,7 @@ import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/br
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import type { LentMemory } from './chunks/arena.ts';
+import type { SharedBlocks } from './chunks/shared-blocks.ts';
 import type { SlabFeed, Slabs } from './chunks/slabs.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 
@@ -343,6 +344,8 @@ export interface MemoryStore {
    */
   lend(bytes: number): LentMemory;
   takeBack(lent: LentMemory, image?: TileImage): void;
+  /** Memory for caches. Like that of adopted images, it does not count towards the limit. */
+  readonly blocks: SharedBlocks;
   /** Frees the generation's memory as soon as no snapshot sees it any more. */
   drop(generation: GenerationId): void;
   /** Truncates the WALs of locally owned shards up to the oldest entry that a generation needs. */

@@ -19,6 +19,7 @@ import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import { type LentMemory, SharedArena } from './chunks/arena.ts';
 import type { ColumnDefinition } from './chunks/packed-column.ts';
+import { SharedBlocks } from './chunks/shared-blocks.ts';
 import { SlabFeed, type Slabs } from './chunks/slabs.ts';
 import type {
   GenerationUsage,
@@ -83,6 +84,7 @@ class HotTiles implements MemoryStore {
   readonly #arena = new SharedArena();
   /** Memory of remote rows and cached objects, which does not count against the store's limit. */
   readonly #remoteArena = new SharedArena(this.#arena);
+  readonly blocks = new SharedBlocks(this.#remoteArena);
   readonly #configuredLimitBytes: number;
   #limitBytes: number;
   readonly #shardOptions: ShardOptions;

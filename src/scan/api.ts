@@ -9,6 +9,8 @@
  * follow from the time order, and each column is summed in one tight loop.
  */
 
+export { columnRequest } from './column-cache/column-request.ts';
+export type { ColumnImage, PackRequest } from './column-cache/pack-column.ts';
 export { EarlierRows } from './earlier-rows.ts';
 export {
   type DueRows,
@@ -19,17 +21,23 @@ export {
   type FragmentsRequest,
   type FragmentsResponse,
   type GroupsFragment,
-  type NearestRows,
+  isTopByTime,
   type ObjectSource,
   type OverlapSource,
   type RowsColumn,
   type RowsFragment,
   type TileSource,
+  type TopRows,
 } from './fragment/fragment.ts';
 export { FragmentRunner, type FragmentRunnerOptions } from './fragment/fragment-runner.ts';
 export type { GroupsSource } from './fragment/groups-source.ts';
 export { openRows, openTile, type ReadContext, type ReadingThread } from './fragment/open-tiles.ts';
-export { readFragment, readGroups } from './fragment/read-fragment.ts';
+export {
+  type ReadRequest,
+  type ReadResult,
+  readFragment,
+  readGroups,
+} from './fragment/read-fragment.ts';
 export { isDivisible, splitFragment } from './fragment/split-fragment.ts';
 export { TileDictionaries } from './fragment/tile-dictionaries.ts';
 export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
@@ -64,8 +72,9 @@ export type {
   TextFunction,
   TimeRange,
 } from './kernel/scan-kernel.ts';
-export { valueKeysOf } from './kernel/scan-kernel.ts';
+export { semiJoinsOf, valueKeysOf } from './kernel/scan-kernel.ts';
 export { OrdinalCache } from './kernel/texts/ordinal-cache.ts';
+export { readsBySeries } from './kernel/vector-run.ts';
 export {
   extentsOf,
   fitsKernel,
@@ -85,13 +94,12 @@ export type { LastRowsRequest } from './last-values/read-last-rows.ts';
 export { keysOnly } from './lookup/distinct-terms.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups } from './lookup/series-lookups.ts';
-export { fitsOrdinals } from './many-texts.ts';
+export { cachedTexts, canRunWhole, sampledTexts } from './many-texts.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,
   remoteFragmentMetrics,
 } from './metrics.ts';
-export { openFragmentTiles } from './nearest-rows.ts';
 export {
   type CachedObject,
   cachedBytes,
@@ -105,24 +113,27 @@ export {
 } from './object-cache/cached-object.ts';
 export { ObjectCache } from './object-cache/object-cache.ts';
 export {
+  balancedShares,
   blockBytesMax,
   hasShortSeries,
   isQuickerAsFile,
-  isQuickerBySql,
   isWorthSharing,
+  prefersColumns,
   readersOf,
   rowGroupBytes,
   type Sharing,
   scannedShares,
   scansFiles,
+  searchesObjects,
   shareObjects,
 } from './object-reading.ts';
 export { lateSeries } from './overlap/late-series.ts';
 export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
 export { requestedRows } from './reading-costs.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
-export { RunFailure, type RunFailureKind } from './run-failure.ts';
+export { RunFailure, type RunFailureKind, TooManyGroups } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
+export { openNeededRows } from './search/search-rows.ts';
 export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export { type StreamedScan, StreamedScanSource } from './streamed-scan.ts';
@@ -140,7 +151,7 @@ export {
   withinRetention,
 } from './table-snapshot.ts';
 export { withKnownCodes } from './text-lookups.ts';
-export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
+export { contentOf, hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type MemorySource,
   type Overlap,
@@ -149,4 +160,3 @@ export {
   type TileSources,
   withAllManifests,
 } from './tile-sources.ts';
-export { type SqlRowsFragment, type TopValues, topTiles } from './top-values.ts';

@@ -1,33 +1,33 @@
 /**
- * Decides whether a kernel groups or counts strings with many distinct values, by their ordinals.
+ * Decides whether a kernel groups, counts or joins many distinct strings by their ordinals.
  *
  *     they are nearly unique ─────────────────► SQL, because ordinals pay only for repeated strings
- *     plain keys, mostly in objects ──────────► SQL, which reads their files on all its threads
- *     at worst, they would exceed the memory ─► SQL, which can spill
- *     otherwise ──────────────────────────────► a kernel, in one thread
+ *     otherwise ──────────────────────────────► a kernel in one thread, until its memory runs out
+ *
+ * The column cache knows the distinct strings of its columns. Those of tiles are sampled.
  */
+
 import { sumOf } from '../base/arithmetic.ts';
-import { KERNEL_TEXT_BYTES_MAX } from '../base/limits/query.ts';
 import type { Slabs } from '../memory/api.ts';
-import type { FragmentSource } from './fragment/fragment.ts';
-import { textsParsed } from './kernel/map-columns.ts';
+import { fieldIdOf } from './column-cache/column-cache.ts';
+import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
 import {
   countedTextsOf,
   type KernelAggregate,
   type ScanKernel,
+  semiJoinsOf,
   valueKeysOf,
 } from './kernel/scan-kernel.ts';
 import { keyType } from './kernel/states/aggregate-states.ts';
+import { readsBySeries, refersToRows } from './kernel/vector-run.ts';
 import { extentsOf, rowsOf } from './kernel-extents.ts';
 import { type Sample, sampleOf } from './sampled-values.ts';
+import type { SizeThresholds } from './size-thresholds.ts';
 
 /** Values are nearly unique if they have fewer rows than this on average. */
 const ROWS_PER_VALUE_MIN = 4;
 /** The main thread groups this many rows in a few milliseconds. */
 const SAMPLE_ROWS_MAX = 4096;
-/** The memory of a group or an ordinal, without strings, and that of an aggregate's state. */
-const VALUE_BYTES = 64;
-const STATE_BYTES = 32;
 /** The states of these aggregates have no fixed size. */
 const GROWING: ReadonlySet<KernelAggregate['kind']> = new Set([
   'percentile',
@@ -35,32 +35,57 @@ const GROWING: ReadonlySet<KernelAggregate['kind']> = new Set([
   'time-series',
 ]);
 
-export function fitsOrdinals(
+/** An object is only a part of its table, so it has fewer repeats than ROWS_PER_VALUE_MIN. */
+const UNIQUE_SHARE_MIN = 0.9;
+
+/** Whether one thread can compute all groups of the kernel, and watch their memory. */
+export function canRunWhole(kernel: ScanKernel, objects: readonly ObjectSource[]): boolean {
+  const isGrowing = kernel.aggregates.some(({ kind }) => GROWING.has(kind));
+  return !(isGrowing || (objects.length > 0 && refersToRows(kernel)) || readsBySeries(kernel));
+}
+
+/** Returns the strings that get ordinals, as if they were all keys. */
+function textKeysOf(kernel: ScanKernel) {
+  const joined = semiJoinsOf(kernel).map(({ column }) => ({ kind: 'value', column }) as const);
+  const keys = valueKeysOf({ keys: [...kernel.keys, ...countedTextsOf(kernel), ...joined] });
+  return keys.filter((key) => keyType(key) === 'varchar');
+}
+
+/** Judges the strings that a kernel groups, counts or joins in cached columns. */
+export function cachedTexts(
+  kernel: ScanKernel,
+  objects: readonly ObjectSource[],
+  { manyTextsMin }: SizeThresholds,
+): 'few' | 'many' | 'unique' {
+  let hasMany = false;
+  for (const { column, functions } of textKeysOf(kernel)) {
+    if (column.kind !== 'measure') continue;
+    const columns = objects.flatMap(({ cached }) => cached?.get(fieldIdOf(column)) ?? []);
+    if (columns.every(({ texts }) => texts < manyTextsMin)) continue;
+    const share = sumOf(columns, ({ texts }) => texts) / sumOf(columns, ({ values }) => values);
+    // Functions of unique strings usually have few results, and are worth computing in parallel.
+    if (share > UNIQUE_SHARE_MIN) return functions ? 'few' : 'unique';
+    hasMany = true;
+  }
+  return hasMany ? 'many' : 'few';
+}
+
+/** Judges the same in tiles. Returns undefined if there are no such strings, or no sample. */
+export function sampledTexts(
   kernel: ScanKernel,
   sources: readonly FragmentSource[],
-  { slabs, bytesMax = Infinity }: { readonly slabs: Slabs; readonly bytesMax: number | undefined },
-): boolean {
-  const { keys, aggregates } = kernel;
-  const counted = countedTextsOf(kernel);
-  const hasTexts = [...valueKeysOf(kernel), ...counted].some((key) => keyType(key) === 'varchar');
-  if (!hasTexts || aggregates.some(({ kind }) => GROWING.has(kind))) return false;
-  const rows = rowsOf(extentsOf(sources));
-  const hot = sources.filter((source) => source.kind !== 'tile' || source.tile.generation !== 0);
-  const isPlain = counted.length === 0 && textsParsed(keys) === 0;
-  if (isPlain && 2 * rowsOf(extentsOf(hot)) < rows) return false;
+  slabs: Slabs,
+): 'many' | 'unique' | undefined {
+  if (textKeysOf(kernel).length === 0) return undefined;
   // The repeats in a sample grow with the square of its size. At the threshold it has about eight.
-  const size = Math.min(SAMPLE_ROWS_MAX, 2 * Math.sqrt(rows));
-  // Each row may add a word to a bitmap.
-  let bytes = rows * counted.length * STATE_BYTES;
-  for (const own of [keys, ...counted.map((key) => [key])]) {
-    const sample = sampleOf({ ...kernel, keys: own }, sources, slabs, size);
-    if (sample === undefined || isNearlyUnique(sample)) return false;
-    const states = own === keys ? aggregates.length : 0;
-    bytes +=
-      (sample.seen + sample.unseen) * (sample.textBytes + VALUE_BYTES + states * STATE_BYTES);
-    if (bytes > Math.min(bytesMax, KERNEL_TEXT_BYTES_MAX)) return false;
+  const size = Math.min(SAMPLE_ROWS_MAX, 2 * Math.sqrt(rowsOf(extentsOf(sources))));
+  const others = textKeysOf({ ...kernel, keys: [] }).map((key) => [key]);
+  for (const keys of valueKeysOf(kernel).length > 0 ? [kernel.keys, ...others] : others) {
+    const sample = sampleOf({ ...kernel, keys }, sources, slabs, size);
+    if (sample === undefined) return undefined;
+    if (isNearlyUnique(sample)) return 'unique';
   }
-  return true;
+  return 'many';
 }
 
 /** Uses the Chao1 estimate of distinct values, which is too low if their frequencies are skewed. */

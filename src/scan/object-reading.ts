@@ -5,7 +5,7 @@
  *     very many short series are requested ────────────► from its file, as a kernel does
  *     fewer ───────────────────────────────────────────► from memory, skipping the other rows
  *
- * A kernel scans the files of uncached objects (read/scan-object.ts):
+ * A kernel scans the files of uncached objects (read/object-scan.ts):
  *
  *     few rows, or more values than SQL could keep ────► always
  *     it reads by series, or very many columns ────────► never
@@ -27,10 +27,12 @@ import { SEAL_PIECE_BYTES } from '../base/limits/write.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../magnetic/api.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import type { Fragment } from './fragment/fragment.ts';
-import { readsBySeries } from './kernel/row-group-run.ts';
+import type { Fragment, FragmentSource, RowsFragment } from './fragment/fragment.ts';
+import { columnsRead } from './kernel/map-columns.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
 import type { RowFilter, ScanKernel } from './kernel/scan-kernel.ts';
+import { readsBySeries } from './kernel/vector-run.ts';
+import { extentsOf, rowsOf } from './kernel-extents.ts';
 import {
   type CachedObject,
   cachedBytes,
@@ -41,6 +43,7 @@ import {
   textBytesOf,
 } from './object-cache/cached-object.ts';
 import type { ObjectCache } from './object-cache/object-cache.ts';
+import { requiredValues } from './read/required-values.ts';
 import { decodedRows, requestedRows } from './reading-costs.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
@@ -51,6 +54,8 @@ import type { MemorySource } from './tile-sources.ts';
 const FILE_SHARE_MIN = 0.5;
 /** The same for large string columns, each value of which is a cache miss in memory. */
 const TEXT_FILE_SHARE_MIN = 0.2;
+/** With less of an object's time range, searching each series beats testing all times. */
+const COLUMN_SHARE_MIN = 1 / 8;
 /** The memory that SQL needs for each value that it keeps, including growth and merging. */
 const SQL_VALUE_BYTES = 32;
 /** DuckDB holds a page compressed and uncompressed, and its strings in a dictionary or a vector. */
@@ -106,36 +111,57 @@ export function hasShortSeries(
   return object.rows >= fileRowsMin && statistics.series * SERIES_FILE_ROWS > object.rows;
 }
 
-/** Whether SQL computes the kernel's groups faster from the files of these cached objects. */
-export function isQuickerBySql(kernel: ScanKernel, hot: readonly MemorySource[]): boolean {
-  if (hot.length === 0 || kernel.window !== undefined) return false;
-  if (hot.every(({ object }) => object && searchesLongTexts(kernel, object))) return true;
-  return countsTextsInBins(kernel) && hot.every(({ object }) => object?.largeColumns);
+/**
+ * Whether a scan requests an object from the column cache instead of the object cache. Decoding it
+ * by series pays off only for queries that then skip most of its rows, or if it is small.
+ */
+export function prefersColumns(
+  object: TileObject,
+  { request, measures }: Omit<FileScan, 'earlyFilters'>,
+  { fileRowsMin, isByTime }: Pick<SizeThresholds, 'fileRowsMin'> & { readonly isByTime: boolean },
+): boolean {
+  if (!isDecodable(object, measures)) return true;
+  if (object.rows < fileRowsMin) return false;
+  if ((object.series?.count ?? 0) * SERIES_FILE_ROWS > object.rows) return true;
+  if (isByTime || (request.dimensions?.size ?? 0) > 0) return false;
+  // The first and the last object of a long scan go with the others, however little is read of them.
+  const isInside = object.minTime < request.fromTime && request.untilTime <= object.maxTime;
+  return !isInside || requestedRows(object, request) > object.rows * COLUMN_SHARE_MIN;
 }
 
-/** Bins have too few strings for a sketch to skip any, so the kernel would keep them all. */
-function countsTextsInBins({ keys, aggregates }: ScanKernel): boolean {
-  return keys.some(({ kind }) => kind === 'bin') && aggregates.some(countsTexts);
+/** Returns whether a scan should search objects for its few rows, instead of leaving them to SQL. */
+export function searchesObjects(
+  { filters, top }: Pick<RowsFragment, 'filters' | 'top'>,
+  objects: readonly TileObject[],
+  { measures, textBytesMax }: Pick<FileScan, 'measures'> & Pick<ReadingLimits, 'textBytesMax'>,
+): 'always' | 'if-cached' | 'never' {
+  if (filters === undefined) return 'never';
+  const { rowFilters } = filters;
+  if (top === undefined && !rowFilters.some(isSearchOfStrings)) return 'never';
+  // The columns of a result are decoded one at a time.
+  const fits = (object: TileObject): boolean =>
+    columnsIn(object, measures).every(
+      ({ textBytes = 0 }) =>
+        textBytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / object.rows) <= textBytesMax,
+    );
+  const { filtered } = columnsRead({ keys: [], aggregates: [], rowFilters });
+  if (Math.min(filtered, measures.length) > SCANNED_COLUMNS_MAX || !objects.every(fits))
+    return 'never';
+  return top !== undefined || looksUpTexts(filters, objects) ? 'always' : 'if-cached';
+}
+
+/** Whether Bloom filters rule out most row groups. DuckDB consults them only for a single value. */
+function looksUpTexts({ rowFilters }: ScanFilters, objects: readonly TileObject[]): boolean {
+  return rowFilters.map(requiredValues).some((required) => {
+    if (required === undefined || required.values.length < 2) return false;
+    const { columnId } = required.column;
+    return objects.some(({ largeColumns }) => largeColumns?.some(({ id }) => id === columnId));
+  });
 }
 
 function countsTexts(aggregate: ScanKernel['aggregates'][number]): boolean {
   if (aggregate.kind !== 'distinct') return false;
   return aggregate.column.kind === 'measure' && aggregate.column.type === 'varchar';
-}
-
-/** With this many bytes of distinct strings per row, DuckDB searches the file faster than a kernel. */
-const LONG_TEXT_BYTES = 64;
-
-function searchesLongTexts({ rowFilters }: ScanKernel, object: TileObject): boolean {
-  return rowFilters.some((filter) => {
-    if (filter.kind !== 'text') return false;
-    const { condition } = filter;
-    const isInfix = condition.kind === 'like' && condition.pattern.startsWith('%');
-    if (!isInfix && condition.kind !== 'regexp') return false;
-    if (filter.column.kind !== 'measure' || filter.functions !== undefined) return false;
-    const { columnId: id, type } = filter.column;
-    return textBytesOf(columnsIn(object, [{ id, type }])) > object.rows * LONG_TEXT_BYTES;
-  });
 }
 
 /** Estimates the memory in which one thread of the engine reads these measures of an object. */
@@ -177,7 +203,7 @@ export function scansFiles(
     kernel.rowFilters.length > 0 ||
     kernel.aggregates.some(keepsValues) ||
     objects.some((object) => textBytesOf(columnsIn(object, measures)) > 0);
-  return favoursSql ? 'if-minor' : 'tentatively';
+  return favoursSql && !looksUpTexts(kernel, objects) ? 'if-minor' : 'tentatively';
 }
 
 /** Whether SQL holds all values in memory. It can spill the digests of distinct strings. */
@@ -201,6 +227,22 @@ export function scannedShares<Source>(objects: readonly Source[]): readonly (rea
   return Array.from({ length: count }, (_, part) =>
     objects.filter((_, at) => Math.floor((at * count) / objects.length) === part),
   );
+}
+
+/** Divides sources among threads, with similar numbers of rows. Each share keeps their order. */
+export function balancedShares<Source extends FragmentSource>(
+  sources: readonly Source[],
+  threads: number,
+): readonly (readonly Source[])[] {
+  const sized = sources.map((source) => ({ source, rows: rowsOf(extentsOf([source])) }));
+  const count = Math.min(sources.length, threads);
+  const shares = Array.from({ length: count }, () => ({ rows: 0, own: new Set<Source>() }));
+  for (const { source, rows } of sized.sort((a, b) => b.rows - a.rows)) {
+    const smallest = shares.reduce((best, share) => (share.rows < best.rows ? share : best));
+    smallest.own.add(source);
+    smallest.rows += 1 + rows;
+  }
+  return shares.map(({ own }) => sources.filter((source) => own.has(source)));
 }
 
 export interface Sharing {

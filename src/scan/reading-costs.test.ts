@@ -4,7 +4,7 @@ import type { Nanos } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import { hasShortSeries, isQuickerAsFile, isQuickerBySql, scansFiles } from './object-reading.ts';
+import { hasShortSeries, isQuickerAsFile, scansFiles } from './object-reading.ts';
 import { SIZE_THRESHOLDS } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
 
@@ -79,17 +79,4 @@ test('SQL reads a quarter of the series from the file only if it needs large str
   const large = { ...small, largeColumns: [{ id: 4, textMib: 5 }] };
   expect(isQuickerAsFile(small, scan, SIZE_THRESHOLDS)).toBe(false);
   expect(isQuickerAsFile(large, scan, SIZE_THRESHOLDS)).toBe(true);
-});
-
-test('SQL counts the distinct strings of bins, but leaves those of whole tables to the sketch', () => {
-  const object = { ...EVENTS, largeColumns: [{ id: 4, textMib: 5 }] };
-  const cached = {
-    object,
-    statistics: { rows: EVENTS.rows, series: 1 },
-  } as unknown as MemorySource;
-  const column = { kind: 'measure', columnId: 4, type: 'varchar' } as const;
-  const kernel: ScanKernel = { ...kernelOf('avg'), aggregates: [{ kind: 'distinct', column }] };
-  const binned: ScanKernel = { ...kernel, keys: [{ kind: 'bin', nanos: 60n }] };
-  expect(isQuickerBySql(kernel, [cached])).toBe(false);
-  expect(isQuickerBySql(binned, [cached])).toBe(true);
 });

@@ -7,6 +7,8 @@ export type RunFailureKind =
   | 'out-of-disk'
   | 'cancelled'
   | 'internal'
+  /** See TooManyGroups. */
+  | 'too-many'
   /** The rows of an object must be read, which would block the main thread for too long. */
   | 'for-worker';
 
@@ -21,7 +23,9 @@ export class RunFailure extends Error {
   }
 }
 
-/** Ends a fragment whose groups or series exceed their limit. Its statement then starts again. */
-export class TooManyGroups extends Error {
-  override readonly name = 'TooManyGroups';
+/** Ends a scan whose groups, rows or series exceed their limit. Its statement then starts again. */
+export class TooManyGroups extends RunFailure {
+  constructor() {
+    super('too-many', 'a scan has found more than it may keep');
+  }
 }

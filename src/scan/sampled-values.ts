@@ -8,7 +8,6 @@
  * seen once (the Good-Turing estimate). At worst, each of these rows has a unique value.
  */
 
-import { sumOf } from '../base/arithmetic.ts';
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
 import type { FragmentSource } from './fragment/fragment.ts';
 import { openTile } from './fragment/open-tiles.ts';
@@ -31,8 +30,6 @@ export interface Sample extends SampledValues {
   readonly counts: Float64Array;
   /** The number of rows that each sampled one stands for. */
   readonly step: number;
-  /** The average size of the strings in a group's keys. */
-  readonly textBytes: number;
 }
 
 /** Samples the values of the keys, together with the strings that are counted exactly. */
@@ -63,8 +60,17 @@ export function sampleOf(
     .flatMap((source) => (source.kind === 'tile' ? sampledSnapshot(source.tile, step) : []))
     .map((tile, place) => ({ ...openTile(thread, { tile, place }, place), ranges: undefined }));
   // Patterns may take too long for the main thread.
-  const rowFilters = kernel.rowFilters.filter((filter) => textsParsed(filter) === 0);
-  const run = new KernelRun({ ...kernel, rowFilters, aggregates: [{ kind: 'count-rows' }] }, tiles);
+  const rowFilters = kernel.rowFilters.filter(
+    (filter) => textsParsed(filter) === 0 && filter.kind !== 'in-scan',
+  );
+  const keys = kernel.keys.map((key) => {
+    const hasPattern = key.kind === 'value' && key.functions?.some((each) => 'pattern' in each);
+    return hasPattern ? { kind: key.kind, column: key.column } : key;
+  });
+  const run = new KernelRun(
+    { ...kernel, keys, rowFilters, aggregates: [{ kind: 'count-rows' }] },
+    tiles,
+  );
   try {
     run.nextBlock();
   } catch (error) {
@@ -72,10 +78,8 @@ export function sampleOf(
     if (error instanceof RunFailure) return undefined;
     throw error;
   }
-  const { groups: seen, keys, states } = run.partial();
+  const { groups: seen, states } = run.partial();
   const counts = states[0]?.['counts'] as Float64Array;
   const once = counts.filter((count) => count === 1).length;
-  const texts = keys.flatMap((key) => (key.kind === 'texts' ? key.texts : []));
-  const textBytes = sumOf(texts, (text) => Buffer.byteLength(text)) / Math.max(1, seen);
-  return { seen, unseen: (once + SAMPLING_MARGIN_ROWS) * step, counts, step, textBytes };
+  return { seen, unseen: (once + SAMPLING_MARGIN_ROWS) * step, counts, step };
 }

@@ -15,8 +15,8 @@ export interface SizeThresholds {
   readonly fileShareMax: number;
   /** Minimum number of cells for which a second query worker joins a scan. */
   readonly parallelCellsMin: number;
-  /** Rows that top-N expects in a row group when it estimates how many groups it can skip. */
-  readonly topGroupRows: number;
+  /** Distinct strings of a key in one object from which merging groups costs more than reading. */
+  readonly manyTextsMin: number;
   /** Series of a local object from which lookups in its index beat the query workers. */
   readonly manySeriesMin: number;
   /** The largest share of a large object's series that is looked up instead of scanned. */
@@ -29,7 +29,7 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   extractedRowsMax: EXTRACTED_ROWS_MAX,
   fileShareMax: 1 / 2,
   parallelCellsMin: FRAGMENT_CELLS_MIN,
-  topGroupRows: 100_000,
+  manyTextsMin: 8192,
   manySeriesMin: 5000,
   lookupShareMax: 1 / 8,
 };

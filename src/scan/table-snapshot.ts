@@ -203,6 +203,11 @@ export class TableSnapshot {
     return this.#hold(this.#deps.magnetic.pin(objects));
   }
 
+  /** Releases the resource together with the snapshot. */
+  adopt(resource: Resource): void {
+    this.#hold(resource);
+  }
+
   /** Releases hot rows or pins before the rest of the snapshot. */
   releaseEarly(resources: Iterable<Resource>): void {
     for (const resource of resources) if (this.#held.delete(resource)) resource.release();

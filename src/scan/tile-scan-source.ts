@@ -5,8 +5,9 @@
  *
  * Rows that fail the scan's filters are skipped. Columns are filled one by one over all runs of a
  * vector, so a column that SQL does not read costs nothing. Strings are passed as codes of the
- * tile's dictionary.
+ * tile's dictionary. The rows that searches have found in objects follow those of the tiles.
  */
+
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
 import {
@@ -23,6 +24,7 @@ import type { RowsColumn, RowsFragment } from './fragment/fragment.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection } from './kernel/rows/row-selection.ts';
 import { rowsOf } from './kernel-extents.ts';
+import { FoundSource } from './search/found-rows.ts';
 
 export class TileScanSource implements ScanSource {
   readonly columns: ScanSource['columns'];
@@ -31,16 +33,19 @@ export class TileScanSource implements ScanSource {
   rowsRead = 0;
   readonly #fragment: RowsFragment;
   readonly #tiles: readonly OpenTile[];
+  readonly #found: FoundSource | undefined;
 
   /** `tiles` are the tiles among the fragment's sources, as opened by openRows(). */
   constructor(fragment: RowsFragment, tiles: readonly OpenTile[]) {
     this.#fragment = fragment;
     this.#tiles = tiles;
-    this.rowsEstimated = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
+    this.#found = fragment.found?.length ? new FoundSource(fragment.found) : undefined;
+    this.rowsEstimated =
+      (this.#found?.rows ?? 0) + rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
     this.columns = fragment.columns.map(({ name, source }) => ({
       name,
       type: physicalType(source),
-      isOfRun: isOfSeries(source),
+      isOfRun: this.#found === undefined && isOfSeries(source),
     }));
   }
 
@@ -49,6 +54,7 @@ export class TileScanSource implements ScanSource {
       (at) => assertDefined(this.#fragment.columns[at], 'a scan column').source,
     );
     const { filters } = this.#fragment;
+    const found = this.#found?.open(projected);
     let at = 0;
     let cursor: TileCursor | undefined;
     let tileRowsMax = 0;
@@ -70,7 +76,7 @@ export class TileScanSource implements ScanSource {
         if (filters !== undefined) this.rowsRead += tile.reader.descriptor.statistics.rows;
         cursor = undefined;
       }
-      return 0;
+      return found?.next(out, rowsMax) ?? 0;
     };
     return { next };
   }
@@ -121,6 +127,10 @@ export function scanRelation({ columns }: RowsFragment, table: string): string {
 
 export function sourceOf(holds: ColumnContent): RowsColumn['source'] {
   return holds.kind === 'measure-name' ? { kind: 'measure_name' } : holds;
+}
+
+export function contentOf(source: RowsColumn['source']): ColumnContent {
+  return source.kind === 'measure_name' ? { kind: 'measure-name' } : source;
 }
 
 const PHYSICAL: Readonly<Record<StoredType, ColumnType>> = {

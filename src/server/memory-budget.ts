@@ -36,7 +36,7 @@ export function openMemoryBudget(config: Config): MemoryBudget {
   return budget;
 }
 
-/** The memory store, both caches of rows and remote rows take their blocks from the same slabs. */
+/** The memory store, the caches of rows and remote rows take their blocks from the same slabs. */
 export function addSlabConsumers(
   budget: MemoryConsumers,
   memory: MemoryStore,
@@ -56,10 +56,11 @@ export function addSlabConsumers(
   });
   budget.add({
     name: 'object_cache',
-    bytes: () => cache.bytes,
+    bytes: () => cache.bytes - cache.columns.bytes,
     onPressure: (pressure) => cache.setPressure(pressure),
     evict: () => cache.clear(),
   });
+  budget.add({ name: 'column_cache', bytes: () => cache.columns.bytes });
   const lastValueBytes = (): number => lastValues?.bytes ?? 0;
   budget.add({ name: 'last_value_cache', bytes: lastValueBytes, evict: () => lastValues?.clear() });
   budget.add({

@@ -119,6 +119,7 @@ export function openObjectCache(
       spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),
     decode: (object, lent) => workerPool.decode(object, lent),
+    pack: (request) => workerPool.pack(request),
     giveWay: () => workerPool.giveWay(),
     isIdle: () => workerPool.isIdle,
     onFailed: (err) =>

@@ -80,8 +80,6 @@ interface Way {
   /** The memory that the planner assumes for the engine, so that windows take several passes. */
   readonly engineBytesMax?: number;
   readonly thresholds?: SizeThresholds;
-  /** Is called with the text of the SQL that runs. */
-  readonly onSql?: (sql: string) => void;
 }
 
 const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n - 1n) as Nanos };
@@ -188,7 +186,6 @@ export class BothWays {
     const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, options);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const { statement } = prepared;
-    if (statement.kind === 'sql') way.onSql?.(String(statement.sql));
     if (way.engineBytesMax !== undefined)
       expect(String(statement.kind === 'sql' && statement.sql)).toContain('RECURSIVE');
     const hasKernel = statement.kind !== 'sql' || statement.scans.some((scan) => 'kernel' in scan);
@@ -242,7 +239,7 @@ export class BothWays {
     const signal = new AbortController().signal;
     const runner = this.#runner(world, objectCache);
     const all = new Map<number, readonly FragmentResult[]>();
-    for (const part of prepared.parts) {
+    for (const part of [...prepared.parts, ...prepared.localFragments]) {
       const read = await runner.run({ due: new Map(), parts: [part] }, signal);
       if (read.kind !== 'read') throw new Error(read.kind);
       all.set(part.scanId, [...(all.get(part.scanId) ?? []), ...read.parts]);

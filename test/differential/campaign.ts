@@ -169,10 +169,12 @@ class Campaign {
     return await trino.query(statementOf(tree, options).sql);
   }
 
-  #run(tree: ChoiceTree, round: Round, { layout, executor, hint }: Route): Promise<Result> {
+  async #run(tree: ChoiceTree, round: Round, { layout, executor, hint }: Route): Promise<Result> {
     const { database } = this.#systems;
     database.world.clock.set(round.nowMs);
-    return database.query(hint + this.#render(tree, round, layout).sql, executor);
+    const sql = hint + this.#render(tree, round, layout).sql;
+    if (executor === 'columns') await database.warm(sql, executor);
+    return await database.query(sql, executor);
   }
 
   async #compare(tree: ChoiceTree, round: Round, route: Route, expected: Result) {

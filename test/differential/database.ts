@@ -49,7 +49,7 @@ const LOWERED: SizeThresholds = {
   extractedRowsMax: 1000,
   fileShareMax: 1,
   parallelCellsMin: 200,
-  topGroupRows: 0,
+  manyTextsMin: 3,
   manySeriesMin: 1,
   lookupShareMax: 1,
 };
@@ -65,6 +65,8 @@ interface ExecutorSettings {
   readonly isStreamed?: true;
   /** Whether the engine has its usual memory although the thresholds are lowered. */
   readonly hasMemory?: true;
+  /** Whether no object is decoded by series, which a scan would prefer to its cached columns. */
+  readonly hasColumnsOnly?: true;
 }
 
 const EXECUTOR_SETTINGS = {
@@ -76,6 +78,7 @@ const EXECUTOR_SETTINGS = {
   thread: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
   streamed: { thresholds: LOWERED, cacheBytes: 1, isStreamed: true, hasMemory: true },
   files: { thresholds: LOWERED, cacheBytes: 1, hasMemory: true },
+  columns: { thresholds: LOWERED, cacheBytes: 64 * MB, hasMemory: true, hasColumnsOnly: true },
 } satisfies Record<string, ExecutorSettings>;
 
 type QueryService = ReturnType<typeof createQueryService>;
@@ -108,7 +111,7 @@ export class Database {
   readonly #overlaps: Overlaps;
   readonly #metrics = queryMetrics(createRegistry());
   readonly #executors = new Map<Executor, QueryService>();
-  readonly #caches: ObjectCache[] = [];
+  readonly #caches = new Map<Executor, ObjectCache>();
   readonly #thread: SmallQueries;
   readonly #lastValueCaches = new Map<Executor, LastValueCache>();
 
@@ -235,6 +238,16 @@ export class Database {
     await this.settle();
   }
 
+  /** Plans a query often enough for its columns or objects to be cached. */
+  async warm(sql: string, executor: Executor): Promise<void> {
+    for (let request = 0; request < 2; request++) await this.query(`EXPLAIN ${sql}`, executor);
+    await this.objectCache(executor).settled();
+  }
+
+  objectCache(executor: Executor): ObjectCache {
+    return this.#caches.get(executor) as ObjectCache;
+  }
+
   lastValueCache(executor: Executor): LastValueCache {
     return this.#lastValueCaches.get(executor) as LastValueCache;
   }
@@ -284,6 +297,13 @@ export class Database {
     }
   }
 
+  /** Writes records, which have to be accepted, to a table of the database `iot`. */
+  async write(TableName: string, Records: readonly object[], Version = 1): Promise<void> {
+    const request = { DatabaseName: 'iot', TableName, CommonAttributes: { Version }, Records };
+    const response = JSON.stringify(await this.world.post(JSON.stringify(request)));
+    if (!response.includes('RecordsIngested')) throw new Error(response);
+  }
+
   /** Runs a statement that has to succeed. */
   async execute(sql: string): Promise<void> {
     const result = await this.query(sql);
@@ -299,15 +319,21 @@ export class Database {
   async close(): Promise<void> {
     for (const service of this.#executors.values()) service.stop();
     await Promise.all(
-      [...this.#caches, ...this.#lastValueCaches.values()].map((cache) => cache.stop()),
+      [...this.#caches.values(), ...this.#lastValueCaches.values()].map((cache) => cache.stop()),
     );
     await this.#maintenance.stop();
     await this.#engine.close();
   }
 
   #newExecutor(name: Executor): QueryService {
-    const { thresholds, cacheBytes, isRemote, isStreamed, hasMemory }: ExecutorSettings =
-      EXECUTOR_SETTINGS[name];
+    const {
+      thresholds,
+      cacheBytes,
+      isRemote,
+      isStreamed,
+      hasMemory,
+      hasColumnsOnly,
+    }: ExecutorSettings = EXECUTOR_SETTINGS[name];
     const { catalog, memory, clock } = this.world;
     const magnetic = isStreamed ? this.#uncached : this.#magnetic;
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
@@ -316,10 +342,13 @@ export class Database {
     const objectCache = new ObjectCache({
       ...stores,
       bytesMax: cacheBytes,
+      ...(hasMemory && { textBytesMax: 8 * MB }),
       decode: (object, lent) => workers.decode(object, lent),
+      pack: (request) => workers.pack(request),
       onFailed: unexpected,
     });
-    this.#caches.push(objectCache);
+    if (hasColumnsOnly) objectCache.want = () => {};
+    this.#caches.set(name, objectCache);
     const lastValueCache = new LastValueCache({
       ...stores,
       bytesMax: name === 'cold-default' ? 1 : 64 * MB,

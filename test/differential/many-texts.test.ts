@@ -1,11 +1,11 @@
 /**
- * Compares kernels that group and count strings by their ordinals with SQL. The generated campaigns
+ * Compares kernels that group, count and join strings by their ordinals with SQL. The generated campaigns
  * have too few rows to be sampled, and too few strings to fill a block of groups.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
-import { Database } from './database.ts';
+import { Database, type Executor } from './database.ts';
 import { difference } from './results.ts';
 
 const START_MS = Date.UTC(2024, 5, 1);
@@ -41,13 +41,7 @@ function recordOf(row: number): object {
 async function write(from: number, until: number, Version = 1): Promise<void> {
   for (let first = from; first < until; first += 100) {
     const Records = Array.from({ length: 100 }, (_, at) => recordOf(first + at));
-    const request = {
-      DatabaseName: 'iot',
-      TableName: 'web',
-      CommonAttributes: { Version },
-      Records,
-    };
-    expect(await database.world.post(JSON.stringify(request))).toHaveProperty('RecordsIngested');
+    await database.write('web', Records, Version);
   }
 }
 
@@ -61,18 +55,21 @@ beforeAll(async () => {
 afterAll(() => database.close());
 
 /** Resolves with whether a kernel has computed the result. */
-async function compare(text: string): Promise<boolean> {
-  const sql = text.replace('$', 'iot.web');
+async function compare(text: string, executor: Executor = 'columns'): Promise<boolean> {
+  const sql = text.replaceAll('$', 'iot.web');
   const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql}`);
   expect(expected).toHaveProperty('rows.0');
   const comparison = { isOrdered: sql.includes('ORDER BY'), approximate: [] };
-  expect(difference(expected, await database.query(sql), comparison)).toBeUndefined();
-  return JSON.stringify(await database.query(`EXPLAIN ${sql}`)).includes('Tile kernel 1:');
+  await database.warm(sql, executor);
+  expect(difference(expected, await database.query(sql, executor), comparison)).toBeUndefined();
+  return JSON.stringify(await database.query(`EXPLAIN ANALYZE ${sql}`, executor)).includes(
+    'Tile kernel 1:',
+  );
 }
 
 const QUERIES = [
   "SELECT visitor, count(*), sum(size) FROM $ WHERE visitor <> '' GROUP BY 1 ORDER BY 2, 1 LIMIT 9",
-  'SELECT visitor, max_by(url, time) FROM $ GROUP BY 1 ORDER BY 1',
+  'SELECT visitor, min(time), max(time) FROM $ GROUP BY 1 ORDER BY 1',
   'SELECT service, visitor, sum(size) FROM $ GROUP BY 1, 2',
   'SELECT bin(time, 1h), visitor, min(size) FROM $ GROUP BY 1, 2',
   "SELECT count(*) FROM $ WHERE url_extract_path(url) LIKE '%7' OR url_extract_query(url) IS NULL",
@@ -81,23 +78,40 @@ const QUERIES = [
   'SELECT url_extract_query(url), count(DISTINCT url) FROM $ WHERE size > 0 GROUP BY 1',
   "SELECT visitor, count(*) FROM $ WHERE time < '2024-06-01 00:00:03' GROUP BY 1",
   'SELECT count(DISTINCT visitor) FROM $ WHERE size > 1070000000',
+  "SELECT regexp_extract(url, 'n/([0-9])[0-9]', 1), count(*) FROM $ GROUP BY 1",
+  "SELECT service, count(*) FROM $ WHERE regexp_like(url, 'section/7.*a=1') OR visitor LIKE '%r 12%' GROUP BY 1",
+  "SELECT count(*), sum(size) FROM $ WHERE trace IN ('trace 7', 'trace 59999', 'trace')",
+  'SELECT service, count(*) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 1e9) GROUP BY 1',
+  "SELECT count(*) FROM $ WHERE url IN (SELECT regexp_extract(url, '[^?]*') FROM $ WHERE size < -1e9)",
+  "SELECT count(*) FROM $ WHERE service IN (SELECT service FROM $ WHERE trace = 'trace 4')",
 ];
 
 /** Each state finds the ordinals that the earlier ones have cached. */
 describe.each([
   ['in hot tiles', () => write(0, 60_000)],
   ['after their dictionaries have grown', () => write(59_000, 62_000, 2)],
+  ['in cached columns', () => database.seal('web', { cut: true })],
+  ['in both stores', () => write(107_000, 108_000)],
 ])('strings %s', (_, change) => {
   beforeAll(change);
 
   test.each(QUERIES)('%s', async (sql) => {
     expect(await compare(sql)).toBe(true);
   });
-});
 
-test.each([
-  'SELECT trace, count(*) FROM $ GROUP BY 1 ORDER BY 2, 1 LIMIT 3',
-  'SELECT count(DISTINCT trace) FROM $',
-])('unique strings are left to SQL: %s', async (sql) => {
-  expect(await compare(sql)).toBe(false);
+  test.each([
+    'SELECT trace, count(*) FROM $ GROUP BY 1 ORDER BY 2, 1 LIMIT 3',
+    'SELECT count(DISTINCT trace) FROM $',
+    'SELECT count(*) FROM $ WHERE trace IN (SELECT trace FROM $ WHERE size > 0)',
+  ])('unique strings are left to SQL: %s', async (sql) => {
+    expect(await compare(sql)).toBe(false);
+  });
+
+  test('the newest row of each string is that of the reference', async () => {
+    await compare('SELECT visitor, max_by(url, time) FROM $ GROUP BY 1 ORDER BY 1');
+  });
+
+  test('SQL takes over when the groups exceed the memory', async () => {
+    expect(await compare(QUERIES[0]!, 'large')).toBe(false);
+  });
 });

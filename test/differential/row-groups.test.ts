@@ -1,12 +1,12 @@
 /**
- * Compares kernels that scan files with SQL, on an object that has several row groups and pages,
- * and thousands of short series. The objects of the generated campaigns have one page.
+ * Compares scans of files and of cached columns with SQL, on an object with several row groups,
+ * pages and thousands of short series. The objects of the generated campaigns have one page.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OBJECT_ROW_GROUP_ROWS } from '../../src/magnetic/api.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
-import { Database } from './database.ts';
+import { Database, type Executor } from './database.ts';
 import { difference } from './results.ts';
 
 const METERS = 7000;
@@ -38,16 +38,6 @@ function recordOf(meter: number, reading: number): object {
   };
 }
 
-async function write(Records: readonly object[], Version: number): Promise<void> {
-  const request = {
-    DatabaseName: 'iot',
-    TableName: 'meters',
-    CommonAttributes: { Version },
-    Records,
-  };
-  expect(await database.world.post(JSON.stringify(request))).toHaveProperty('RecordsIngested');
-}
-
 beforeAll(async () => {
   database = await Database.open();
   const { catalog, clock } = database.world;
@@ -62,7 +52,7 @@ beforeAll(async () => {
     const Records = Array.from({ length: 5 * READINGS }, (_, at) =>
       recordOf(meter + (at % 5), READINGS - Math.floor(at / 5)),
     );
-    await write(Records, 1);
+    await database.write('meters', Records, 1);
   }
   await database.seal('meters', { cut: true });
 });
@@ -75,14 +65,15 @@ function storedObjects() {
 }
 
 /** Resolves with the report of the attempt that has produced the result. */
-async function compare(text: string): Promise<string> {
+async function compare(text: string, executor: Executor = 'files'): Promise<string> {
   const sql = text.replace('$', 'iot.meters');
   const scan = '/*+ NO_FAST_PATHS(series_index, last_value_cache) */';
   const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql}`);
   expect(expected).toHaveProperty('rows.0');
-  const actual = await database.query(`${scan} ${sql}`, 'files');
+  await database.warm(`${scan} ${sql}`, executor);
+  const actual = await database.query(`${scan} ${sql}`, executor);
   expect(difference(expected, actual, { isOrdered: false, approximate: [] })).toBeUndefined();
-  return JSON.stringify(await database.query(`${scan} EXPLAIN ANALYZE ${sql}`, 'files'));
+  return JSON.stringify(await database.query(`${scan} EXPLAIN ANALYZE ${sql}`, executor));
 }
 
 const QUERIES = [
@@ -101,6 +92,21 @@ const QUERIES = [
   'SELECT count(*), max(x) FROM $ WHERE n < 0',
 ];
 
+const SEARCHES = [
+  'SELECT * FROM $ ORDER BY x DESC, time LIMIT 30',
+  'SELECT meter, rare, state FROM $ WHERE ok ORDER BY rare NULLS LAST, n LIMIT 700',
+  "SELECT * FROM $ WHERE state LIKE '%e 1%' AND zone IS NOT NULL ORDER BY time DESC LIMIT 5",
+  'SELECT time, ok, level FROM $ WHERE n IN (101, 650007, 99) ORDER BY time LIMIT 9',
+  "SELECT n, zone FROM $ WHERE state IN ('state 10', 'none') AND time < ago(30d) ORDER BY n LIMIT 3",
+];
+
+test('SQL takes over when a search finds too many ties', async () => {
+  const sql = 'SELECT * FROM $ ORDER BY rare NULLS FIRST, n LIMIT 3';
+  const plan = await database.query(`EXPLAIN ${sql.replace('$', 'iot.meters')}`, 'files');
+  expect(JSON.stringify(plan)).toContain('fragments for the query workers');
+  expect(await compare(sql)).not.toContain('fragments for the query workers');
+});
+
 test('SQL takes over when a scan finds that its keys are nearly unique', async () => {
   const sql = 'SELECT max(c), count(*) FROM (SELECT n, count(*) AS c FROM $ GROUP BY 1)';
   const plan = await database.query(`EXPLAIN ${sql.replace('$', 'iot.meters')}`, 'files');
@@ -111,7 +117,7 @@ test('SQL takes over when a scan finds that its keys are nearly unique', async (
 /** Replaces a row of some meters, with and without a zone, and adds one between two others. */
 async function writeLateRows(): Promise<void> {
   const Records = [5, 6, 3001, 6999].flatMap((meter) => [recordOf(meter, 1), recordOf(meter, 3.5)]);
-  await write(Records, 2);
+  await database.write('meters', Records, 2);
 }
 
 describe.each(['as sealed', 'with a deletion list', 'with late rows'])('an object %s', (state) => {
@@ -126,5 +132,11 @@ describe.each(['as sealed', 'with a deletion list', 'with late rows'])('an objec
 
   test.each(QUERIES)('%s', async (sql) => {
     expect(await compare(sql)).toMatch(/Tile kernel 1:.*file_kernels/);
+    expect(await compare(sql, 'columns')).toMatch(/Tile kernel 1:.*column_cache/);
+  });
+
+  test.each(SEARCHES)('%s', async (sql) => {
+    const reports = `${await compare(sql)} ${await compare(sql, 'columns')}`;
+    if (state !== 'with late rows') expect(reports).toMatch(/file_kernels.*top_rows.*column_cache/);
   });
 });

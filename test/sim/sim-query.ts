@@ -2,8 +2,14 @@
 
 import type { Random } from '../../src/host/random.ts';
 import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
+import { withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import { TileDictionaries } from '../../src/scan/fragment/tile-dictionaries.ts';
+import {
+  type FragmentResult,
+  readFragment,
+  SIZE_THRESHOLDS,
+  TileDictionaries,
+} from '../../src/scan/api.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { type ReadonlyRow, rowOf, rowText, type SimRecord, timeText } from './sim-record.ts';
 import type { Ground, World } from './world.ts';
@@ -13,6 +19,9 @@ export interface OpenQuery {
   /** The rows as sorted strings, without NULLs. Can be called only once. */
   rows(): Promise<readonly string[]>;
 }
+
+/** Makes small objects take the path of large ones, through the column cache. */
+const BY_COLUMNS = { readsFragments: true, thresholds: { ...SIZE_THRESHOLDS, fileRowsMin: 1 } };
 
 /** Opens a query, which sees the rows as they are at this moment. */
 export function openQuery(
@@ -29,6 +38,7 @@ export function openQuery(
     clock,
     objectCache,
     lastValueCache,
+    ...(sql.length % 3 > 0 && BY_COLUMNS),
   });
   if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
   const names = prepared.columns.map(({ name }) => name);
@@ -37,7 +47,13 @@ export function openQuery(
     async rows() {
       const dictionaries = new TileDictionaries();
       const room = { engine: queryEngine, slabs: memory.slabs, dictionaries };
-      const run = new ThreadRun(room, prepared.statement);
+      const read = new Map<number, FragmentResult[]>();
+      const reading = { turn: async () => {}, signal: new AbortController().signal };
+      for (const part of [...prepared.parts, ...prepared.localFragments]) {
+        const result = await readFragment(part, room, reading);
+        read.set(part.scanId, [...(read.get(part.scanId) ?? []), result!]);
+      }
+      const run = new ThreadRun(room, withRead(prepared.statement, read));
       const page = await run.page({ rowsMax: 1e6, bytesMax: 2 ** 28 });
       await run.close();
       prepared.release();
@@ -87,7 +103,9 @@ export function randomQuery(random: Random, table: string, nowNanos: bigint): Mo
   const from = ` FROM sim.${table}${where}`;
   const matching = (records: readonly SimRecord[]) =>
     records.filter((record) => conditions.every(({ holds }) => holds(record)));
-  const shape = random.integer(6);
+  const shape = random.integer(8);
+  if (shape === 7) return sharingHosts(table, from, matching);
+  if (shape === 6) return newestRows(from, matching);
   if (shape >= 4) return lastRows(from, shape === 5, matching);
   if (shape === 0) {
     const { expected } = everything(table);
@@ -99,6 +117,35 @@ export function randomQuery(random: Random, table: string, nowNanos: bigint): Mo
   return {
     sql: `SELECT ${list}, max(time) AS last${from}${group}`,
     expected: (records) => grouped(matching(records), keys),
+  };
+}
+
+type Matching = (records: readonly SimRecord[]) => readonly SimRecord[];
+
+function newestRows(from: string, matching: Matching): ModelQuery {
+  return {
+    sql: `SELECT time, measure_name${from} ORDER BY time DESC, measure_name LIMIT 5`,
+    expected: (records) =>
+      matching(records)
+        .toSorted((a, b) => Number(b.time - a.time) || (a.measureName < b.measureName ? -1 : 1))
+        .slice(0, 5)
+        .map(({ time, measureName }) =>
+          rowText({ time: timeText(time), measure_name: measureName }),
+        )
+        .sort(),
+  };
+}
+
+/** Counts all rows of the hosts that have a matching one. */
+function sharingHosts(table: string, from: string, matching: Matching): ModelQuery {
+  const hostsOf = (records: readonly SimRecord[]) =>
+    records.flatMap(({ dimensions }) => dimensions['host'] ?? []);
+  return {
+    sql: `SELECT count(*) AS n FROM sim.${table} WHERE host IN (SELECT host${from})`,
+    expected(records) {
+      const hosts = new Set(hostsOf(matching(records)));
+      return [rowText({ n: `${hostsOf(records).filter((host) => hosts.has(host)).length}` })];
+    },
   };
 }
 

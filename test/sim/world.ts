@@ -192,6 +192,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     magnetic,
     bytesMax: RESIDENT_BYTES_MAX,
     decode: ({ resident }) => decodeObject(ground.queryEngine, resident),
+    pack: (request) => workers.pack(request),
     onFailed: (error) => faults.push(error),
   });
   const workers = new InProcessWorkers(ground.queryEngine, memory, { workers: 1 });

@@ -9,11 +9,13 @@ import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
 import type { EncodedPage, PageSource } from '../../src/query/execute/run/worker-protocol.ts';
 import {
+  type ColumnImage,
   type DecodableObject,
   type Fragment,
   type FragmentResult,
   type LastRowsRequest,
   OrdinalCache,
+  type PackRequest,
   type ReadingThread,
   RunFailure,
   TileDictionaries,
@@ -67,6 +69,10 @@ export class InProcessWorkers implements QueryPool {
   async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
     const { read } = await this.#start({ kind: 'decode', object, lent }, () => {}).page(WHOLE);
     return read!.tiles[0]!.image!;
+  }
+
+  async pack(request: PackRequest): Promise<ColumnImage> {
+    return (await this.#start(request, () => {}).page(WHOLE)).read!.column!;
   }
 
   #start(work: Work, release: () => void, pinObject?: PinObject): PageSource {

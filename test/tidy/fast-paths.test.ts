@@ -21,7 +21,7 @@ const TYPES: readonly (readonly [file: string, after: string, noticedBy: readonl
   [
     'scan/fragment/fragment.ts',
     'interface RowsFragment extends FragmentBase {',
-    ['nearest-rows', 'top-values', 'scan-placement'],
+    ['search-rows', 'scan-placement'],
   ],
   ['memory/contract.ts', 'interface SnapshotRequest {', ['known-groups', 'summed-groups']],
   ['query/plan/scan-plan.ts', 'interface ScanPlan {', ['scanned-table', 'plan-cache']],

@@ -330,6 +330,9 @@ export const FRAGMENT_CELLS_MAX = 16_000_000;
  * returns the result: ten pages.
  */
 export const SEARCHED_ROWS_MAX = 10_000;
+
+/** The rows that one thread fetches from objects for a search. With more, SQL reads the objects. */
+export const FOUND_BYTES_MAX = 8 * 1024 * 1024;
 /**
  * Cells that a kernel reads in the time in which one column of a cell of a summary is merged: about
  * 25 ns.

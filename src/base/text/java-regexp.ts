@@ -67,6 +67,11 @@ export function expressionAtStart(regexp: JavaRegexp, text: string): RegExp {
   return expression;
 }
 
+/** Returns the text of a group by its number in the Java pattern. */
+export function groupOf(match: RegExpMatchArray, group: number): string | null {
+  return group === 0 ? match[0] : (match.groups?.[`g${group}`] ?? null);
+}
+
 /** A group that is open, and the flags to restore when it closes. */
 interface OpenGroup {
   readonly start: number;

@@ -5,8 +5,8 @@
  *     streaming/       writes query results of any type, one row group after the other
  *     untrusted/       reads users' files, also in a browser; it has its own api.ts
  */
-export { BloomFilter } from './bloom-filter.ts';
-export { decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
+export { BloomFilter, mayContain } from './bloom-filter.ts';
+export { type DecodedChunk, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
 export { encodeChunk } from './encode-chunk.ts';
 export { readTail } from './file-tail.ts';
 export {

@@ -1,7 +1,7 @@
 /**
- * Builds the split-block Bloom filter of a Parquet column chunk. The upper half of a value's hash
- * selects a block of eight 32-bit words, and the lower half sets one bit in each word. The number
- * of blocks is a power of two, which some readers require.
+ * Builds and probes the split-block Bloom filter of a Parquet column chunk. The upper half of a
+ * value's hash selects a block of eight 32-bit words, and the lower half sets one bit in each word.
+ * The number of blocks is a power of two, which some readers require.
  *
  * The number of distinct values need not be known. A filter starts large enough for all values to
  * differ, and is then halved for as long as it stays selective, by merging neighbouring blocks.
@@ -67,6 +67,24 @@ export class BloomFilter {
     const parts = [new Uint8Array(header.getBuffer()), HEADER_END, new Uint8Array(words.buffer)];
     return Buffer.concat(parts);
   }
+}
+
+/**
+ * Returns false if a stored filter proves that a value is absent. `length` includes the header,
+ * which is shorter than a block. `read` is called once, for the block of the value.
+ */
+export function mayContain(
+  { offset, length }: { readonly offset: number; readonly length: number },
+  value: Uint8Array,
+  read: (into: Uint8Array, position: number) => void,
+): boolean {
+  const hash = new Int32Array(2);
+  xxHash64(new DataView(value.buffer, value.byteOffset, value.length), 0, value.length, hash);
+  const words = new Int32Array(BLOCK_WORDS);
+  const blocks = Math.floor(length / words.byteLength);
+  const block = Math.floor(((hash[1]! >>> 0) * blocks) / 2 ** WORD_BITS);
+  read(new Uint8Array(words.buffer), offset + length - (blocks - block) * words.byteLength);
+  return words.every((word, at) => (word >>> (Math.imul(hash[0]!, SALTS[at]!) >>> 27)) & 1);
 }
 
 function halved(words: Int32Array): Int32Array {

@@ -6,6 +6,7 @@ import type { EncodedTexts } from '../../base/vector-view.ts';
 
 /** The number of a string's page, its offset and its length. */
 const SPAN_INTS = 3;
+const NEIGHBOURS = 256;
 
 export class PageTexts implements EncodedTexts {
   readonly indexes: Int32Array;
@@ -46,6 +47,12 @@ export class PageTexts implements EncodedTexts {
     span.from = this.#spans[index * SPAN_INTS + 1]!;
     span.length = this.#spans[index * SPAN_INTS + 2]!;
     return span;
+  }
+
+  /** Returns the indexes of some neighbouring strings, which are worth testing together. */
+  pageOf(index: number): { readonly from: number; readonly until: number } {
+    const from = index - (index % NEIGHBOURS);
+    return { from, until: Math.min(this.count, from + NEIGHBOURS) };
   }
 
   /** Call it only after the last add(). */

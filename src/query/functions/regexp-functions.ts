@@ -5,6 +5,7 @@
 
 import {
   expressionAtStart,
+  groupOf,
   type JavaRegexp,
   translateJavaRegexp,
 } from '../../base/text/java-regexp.ts';
@@ -23,10 +24,6 @@ function matchesOf(regexp: JavaRegexp, text: string): readonly RegExpExecArray[]
   return [...text.matchAll(expressionAtStart(regexp, text))].filter(
     (match) => match[0] !== '' || !splitsCharacter(text, match.index),
   );
-}
-
-function groupOf(match: RegExpMatchArray, group: number): string | null {
-  return group === 0 ? match[0] : (match.groups?.[`g${group}`] ?? null);
 }
 
 function checkGroup(regexp: JavaRegexp, group: bigint): number {

@@ -8,7 +8,7 @@
  * Hints with other names are ordinary comments, because tools add hints for other databases.
  */
 import { validation } from '../../base/errors.ts';
-import { FAST_PATHS, type FastPath } from '../../base/fast-paths.ts';
+import { FAST_PATHS, type FastPath, FORMER_FAST_PATHS } from '../../base/fast-paths.ts';
 
 /**
  * Matches strings, quoted names and comments. An unterminated one extends to the end of the
@@ -37,9 +37,9 @@ function fastPathsIn(hint: string): readonly FastPath[] {
   }
   const [, list] = match;
   if (list === undefined) return FAST_PATHS;
-  return list.split(',').map((item) => {
+  return list.split(',').flatMap((item) => {
     const name = item.trim().toLowerCase();
-    const path = FAST_PATHS.find((each) => each === name);
+    const path = FAST_PATHS.find((each) => each === name) ?? FORMER_FAST_PATHS.get(name);
     if (path !== undefined) return path;
     throw validation(`Unknown fast path '${name}'. The fast paths are: ${FAST_PATHS.join(', ')}.`);
   });

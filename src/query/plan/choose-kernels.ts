@@ -18,12 +18,15 @@ import { dividedGrouping } from './divided-grouping.ts';
 import { kernelOf, type PlannedKernel } from './kernel-rule.ts';
 import type { NewColumn } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
+import { joinedKernel } from './semi-joins.ts';
 
 export interface ChosenKernel extends PlannedKernel {
   /** The relation that takes the place of the replaced one. */
   readonly replacement: Relation;
   /** The replaced relation, if it covers more than the kernel's own relation. */
   readonly whole?: Relation;
+  /** Present if only a semi-join of another kernel reads its groups. It replaces nothing. */
+  readonly isSubquery?: true;
 }
 
 export type Kernels = ReadonlyMap<ScanId, ChosenKernel>;
@@ -41,7 +44,8 @@ export function chooseKernels(
     // A key that has one value in each series and bin need not be computed for each row.
     const possible = costOf(planned) > 0 ? dividedGrouping(whole, context, newColumn) : undefined;
     const divided = costOf(possible?.kernel) < costOf(planned) ? possible : undefined;
-    const kernel = divided?.kernel ?? planned;
+    const joined = planned || divided ? undefined : joinedKernel(whole, context);
+    const kernel = divided?.kernel ?? planned ?? joined?.kernel;
     if (kernel === undefined) return mapInputs(whole, replaced);
     const { scan, table } = kernel.input.scan;
     // A repeated sub-query, such as the value of NULLIF, is planned only once.
@@ -50,6 +54,8 @@ export function chooseKernels(
     const groups: Relation = { kind: 'scan', scan, table, columns: [] };
     const replacement = divided?.above(groups) ?? groups;
     kernels.set(scan, { ...kernel, replacement, ...(divided && { whole }) });
+    for (const each of joined?.subqueries ?? [])
+      kernels.set(each.input.scan.scan, { ...each, replacement: each.relation, isSubquery: true });
     return replacement;
   };
   return { relation: replaced(relation), kernels };

@@ -15,11 +15,10 @@ import {
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
-import { translateToRe2 } from '../functions/api.ts';
 import { fold, foldToNanos, foldToText } from './fold.ts';
 import { belongsToSeries, complete, type KernelInput } from './kernel-input.ts';
 import { type Compared, comparisonsIn, isMeasure, timesWhere } from './predicate.ts';
-import { type TextOperand, TextReader } from './text-reader.ts';
+import { isLinearInV8, type TextOperand, TextReader } from './text-reader.ts';
 
 const REGEXP_LIKE = 'regexp_like(varchar, varchar) -> boolean';
 
@@ -158,19 +157,6 @@ export class ConditionReader {
     }
     return this.#filters(value, { kind: 'like', ...like });
   }
-}
-
-/** V8's linear engine, which takes over after excessive backtracking, rejects higher counts. */
-const REPETITIONS_MAX = 16;
-
-/**
- * Whether the pattern is valid, and JavaScript matches it in linear time as RE2 does. The counts of
- * nested repetitions multiply, so repeated groups are left to RE2.
- */
-function isLinearInV8(pattern: string): boolean {
-  if (translateToRe2(pattern) === undefined || /\)[*+{]/.test(pattern)) return false;
-  const counts = [...pattern.matchAll(/[{,](\d+)/g)].map(([, digits]) => Number(digits));
-  return counts.every((count) => count < REPETITIONS_MAX);
 }
 
 export function isBoolean(

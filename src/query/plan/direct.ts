@@ -18,7 +18,7 @@
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
-import type { Computed, ResultRef } from '../../scan/api.ts';
+import { type Computed, isTopByTime, type ResultRef } from '../../scan/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Column, ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
@@ -176,7 +176,7 @@ export function directRows(
   if (input === undefined || filters === undefined || outputs.length === 0) return undefined;
   const scan = scans.find((each) => each.scan === input.scan.scan);
   const [key, ...otherKeys] = sort?.keys ?? [];
-  if (key !== undefined && scan?.nearest === undefined) {
+  if (key !== undefined && !isTopByTime(scan?.top)) {
     const isByTime = otherKeys.length === 0 && input.sourceOf(key.expression)?.kind === 'time';
     if (!(isByTime && scan?.dimensionEquals.length)) return undefined;
   }

@@ -142,7 +142,7 @@ function extended(input: Relation, additions: readonly ComputedColumn[]): Relati
 }
 
 /** Returns the relation without these conditions of its filters. */
-function without(relation: Relation, conditions: ReadonlySet<Expression>): Relation {
+export function without(relation: Relation, conditions: ReadonlySet<Expression>): Relation {
   switch (relation.kind) {
     case 'filter': {
       const input = without(relation.input, conditions);

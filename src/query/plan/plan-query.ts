@@ -7,6 +7,7 @@
  */
 
 import { runSteps, type Steps } from '../../base/steps.ts';
+import { isTopByTime } from '../../scan/api.ts';
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';
 import type { Column, Expression, Relation, RelationOf, ScanId } from '../analyse/typed.ts';
@@ -88,10 +89,10 @@ export function sqlPlan(
   const ranked = exactScans ? scansOfNewestRanks(whole, context) : undefined;
   const plans = scans.map((plan): ScanPlan => {
     if (running?.has(plan.scan)) return plan;
-    const { kernel: _, input, nearest, top, ...rows } = plan;
+    const { kernel: _, input, top, ...rows } = plan;
     // The first rows can be searched only if the scan evaluates all conditions.
-    const isSearched = exactScans && input && (nearest ?? top);
-    const all = isSearched ? readFilters(input, context, top === undefined) : undefined;
+    const isSearched = exactScans && input && top;
+    const all = isSearched ? readFilters(input, context, isTopByTime(top)) : undefined;
     const mayFilter = input !== undefined && context.fastPaths.allows('scan_filters');
     const filters = all ?? (mayFilter ? earlyFilters(input, context) : undefined);
     const columns = read.get(plan.scan) ?? plan.columns;
@@ -99,7 +100,7 @@ export function sqlPlan(
       ...rows,
       columns,
       ...(filters && { filters }),
-      ...(all && { nearest, top }),
+      ...(all && { top }),
     };
     return ranked?.has(plan.scan) ? { ...narrowed, lastRows: true } : narrowed;
   });

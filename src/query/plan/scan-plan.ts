@@ -26,7 +26,7 @@
 
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { type NearestRows, narrowed, type TopValues } from '../../scan/api.ts';
+import { narrowed, type TopRows } from '../../scan/api.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
@@ -88,10 +88,8 @@ export interface ScanPlan {
   readonly input?: KernelInput | undefined;
   /** Conditions that the scan also evaluates, where that is faster than leaving them to SQL. */
   readonly filters?: Filters;
-  /** Present if only the earliest or latest rows that satisfy all conditions are needed. */
-  readonly nearest?: NearestRows | undefined;
-  /** Present if only the first such rows in the order of a measure are needed. */
-  readonly top?: TopValues<ColumnRef> | undefined;
+  /** Present if only the first rows in this order are needed, of those that satisfy all conditions. */
+  readonly top?: TopRows<ColumnRef> | undefined;
   /** Present if a window needs only the last row of each series (newest-ranks.ts). */
   readonly lastRows?: true;
   /** Present if the scan returns the groups of this kernel instead of the table's rows. */
@@ -105,7 +103,7 @@ export function columnName(column: number): string {
 
 export function planScan(
   scan: Scan,
-  { predicates = [], input, nearest, top }: Partial<ScanDemand> = {},
+  { predicates = [], input, top }: Partial<ScanDemand> = {},
 ): ScanPlan {
   const columns = scanColumns(scan);
   return {
@@ -113,7 +111,6 @@ export function planScan(
     table: scan.table,
     columns,
     input,
-    nearest,
     top,
     ...pruning(sourcesOf(scan), predicates),
   };
@@ -169,8 +166,7 @@ const EVERYTHING: Demand = {
 export interface ScanDemand {
   readonly predicates: readonly SimplePredicate[];
   readonly input: KernelInput;
-  readonly nearest?: NearestRows;
-  readonly top?: TopValues<ColumnRef>;
+  readonly top?: TopRows<ColumnRef>;
 }
 
 export function pushDown(
@@ -286,12 +282,9 @@ class Pusher {
     if (below === undefined || column === undefined) return;
     const { fastPaths } = this.#context;
     const { scan } = below.scan;
-    if (column.kind === 'time' && fastPaths.allows('top_rows')) {
-      const nearest = { count: Number(count), isNewestFirst: descending };
-      this.scans.set(scan, { ...this.scans.get(scan)!, nearest });
-    }
-    const isRanked = isMeasure(column) && RANKED_TYPES.has(column.type.kind);
-    if (isRanked && count > 0n && fastPaths.allows('top_in_memory')) {
+    const isRanked =
+      column.kind === 'time' || (isMeasure(column) && RANKED_TYPES.has(column.type.kind));
+    if (isRanked && fastPaths.allows('top_rows')) {
       const top = { column, count: Number(count), descending, nullsFirst };
       this.scans.set(scan, { ...this.scans.get(scan)!, top });
     }

@@ -4,12 +4,14 @@
  *
  *     url_extract_host(json_extract_scalar(body, '$.link'))    body ─► JSON ─► URL
  */
+import { translateJavaRegexp } from '../../base/text/java-regexp.ts';
 import { readPath } from '../../base/text/json-value.ts';
 import type { TextCondition, TextFunction } from '../../scan/api.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression } from '../analyse/typed.ts';
-import { foldToText } from './fold.ts';
+import { translateToRe2 } from '../functions/api.ts';
+import { foldToNanos, foldToText } from './fold.ts';
 import type { KernelInput } from './kernel-input.ts';
 import { isMeasure } from './predicate.ts';
 
@@ -21,8 +23,11 @@ export interface TextOperand {
 
 const FUNCTIONS_MAX = 4;
 
-/** Takes the value of the second argument, which is undefined unless that is a constant. */
-type ReadFunction = (argument: string | undefined) => TextFunction | undefined;
+/** Takes the further arguments, each of which is undefined unless it is a constant. */
+type ReadFunction = (
+  argument: string | undefined,
+  number: bigint | undefined,
+) => TextFunction | undefined;
 
 const FUNCTIONS: ReadonlyMap<string, ReadFunction> = new Map<string, ReadFunction>([
   ...(['protocol', 'host', 'path', 'query', 'fragment'] as const).map((component) => {
@@ -38,6 +43,8 @@ const FUNCTIONS: ReadonlyMap<string, ReadFunction> = new Map<string, ReadFunctio
     'json_extract_scalar(varchar, varchar) -> varchar',
     (argument) => (isJsonPath(argument) ? { name: 'json_extract_scalar', argument } : undefined),
   ],
+  ['regexp_extract(varchar, varchar) -> varchar', (pattern) => extraction(pattern, 0n)],
+  ['regexp_extract(varchar, varchar, bigint) -> varchar', extraction],
 ]);
 const LOWER = 'lower(varchar) -> varchar';
 
@@ -55,9 +62,10 @@ export class TextReader {
     const column = this.#input.sourceOf(value);
     if (column !== undefined) return column.type.kind === 'varchar' ? { column } : undefined;
     if (value.kind !== 'call' || depth >= FUNCTIONS_MAX) return undefined;
-    const [subject, second] = value.arguments;
+    const [subject, second, third] = value.arguments;
     const applied = FUNCTIONS.get(value.overload.id)?.(
       second && foldToText(second, this.#constants),
+      third && foldToNanos(third, this.#constants),
     );
     return applied && subject && withFunction(this.operand(subject, depth + 1), applied);
   }
@@ -90,6 +98,13 @@ function distinguishesOnlyAscii(condition: TextCondition): boolean {
   return ['=', '<>'].includes(condition.operator) && isAscii(condition.text);
 }
 
+/** A group that does not exist is left to SQL, which raises the error. */
+function extraction(pattern?: string, group?: bigint): TextFunction | undefined {
+  if (pattern === undefined || group === undefined || !isLinearInV8(pattern)) return undefined;
+  const exists = group >= 0n && group <= translateJavaRegexp(pattern).groupCount;
+  return exists ? { name: 'regexp_extract', pattern, group: Number(group) } : undefined;
+}
+
 /** An invalid path is left to SQL, which raises the error. */
 function isJsonPath(path: string | undefined): path is string {
   try {
@@ -97,4 +112,17 @@ function isJsonPath(path: string | undefined): path is string {
   } catch {
     return false;
   }
+}
+
+/** V8's linear engine, which takes over after excessive backtracking, rejects higher counts. */
+const REPETITIONS_MAX = 16;
+
+/**
+ * Whether the pattern is valid, and JavaScript matches it in linear time as RE2 does. The counts of
+ * nested repetitions multiply, so repeated groups are left to RE2.
+ */
+export function isLinearInV8(pattern: string): boolean {
+  if (translateToRe2(pattern) === undefined || /\)[*+{]/.test(pattern)) return false;
+  const counts = [...pattern.matchAll(/[{,](\d+)/g)].map(([, digits]) => Number(digits));
+  return counts.every((count) => count < REPETITIONS_MAX);
 }

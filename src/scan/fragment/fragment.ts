@@ -13,6 +13,7 @@
  * Property names and tags are part of the wire format between releases. In them, `part` means
  * fragment, `contest` overlap, `place` source ordinal, and `resident` the object to decode.
  */
+
 import { deserialize, serialize } from 'node:v8';
 import type { GenerationId, LogIndex, ShardId } from '../../base/brand.ts';
 import { movable } from '../../host/thread-messages.ts';
@@ -22,6 +23,7 @@ import type {
   SnapshotStatistics,
   TileImage,
 } from '../../memory/api.ts';
+import type { ColumnsInCache } from '../column-cache/packed-format.ts';
 import type { PartialGroups } from '../kernel/groups/partial-groups.ts';
 import type { ScanFilters } from '../kernel/rows/row-selection.ts';
 import type { KernelColumn, ScanKernel } from '../kernel/scan-kernel.ts';
@@ -32,7 +34,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 14;
+export const FRAGMENT_FORMAT = 15;
 
 export type Fragment = RowsFragment | GroupsFragment;
 
@@ -48,13 +50,26 @@ export interface RowsFragment extends FragmentBase {
   readonly columns: readonly RowsColumn[];
   /** Pushed-down filters. Absent if SQL needs all rows of the sources. */
   readonly filters?: ScanFilters;
-  /** Present if only the newest or oldest rows that pass the filters are needed. */
-  readonly nearest?: NearestRows | undefined;
+  /** Present if only the first rows in this order are needed, among those that pass the filters. */
+  readonly top?: TopRows | undefined;
+  /** The size of the rows in objects at which a search gives up, in favour of SQL. */
+  readonly foundBytesMax?: number;
+  /** Further rows, which searches have found in objects (search/found-rows.ts). */
+  readonly found?: readonly Uint8Array[];
 }
 
-export interface NearestRows {
+export interface TopRows<C = KernelColumn> {
+  /** The first sort key: the time, or a measure of type double, bigint or timestamp. */
+  readonly column: C;
+  /** The limit plus the offset. */
   readonly count: number;
-  readonly isNewestFirst: boolean;
+  readonly descending: boolean;
+  readonly nullsFirst: boolean;
+}
+
+/** Whether only the newest or the oldest rows are needed. */
+export function isTopByTime(top: TopRows<{ readonly kind: string }> | undefined): boolean {
+  return top?.column.kind === 'time';
 }
 
 /** An output column, with its name in the generated SQL. */
@@ -85,6 +100,8 @@ export interface GroupsFragment extends FragmentBase {
   readonly blockBytesMax?: number;
   /** Set if merging would cost more than reading, so that one thread reads all. It is never sent. */
   readonly hasManyTexts?: true;
+  /** The scans to which semi-joins of such a kernel refer. */
+  readonly subqueries?: readonly GroupsFragment[];
 }
 
 export type FragmentSource = TileSource | ObjectSource | OverlapSource | GenerationSource;
@@ -116,6 +133,9 @@ export interface ObjectSource extends DecodableObject {
   readonly reading: 'kept' | 'brought' | 'decoded';
   /** The requested rows, if they are in memory. */
   readonly tile?: SnapshotDescriptor;
+  /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */
+  readonly cached?: ColumnsInCache;
+  readonly isCached?: boolean;
 }
 
 /** Sources that may hold versions of the same rows and need deduplication, in write order. */
@@ -156,7 +176,7 @@ export function hasOverlaps(rows: SnapshotStatistics, rivals: readonly TimeSpan[
 
 /** The result of a fragment: groups, rows, or some of both. */
 export interface FragmentResult {
-  /** Blocks of groups, each encoded by encodeGroups(). */
+  /** Blocks of groups or of found rows, each encoded by encodeGroups(). */
   readonly groups: readonly Uint8Array[];
   /** One entry for each generation or object whose rows were read, in any order. */
   readonly tiles: readonly FragmentTile[];

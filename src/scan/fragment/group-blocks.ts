@@ -5,7 +5,7 @@
  *
  *     its summary suffices ─────────────────► the summary's cells
  *     it does not, or rows are requested ─┬─► the cached rows, if they are in memory
- *                                         └─► its file, row group by row group
+ *                                         └─► its cached columns, or its file
  *
  * Where hot tiles overlap an object, only the rows present in both are compared. Their number is
  * bounded by the late rows, however large the object is:
@@ -27,13 +27,12 @@ import { extractRows } from '../decode-object.ts';
 import type { PartialGroups } from '../kernel/groups/partial-groups.ts';
 import { detailOf, requestedSeriesFilters, summedGroups } from '../kernel/groups/summed-groups.ts';
 import { KernelRun } from '../kernel/kernel-run.ts';
-import { readsBySeries } from '../kernel/row-group-run.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
-import { SharedDerivedTexts } from '../kernel/rows/text-functions.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
+import { readsBySeries } from '../kernel/vector-run.ts';
 import { isInMemory } from '../kernel-extents.ts';
-import { scanObject } from '../read/scan-object.ts';
+import { objectGroups } from '../read/object-groups.ts';
 import { RunFailure } from '../run-failure.ts';
 import type { GroupsFragment, ObjectSource, OverlapSource } from './fragment.ts';
 import { newestOf, openTile, type ReadContext, type ReadingThread } from './open-tiles.ts';
@@ -70,16 +69,18 @@ export async function* groupBlocks(
       await reading.turn();
     }
   }
+  if (objects.scanned.length > 0) yield* objectGroups(kernel, objects.scanned, thread, reading);
 }
 
 class ObjectReader {
+  /** The objects that groups() has left, to be scanned together. */
+  readonly scanned: ObjectSource[] = [];
   readonly #kernel: ScanKernel;
   /** Only a fragment that may give up gets objects with any number of series to extract. */
   readonly #seriesMax: number | undefined;
   readonly #thread: ReadingThread;
   readonly #reading: ReadContext;
   readonly #summaries: SummaryCache;
-  readonly #derived = new SharedDerivedTexts();
 
   constructor(
     { kernel, blockBytesMax }: GroupsFragment,
@@ -101,7 +102,7 @@ class ObjectReader {
     }
     this.#requireWorker();
     if (object.tile === undefined && !readsBySeries(this.#kernel)) {
-      yield* this.#scan(object);
+      this.scanned.push(object);
       return;
     }
     const { tile, drop } = await this.#open(object, false);
@@ -141,20 +142,6 @@ class ObjectReader {
   #requireWorker(): void {
     if (this.#thread.engine === undefined)
       throw new RunFailure('for-worker', 'only query workers read the rows of objects');
-  }
-
-  async *#scan(object: ObjectSource): AsyncGenerator<PartialGroups, void> {
-    const release = await this.#reading.fetch?.(object.file.key);
-    try {
-      yield* scanObject(this.#kernel, object, {
-        engine: this.#thread.engine,
-        summaries: this.#summaries,
-        derived: this.#derived,
-        reading: this.#reading,
-      });
-    } finally {
-      release?.();
-    }
   }
 
   #summed({ resident, place, rows }: ObjectSource): Promise<PartialGroups | undefined> {

@@ -6,19 +6,21 @@
  *
  * open-tiles.ts opens the sources in memory, and group-blocks.ts aggregates tiles and objects.
  */
+
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
-import { KERNEL_CELLS_PER_TURN, SEARCHED_ROWS_MAX } from '../../base/limits/query.ts';
-import { imageOf, TileReader, trimmedSnapshot } from '../../memory/api.ts';
+import { KERNEL_CELLS_PER_TURN } from '../../base/limits/query.ts';
+import { imageOf, TileReader } from '../../memory/api.ts';
+import { type ColumnImage, type PackRequest, packColumn } from '../column-cache/pack-column.ts';
 import { decodeObject } from '../decode-object.ts';
 import { MergedGroups } from '../kernel/groups/merged-groups.ts';
 import { mergedBytes } from '../kernel/groups/partial-groups.ts';
 import { KernelRun } from '../kernel/kernel-run.ts';
-import { RowSelection } from '../kernel/rows/row-selection.ts';
 import { isBySeriesAndTime, isInMemory, rowsOf } from '../kernel-extents.ts';
 import { type LastRowsRequest, readLastRows } from '../last-values/read-last-rows.ts';
 import type { DecodeRequest } from '../object-cache/cached-object.ts';
 import { TooManyGroups } from '../run-failure.ts';
+import { searchRows } from '../search/search-rows.ts';
 import {
   decodeGroups,
   encodeGroups,
@@ -26,20 +28,29 @@ import {
   type FragmentResult,
   type FragmentTile,
   type GroupsFragment,
-  type RowsFragment,
 } from './fragment.ts';
 import { groupBlocks, type OpenFragment } from './group-blocks.ts';
 import { GroupsSource } from './groups-source.ts';
 import { openRows, type ReadContext, type ReadingThread } from './open-tiles.ts';
+import { wholeGroups } from './whole-groups.ts';
+
+export type ReadRequest = Fragment | DecodeRequest | PackRequest | LastRowsRequest;
+
+export interface ReadResult extends FragmentResult {
+  /** The result of a PackRequest. */
+  readonly column?: ColumnImage;
+}
 
 /**
- * Resolves with undefined if the groups exceed the size limit. Throws RunFailure and EngineError.
+ * Resolves with undefined if the result exceeds the size limit. Throws RunFailure and EngineError.
  */
 export async function readFragment(
-  fragment: Fragment | DecodeRequest | LastRowsRequest,
+  fragment: ReadRequest,
   thread: ReadingThread,
   reading: ReadContext,
-): Promise<FragmentResult | undefined> {
+): Promise<ReadResult | undefined> {
+  if (fragment.kind === 'pack')
+    return { groups: [], tiles: [], column: await packColumn(fragment, thread, reading) };
   if (fragment.kind === 'decode') {
     const memory = { slabs: thread.slabs, lent: fragment.lent };
     const options = { memory, signal: reading.signal };
@@ -62,41 +73,18 @@ export async function readFragment(
     });
     return { groups: [], tiles: images };
   }
-  if (!('kernel' in fragment))
-    return { groups: [], tiles: await search(fragment, thread, reading) };
-  const groups = await groupsOf(fragment, thread, reading).catch((error: unknown) => {
+  try {
+    if (!('kernel' in fragment)) return await searchRows(fragment, thread, reading);
+    const groups = await groupsOf(fragment, thread, reading);
+    return groups && { groups, tiles: tiles.map(({ tile }) => tileOf(tile)) };
+  } catch (error) {
     if (error instanceof TooManyGroups) return undefined;
     throw error;
-  });
-  return groups && { groups, tiles: tiles.map(({ tile }) => tileOf(tile)) };
+  }
 }
 
 function tileOf({ generation, statistics }: Omit<FragmentTile, 'image'>): FragmentTile {
   return { generation, statistics };
-}
-
-/**
- * Prunes the chunks in which no row passes the filters. This lets several threads search for a few
- * rows and one thread return them, without any copying.
- */
-async function search(
-  { sources, filters }: RowsFragment,
-  thread: ReadingThread,
-  reading: ReadContext,
-): Promise<readonly FragmentTile[]> {
-  const found: FragmentTile[] = [];
-  let rows = 0;
-  for (const tile of await openRows(sources, thread, reading)) {
-    const { descriptor } = tile.reader;
-    const isEnough = filters === undefined || rows >= SEARCHED_ROWS_MAX;
-    const left = isEnough
-      ? descriptor
-      : trimmedSnapshot(descriptor, new RowSelection(tile, filters));
-    rows += left.statistics.rows;
-    if (left.statistics.rows > 0) found.push({ ...tileOf(left), found: left });
-    if (!isEnough) await reading.turn();
-  }
-  return found;
 }
 
 async function groupsOf(
@@ -129,6 +117,8 @@ export async function readGroups(
   reading: ReadContext,
 ): Promise<GroupsSource> {
   const { kernel, groups } = fragment;
+  if (fragment.hasManyTexts)
+    return new GroupsSource(fragment, await wholeGroups(fragment, tiles, thread, reading));
   if (groups === undefined && fragment.sources.every(isInMemory)) {
     const run = new KernelRun(kernel, tiles, thread.ordinals);
     while (!run.advance(KERNEL_CELLS_PER_TURN)) await reading.turn();

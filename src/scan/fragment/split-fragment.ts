@@ -11,7 +11,7 @@
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { FRAGMENT_CELLS_MAX, FRAGMENT_CELLS_MIN } from '../../base/limits/query.ts';
 import { cutSnapshot } from '../../memory/api.ts';
-import type { ScanKernel } from '../kernel/scan-kernel.ts';
+import { type ScanKernel, semiJoinsOf } from '../kernel/scan-kernel.ts';
 import { kernelCells } from '../kernel-extents.ts';
 import type { Fragment, FragmentSource, TileSource } from './fragment.ts';
 
@@ -24,7 +24,7 @@ export function isDivisible(kernel: ScanKernel): boolean {
   const { keys: _keys, aggregates: _aggregates, window, ...filters } = kernel;
   const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
   noOtherFields(rest);
-  return window === undefined;
+  return window === undefined && semiJoinsOf(kernel).length === 0;
 }
 
 /**

@@ -38,6 +38,8 @@ export type TextCondition =
 export type TextFunction =
   | { readonly name: `url_extract_${'protocol' | 'host' | 'path' | 'query' | 'fragment'}` }
   | { readonly name: 'url_extract_parameter' | 'json_extract_scalar'; readonly argument: string }
+  /** The pattern can be matched in linear time, and has the group. */
+  | { readonly name: 'regexp_extract'; readonly pattern: string; readonly group: number }
   /** Equals lower() as far as a comparison with ASCII characters can tell. */
   | { readonly name: 'ascii_lower' };
 
@@ -115,6 +117,11 @@ export type RowFilter<C = KernelColumn> =
       readonly condition: TextCondition;
       readonly functions?: readonly TextFunction[];
     }
+  /**
+   * A semi-join: the string is a key of the kernel of another scan. It is false where SQL may have
+   * NULL, so it is never an operand of another filter.
+   */
+  | { readonly kind: 'in-scan'; readonly column: C; readonly scan: number }
   /** A boolean is true. */
   | { readonly kind: 'flag'; readonly column: C }
   | { readonly kind: 'is-null'; readonly column: Operand<C> }
@@ -145,6 +152,10 @@ export function countedTextsOf({ aggregates }: ScanKernel): readonly KernelKey[]
   return aggregates.flatMap((each) =>
     each.kind === 'distinct-texts' ? { kind: 'value', column: each.column } : [],
   );
+}
+
+export function semiJoinsOf<C>({ rowFilters }: Pick<ScanKernel<C>, 'rowFilters'>) {
+  return rowFilters.filter((filter) => filter.kind === 'in-scan');
 }
 
 export type Moment = 'stddev_samp' | 'stddev_pop' | 'var_samp' | 'var_pop';

@@ -2,7 +2,6 @@
 import type { TableEntry } from '../../catalog/api.ts';
 import type { SharedTile, SnapshotRequest } from '../../memory/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
-import type { NearestRows } from '../fragment/fragment.ts';
 import type { ScanKernel, SeriesFilter } from '../kernel/scan-kernel.ts';
 import type { CachedObject } from '../object-cache/cached-object.ts';
 
@@ -13,7 +12,7 @@ export interface LookupRequest {
   /** Series that fail one of these are left out, like those that `rows` does not request. */
   readonly seriesFilters: readonly SeriesFilter[];
   /** Present if only the first or the last requested rows of each series are needed. */
-  readonly perSeries?: NearestRows | undefined;
+  readonly perSeries?: { readonly count: number; readonly isNewestFirst: boolean } | undefined;
   /** Whether even of those only the nearest `perSeries.count` of all series are needed. */
   readonly isTopN?: boolean | undefined;
   /** Present if a kernel reads the scan. */

@@ -8,7 +8,7 @@
  *
  * A small object is decoded with all its columns, a large one with only the requested columns. It
  * is decoded again if a statement needs others. Objects are immutable, so an entry is never stale.
- * An entry stays in memory while it is being read, even if that exceeds the budget.
+ * Scans of many series use the column cache instead, which shares the budget.
  *
  * Decoding takes several times as long as a scan, so it does not pay off for objects that are
  * read once. Nor does it for a set of objects that exceeds the budget, as they would evict each
@@ -22,7 +22,6 @@ import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/qu
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MemoryPressure } from '../../host/memory-budget.ts';
-import type { Timers } from '../../host/timers.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type {
   LentMemory,
@@ -32,6 +31,8 @@ import type {
   TileImage,
   TileSnapshot,
 } from '../../memory/api.ts';
+import { ColumnCache, type ColumnCacheOptions } from '../column-cache/column-cache.ts';
+import { CacheSpace, type CacheSpaceOptions, type SpaceEntry } from './cache-space.ts';
 import {
   type CachedObject,
   cachedBytes,
@@ -43,27 +44,16 @@ import {
   type Points,
   textBytesOf,
 } from './cached-object.ts';
+import { LoadQueue } from './load-queue.ts';
 
-export interface ObjectCacheOptions {
+export interface ObjectCacheOptions extends CacheSpaceOptions, ColumnCacheOptions {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   /** Decodes an object in a thread that has an engine, in lent memory. Rejects with RunFailure. */
   readonly decode: (object: DecodableObject, lent: LentMemory) => Promise<TileImage>;
-  /** Resolves when background decoding may start without delaying queries. Defaults to at once. */
-  readonly giveWay?: () => Promise<void>;
-  /** Whether another thread can be spared for decoding. Defaults to never. */
-  readonly isIdle?: () => boolean;
-  /** The cache's own budget in bytes, which it gives up only under critical memory pressure. */
-  readonly bytesMax: number;
-  /** The strings of large columns that may be decoded for one object. Defaults to none. */
-  readonly textBytesMax?: number;
-  /** Additional memory that the cache may use while nothing else needs it. */
-  readonly spare?: { readonly bytes: () => number; readonly timers: Timers };
-  /** Called if background decoding of an object fails. */
-  readonly onFailed: (error: unknown) => void;
 }
 
-interface CacheEntry {
+interface CacheEntry extends SpaceEntry {
   readonly tile: RemoteTile;
   readonly columns: CachedObject['columns'];
 }
@@ -75,16 +65,16 @@ interface CacheEntry {
 const WHOLE_CELLS_MAX = 16_000_000;
 /** Memory lent for decoding, as a multiple of the estimate, since blocks come in fixed sizes. */
 const LENT_SHARE = 5 / 4;
-/** Interval at which the cache releases memory that is needed by the memory store. */
-const TRIM_MS = 1000;
 /** The largest fraction of the cache that one object may take when it is cached on write. */
 const WRITE_THROUGH_SHARE_MAX = 1 / 4;
 
 const COUNTS = new CacheCounts('object_cache');
 
 export class ObjectCache {
+  readonly columns: ColumnCache;
   readonly #options: ObjectCacheOptions;
-  readonly #byPath: LRUCache<string, CacheEntry>;
+  readonly #space: CacheSpace;
+  readonly #byPath = new Map<string, CacheEntry>();
   /** The number of cache misses of each object, by path. */
   readonly #uses = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
   /**
@@ -92,52 +82,41 @@ export class ObjectCache {
    * short series.
    */
   readonly #growth = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
-  readonly #queued = new Map<string, DecodableObject>();
+  readonly #queue: LoadQueue<DecodableObject>;
   readonly #decoding = new Map<string, Promise<void>>();
   /** Paths of objects that were forgotten while they were being decoded. */
   readonly #forgotten = new Set<string>();
-  #working: Promise<void> | undefined;
-  #isStopped = false;
-  #pressure: MemoryPressure = 'normal';
-  readonly #stopTrimming: (() => void) | undefined;
 
   constructor(options: ObjectCacheOptions) {
     this.#options = options;
-    this.#byPath = new LRUCache<string, CacheEntry>({
-      // The budget changes over time, so #trim() does the eviction.
-      maxSize: Number.MAX_SAFE_INTEGER,
-      sizeCalculation: ({ tile }) => Math.max(1, tile.bytes),
-      dispose: ({ tile }) => tile.drop(),
-      disposeAfter: COUNTS.disposeAfter,
-    });
-    this.#stopTrimming = options.spare?.timers.every(TRIM_MS, () => this.#trim());
+    this.#space = new CacheSpace(options);
+    this.#queue = new LoadQueue(options, (object) => this.#decodeRequested(object));
+    this.columns = new ColumnCache(options, this.#space);
   }
 
   /** The current budget of the cache, in bytes. */
   get bytesMax(): number {
-    const { bytesMax, spare } = this.#options;
-    if (this.#pressure === 'normal') return bytesMax + (spare?.bytes() ?? 0);
-    return this.#pressure === 'high' ? bytesMax : 0;
+    return this.#space.bytesMax;
   }
 
   get textBytesMax(): number {
     return this.#options.textBytesMax ?? 0;
   }
 
+  /** This includes the columns. */
   get bytes(): number {
-    return this.#byPath.calculatedSize;
+    return this.#space.bytes;
   }
 
-  /** Under pressure the cache stops borrowing. Under critical pressure it keeps nothing. */
   setPressure(pressure: MemoryPressure): void {
-    this.#pressure = pressure;
-    this.#trim();
+    this.#space.setPressure(pressure);
   }
 
-  /** Evicts all objects, and drops those that are queued for decoding. */
+  /** Evicts everything, and drops what is queued for decoding. */
   clear(): void {
-    this.#byPath.clear();
-    this.#queued.clear();
+    this.#space.clear();
+    this.columns.queue.waiting.clear();
+    this.#queue.waiting.clear();
   }
 
   /** Maximum size of an object that is cached on write. Larger ones would evict too many others. */
@@ -151,7 +130,7 @@ export class ObjectCache {
   }
 
   #find({ path, columns }: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
-    const cached = this.#byPath.get(path);
+    const cached = this.#space.used(this.#byPath.get(path));
     const isWhole = columns.every(({ id }) => cached?.columns.some((one) => one.id === id));
     return isWhole ? cached?.tile : undefined;
   }
@@ -182,10 +161,13 @@ export class ObjectCache {
         whole.rows * (1 + whole.columns.length) <= WHOLE_CELLS_MAX &&
         this.#bytesOf(whole) <= this.objectBytesMax;
       const cached = allFit && isSmall ? whole : object.resident;
-      const columns = this.#unionOf(cached.columns, this.#queued.get(path)?.resident.columns);
-      this.#queued.set(path, { ...object, resident: { ...cached, columns } });
+      const columns = this.#unionOf(
+        cached.columns,
+        this.#queue.waiting.get(path)?.resident.columns,
+      );
+      this.#queue.waiting.set(path, { ...object, resident: { ...cached, columns } });
     }
-    this.#begin();
+    this.#queue.begin();
   }
 
   /** Whether all the objects fit in the cache and are likely to be queried again. */
@@ -225,30 +207,29 @@ export class ObjectCache {
 
   /** Caches an object that was decoded with all its columns when it was written. */
   async take(path: string, { image, columns }: DecodedObject): Promise<void> {
-    if (this.#isStopped) return;
+    if (this.#queue.isStopped) return;
     this.#insert(path, { tile: await this.#options.memory.adoptImage(image), columns });
   }
 
   /** Evicts objects that no longer belong to a tile. */
   forget(paths: Iterable<string>): void {
     for (const path of paths) {
-      this.#byPath.delete(path);
-      this.#queued.delete(path);
+      this.#space.delete(this.#byPath.get(path));
+      this.columns.forget(path);
+      this.#queue.waiting.delete(path);
       if (this.#decoding.has(path)) this.#forgotten.add(path);
     }
   }
 
   /** Resolves when all objects queued so far have been decoded. */
   async settled(): Promise<void> {
-    while (this.#working !== undefined) await this.#working;
+    await Promise.all([this.#queue.settled(), this.columns.queue.settled()]);
   }
 
   /** Stops decoding. Resolves when the decoding in progress has finished. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#stopTrimming?.();
-    this.forget([...this.#queued.keys()]);
-    await this.#working;
+    this.#space.stop();
+    await Promise.all([this.#queue.stop(), this.columns.queue.stop()]);
   }
 
   #missing(objects: readonly DecodableObject[]): readonly DecodableObject[] {
@@ -273,31 +254,6 @@ export class ObjectCache {
     return cachedBytes(object) * (this.#growth.get(object.path) ?? 1);
   }
 
-  #begin(): void {
-    if (this.#queued.size === 0 || this.#isStopped) return;
-    this.#working ??= this.#work().finally(() => {
-      this.#working = undefined;
-      this.#begin();
-    });
-  }
-
-  /** Decodes the queued objects between queries, and in parallel while threads are idle. */
-  async #work(): Promise<void> {
-    const { giveWay } = this.#options;
-    const running = new Set<Promise<void>>();
-    while (this.#queued.size + running.size > 0) {
-      if (running.size === 0 && giveWay !== undefined) await giveWay();
-      const [next] = this.#queued.values();
-      if (next === undefined || (running.size > 0 && this.#options.isIdle?.() !== true)) {
-        if (running.size > 0) await Promise.race(running);
-        continue;
-      }
-      this.#queued.delete(next.resident.path);
-      const decoding = this.#decodeRequested(next).finally(() => running.delete(decoding));
-      running.add(decoding);
-    }
-  }
-
   /**
    * The object's file is not pinned, because that would take disk cache space from queries. An
    * object whose file is no longer local is skipped until it is requested again.
@@ -310,7 +266,7 @@ export class ObjectCache {
       await this.read(object, () => {});
     } catch (error) {
       this.#uses.delete(resident.path);
-      if (!this.#isStopped && magnetic.isAvailableLocally(file)) onFailed(error);
+      if (!this.#queue.isStopped && magnetic.isAvailableLocally(file)) onFailed(error);
     }
   }
 
@@ -367,7 +323,7 @@ export class ObjectCache {
   ): Promise<void> {
     const { memory } = this.#options;
     const { path } = resident;
-    const columns = this.#unionOf(resident.columns, this.#byPath.peek(path)?.columns);
+    const columns = this.#unionOf(resident.columns, this.#byPath.get(path)?.columns);
     const requested = { ...resident, columns };
     const expected = chunkBytes(requested) * (this.#growth.get(path) ?? 1);
     const image = await this.#decoded({ file, resident: requested }, expected);
@@ -390,16 +346,19 @@ export class ObjectCache {
     }
   }
 
-  #insert(path: string, entry: CacheEntry): void {
-    if (this.#forgotten.has(path) || entry.tile.bytes > this.bytesMax) entry.tile.drop();
-    else this.#byPath.set(path, entry);
-    this.#trim();
-  }
-
-  /** Evicts the least recently used entries until the rest fit the budget. */
-  #trim(): void {
-    const { bytesMax } = this;
-    while (this.#byPath.calculatedSize > bytesMax) this.#byPath.pop();
+  #insert(path: string, { tile, columns }: Pick<CacheEntry, 'tile' | 'columns'>): void {
+    if (this.#forgotten.has(path) || tile.bytes > this.bytesMax) {
+      tile.drop();
+      return;
+    }
+    const drop = (): void => {
+      this.#byPath.delete(path);
+      tile.drop();
+    };
+    const entry = { tile, columns, bytes: tile.bytes, drop };
+    this.#space.delete(this.#byPath.get(path));
+    this.#byPath.set(path, entry);
+    this.#space.add(entry, COUNTS);
   }
 }
 

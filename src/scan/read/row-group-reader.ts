@@ -1,45 +1,39 @@
 /**
- * Presents the row groups of an object to a kernel, one after the other. A column is read and
- * decoded when the kernel first asks for it, so a row group in which no row passes a filter costs
- * only that filter's column. The memory is that of one row group of the columns that are read.
+ * Presents the row groups of an object to operators, one after the other. Each column comes from
+ * the column cache or else from the file, when an operator first asks for it. A row group in which
+ * no row passes a filter therefore costs only that filter's column.
  */
-import {
-  type Decompress,
-  decodeChunk,
-  ROW_BYTES,
-  type RowRange,
-} from '../../codecs/parquet/api.ts';
+import { type Decompress, mayContain, type RowRange } from '../../codecs/parquet/api.ts';
 import { BlockingFile } from '../../host/blocking-file.ts';
-import { type ChunkLocation, objectColumn, type RowGroup } from '../../magnetic/api.ts';
-import type { ColumnChunk, OpenRowGroup } from '../kernel/rows/open-tile.ts';
-import { NO_BYTES, NO_DICTIONARY } from '../kernel/rows/stored-cells.ts';
+import type { ChunkLocation, RowGroup } from '../../magnetic/api.ts';
+import type { Slabs } from '../../memory/api.ts';
+import { fieldIdOf } from '../column-cache/column-cache.ts';
+import { PackedChunk } from '../column-cache/packed-chunk.ts';
+import { PackedTexts } from '../column-cache/packed-texts.ts';
+import type { ObjectSource } from '../fragment/fragment.ts';
+import type { ColumnChunk, OpenRowGroup, ZoneMap } from '../kernel/rows/open-tile.ts';
 import type { KernelColumn } from '../kernel/scan-kernel.ts';
 import type { CachedObject } from '../object-cache/cached-object.ts';
+import { FileChunk } from './file-chunk.ts';
 
-/** Buffers are reused within a thread, because touching fresh memory takes as long as decoding. */
-const spareBuffers: ArrayBuffer[] = [];
-const SPARE_BUFFERS_MAX = 8;
-const SPARE_BYTES_MAX = 1024 * 1024;
-
-function takeBuffer(bytes: number): ArrayBuffer {
-  const spare = spareBuffers.pop();
-  if (spare !== undefined && spare.byteLength >= bytes) return spare;
-  return new ArrayBuffer(bytes > SPARE_BYTES_MAX ? bytes : 2 ** Math.ceil(Math.log2(bytes)));
-}
-
-function returnBuffer(buffer: ArrayBuffer): void {
-  if (spareBuffers.length < SPARE_BUFFERS_MAX && buffer.byteLength <= SPARE_BYTES_MAX)
-    spareBuffers.push(buffer);
+/** Some rows of a row group, in ascending ranges that count from its first row. */
+export interface GroupRows {
+  readonly group: RowGroup;
+  /** The position of the row group in its file. */
+  readonly ordinal: number;
+  readonly ranges: readonly RowRange[];
 }
 
 interface Field {
-  /** Undefined if the object does not have the column. */
-  readonly id: number | undefined;
-  memory: ArrayBuffer | undefined;
-  /** The row group whose values `chunk` has. */
-  group: RowGroup | undefined;
-  chunk: ColumnChunk | undefined;
+  /** -1 if the object does not have the column. */
+  readonly id: number;
+  readonly packed: PackedChunk | undefined;
+  /** These belong to the current row group. */
+  location: ChunkLocation | undefined;
+  decoded: FileChunk | undefined;
 }
+
+const UNKNOWN = [Number.NaN, Number.NaN];
 
 export class RowGroupReader implements OpenRowGroup {
   readonly index = 0;
@@ -47,90 +41,111 @@ export class RowGroupReader implements OpenRowGroup {
   readonly place: number;
   readonly minTime: bigint;
   readonly maxTime: bigint;
-  readonly #object: CachedObject;
+  readonly #source: ObjectSource;
+  readonly #slabs: Slabs;
   readonly #decompress: Decompress;
-  readonly #file: BlockingFile;
-  readonly #byId = new Map<number | undefined, Field>();
+  readonly #times: ZoneMap;
+  readonly #byId = new Map<number, Field>();
   /** A kernel may describe one column by several objects. */
   readonly #byColumn = new Map<KernelColumn, Field>();
-  #group: RowGroup | undefined;
-  #needed: RowRange | undefined;
+  #file: BlockingFile | undefined;
+  #rows: GroupRows | undefined;
 
-  constructor(object: CachedObject, place: number, decompress: Decompress) {
-    this.place = place;
-    this.minTime = object.minTime;
-    this.maxTime = object.maxTime;
-    this.#object = object;
+  constructor(source: ObjectSource, slabs: Slabs, decompress: Decompress) {
+    this.place = source.place;
+    this.minTime = source.resident.minTime;
+    this.maxTime = source.resident.maxTime;
+    this.#source = source;
+    this.#slabs = slabs;
     this.#decompress = decompress;
-    this.#file = new BlockingFile((object.base ?? object).path);
+    this.#times = { bounds: [Number(this.minTime), Number(this.maxTime)], nulls: 'none' };
   }
 
-  /** Only the `needed` rows of the group may be read. */
-  moveTo(group: RowGroup, needed: RowRange): void {
-    this.#group = group;
-    this.#needed = needed;
+  /** Only these rows may be read. */
+  moveTo(rows: GroupRows): void {
+    this.#rows = rows;
+    for (const field of this.#byId.values()) this.#enter(field);
   }
 
   chunkOf(column: KernelColumn): ColumnChunk | undefined {
     const field = this.#fieldOf(column);
-    if (field.group !== this.#group) {
-      const location = this.#locationOf(field);
-      field.chunk = location?.hasValues ? this.#decode(field, location) : undefined;
-      field.group = this.#group;
-    }
-    return field.chunk;
+    if (!field.location?.hasValues) return undefined;
+    if (field.packed !== undefined) return field.packed;
+    field.decoded ??= this.#decode(field.location);
+    return field.decoded;
   }
 
-  boundsOf(column: KernelColumn): ChunkLocation['bounds'] {
-    return this.#locationOf(this.#fieldOf(column))?.bounds;
+  zoneOf(column: KernelColumn, first: number): ZoneMap {
+    const { packed, location } = this.#fieldOf(column);
+    if (packed !== undefined) return packed.zoneOf(first);
+    if (column.kind === 'time') return this.#times;
+    return { bounds: location?.bounds ?? UNKNOWN, nulls: location?.hasValues ? 'some' : 'all' };
+  }
+
+  /** Returns false if the row group's Bloom filter has none of the values. */
+  mayHave(column: KernelColumn, values: readonly Uint8Array[]): boolean {
+    const filter = this.#fieldOf(column).location?.bloomFilter;
+    const read = (into: Uint8Array, position: number) => this.#opened().read(into, position);
+    return filter === undefined || values.some((value) => mayContain(filter, value, read));
+  }
+
+  /** Frees a decoded column before the end of its row group. */
+  release(column: KernelColumn): void {
+    release(this.#fieldOf(column));
   }
 
   close(): void {
-    for (const { memory } of this.#byId.values()) if (memory) returnBuffer(memory);
-    this.#file.close();
+    for (const field of this.#byId.values()) release(field);
+    this.#file?.close();
   }
 
-  #locationOf({ id }: Field): ChunkLocation | undefined {
-    return id === undefined ? undefined : this.#group!.columns.get(id);
+  #opened(): BlockingFile {
+    const object = this.#source.resident;
+    this.#file ??= new BlockingFile((object.base ?? object).path);
+    return this.#file;
   }
 
   #fieldOf(column: KernelColumn): Field {
     let field = this.#byColumn.get(column);
     if (field === undefined) {
-      const id = fieldIdOf(column, this.#object);
-      field = this.#byId.get(id) ?? { id, memory: undefined, group: undefined, chunk: undefined };
-      this.#byId.set(id, field);
+      const id = isStored(column, this.#source.resident) ? fieldIdOf(column) : -1;
+      field = this.#byId.get(id) ?? this.#newField(id);
       this.#byColumn.set(column, field);
     }
     return field;
   }
 
-  #decode(field: Field, location: ChunkLocation): ColumnChunk {
-    const rows = this.#group!.until - this.#group!.from;
-    if (field.memory === undefined || field.memory.byteLength < rows * ROW_BYTES)
-      field.memory = takeBuffer(rows * ROW_BYTES);
-    const { memory } = field;
-    const bytes = new Uint8Array(takeBuffer(location.bytes), 0, location.bytes);
-    this.#file.read(bytes, location.offset);
-    const pages = { bytes, rows, memory, needed: this.#needed };
-    const values = decodeChunk(location, pages, this.#decompress);
-    returnBuffer(bytes.buffer);
-    return {
-      doubles: new Float64Array(memory, 0, rows),
-      ints: new Int32Array(memory, 0, 2 * rows),
-      bytes: values.kind === 'boolean' ? values.bytes : NO_BYTES,
-      validBits: values.bits ?? undefined,
-      dictionary: values.encoded ?? NO_DICTIONARY,
-    };
+  #newField(id: number): Field {
+    const cached = this.#source.cached?.get(id);
+    const packed = cached && new PackedChunk(cached.kind, new PackedTexts(this.#slabs, cached));
+    const field = { id, packed, location: undefined, decoded: undefined };
+    this.#byId.set(id, field);
+    this.#enter(field);
+    return field;
+  }
+
+  #enter(field: Field): void {
+    const { group, ordinal } = this.#rows!;
+    release(field);
+    field.location = group.columns.get(field.id);
+    const address = this.#source.cached?.get(field.id)?.chunks[ordinal];
+    field.packed?.moveTo(this.#slabs, address!, group.until - group.from);
+  }
+
+  #decode(location: ChunkLocation): FileChunk {
+    const { group, ranges } = this.#rows!;
+    const needed = { from: ranges[0]!.from, until: ranges.at(-1)!.until };
+    const rows = group.until - group.from;
+    return new FileChunk(this.#opened(), location, { rows, needed }, this.#decompress);
   }
 }
 
-function fieldIdOf(column: KernelColumn, object: CachedObject): number | undefined {
-  if (column.kind === 'measure_name') return objectColumn({ kind: 'measure-name' }).fieldId;
-  const isStored =
-    column.kind === 'time' ||
-    (column.kind === 'measure'
-      ? object.columns.some(({ id }) => id === column.columnId)
-      : object.dimensions.some(({ id }) => id === column.dimensionId));
-  return isStored ? objectColumn(column).fieldId : undefined;
+function release(field: Field): void {
+  field.decoded?.release();
+  field.decoded = undefined;
+}
+
+function isStored(column: KernelColumn, { columns, dimensions }: CachedObject): boolean {
+  if (column.kind === 'measure') return columns.some(({ id }) => id === column.columnId);
+  return column.kind !== 'dimension' || dimensions.some(({ id }) => id === column.dimensionId);
 }

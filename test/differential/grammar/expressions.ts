@@ -286,6 +286,7 @@ export class Expressions {
           [2, () => `${of('lower', 'reverse', 'trim')}(${inner()})`],
           [1, () => `concat(${inner()}, '-', ${inner()})`],
           [1, () => `url_extract_${of('path', 'host', 'query')}(${inner()})`],
+          [1, () => `regexp_extract(${inner()}, ${of("'[a-e]+'", "'(a)|e(.)', 2")})`],
           [1, () => `json_extract_scalar(${inner()}, '${of('$', '$.a', '$.n')}')`],
           [1, () => `substr(${inner()}, ${of('1, 1', '2', '-1')})`],
           [1, () => `CAST(${inner(of('int', 'boolean') as ScalarType)} AS varchar)`],

@@ -69,6 +69,7 @@ class Statements {
       [4, () => this.#newestBins(this.#source(depth))],
       [8, () => this.#rows(this.#source(depth))],
       [2, () => this.#extremeRows()],
+      [3 * nested, () => this.#grouped(this.#semiJoined())],
       [6, () => lastRowsQuery(this.#context, TABLE, this.#where(this.#table, 50, 0))],
       [
         this.#context.ownWeight(3),
@@ -115,6 +116,15 @@ class Statements {
       columns: [...source.columns, { sql: name, type }],
       ownPredicate: () => test(name),
     };
+  }
+
+  #semiJoined(): Source {
+    const ownPredicate = (): string => {
+      const column = this.#choices.pick(['s', 's', 'host', 'region']);
+      const inner = this.#choices.pick([column, column, column, 's', 'host']);
+      return `${column} IN (SELECT ${inner} FROM ${this.#table.from}${this.#where(this.#table, 90, 0)})`;
+    };
+    return { ...this.#table, ownPredicate };
   }
 
   #withNamedPredicate(source: Source): Source {

@@ -5,7 +5,13 @@
  *     the series of the late rows   extracted from the objects, and deduplicated with these rows
  *     all other series              read from summaries or scanned, as if nothing were late
  */
-import { type GroupsFragment, lateSeries, type Overlap, scannedShares } from '../../../scan/api.ts';
+import {
+  columnRequest,
+  type GroupsFragment,
+  lateSeries,
+  type Overlap,
+  scannedShares,
+} from '../../../scan/api.ts';
 import { fileVerdict, type KernelScan } from './object-fragments.ts';
 import { summable } from './scanned-table.ts';
 
@@ -29,9 +35,9 @@ export function dividedOverlap(overlap: Overlap, scan: KernelScan): readonly Ove
     : [];
   const sources = [
     ...described.summed(summed, []),
-    ...described.objects(
+    ...scan.caches.sources(
       objects.filter((object) => !summed.includes(object)),
-      'kept',
+      { ...scan, columnsOf: columnRequest(others, scanned.request), isByTime: false },
     ),
     ...described.tiles(hot.filter(({ object }) => object)),
   ];

@@ -3,24 +3,34 @@
  *
  *     answered by the tile index, series indexes or summaries ─┐
  *     rows in memory ──────────────────────────────────────────┼─► the statement's own fragment
- *     uncached objects ───────┬─► fragments, read first ───────┘
+ *     cached columns ─────────┬─► fragments, read first ───────┘
+ *     uncached objects ───────┤
  *     objects with late rows ─┘
+ *
+ * If it has many distinct strings to group, count or join, the statement reads everything itself.
  */
+
 import { assertDefined } from '../../../base/assert.ts';
+import { KERNEL_TEXT_BYTES_MAX } from '../../../base/limits/query.ts';
 import {
+  balancedShares,
   blockBytesMax,
+  cachedTexts,
+  canRunWhole,
+  columnRequest,
   extentsOf,
   type FragmentSource,
   fitsKernel,
-  fitsOrdinals,
   type GroupsFragment,
   hasShortSeries,
   isDecodable,
   isInMemory,
-  isQuickerBySql,
   knownGroups,
   type Lookups,
+  type ObjectSource,
+  readsBySeries,
   rowsOf,
+  sampledTexts,
   sampledValues,
   seriesKeyValues,
   type TileSources,
@@ -28,7 +38,13 @@ import {
 import type { TileObject } from '../../../tiles/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { dividedOverlap } from './divided-overlap.ts';
-import { fileVerdict, type KernelScan, objectFragments } from './object-fragments.ts';
+import {
+  fileVerdict,
+  type KernelScan,
+  type ObjectFragments,
+  objectFragments,
+} from './object-fragments.ts';
+import type { ColumnScan } from './scan-caches.ts';
 import type { OpenScan } from './scan-sources.ts';
 import {
   asFiles,
@@ -43,9 +59,8 @@ import {
 interface StatementScan extends KernelScan {
   /** The groups that other members have sent for their hot rows. */
   readonly remoteGroups: readonly Uint8Array[];
-  /** Whether the statement can pin these objects too. */
-  readonly fits: (objects: readonly TileObject[]) => boolean;
-  readonly requestCaching: (sources: TileSources) => void;
+  /** Whether the result may need only the newest or oldest bins. */
+  readonly hasTopBins: boolean;
 }
 
 export interface KernelWork {
@@ -68,74 +83,192 @@ interface Answered {
 
 const UNANSWERED: Answered = { objects: new Set(), summed: [], groups: [] };
 
+/** The sources whose rows are read. */
+interface Division {
+  readonly rest: TileSources;
+  readonly local: readonly FragmentSource[];
+  /** All objects of `rest` that need no deduplication, with their cached columns. */
+  readonly objects: readonly ObjectSource[];
+  readonly uncached: readonly TileObject[];
+  /** The fragments of the uncached ones, or undefined if SQL reads them faster. */
+  readonly files: ObjectFragments | undefined;
+  readonly late: ReturnType<typeof dividedOverlap>;
+  readonly pinned: readonly TileObject[];
+  /** The rows that SQL would read instead. */
+  readonly rows: number;
+}
+
 /** Returns undefined if SQL should read the scan. */
 export function kernelWork(open: OpenScan, scan: StatementScan): KernelWork | undefined {
-  const { sources, lookups } = open;
-  const { scanned, kernel, deps, described, fastPaths, remoteGroups } = scan;
+  const { kernel, deps, thresholds, remoteGroups } = scan;
   const answered = answerFromMetadata(open, scan);
-  const isAnswered = answered !== UNANSWERED;
-  const rest = shortSeriesAsFiles(isAnswered ? without(sources, answered.objects) : sources, scan);
+  const division = divide(open.sources, answered, scan);
+  if (division?.files === undefined) return undefined;
+  const { local, objects, files, rest } = division;
+  const texts = objects.length === 0 ? 'few' : cachedTexts(kernel, objects, thresholds);
+  if (texts === 'unique' && remoteGroups.length === 0) return undefined;
+  const isWhole = () => answered === UNANSWERED && isOfOneThread(division, scan);
+  if (texts === 'many' && isWhole()) return workOfOneThread(division, scan);
+  // Tentative fragments watch their own memory.
+  if (!fitsMemory(files.isTentative ? local : [...local, ...files.shares.flat()], rest, scan)) {
+    const hasMany = isWhole() && sampledTexts(kernel, local, deps.memory.slabs) === 'many';
+    return hasMany ? workOfOneThread(division, scan) : undefined;
+  }
+  recordUse(open, { ...division, files }, answered, scan);
+  const summed =
+    answered === UNANSWERED ? [] : scan.described.summed(answered.summed, open.sources.hot);
+  const own = fragmentOf([...local, ...summed], scan);
+  const { parts, localParts } = partsOf(own, { ...division, files }, scan);
+  const groups = [...remoteGroups, ...answered.groups];
+  return {
+    fragment: groups.length + parts.length + localParts.length > 0 ? { ...own, groups } : own,
+    parts,
+    localParts,
+    pinned: division.pinned,
+    held: division.uncached,
+    unread: answered.objects,
+  };
+}
+
+/** Like kernelWork(), for either side of a semi-join. */
+export function joinWork(open: OpenScan, scan: StatementScan): KernelWork | undefined {
+  const { scanned, kernel, deps, thresholds } = scan;
+  const division = divide(open.sources, UNANSWERED, scan);
+  if (division === undefined || !isOfOneThread(division, scan)) return undefined;
+  const isUnique = (): boolean =>
+    cachedTexts(kernel, division.objects, thresholds) === 'unique' ||
+    sampledTexts(kernel, division.local, deps.memory.slabs) === 'unique';
+  return !scanned.plan.kernel?.isSubquery && isUnique()
+    ? undefined
+    : workOfOneThread(division, scan);
+}
+
+/** Whether the statement's own thread can read all rows, and do so faster than SQL. */
+function isOfOneThread(
+  { local, objects, files, late, rest }: Division,
+  { kernel, deps, remoteGroups }: StatementScan,
+): boolean {
+  if (deps.hasManyGroups || files === undefined || files.isShared) return false;
+  if (late.length + remoteGroups.length > 0 || objects.length < rest.objects.length) return false;
+  return local.every(isInMemory) && canRunWhole(kernel, objects);
+}
+
+/** Also tells the caches what the scan could have used. Returns undefined if only SQL can read it. */
+function divide(
+  sources: TileSources,
+  answered: Answered,
+  scan: StatementScan,
+): Division | undefined {
+  const { scanned, kernel, deps, described, caches } = scan;
+  const rest = shortSeriesAsFiles(
+    answered === UNANSWERED ? sources : without(sources, answered.objects),
+    scan,
+  );
   const pinned = [...answered.summed, ...rest.overlaps.flatMap(({ objects }) => objects)];
   if (!scan.fits(pinned)) return undefined;
-  if (!isAnswered && remoteGroups.length === 0 && prefersSql(rest, scan)) return undefined;
-
   const divided = rest.overlaps.map((overlap) => dividedOverlap(overlap, scan));
   const whole = rest.overlaps.filter((_, at) => divided[at]!.length === 0);
   const textBytesMax = deps.objectCache?.textBytesMax;
   const isReadable = (object: TileObject) => isDecodable(object, scanned.measures, textBytesMax);
   if (!whole.every(({ objects }) => objects.every(isReadable))) return undefined;
   const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(whole)];
+
+  const columns = columnScanOf(objectsOf(rest), answered.summed, scan);
+  const objects = columns ? caches.sources(rest.objects, columns) : [];
+  const uncached = rest.objects.filter((_, at) => !objects[at]?.isCached);
+  pinned.push(...rest.objects.filter((_, at) => objects[at]?.isCached));
   const rows =
     rowsOf(hotOf(sources).map(({ statistics }) => statistics)) + rowsOf(objectsOf(sources));
-  const before = objectFragments(rest.objects, rows, scan);
-  scan.requestCaching(before?.isShared ? { ...rest, objects: [] } : rest);
-  if (before === undefined || !(deps.readsFragments || local.every(isInMemory))) return undefined;
-  const { shares, isShared, isTentative } = before;
-  const late = divided.flat();
-  // Tentative fragments watch their own memory.
-  const isSmall = fitsMemory(isTentative ? local : [...local, ...shares.flat()], rest, scan);
-  if (!isSmall) {
-    const isAlone = shares.length + late.length + remoteGroups.length === 0;
-    const memory = { slabs: deps.memory.slabs, bytesMax: deps.engineBytesMax };
-    if (!(isAlone && fitsOrdinals(kernel, local, memory))) return undefined;
+  const files = objectFragments(uncached, rows, scan);
+  const readHere = files?.isShared ? { ...rest, objects: [] } : rest;
+  if (objectsOf(readHere).length > 0) {
+    if (columns) caches.request(columns, readHere);
+    else caches.requestSeries(scanned, kindsOf(readHere).objects);
   }
+  if (!(deps.readsFragments || local.every(isInMemory))) return undefined;
+  return { rest, local, objects, uncached, files, late: divided.flat(), pinned, rows };
+}
 
-  if (answered.groups.length > 0)
-    fastPaths.recordUse(lookups?.groups ? 'series_index' : 'tile_index');
-  if (answered.summed.length > 0) fastPaths.recordUse('summaries');
-  if (rest.overlaps.length > 0) fastPaths.recordUse('memory_deduplication');
-  if (late.length > 0 || shares[0]?.[0]?.reading === 'brought') fastPaths.recordUse('file_kernels');
-  if (remoteGroups.length > 0 || isShared) fastPaths.recordUse('remote_aggregation');
+/** Returns undefined unless the kernel can read these objects from the column cache. */
+function columnScanOf(
+  objects: readonly TileObject[],
+  pinned: readonly TileObject[],
+  { scanned, kernel, deps, described, fits, hasTopBins }: StatementScan,
+): ColumnScan | undefined {
+  if (objects.length === 0 || deps.hasManyGroups || readsBySeries(kernel)) return undefined;
+  if (!fits([...pinned, ...objects])) return undefined;
+  const isByTime = hasTopBins || scanned.needsLastRowsOnly;
+  return { scanned, described, columnsOf: columnRequest(kernel, scanned.request), isByTime };
+}
 
+function fragmentOf(
+  sources: readonly FragmentSource[],
+  { scanned, kernel }: KernelScan,
+): GroupsFragment {
   const { scan: scanId, kernel: planned } = scanned.plan;
   const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
-  const summed = isAnswered ? described.summed(answered.summed, sources.hot) : [];
-  const own: GroupsFragment = {
-    kind: 'part',
-    scanId,
-    kernel,
-    names,
-    sources: [...local, ...summed],
-    ...(!isSmall && { hasManyTexts: true }),
+  return { kind: 'part', scanId, kernel, names, sources };
+}
+
+function workOfOneThread({ local, objects, rest }: Division, scan: KernelScan): KernelWork {
+  const bytesMax = Math.min(KERNEL_TEXT_BYTES_MAX, scan.deps.engineBytesMax ?? Infinity);
+  scan.caches.recordUse(objects);
+  if (rest.overlaps.length > 0) scan.fastPaths.recordUse('memory_deduplication');
+  return {
+    fragment: {
+      ...fragmentOf([...local, ...objects], scan),
+      hasManyTexts: true,
+      blockBytesMax: bytesMax,
+    },
+    parts: [],
+    localParts: [],
+    pinned: rest.objects,
+    held: [],
+    unread: UNANSWERED.objects,
   };
-  const count = shares.length + late.length;
-  const partOf = (part: Partial<GroupsFragment>, mayGiveUp: boolean): GroupsFragment => ({
+}
+
+type Divided = Division & { readonly files: ObjectFragments };
+
+function partsOf(
+  own: GroupsFragment,
+  { objects, files, late, rows }: Divided,
+  { deps }: KernelScan,
+): Pick<KernelWork, 'parts' | 'localParts'> {
+  const cached = balancedShares(
+    objects.filter(({ isCached }) => isCached),
+    deps.readers?.threads ?? 1,
+  );
+  const count = cached.length + files.shares.length + late.length;
+  const partOf = (part: Partial<GroupsFragment>, mayGiveUp = true): GroupsFragment => ({
     ...own,
     ...part,
     ...(deps.sharing && { groupsBytesMax: deps.sharing.groupsBytesMax }),
     ...(mayGiveUp && { blockBytesMax: blockBytesMax(rows, count, deps.engineBytesMax) }),
   });
-  const ofObjects = shares.map((share) => partOf({ sources: share }, isTentative));
-  const staysHere = isTentative && !isShared;
-  const groups = [...remoteGroups, ...answered.groups];
-  return {
-    fragment: groups.length + count > 0 ? { ...own, groups } : own,
-    parts: staysHere ? [] : ofObjects,
-    localParts: [...late.map((part) => partOf(part, true)), ...(staysHere ? ofObjects : [])],
-    pinned,
-    held: rest.objects,
-    unread: answered.objects,
-  };
+  const ofFiles = files.shares.map((sources) => partOf({ sources }, files.isTentative));
+  const others = [...late, ...cached.map((sources) => ({ sources }))].map((part) => partOf(part));
+  return files.isTentative && !files.isShared
+    ? { parts: [], localParts: [...others, ...ofFiles] }
+    : { parts: ofFiles, localParts: others };
+}
+
+function recordUse(
+  { lookups }: OpenScan,
+  { rest, objects, files, late }: Divided,
+  answered: Answered,
+  { fastPaths, remoteGroups }: StatementScan,
+): void {
+  if (answered.groups.length > 0)
+    fastPaths.recordUse(lookups?.groups ? 'series_index' : 'tile_index');
+  if (answered.summed.length > 0) fastPaths.recordUse('summaries');
+  if (rest.overlaps.length > 0) fastPaths.recordUse('memory_deduplication');
+  const scanned = [...objects, ...late.flatMap(({ sources }) => sources)];
+  if (scanned.some((source) => source.kind === 'object' && source.isCached))
+    fastPaths.recordUse('column_cache');
+  if (late.length > 0 || files.shares[0]?.[0]?.reading === 'brought')
+    fastPaths.recordUse('file_kernels');
+  if (remoteGroups.length > 0 || files.isShared) fastPaths.recordUse('remote_aggregation');
 }
 
 /** Finds the objects whose aggregates the tile index, series indexes or summaries provide. */
@@ -177,12 +310,6 @@ function shortSeriesAsFiles(sources: TileSources, scan: KernelScan): TileSources
     .flatMap(({ object }) => (object && deps.magnetic.isAvailableLocally(object) ? object : []));
   const isScanned = files.length > 0 && fileVerdict(files, scan) === 'tentatively';
   return isScanned ? asFiles(sources, files) : sources;
-}
-
-/** Whether SQL should read the files of cached objects instead of running the kernel. */
-function prefersSql({ hot, overlaps }: TileSources, { kernel, deps }: KernelScan): boolean {
-  if (overlaps.length > 0 || !isQuickerBySql(kernel, hot)) return false;
-  return hot.every(({ object }) => !object || deps.magnetic.isAvailableLocally(object));
 }
 
 /** Whether the states of the groups in the `read` part of the sources stay within their limit. */

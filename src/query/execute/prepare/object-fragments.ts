@@ -13,6 +13,7 @@ import {
   shareObjects,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import type { ScanCaches } from './scan-caches.ts';
 import type { ScanDeps } from './scan-sources.ts';
 import type { DescribedSources, ScannedTable } from './scanned-table.ts';
 
@@ -27,14 +28,20 @@ export interface ObjectFragments {
 
 const NO_FRAGMENTS: ObjectFragments = { shares: [], isShared: false, isTentative: false };
 
-/** What is known about a kernel's scan while its work is divided. */
-export interface KernelScan {
+/** What is known about a scan while its work is divided. */
+export interface TableScan {
   readonly scanned: ScannedTable;
-  readonly kernel: ScanKernel;
   readonly deps: ScanDeps;
   readonly thresholds: SizeThresholds;
   readonly fastPaths: FastPaths;
   readonly described: DescribedSources;
+  readonly caches: ScanCaches;
+  /** Whether the statement can pin these objects too. */
+  readonly fits: (objects: readonly TileObject[]) => boolean;
+}
+
+export interface KernelScan extends TableScan {
+  readonly kernel: ScanKernel;
 }
 
 /** Returns undefined if SQL should read the objects, and with them all `rows` of the scan. */

@@ -5,6 +5,7 @@
  *
  *     ScannedTable ─► sources ─┬ for a kernel ─► a fragment, plus object fragments read first
  *                              ├ in memory ────► a fragment, for SQL or for direct rows
+ *                              ├ few rows ─────► the same, plus searches of objects made first
  *                              └ objects too ──► a relation of several branches, for SQL
  */
 
@@ -18,9 +19,9 @@ import {
   type Fragment,
   type GroupsFragment,
   hasShortSeries,
-  isDecodable,
   isInOrder,
   isQuickerAsFile,
+  isTopByTime,
   type Lookups,
   openTile,
   type RowsFragment,
@@ -38,16 +39,17 @@ import {
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { isLargeJoin } from '../../lower/api.ts';
-import type { DirectRows } from '../../plan/api.ts';
-import { requestCaching } from './cache-requests.ts';
+import type { DirectResult, DirectRows } from '../../plan/api.ts';
 import { reportOf, type ScanReport } from './explain.ts';
-import { kernelWork } from './kernel-work.ts';
+import { joinWork, type KernelWork, kernelWork } from './kernel-work.ts';
+import type { TableScan } from './object-fragments.ts';
 import { isCheapToOrder } from './ordering-cost.ts';
+import { ScanCaches } from './scan-caches.ts';
 import { type OpenScan, openScan, type ScanDeps, withoutDisabled } from './scan-sources.ts';
 import type { ScannedTable } from './scanned-table.ts';
 import { asFiles, DescribedSources, hotOf, kindsOf, objectsOf } from './scanned-table.ts';
+import { type RequestedRows, searchWork } from './search-work.ts';
 import { tableRelation } from './table-relation.ts';
-import { type ScanOrder, topScanOf } from './top-scan.ts';
 
 /** Scans that are added for the branches of a relation get ids above this value. */
 const PLANNED_SCANS_MAX = 2 ** 20;
@@ -87,8 +89,7 @@ export class OpenScans {
   readonly #unread = new Map<number, number>();
   /** Number of cached objects that SQL reads from their files, by scan id. */
   readonly #asFiles = new Map<number, number>();
-  /** Ids of the scans that have requested objects from the object cache. */
-  readonly #requestingScans = new Set<number>();
+  readonly #caches: ScanCaches;
   #lastScanId = PLANNED_SCANS_MAX;
 
   constructor(
@@ -102,6 +103,7 @@ export class OpenScans {
     this.#fastPaths = fastPaths;
     this.#thresholds = deps.thresholds ?? SIZE_THRESHOLDS;
     this.#snapshot = snapshot;
+    this.#caches = new ScanCaches(this.#deps, snapshot, fastPaths);
     this.engineBytesMax = deps.engineBytesMax;
   }
 
@@ -109,61 +111,98 @@ export class OpenScans {
    * Adds a scan whose rows SQL reads. Returns false if other members have sent aggregated groups
    * instead of some of the rows.
    */
-  add(scanned: ScannedTable, order: ScanOrder): boolean {
-    const { magnetic } = this.#deps;
-    const { scan: scanId, nearest } = scanned.plan;
+  add(scanned: ScannedTable, { isSorted }: { readonly isSorted: boolean }): boolean {
+    const { scan: scanId, top, filters } = scanned.plan;
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
     const scan = this.#open(scanned);
-    const { sources: found } = scan;
+    const requested = { columns: scanned.columns, ...scanned.narrowing };
+    const left = this.#searched(scan, requested);
+    const sources = left ?? this.#withFiles(scan);
+    if (filters && (left || hotOf(sources).length > 0))
+      this.#fastPaths.recordUse(top ? 'top_rows' : 'scan_filters');
+    const hot = isTopByTime(top) ? [] : hotOf(sources).map(({ statistics }) => statistics);
+    this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
+    const stored = sumOf(objectsOf(sources), (object) => requestedRows(object, scanned.request));
+    this.requestedRows.set(scanId, rowsOf(hot) + stored);
+    if (sources.objects.length === 0 && sources.overlaps.length === 0) {
+      this.tasks.push(this.#rowsFragment(scanned, sources, requested));
+    } else {
+      const found = left && this.#rowsFragment(scanned, { ...left, overlaps: [] }, requested);
+      this.#addRelation(scanned, sources, { isSorted, found });
+    }
+    return true;
+  }
+
+  /** Has fragments search the scan, if that pays off. Returns the sources that they leave. */
+  #searched({ scanned, sources }: OpenScan, requested: RequestedRows): TileSources | undefined {
+    if (sources.objects.length === 0) return undefined;
+    const parts = searchWork(sources, requested, this.#tableScan(scanned));
+    if (parts === undefined) return undefined;
+    this.localParts.push(...parts);
+    this.#objects.push(...sources.objects);
+    return { ...sources, hot: [], objects: [] };
+  }
+
+  /** Returns the sources for SQL, which reads some cached objects faster from their files. */
+  #withFiles(scan: OpenScan): TileSources {
+    const { scanned, sources: found } = scan;
+    const { scan: scanId, top } = scanned.plan;
     const isFile = (object: TileObject): boolean =>
-      (nearest ?? scanned.plan.top) === undefined &&
-      isQuickerAsFile(object, scanned, this.#thresholds);
+      top === undefined && isQuickerAsFile(object, scanned, this.#thresholds);
     // Cached objects that may overlap hot rows are deduplicated in memory.
     const files = found.hot.flatMap((source) => {
       const { object } = source;
-      if (object === undefined || nearest || !magnetic.isAvailableLocally(object)) return [];
+      if (object === undefined || top || !this.#deps.magnetic.isAvailableLocally(object)) return [];
       const isShort = hasShortSeries(source, scanned.earlyFilters, this.#thresholds);
       return isShort || isFile(object) ? object : [];
     });
     const sources = asFiles(found, files);
     const others = found.objects.filter((object) => !isFile(object));
-    if (others.length > 0) this.#requestCaching(scanned, others);
+    if (others.length > 0) this.#caches.requestSeries(scanned, others);
     this.#scans.set(scanId, { ...scan, sources });
     this.#asFiles.set(scanId, files.length);
-    if (scanned.plan.filters && hotOf(sources).length > 0) {
-      const pruning = scanned.plan.top ? 'top_in_memory' : 'scan_filters';
-      this.#fastPaths.recordUse(nearest ? 'top_rows' : pruning);
-    }
-    const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
-    this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
-    const stored = sumOf(objectsOf(sources), (object) => requestedRows(object, scanned.request));
-    this.requestedRows.set(scanId, rowsOf(hot) + stored);
-    if (sources.objects.length === 0 && sources.overlaps.length === 0) {
-      this.tasks.push(this.#sqlFragment(scanned, sources));
-    } else this.#addRelation(scanned, sources, order);
-    return true;
+    return sources;
   }
 
   /** Returns the fragment for the scan's kernel, or undefined if the kernel cannot run. */
-  kernel(scanned: ScannedTable): GroupsFragment | undefined {
+  kernel(scanned: ScannedTable, direct?: DirectResult): GroupsFragment | undefined {
+    const work = this.#kernelWork(scanned, kernelWork, direct);
+    return work && this.#accept(work);
+  }
+
+  /** The same for a kernel with semi-joins, which runs only if those of its sub-queries do. */
+  joined(scanned: ScannedTable, subqueries: readonly ScannedTable[]): GroupsFragment | undefined {
+    const works = [scanned, ...subqueries].flatMap(
+      (each) => this.#kernelWork(each, joinWork) ?? [],
+    );
+    if (works.length <= subqueries.length || !this.#fits(works.flatMap(({ pinned }) => pinned)))
+      return undefined;
+    const [outer, ...inner] = works.map((work) => this.#accept(work));
+    this.#fastPaths.recordUse('semi_joins');
+    return { ...outer!, subqueries: inner };
+  }
+
+  #kernelWork(
+    scanned: ScannedTable,
+    workOf: typeof kernelWork,
+    direct?: DirectResult,
+  ): KernelWork | undefined {
     const { scan: scanId } = scanned.plan;
     const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
     if (!this.#mayRead(scan.sources)) return undefined;
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
-    const work = kernelWork(scan, {
-      scanned,
+    const first = direct?.limit === undefined ? undefined : direct.order[0];
+    return workOf(scan, {
+      ...this.#tableScan(scanned),
       kernel,
-      deps: this.#deps,
-      thresholds: this.#thresholds,
-      fastPaths: this.#fastPaths,
-      described: this.#described(scanned),
       remoteGroups: this.#snapshot.remoteGroups(scanId) ?? [],
-      fits: (objects) => this.#fits(objects),
-      requestCaching: (sources) => void this.#isInMemory({ scanned, sources }),
+      hasTopBins: first !== undefined && kernel.keys[first.column]?.kind === 'bin',
     });
-    if (work === undefined) return undefined;
-    this.#unread.set(scanId, work.unread.size);
+  }
+
+  #accept(work: KernelWork): GroupsFragment {
+    this.#unread.set(work.fragment.scanId, work.unread.size);
     for (const { bytes } of work.unread) this.bytes -= bytes;
     this.#objects.push(...work.pinned);
     if (work.held.length > 0) this.#snapshot.hold(work.held);
@@ -174,20 +213,22 @@ export class OpenScans {
 
   /**
    * Returns the fragment for a statement that returns stored rows directly, or undefined if some of
-   * the rows are not in memory, or if too many would have to be sorted.
+   * the rows need SQL, or if too many would have to be sorted.
    */
   rows(scanned: ScannedTable, direct: DirectRows): RowsFragment | undefined {
     const scan = this.#open(scanned);
-    if (!this.#mayRead(scan.sources) || !this.#isInMemory(scan)) return undefined;
-    if (direct.result.order.length > 0 && scanned.plan.nearest === undefined) {
-      const rows = rowsOf(hotOf(scan.sources).map(({ statistics }) => statistics));
-      if (rows > DIRECT_SORT_ROWS_MAX) return undefined;
-    }
-    return this.#rowsFragment(scanned, scan.sources, {
-      columns: scanned.directColumns(direct),
-      filters: scanned.filtersOf(direct.filters),
-      nearest: scanned.plan.nearest,
-    });
+    const { sources } = scan;
+    const { top } = scanned;
+    if (!this.#mayRead(sources)) return undefined;
+    const columns = scanned.directColumns(direct);
+    const requested = { columns, filters: scanned.filtersOf(direct.filters), top };
+    const isSorted = direct.result.order.length > 0 && top === undefined;
+    const maySearch = !isSorted && sources.overlaps.every(({ objects }) => objects.length === 0);
+    const left = maySearch ? this.#searched(scan, requested) : undefined;
+    if (left === undefined && !this.#isInMemory(scan)) return undefined;
+    const rows = isSorted ? rowsOf(hotOf(sources).map(({ statistics }) => statistics)) : 0;
+    if (rows > DIRECT_SORT_ROWS_MAX) return undefined;
+    return this.#rowsFragment(scanned, left ?? sources, requested);
   }
 
   /**
@@ -224,13 +265,25 @@ export class OpenScans {
     const lookedUp = [...(scan.lookups?.rows.keys() ?? [])];
     const isFleet = lookedUp.some((object) => this.#deps.seriesLookups?.hasManySeries(object));
     if (lookedUp.length > 0 && !isFleet)
-      this.#requestCaching(scanned, [...lookedUp, ...kindsOf(sources).objects]);
+      this.#caches.requestSeries(scanned, [...lookedUp, ...kindsOf(sources).objects]);
     return scan;
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
   #mayRead({ overlaps }: TileSources): boolean {
     return overlaps.length === 0 || this.#fastPaths.allows('memory_deduplication');
+  }
+
+  #tableScan(scanned: ScannedTable): TableScan {
+    return {
+      scanned,
+      deps: this.#deps,
+      thresholds: this.#thresholds,
+      fastPaths: this.#fastPaths,
+      described: this.#described(scanned),
+      caches: this.#caches,
+      fits: (objects) => this.#fits(objects),
+    };
   }
 
   #described(scanned: ScannedTable): DescribedSources {
@@ -244,7 +297,7 @@ export class OpenScans {
   /** Whether all sources are in memory. If not, requests the missing objects from the cache. */
   #isInMemory({ scanned, sources }: OpenScan): boolean {
     if (objectsOf(sources).length === 0) return true;
-    this.#requestCaching(scanned, kindsOf(sources).objects);
+    this.#caches.requestSeries(scanned, kindsOf(sources).objects);
     return false;
   }
 
@@ -257,19 +310,12 @@ export class OpenScans {
     return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));
   }
 
-  /** Requests that the objects be loaded into the cache, at most once per scan. */
-  #requestCaching(scanned: ScannedTable, missing: readonly TileObject[]): void {
-    if (this.#requestingScans.has(scanned.plan.scan)) return;
-    this.#requestingScans.add(scanned.plan.scan);
-    const objects = missing.filter((object) => this.#isDecodable(object, scanned));
-    requestCaching(this.#deps, { scanned, described: this.#described(scanned), objects });
-  }
-
-  #isDecodable(object: TileObject, { measures }: ScannedTable): boolean {
-    return isDecodable(object, measures, this.#deps.objectCache?.textBytesMax);
-  }
-
-  #addRelation(scanned: ScannedTable, sources: TileSources, { isSorted, top }: ScanOrder): void {
+  /** `found` receives the rows of searches. */
+  #addRelation(
+    scanned: ScannedTable,
+    sources: TileSources,
+    { isSorted, found }: { readonly isSorted: boolean; readonly found: RowsFragment | undefined },
+  ): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
@@ -280,16 +326,14 @@ export class OpenScans {
     for (const object of objectsOf(read)) {
       this.rowGroupBytes = Math.max(this.rowGroupBytes, rowGroupBytes(object, scanned.measures));
     }
-    const bounded =
-      top && !isStreamed ? topScanOf(top, scanned, read.objects, this.#thresholds) : undefined;
-    if (bounded) this.#fastPaths.recordUse('top_values');
     const { sql, scans, streams } = tableRelation({
       table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,
       sources: read,
-      ...(decided && { decided }),
+      decided: [found, decided && { ...decided, scanId: ++this.#lastScanId }].flatMap(
+        (scan) => scan ?? [],
+      ),
       narrowing: scanned.narrowing,
-      top: bounded,
       isStreamed,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, this.engineBytesMax),
@@ -308,21 +352,14 @@ export class OpenScans {
   #deduplicated(scanned: ScannedTable, all: TileSources): RowsFragment | undefined {
     if (all.overlaps.length === 0 || !this.#mayRead(all)) return undefined;
     const sources = { ...all, hot: [], objects: [] };
-    return this.#isInMemory({ scanned, sources }) ? this.#sqlFragment(scanned, sources) : undefined;
-  }
-
-  /** Returns what SQL reads of sources that are in memory. */
-  #sqlFragment(scanned: ScannedTable, sources: TileSources): RowsFragment {
-    return this.#rowsFragment(scanned, sources, {
-      columns: scanned.columns,
-      ...scanned.narrowing,
-    });
+    if (!this.#isInMemory({ scanned, sources })) return undefined;
+    return this.#rowsFragment(scanned, sources, { columns: scanned.columns, ...scanned.narrowing });
   }
 
   #rowsFragment(
     scanned: ScannedTable,
     { hot, overlaps }: TileSources,
-    requested: Pick<RowsFragment, 'columns' | 'filters' | 'nearest'>,
+    requested: RequestedRows,
   ): RowsFragment {
     if (overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#described(scanned);

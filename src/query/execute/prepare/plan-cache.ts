@@ -162,7 +162,7 @@ function rebindableInput(plan: QueryPlan): KernelInput | undefined {
 function listBoundFields(scan: ScanPlan): void {
   const { scan: _id, table: _table, columns: _columns, kernel, ...others } = scan;
   // Only plans with SQL have `lastRows`, and those are not cached.
-  const { nearest: _nearest, top: _top, lastRows: _lastRows, ...ofConditions } = others;
+  const { top: _top, lastRows: _lastRows, ...ofConditions } = others;
   // These fields follow from the conditions, and are computed again.
   const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
   const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
@@ -216,14 +216,13 @@ function boundPlan(
   const { skipped, rest } = pruningAndRest(input, context);
   const filters = filtersOfUndecided(rest, input, context);
   if (filters === undefined) return undefined;
-  const { scan: id, table, columns, kernel, nearest, top } = assertDefined(plan.scans[0], 'a scan');
+  const { scan: id, table, columns, kernel, top } = assertDefined(plan.scans[0], 'a scan');
   const { time, measureNames, dimensionEquals } = skipped;
   const scan: Mutable<ScanPlan> = {
     scan: id,
     table,
     columns,
     input,
-    nearest,
     top,
     time,
     dimensionEquals,

@@ -20,6 +20,7 @@ import {
   type Fragment,
   isOutdated,
   type SnapshotReader,
+  semiJoinsOf,
   type TableRead,
   type TableSnapshot,
   takeClusterSnapshot,
@@ -30,7 +31,7 @@ import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
 import { type PlannedPasses, type QueryPlan, sqlPlan, windowPasses } from '../../plan/api.ts';
-import { type LocalReaders, nearBins, takeLocalFragments } from '../run/scan-placement.ts';
+import { nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
 import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import type { Use } from './catalog-lookup.ts';
@@ -51,12 +52,8 @@ import {
 import { dropAll, planLookups, type StatementLookups } from './scan-lookups.ts';
 import type { ScanDeps } from './scan-sources.ts';
 import { ScannedTable } from './scanned-table.ts';
-import { topRowsOf } from './top-scan.ts';
 
-export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
-  /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
-  readonly readers?: LocalReaders | undefined;
-}
+export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {}
 
 export type PreparedStatement =
   | FixedStatement
@@ -277,21 +274,24 @@ function statementOf(
   const rows = directRows && first && scans.rows(first, directRows);
   if (rows)
     return { plan, statement: { kind: 'rows', types, scan: rows, result: directRows.result } };
-  const groups = tables
-    .map((table) => table.plan.kernel && scans.kernel(table))
-    .filter((each) => each !== undefined);
+  const groups = tables.flatMap((table) => {
+    const { kernel } = table.plan;
+    if (kernel === undefined || kernel.isSubquery) return [];
+    const ids = semiJoinsOf(kernel.kernel).map(({ scan }) => scan);
+    const joined = tables.filter(({ plan }) => ids.includes(plan.scan));
+    return (ids.length > 0 ? scans.joined(table, joined) : scans.kernel(table, direct)) ?? [];
+  });
   const [scan] = groups;
   if (direct && scan && !(scan.hasManyTexts && sortsMany(direct)))
     return { plan, statement: { kind: 'groups', types, scan, result: direct } };
-  const running = new Set(groups.map(({ scanId }) => scanId));
+  const running = new Set(
+    groups.flatMap((each) => [each, ...(each.subqueries ?? [])]).map(({ scanId }) => scanId),
+  );
   const left = sqlPlan(plan, planned, { running, exactScans: true });
   const isSorted = sortsAllRows(left);
   for (const table of tablesOf(planned, left)) {
     if (table.plan.kernel !== undefined) continue;
-    const top = planned.fastPaths.allows('top_values')
-      ? topRowsOf(left.relation, table)
-      : undefined;
-    if (!scans.add(table, { isSorted, top })) return undefined;
+    if (!scans.add(table, { isSorted })) return undefined;
   }
   const sql = withRelations(
     lowerQuery(left, planned, passesOf(left, scans, planned)),
@@ -335,7 +335,7 @@ export function recordFastPaths(
   }
   if (statement.kind === 'rows') {
     fastPaths.recordUse('direct_rows');
-    if (statement.scan.nearest !== undefined) fastPaths.recordUse('top_rows');
+    if (statement.scan.top !== undefined) fastPaths.recordUse('top_rows');
   } else if (statement.kind === 'groups') {
     fastPaths.recordUse('direct_groups');
     const { scan, result } = statement;

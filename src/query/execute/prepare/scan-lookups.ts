@@ -36,8 +36,13 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
   };
   const { kernel } = scanned;
   if (kernel === undefined) {
-    const isTopN = plan.nearest !== undefined && read?.isComplete === true;
-    return isTopN ? { ...request, perSeries: plan.nearest, isTopN } : request;
+    const { top } = plan;
+    if (top?.column.kind !== 'time' || !read?.isComplete) return request;
+    return {
+      ...request,
+      perSeries: { count: top.count, isNewestFirst: top.descending },
+      isTopN: true,
+    };
   }
   const needsLastRow = scanned.needsLastRowsOnly || (keysOnly(kernel) && isOfSeriesOnly(kernel));
   return {

@@ -2,6 +2,7 @@
  * Takes the sources of one scan from a table snapshot, with the help of the caches that its
  * statement may use. open-scans.ts decides how they are read.
  */
+
 import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPath, FastPaths } from '../../../base/fast-paths.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
@@ -19,6 +20,7 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import type { LocalReaders } from '../run/scan-placement.ts';
 import { hotOf, kindsOf, type ScannedTable } from './scanned-table.ts';
 
 export interface ScanDeps {
@@ -38,7 +40,9 @@ export interface ScanDeps {
   readonly sharing?: Sharing;
   /** Whether fragments and object summaries can be read before the statement runs. */
   readonly readsFragments?: boolean;
-  /** Whether the fragments of an earlier attempt have produced too many groups. */
+  /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
+  readonly readers?: LocalReaders | undefined;
+  /** Whether an earlier attempt has found too many groups or rows. */
   readonly hasManyGroups?: boolean;
   /**
    * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
@@ -61,6 +65,7 @@ export function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps 
   const { objectCache, lastValueCache, overlapFinder, seriesLookups, sharing, ...others } = deps;
   return {
     ...others,
+    ...(!fastPaths.allows('parallel_scan') && { readers: undefined }),
     ...(objectCache && fastPaths.allows('object_cache') && { objectCache }),
     ...(lastValueCache && fastPaths.allows('last_value_cache') && { lastValueCache }),
     ...(overlapFinder && fastPaths.allows('overlap_check') && { overlapFinder }),

@@ -25,10 +25,10 @@ import {
   type Overlap,
   type OverlapSource,
   type RowsColumn,
+  type RowsFragment,
   type ScanFilters,
   type ScanKernel,
   type SizeThresholds,
-  type SqlRowsFragment,
   type TableRead,
   type TileSource,
   type TileSources,
@@ -86,7 +86,7 @@ export class ScannedTable {
   /** Describes the scan to a snapshot. With `allowsGroups`, other members may run its kernel. */
   read(allowsGroups: boolean): TableRead {
     const { plan, table, request } = this;
-    const planned = allowsGroups ? this.kernel : undefined;
+    const planned = allowsGroups && !plan.kernel?.isSubquery ? this.kernel : undefined;
     const kernel = planned && isDivisible(planned) ? planned : undefined;
     return {
       scanId: plan.scan,
@@ -103,11 +103,14 @@ export class ScannedTable {
   }
 
   /** The rows of tiles that SQL needs. */
-  get narrowing(): Pick<SqlRowsFragment, 'filters' | 'nearest' | 'top'> {
+  get narrowing(): Pick<RowsFragment, 'filters' | 'top'> {
     const filters = this.earlyFilters;
-    if (filters === undefined) return {};
-    const { nearest, top } = this.plan;
-    return { filters, nearest, top: top && { ...top, column: this.sourceOf(top.column) } };
+    return filters === undefined ? {} : { filters, top: this.top };
+  }
+
+  get top(): RowsFragment['top'] {
+    const { top } = this.plan;
+    return top && { ...top, column: this.sourceOf(top.column) };
   }
 
   /** The columns of a statement that returns stored rows without SQL. */
@@ -133,7 +136,6 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
   const {
     columns: _columns,
     filters: _filters,
-    nearest: _nearest,
     top: _top,
     lastRows: _lastRows,
     kernel: _kernel,

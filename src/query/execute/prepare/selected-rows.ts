@@ -24,12 +24,12 @@ import {
   type RowSelector,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
+import { contentOf } from '../../../scan/api.ts';
 import type { AnalysedChange } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { columnName, type PlanContext, planQuery } from '../../plan/api.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
 import { ScannedTable } from './scanned-table.ts';
-import { heldBy } from './table-relation.ts';
 
 /** An object whose file is available locally. */
 export interface FileOfRows extends ReadableObject {
@@ -105,7 +105,7 @@ export function selectedRows(
   );
   const { retention } = assertDefined(lookup.entry(change.table), 'the table');
   const { request } = scanned;
-  const held = scanned.columns.map(({ source }) => heldBy(source));
+  const held = scanned.columns.map(({ source }) => contentOf(source));
   const items = scanned.columns.map((column, at) => {
     return `${objectColumn(held[at]!).name} AS ${column.name}`;
   });

@@ -26,8 +26,6 @@ import {
   mergedRelation,
   objectColumn,
   objectsRelation,
-  rowGroupExtremes,
-  topRowsRelation,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
 import type {
@@ -37,9 +35,14 @@ import type {
   StreamedScan,
   TileSources,
 } from '../../../scan/api.ts';
-import { hotScan, requestedRows, scanRelation, withKnownCodes } from '../../../scan/api.ts';
+import {
+  contentOf,
+  hotScan,
+  requestedRows,
+  scanRelation,
+  withKnownCodes,
+} from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
-import type { TopScan } from './top-scan.ts';
 
 export interface TableRelation {
   /** The relation, in parentheses. */
@@ -54,16 +57,14 @@ export interface RelationRequest {
   /** The columns of the relation, in order; at least one. */
   readonly columns: readonly RowsColumn[];
   readonly sources: TileSources;
-  /** A scan of further rows, which has the relation's columns. */
-  readonly decided?: RowsFragment;
+  /** Scans of further rows, which have the relation's columns and ids of their own. */
+  readonly decided?: readonly RowsFragment[];
   readonly rows: SnapshotRequest;
   /** Leaves out hot rows that cannot replace any others. */
-  readonly narrowing?: Pick<RowsFragment, 'filters' | 'nearest'>;
-  /** Leaves out rows of objects that cannot be among the first of a sort. */
-  readonly top?: TopScan | undefined;
+  readonly narrowing?: Pick<RowsFragment, 'filters' | 'top'>;
   /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
   readonly isStaged?: boolean;
-  /** Whether the objects are fetched one by one while SQL runs. It excludes `top`. */
+  /** Whether the objects are fetched one by one while SQL runs. */
   readonly isStreamed?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
@@ -83,32 +84,23 @@ class RelationBuilder {
 
   constructor(request: RelationRequest) {
     this.#request = request;
-    this.#held = request.columns.map(({ source }) => heldBy(source));
+    this.#held = request.columns.map(({ source }) => contentOf(source));
   }
 
   branches(): readonly string[] {
     const { hot, objects, overlaps } = this.#request.sources;
     const branches = overlaps.length === 0 ? [] : [this.#named(this.#merged(overlaps))];
-    const { decided, newScanId } = this.#request;
-    if (decided !== undefined) {
-      const scan = { ...decided, scanId: newScanId() };
+    for (const scan of this.#request.decided ?? []) {
       this.scans.push(scan);
       branches.push(scanRelation(scan, scanSlot(scan.scanId)));
     }
     const stored = this.#objects(objects, this.#held);
-    if (stored !== undefined) branches.push(this.#named(this.#narrowed(stored)));
+    if (stored !== undefined) branches.push(this.#named(stored));
     // At least one branch is needed, for the types of the columns.
     if (hot.length > 0 || branches.length === 0) {
       branches.push(this.#named(this.#hot(hot, this.#held, this.#request.narrowing)));
     }
     return branches;
-  }
-
-  #narrowed(stored: string): string {
-    const { top, magnetic } = this.#request;
-    if (top === undefined) return stored;
-    const files = top.boundFrom?.map((object) => magnetic.readable(object));
-    return topRowsRelation(stored, files ? rowGroupExtremes(files, top) : stored, top);
   }
 
   #named(relation: string): string {
@@ -239,10 +231,6 @@ function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnConten
     if (holds.kind === 'measure') byName.set(objectColumn(holds).name, holds);
   }
   return [...byName.values()];
-}
-
-export function heldBy(source: RowsColumn['source']): ColumnContent {
-  return source.kind === 'measure_name' ? { kind: 'measure-name' } : source;
 }
 
 function isSealed({ object, isLookedUp }: Overlap['hot'][number]): boolean {

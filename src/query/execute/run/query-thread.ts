@@ -123,7 +123,10 @@ async function makePage(
   }
   const { rows, read } = result.page;
   const images = read?.tiles.flatMap(({ image }) => (image ? imageMemory(image) : [])) ?? [];
-  send({ kind: 'page', run, page: result.page }, [rows, ...(read?.groups ?? []), ...images]);
+  const blocks = [read?.groups, read?.column?.chunks, read?.column?.pages].flatMap(
+    (all) => all ?? [],
+  );
+  send({ kind: 'page', run, page: result.page }, [rows, ...blocks, ...images]);
   if (result.page.last) await end(run);
 }
 

@@ -4,10 +4,10 @@ import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import type { GenerationId, TileId } from '../../../base/brand.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
-import { openRows } from '../../../scan/fragment/open-tiles.ts';
+import type { TileSource } from '../../../scan/api.ts';
 import { readFragment } from '../../../scan/fragment/read-fragment.ts';
 import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
-import { openFragmentTiles } from '../../../scan/nearest-rows.ts';
+import { openNeededRows } from '../../../scan/search/search-rows.ts';
 import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
 import { fitsInPlace, nearBins, takeLocalFragments } from './scan-placement.ts';
 import { type GroupsStatement, type RowsStatement, type Statement, withRead } from './statement.ts';
@@ -163,10 +163,24 @@ describe('versions of the oldest rows are not compared', () => {
     const { statement, release } = prepared(sql);
     const thread = { slabs: world.memory.slabs, dictionaries: new TileDictionaries() };
     const opened: string[] = [];
-    await openFragmentTiles((statement as RowsStatement).scan, (sources) => {
-      opened.push(...sources.map(({ kind }) => kind));
-      return openRows(sources, thread, { turn: async () => {} });
+    const { scan } = statement as RowsStatement;
+    // Opening a tile reads its slices, whereas ranking the sources needs only statistics.
+    const watched = (source: TileSource, kind: string): TileSource => ({
+      ...source,
+      tile: Object.defineProperty({ ...source.tile }, 'slices', {
+        get() {
+          if (!opened.includes(kind)) opened.push(kind);
+          return source.tile.slices;
+        },
+      }),
     });
+    const sources = scan.sources.map((source) =>
+      source.kind === 'contest'
+        ? { ...source, tiles: source.tiles.map((tile) => watched(tile, 'contest')) }
+        : watched(source as TileSource, 'tile'),
+    );
+    const reading = { turn: async () => {}, signal: new AbortController().signal };
+    await openNeededRows({ ...scan, sources }, { ...thread, engine: undefined }, reading);
     release();
     expect(opened).toEqual(expected);
   });

@@ -29,6 +29,7 @@ import {
   isBySeriesAndTime,
   isDivisible,
   isInMemory,
+  isTopByTime,
   kernelCells,
   narrowed,
   type ObjectSource,
@@ -60,13 +61,13 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       return false;
     case 'rows': {
       const { scan, result } = statement;
-      const { columns, filters, sources } = scan;
-      if (textsParsed(filters?.rowFilters) > 0) return false;
+      const { columns, filters, sources, found } = scan;
+      if (found && encodedCells(found) > IN_PLACE_RESULT_CELLS_MAX) return false;
+      if (sources.length > 0 && textsParsed(filters?.rowFilters) > 0) return false;
       if (filters && filterBytes(filters, [], sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const { limit } = result;
       const read = rowsOf(extentsOf(sources));
-      const isCut =
-        limit !== undefined && (result.order.length === 0 || scan.nearest !== undefined);
+      const isCut = limit !== undefined && (result.order.length === 0 || scan.top !== undefined);
       const most = isCut ? Math.min(read, Number(limit)) : read;
       const rowFilters = filters?.rowFilters ?? [];
       const { filtered } = columnsRead({ keys: [], rowFilters, aggregates: [] });
@@ -83,7 +84,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       // Only query workers switch to V8's linear engine when a pattern takes too long.
       if (textsParsedBy(kernel) > 0) return false;
       if (filterBytes(kernel, kernel.keys, sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
-      const merged = mergedColumns(scan);
+      const merged = encodedCells(scan.groups);
       const groups = groupsIn(scan) * outputs.length + merged;
       if (Math.min(groups, Number(limit) * outputs.length) > IN_PLACE_RESULT_CELLS_MAX)
         return false;
@@ -104,9 +105,9 @@ function readCells(scan: GroupsFragment, result: DirectResult): number {
   return overlapCells(near.part.sources) + (cells - overlapCells(sources)) * near.share;
 }
 
-/** Estimates the total number of columns in the groups from fragment results. */
-function mergedColumns({ groups = [] }: GroupsFragment): number {
-  return sumOf(groups, ({ length }) => length) / MERGED_BYTES;
+/** Estimates the number of cells in the groups or rows of fragment results. */
+function encodedCells(blocks: readonly Uint8Array[] = []): number {
+  return sumOf(blocks, ({ length }) => length) / MERGED_BYTES;
 }
 
 /** Estimates the number of groups that a kernel produces in this thread. */
@@ -184,10 +185,11 @@ export function searchFragments(
   threads: number,
   cellsMin: number,
 ): readonly RowsFragment[] {
-  const { filters, nearest, sources, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;
+  const { filters, top, sources, kind: _kind, scanId: _id, columns: _columns, ...others } = part;
+  const { found: _found, foundBytesMax: _bytes, ...rest } = others;
   noOtherFields(rest);
   const isSearched =
-    filters && filters.rowFilters.length > 0 && (nearest === undefined || isLookup(part));
+    filters && filters.rowFilters.length > 0 && (!isTopByTime(top) || isLookup(part));
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
   return splitFragment(part, threads, cellsMin);
 }

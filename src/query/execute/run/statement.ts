@@ -5,11 +5,10 @@
 
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type {
-  DecodeRequest,
   Fragment,
   FragmentResult,
   GroupsFragment,
-  LastRowsRequest,
+  ReadRequest,
   RowsFragment,
   StreamedScan,
 } from '../../../scan/api.ts';
@@ -19,7 +18,7 @@ import type { FilesTask } from '../unload/files-task.ts';
 
 export type Statement = SqlStatement | GroupsStatement | RowsStatement;
 
-export type Work = Statement | Fragment | DecodeRequest | LastRowsRequest;
+export type Work = Statement | ReadRequest;
 
 interface Typed {
   /** Logical types of the result's columns. DuckDB knows only their physical types. */
@@ -57,7 +56,7 @@ export interface RowsStatement extends Typed {
 
 /**
  * Adds the results of fragments, keyed by scan id, to the statement's scans: aggregated groups, or
- * the tiles in which matching rows were found.
+ * the rows that searches have found.
  */
 export function withRead<S extends Statement>(
   statement: S,
@@ -74,9 +73,16 @@ export function withRead<S extends Statement>(
     }
     const found = more.flatMap(({ tiles }) => tiles.flatMap((tile) => tile.found ?? []));
     const tiles = found.map((tile, place) => ({ kind: 'tile', tile, place }) as const);
-    return { ...fragment, sources: [...fragment.sources, ...tiles] };
+    const rows = more.flatMap(({ groups }) => groups);
+    return { ...fragment, sources: [...fragment.sources, ...tiles], found: rows };
   };
   return statement.kind === 'sql'
     ? { ...statement, scans: statement.scans.map(joined) }
     : { ...statement, scan: joined(statement.scan) };
+}
+
+/** Whether a kernel of the statement may give up, in favour of SQL, before the first page. */
+export function mayGiveUp(statement: Statement): boolean {
+  const scans = statement.kind === 'sql' ? statement.scans : [statement.scan];
+  return scans.some((scan) => 'blockBytesMax' in scan);
 }

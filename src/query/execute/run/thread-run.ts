@@ -15,23 +15,21 @@ import { EngineError, type ResultStream, type ScanSource } from '../../../engine
 import { nextTurn } from '../../../host/timers.ts';
 import { fetchObject, type PinObject } from '../../../magnetic/api.ts';
 import {
-  type DecodeRequest,
   type Fragment,
   type GroupsFragment,
   type GroupsSource,
-  type LastRowsRequest,
   type OpenTile,
-  openFragmentTiles,
+  openNeededRows,
   openRows,
   type ReadContext,
   type ReadingThread,
+  type ReadRequest,
   RunFailure,
   type RunFailureKind,
   readFragment,
   readGroups,
   StreamedScanSource,
   TileScanSource,
-  topTiles,
 } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
 import type { FilesLocation } from '../unload/files-task.ts';
@@ -97,7 +95,7 @@ export class ThreadRun {
   async #page(request: PageRequest): Promise<PageResult> {
     try {
       const work = this.#work;
-      if (work.kind === 'part' || work.kind === 'decode' || work.kind === 'last-rows') {
+      if (!('types' in work)) {
         return { kind: 'page', page: await this.#read(work) };
       }
       if (this.#pages === undefined) {
@@ -119,7 +117,7 @@ export class ThreadRun {
     }
   }
 
-  async #read(part: Fragment | DecodeRequest | LastRowsRequest): Promise<EncodedPage> {
+  async #read(part: ReadRequest): Promise<EncodedPage> {
     const read = await readFragment(part, this.#thread, this.#reading);
     return { rows: NO_ROWS, rowCount: 0, last: true, progress: 1, ...(read && { read }) };
   }
@@ -172,10 +170,8 @@ export class ThreadRun {
 
   async #source(part: Fragment): Promise<ScanSource> {
     if ('kernel' in part) return await this.#groupsOf(part);
-    const tiles = await openFragmentTiles(part, async (sources) =>
-      this.#opened(await openRows(sources, this.#thread, this.#reading)),
-    );
-    return this.#counted(new TileScanSource(part, await topTiles(part, tiles, this.#reading)));
+    const tiles = this.#opened(await openNeededRows(part, this.#thread, this.#reading));
+    return this.#counted(new TileScanSource(part, tiles));
   }
 
   /** Reads only the newest or oldest bins if these have all groups that the result needs. */

@@ -26,11 +26,11 @@ import type { Timers } from '../../../host/timers.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
 import type {
+  ColumnImage,
   DecodableObject,
-  DecodeRequest,
-  Fragment,
-  FragmentResult,
-  LastRowsRequest,
+  PackRequest,
+  ReadRequest,
+  ReadResult,
 } from '../../../scan/api.ts';
 import type { WorkerPoolMetrics } from '../service/metrics.ts';
 import { MemoryWatch } from './memory-watch.ts';
@@ -129,10 +129,10 @@ export class WorkerPool {
    * the sources.
    */
   async read(
-    fragment: Fragment | DecodeRequest | LastRowsRequest,
+    fragment: ReadRequest,
     signal?: AbortSignal,
     pinObject?: PinObject,
-  ): Promise<FragmentResult | undefined> {
+  ): Promise<ReadResult | undefined> {
     const worker = this.#leastLoaded();
     const readers = [`query worker ${this.#workers.indexOf(worker) + 1}`];
     let run: PageSource | undefined;
@@ -159,6 +159,11 @@ export class WorkerPool {
   async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
     const read = await this.read({ kind: 'decode', object, lent });
     return assertDefined(read?.tiles[0]?.image, 'the image of an object');
+  }
+
+  /** Packs a column for the column cache. Rejects with RunFailure. */
+  async pack(request: PackRequest): Promise<ColumnImage> {
+    return assertDefined((await this.read(request))?.column, 'the image of a column');
   }
 
   #start(worker: QueryWorker, work: Work, release: () => void, pinObject?: PinObject): PageSource {

@@ -14,7 +14,7 @@
  */
 import type { PinRequest, PinResponse } from '../../../magnetic/api.ts';
 import type { SlabHandle } from '../../../memory/api.ts';
-import type { FragmentResult, RunFailureKind } from '../../../scan/api.ts';
+import type { ReadResult, RunFailureKind } from '../../../scan/api.ts';
 import type { ResultFile, UnloadedSize } from '../unload/files-task.ts';
 import type { PageEncoding } from './encoding/encodings.ts';
 import type { Work } from './statement.ts';
@@ -50,7 +50,7 @@ export interface EncodedPage {
   /** The share of the rows that has been read, 0 … 1. It is 0 if no table is read. */
   readonly progress: number;
   /** The result of a fragment, which has only one page; absent if there were too many groups. */
-  readonly read?: FragmentResult;
+  readonly read?: ReadResult;
   /** Files of an UNLOAD that have been finished since the page before (result-files.ts). */
   readonly files?: { readonly finished: readonly ResultFile[]; readonly isComplete: boolean };
   /** The size of an UNLOAD's output. Set on its result page. */

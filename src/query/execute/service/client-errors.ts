@@ -10,6 +10,7 @@ export function errorOfFailure({ kind, message }: RunFailure, queryId: string): 
   switch (kind) {
     case 'user':
       return validation(message);
+    case 'too-many':
     case 'out-of-memory':
       return new ServiceError(
         'QueryExecutionException',

@@ -33,7 +33,12 @@ import { nodeDisk } from '../../../host/node-disk.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
 import type { Slabs } from '../../../memory/api.ts';
-import { type FragmentResult, RunFailure, TileDictionaries } from '../../../scan/api.ts';
+import {
+  type FragmentResult,
+  RunFailure,
+  TileDictionaries,
+  TooManyGroups,
+} from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type {
@@ -46,12 +51,13 @@ import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
 import { SparePages } from '../run/page-buffer.ts';
 import { fitsInPlace } from '../run/scan-placement.ts';
-import { type Statement, withRead } from '../run/statement.ts';
+import { mayGiveUp, type Statement, withRead } from '../run/statement.ts';
 import { InPlaceRun, type RunningThread } from '../run/thread-run.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
 import type { PageRequest, PageSource } from '../run/worker-protocol.ts';
 import { UnloadPages } from '../unload/unload-pages.ts';
 import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
+import { FallbackPages } from './fallback-pages.ts';
 import { AnalyzePages, FetchedPages } from './fetched-pages.ts';
 import { InsertPages } from './insert-pages.ts';
 import type { QueryMetrics } from './metrics.ts';
@@ -270,10 +276,13 @@ export class StatementPages {
   #rowsOf(prepared: PreparedStatement, attempts: Attempts): PageSource {
     if (prepared.kind === 'fixed') return new FixedPages(prepared.result);
     assert(prepared.kind === 'query', 'a statement that changes rows reads none');
-    const { parts, localFragments, fetch } = prepared;
-    return fetch === undefined && parts.length + localFragments.length === 0
-      ? this.#run(prepared, attempts)
-      : this.#runAfterFetch(prepared, attempts);
+    const { parts, localFragments, fetch, statement, planned } = prepared;
+    const isReady = fetch === undefined && parts.length + localFragments.length === 0;
+    const first = isReady ? this.#run(prepared, attempts) : this.#runAfterFetch(prepared, attempts);
+    if (isReady && !mayGiveUp(statement)) return first;
+    const alone = async (signal: AbortSignal) =>
+      this.#rowsOf(await attempts.openAlone(planned, signal), attempts);
+    return new FallbackPages(first, () => new FetchedPages(alone));
   }
 
   /** Runs a statement whose fragments have all been read. */
@@ -286,22 +295,19 @@ export class StatementPages {
   }
 
   #runAfterFetch(prepared: PreparedQuery, attempts: Attempts): PageSource {
-    const { statement, planned, release, pinObject } = prepared;
+    const { statement, release, pinObject } = prepared;
     return new FetchedPages(async (signal) => {
       try {
         signal.throwIfAborted();
         const read = await this.#read(prepared, attempts, signal);
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-        if (read !== undefined) {
-          attempts.onRead(read);
-          return this.#run({ release, pinObject, statement: withRead(statement, read) }, attempts);
-        }
+        if (read === undefined) throw new TooManyGroups();
+        attempts.onRead(read);
+        return this.#run({ release, pinObject, statement: withRead(statement, read) }, attempts);
       } catch (error) {
         release();
         throw error;
       }
-      release();
-      return this.#rowsOf(await attempts.openAlone(planned, signal), attempts);
     });
   }
 

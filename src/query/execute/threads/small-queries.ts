@@ -245,13 +245,13 @@ function statementOf(
   tiles: readonly SnapshotDescriptor[],
 ): Statement | undefined {
   const { direct, directRows } = plan;
-  const { scan: scanId, nearest, kernel: planned } = scanned.plan;
+  const { scan: scanId, kernel: planned } = scanned.plan;
   const types = plan.outputs.map(({ type }) => type);
   const sources = tiles.map((tile, place) => ({ kind: 'tile', tile, place }) as const);
   if (directRows !== undefined) {
     const columns = scanned.directColumns(directRows);
     const filters = scanned.filtersOf(directRows.filters);
-    const scan = { kind: 'part', scanId, sources, columns, filters, nearest } as const;
+    const scan = { kind: 'part', scanId, sources, columns, filters, top: scanned.top } as const;
     return { kind: 'rows', types, scan, result: directRows.result };
   }
   const kernel = assertDefined(scanned.kernel, 'a kernel');

@@ -12,15 +12,13 @@
  *                   ints[base + row]                            varchar: codes
  *                   bytes[base + row]                           boolean
  *
- * In a row group, dimensions and the measure name are strings like others. In a slice, they are
- * only absent or present.
+ * Dimensions and the measure name are strings like others. The time has values only as a double.
  */
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { StoredType } from '../../../base/types.ts';
 import type { KernelColumn, Operand } from '../scan-kernel.ts';
-import { IN_PLACE, SliceRows, type VectorRows } from './open-tile.ts';
-import { seriesCode } from './series-filter.ts';
+import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { NO_BYTES, NO_DOUBLES, NO_INTS, StoredCells } from './stored-cells.ts';
 
 const HIGH = 2 ** 32;
@@ -125,9 +123,8 @@ export class ColumnView extends ShownValues implements ComputedValues {
       this.#computed.bind(rows);
       this.show(this.#computed);
     } else if (column.kind === 'measure') this.#bindStored(rows, column, column.type);
+    else if (column.kind === 'time' && this.#isDouble) this.#bindStored(rows, column, 'timestamp');
     else if (column.kind === 'time' || column.kind === 'computed') this.isAbsent = false;
-    else if (rows instanceof SliceRows)
-      this.isAbsent = seriesCode(rows.tile, rows.series, column) < 0;
     else this.#bindStored(rows, column, 'varchar');
   }
 

@@ -71,10 +71,14 @@ export class Comparison implements RowTest {
     const column = this.#range?.view.column;
     if (this.#range === undefined || column?.kind !== 'measure') return 'some';
     if (tile.reader === undefined) {
-      const bounds = this.#isExact ? tile.boundsOf(column) : undefined;
-      // The bounds say nothing about NULLs, so they never prove that all rows pass.
-      const passing = bounds && compared(bounds, 0, this.#range.operator, this.#value);
-      return passing === 'none' ? passing : 'some';
+      const { bounds, nulls } = tile.zoneOf(column, slice);
+      if (nulls === 'all') return 'none';
+      const passing = this.#isExact
+        ? compared(bounds, 0, this.#range.operator, this.#value)
+        : 'some';
+      this.#tile = undefined;
+      this.#ranges = undefined;
+      return passing === 'all' && nulls === 'some' ? 'some' : passing;
     }
     const { columnId, type } = column;
     const layout = tile.reader.layoutOf(slice);

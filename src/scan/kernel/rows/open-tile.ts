@@ -17,6 +17,10 @@ export interface SourceDictionary extends ScanDictionary {
   readonly size?: number;
   /** Returns the codes whose strings are stored together with that of a code. */
   pageOf?(code: number): { readonly from: number; readonly until: number };
+  /** Present if the hashes of text-hashes.ts are stored. Writes the two halves of one. */
+  copyHash?(code: number, into: Int32Array, to: number): void;
+  /** Identifies a dictionary of the column cache across statements. */
+  readonly id?: number;
   /** The codes of strings that were looked up; -1 for those that the dictionary lacks. */
   readonly knownCodes?: ReadonlyMap<string, number> | undefined;
 }
@@ -43,7 +47,7 @@ export interface OpenTile {
   readonly ranges: KnownRanges | undefined;
 }
 
-/** A row group of an object. It decodes a column when an operator first asks for it. */
+/** A row group of an object. It opens a column when an operator first asks for it. */
 export interface OpenRowGroup extends Pick<OpenTile, 'index' | 'place'> {
   /** Only tiles have a reader. */
   readonly reader?: undefined;
@@ -52,18 +56,34 @@ export interface OpenRowGroup extends Pick<OpenTile, 'index' | 'place'> {
   readonly maxTime: bigint;
   /** Returns undefined if the column is NULL in all rows. */
   chunkOf(column: KernelColumn): ColumnChunk | undefined;
-  /** Returns the smallest and the largest number of a measure, if they are known and none is NaN. */
-  boundsOf(column: KernelColumn): readonly [number, number] | undefined;
+  /** Describes the vector that begins at row `first`. The result is valid until the next call. */
+  zoneOf(column: KernelColumn, first: number): ZoneMap;
 }
 
-/** The values of one column in a row group. The arrays are used as ColumnView describes. */
+/** What is known about the values of a vector without reading them. */
+export interface ZoneMap {
+  /** No number or code, rounded to a double, is outside these two. They are NaN if unknown. */
+  readonly bounds: ArrayLike<number>;
+  /** It is `some` if unknown. */
+  readonly nulls: 'all' | 'none' | 'some';
+}
+
+/** The values of one column in a row group. */
 export interface ColumnChunk {
-  readonly doubles: Float64Array;
-  readonly ints: Int32Array;
-  readonly bytes: Uint8Array;
-  /** A bit for each row, which is 0 for NULL. Undefined if no row is NULL. */
-  readonly validBits: Uint8Array | undefined;
   readonly dictionary: ColumnDictionary;
+  /** Finds the vector that begins at row `first`. It may return false if all its rows are NULL. */
+  locate(first: number, cells: VectorCells): boolean;
+}
+
+/** Where the values of a vector are. The arrays are used as ColumnView describes. */
+export interface VectorCells {
+  doubles: Float64Array;
+  ints: Int32Array;
+  bytes: Uint8Array;
+  base: number;
+  /** A bit for each row from `firstBit` on, which is 0 for NULL. Undefined if no row is NULL. */
+  bits: Uint8Array | undefined;
+  firstBit: number;
 }
 
 export type ColumnDictionary = SourceDictionary & Required<Pick<SourceDictionary, 'size' | 'utf8'>>;

@@ -5,7 +5,7 @@
  * false, so NOT is pushed down to the leaves, swapping AND and OR on the way (De Morgan's laws).
  */
 
-import { assert, assertNever } from '../../../base/assert.ts';
+import { assert, assertDefined, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { KernelComparison, Operand, RowFilter, SeriesFilter } from '../scan-kernel.ts';
 import { ScanOrdinals } from '../texts/text-ordinals.ts';
@@ -14,6 +14,7 @@ import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
 import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
+import { SemiJoin } from './semi-join.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
 import { TimeTest } from './time-ranges.ts';
@@ -47,6 +48,10 @@ export function rowTest(
       const test = new TextTest(condition, functions && ordinals.of(column, functions));
       return new OfText(viewOf(column), test, !isNegated);
     }
+    case 'in-scan': {
+      const set = assertDefined(ordinals.sets?.get(filter.scan), 'the result of a sub-query');
+      return new SemiJoin(viewOf(filter.column), ordinals.of(filter.column), set);
+    }
     case 'flag':
       return new OfFlag(viewOf(filter.column), !isNegated);
     case 'is-null':
@@ -74,18 +79,18 @@ export function rowTest(
  * compile those of a new function in each statement again.
  */
 abstract class ColumnTest implements RowTest {
-  readonly #view: ColumnView;
+  protected readonly view: ColumnView;
 
   constructor(view: ColumnView) {
-    this.#view = view;
+    this.view = view;
   }
 
-  passing(): Passing {
+  passing(_rows: VectorRows): Passing {
     return 'some';
   }
 
   narrow(rows: VectorRows, out: Int32Array): void {
-    const view = this.#view;
+    const { view } = this;
     view.bind(rows);
     if (view.isAbsent) rows.select(out, 0, 0);
     else if (view.valid !== undefined) keepValid(rows, view.valid, 1, out);
@@ -104,6 +109,18 @@ class OfText extends ColumnTest {
     super(view);
     this.#test = test;
     this.#passing = expected ? MATCH : NO_MATCH;
+  }
+
+  /** A vector with a single string, as dimensions mostly have, is decided by one test. */
+  override passing({ source, slice }: VectorRows): Passing {
+    const { column } = this.view;
+    if (source.reader !== undefined || column.kind === 'computed') return 'some';
+    const { bounds, nulls } = source.zoneOf(column, slice);
+    if (nulls === 'all') return 'none';
+    if (bounds[0] !== bounds[1]) return 'some';
+    const tested = this.#test.bind(source, source.chunkOf(column)!.dictionary);
+    if (this.#test.resultOf(tested, bounds[0]! | 0) !== this.#passing) return 'none';
+    return nulls === 'none' ? 'all' : 'some';
   }
 
   protected pass({ ints, base, stored }: ColumnView, rows: VectorRows, out: Int32Array): void {

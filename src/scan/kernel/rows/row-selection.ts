@@ -16,6 +16,12 @@ import { TimeClamp } from './time-ranges.ts';
 
 export type ScanFilters = Pick<ScanKernel, 'time' | 'seriesFilters' | 'rowFilters'>;
 
+/** A cheap test that runs before the row filters. */
+export interface Prefilter {
+  /** Returns false if no row is left. */
+  narrow(rows: VectorRows): boolean;
+}
+
 export class RowSelection implements SliceFilter {
   readonly #tile: OpenTile;
   readonly #isPassing: SeriesTest;
@@ -24,20 +30,20 @@ export class RowSelection implements SliceFilter {
   #series = -1;
   #isSeriesPassing = false;
 
-  constructor(tile: OpenTile, filters: ScanFilters) {
+  constructor(tile: OpenTile, filters: ScanFilters, ordinals?: ScanOrdinals) {
     this.#tile = tile;
     this.#isPassing = seriesTest(filters.seriesFilters);
-    this.#filters = new RowFilters(filters);
+    this.#filters = new RowFilters(filters, ordinals);
     this.#rows = new SliceRows(tile);
   }
 
-  rowsOf(slice: number): SliceRows | undefined {
+  rowsOf(slice: number, first?: Prefilter): SliceRows | undefined {
     const rows = this.#rows.begin(this.#tile, slice);
     if (rows.series !== this.#series) {
       this.#series = rows.series;
       this.#isSeriesPassing = this.#isPassing(rows.tile, rows.series) === true;
     }
-    return this.#isSeriesPassing && this.#filters.apply(rows) ? rows : undefined;
+    return this.#isSeriesPassing && this.#filters.apply(rows, first) ? rows : undefined;
   }
 }
 
@@ -57,9 +63,9 @@ export class RowFilters {
   }
 
   /** Narrows the rows, which stay valid until the next call. Returns false if none is left. */
-  apply(rows: SliceRows): boolean {
+  apply(rows: SliceRows, first?: Prefilter): boolean {
     this.#times?.clamp(rows);
-    return rows.from < rows.until && this.test(rows);
+    return rows.from < rows.until && first?.narrow(rows) !== false && this.test(rows);
   }
 
   /** Like apply(), but only with the row filters. */

@@ -1,8 +1,10 @@
-/** Locates a column of one vector, in a tile's slabs or in a decoded chunk of a row group. */
+/** Locates a column of one vector, in a tile's slabs or in a chunk of a row group. */
+
 import { assert } from '../../../base/assert.ts';
+import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelColumn } from '../scan-kernel.ts';
-import type { ColumnChunk, ColumnDictionary, VectorSource } from './open-tile.ts';
+import type { ColumnDictionary, VectorSource } from './open-tile.ts';
 
 export const TIME: KernelColumn = { kind: 'time' };
 
@@ -28,15 +30,17 @@ export class StoredCells {
   firstBit = 0;
   nullBit = 0;
 
-  /**
-   * Returns false if the column is NULL in all rows. A tile stores dimensions and the measure name
-   * with its series, so they can be located only in a row group.
-   */
+  /** The code of a slice's series, repeated for all rows. */
+  #repeated: Int32Array | undefined;
+
+  /** Returns false if the column is NULL in all rows. */
   locate(source: VectorSource, slice: number, column: KernelColumn): boolean {
     if (source.reader !== undefined) return this.#inSlice(source.reader, slice, column);
     const chunk = source.chunkOf(column);
-    if (chunk !== undefined) this.#inChunk(chunk, slice);
-    return chunk !== undefined;
+    if (chunk === undefined) return false;
+    this.dictionary = chunk.dictionary;
+    this.nullBit = 0;
+    return chunk.locate(slice, this);
   }
 
   isNull(row: number): boolean {
@@ -44,15 +48,18 @@ export class StoredCells {
     return this.bits !== undefined && ((this.bits[bit >> 3]! >> (bit & 7)) & 1) === this.nullBit;
   }
 
-  #inChunk(chunk: ColumnChunk, firstRow: number): void {
-    this.doubles = chunk.doubles;
-    this.ints = chunk.ints;
-    this.bytes = chunk.bytes;
-    this.dictionary = chunk.dictionary;
-    this.base = firstRow;
-    this.bits = chunk.validBits;
-    this.firstBit = firstRow;
-    this.nullBit = 0;
+  /** A tile stores dimensions and the measure name once, with each series. */
+  #inSeries(reader: TileReader, slice: number, column: KernelColumn): boolean {
+    const series = reader.seriesOf(slice);
+    const code =
+      column.kind === 'dimension'
+        ? reader.dimensionCode(series, column.dimensionId)
+        : reader.measureCode(series);
+    this.#repeated ??= new Int32Array(CHUNK_ROWS_MAX);
+    this.ints = this.#repeated.fill(code, reader.rowFrom(slice), reader.rowUntil(slice));
+    this.dictionary = reader.dictionary;
+    this.base = 0;
+    return code >= 0;
   }
 
   #inSlice(reader: TileReader, slice: number, column: KernelColumn): boolean {
@@ -60,10 +67,11 @@ export class StoredCells {
     const slab = reader.slabOf(slice);
     this.ints = slabs.i32[slab]!;
     this.bits = undefined;
-    if (column.kind !== 'measure') {
+    if (column.kind === 'time') {
       this.base = reader.timeByte(slice) >>> 3;
       return true;
     }
+    if (column.kind !== 'measure') return this.#inSeries(reader, slice, column);
     const slot = reader.layoutOf(slice).slotOf(column.columnId);
     if (slot < 0) return false;
     const byte = reader.columnByte(slice, slot);

@@ -1,6 +1,8 @@
 /** Evaluates functions of strings, with the same code as the SQL functions of these names. */
+
 import { assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
+import { expressionAtStart, groupOf, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
 import { readPath, scalarAt } from '../../../base/text/json-value.ts';
 import { urlComponent, urlParameter } from '../../../base/text/url.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
@@ -85,6 +87,13 @@ function stepOf(each: TextFunction): TextTransform {
       const steps = readPath(each.argument);
       // An escape can produce a lone surrogate, which SQL receives as a replacement character.
       return (text) => scalarAt(text, steps)?.toWellFormed() ?? null;
+    }
+    case 'regexp_extract': {
+      const regexp = translateJavaRegexp(each.pattern);
+      return (text) => {
+        const match = expressionAtStart(regexp, text).exec(text);
+        return match && groupOf(match, each.group);
+      };
     }
     case 'ascii_lower':
       return asciiLower;

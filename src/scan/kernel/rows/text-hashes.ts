@@ -27,11 +27,24 @@ export class TextHashes extends RowCells implements ComputedValues {
 
   bind(rows: VectorRows): void {
     this.#codes.bind(rows);
-    const { isAbsent, valid, ints: codes, base } = this.#codes;
+    const { isAbsent, valid, stored } = this.#codes;
     this.isAbsent = isAbsent;
     this.valid = valid;
     if (isAbsent) return;
-    const { source, order, from, until } = rows;
+    if (stored.dictionary.copyHash) this.#copy(rows);
+    else this.#compute(rows);
+  }
+
+  #copy({ order, from, until }: VectorRows): void {
+    const { valid, ints: codes, base, stored } = this.#codes;
+    const { dictionary } = stored;
+    for (let at = from; at < until; at++) {
+      if (valid?.[at] !== 0) dictionary.copyHash!(codes[base + order[at]!]!, this.ints, 2 * at);
+    }
+  }
+
+  #compute({ source, order, from, until }: VectorRows): void {
+    const { valid, ints: codes, base } = this.#codes;
     const { dictionary } = this.#codes.stored;
     const cache = this.#cacheFor(dictionary.size);
     const mask = cache.length / ENTRY_INTS - 1;

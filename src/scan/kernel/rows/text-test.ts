@@ -16,12 +16,14 @@ import type { TextCondition } from '../scan-kernel.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { ByDictionary } from './by-dictionary.ts';
 import { type ByteMatcher, byteMatcher } from './byte-matcher.ts';
+import type { RowRange } from './column-view.ts';
 import type {
   ColumnDictionary,
   SeriesSource,
   SourceDictionary,
   VectorSource,
 } from './open-tile.ts';
+import { PageSweep } from './page-sweep.ts';
 import { NO_BYTES } from './stored-cells.ts';
 
 /** The cached result for a string: 0 if untested, or one of these. */
@@ -52,6 +54,7 @@ export class TextTest {
   readonly #condition: TextCondition;
   /** It is compiled for the first dictionary that has bytes, which those of summaries have not. */
   #bytes: ByteMatcher | undefined;
+  #patterns: PageSweep | undefined;
   /** Present if the condition tests the results of functions, each of which is tested once. */
   readonly #derived: TextOrdinals | undefined;
   readonly #byOrdinal = { results: NO_BYTES };
@@ -90,13 +93,19 @@ export class TextTest {
     }
     const results = this.#reserve(tested, dictionary.size ?? code + 1);
     results[code] = this.#test(dictionary, code);
-    const page = this.#bytes && dictionary.pageOf?.(code);
-    if (page !== undefined && this.#isRequestedOften(tested.requests, page.from)) {
-      for (let each = page.from; each < page.until; each++) {
-        results[each] ||= this.#test(dictionary, each);
-      }
-    }
+    const page = this.#derived ? undefined : dictionary.pageOf?.(code);
+    if (page && this.#isRequestedOften(tested.requests, page.from)) this.#sweep(tested, page);
     return results[code]!;
+  }
+
+  #sweep({ dictionary, results }: Tested, page: RowRange): void {
+    if (this.#bytes?.isCheap) {
+      for (let code = page.from; code < page.until; code++)
+        results[code] = this.#test(dictionary, code);
+      return;
+    }
+    this.#patterns ??= new PageSweep(this.#condition, this.#bytes, this.#matches);
+    this.#patterns.mark(dictionary, page, results.fill(NO_MATCH, page.from, page.until), MATCH);
   }
 
   #isRequestedOften(requests: Map<number, number>, page: number): boolean {

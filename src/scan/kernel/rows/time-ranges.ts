@@ -80,6 +80,8 @@ export class TimeTest implements RowTest {
   readonly #clamp: TimeClamp;
   /** The range with both ends, limited to the times that can be stored. */
   readonly #range: { readonly first: bigint; readonly last: bigint; readonly isInside: boolean };
+  readonly #roundedFirst: number;
+  readonly #roundedLast: number;
   readonly #times = new StoredCells();
   #slice: SliceRows | undefined;
 
@@ -87,6 +89,8 @@ export class TimeTest implements RowTest {
     const first = larger(range.from ?? -TIME_MAX - 1n, -TIME_MAX - 1n);
     const last = smaller(range.until === undefined ? TIME_MAX : range.until - 1n, TIME_MAX);
     this.#range = { first, last, isInside };
+    this.#roundedFirst = Number(first);
+    this.#roundedLast = Number(last);
     this.#clamp = new TimeClamp(range);
   }
 
@@ -101,7 +105,11 @@ export class TimeTest implements RowTest {
       const { minTime, maxTime } = source;
       const { first, last } = this.#range;
       if (first > last || first > maxTime || last < minTime) return 'none';
-      return first <= minTime && maxTime <= last ? 'all' : 'some';
+      if (first <= minTime && maxTime <= last) return 'all';
+      // Rounding keeps the order of times, but may make them equal.
+      const { bounds } = source.zoneOf(TIME, slice);
+      if (bounds[1]! < this.#roundedFirst || bounds[0]! > this.#roundedLast) return 'none';
+      return bounds[0]! > this.#roundedFirst && bounds[1]! < this.#roundedLast ? 'all' : 'some';
     }
     this.#slice ??= new SliceRows(source);
     this.#clamp.clamp(this.#slice.begin(source, slice));

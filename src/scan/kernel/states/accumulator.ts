@@ -19,6 +19,8 @@ import { extendedDoubles, extendedInts } from '../small-arrays.ts';
 export interface Accumulator {
   /** Whether it holds so much that it should be read and cleared; absent if it never does. */
   readonly isLarge?: boolean;
+  /** Present if it knows the memory that it holds beyond a fixed size for each slot. */
+  readonly bytes?: number;
   /** Ensures capacity for `slots` slots. */
   reserve(slots: number): void;
   /** Resets the slots from 0 up to, not including, `slots` to their state before the first row. */

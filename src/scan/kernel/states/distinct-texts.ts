@@ -20,6 +20,8 @@ import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 /** With more pairs, of up to 36 bytes each, a block of results is complete. */
 const PAIRS_MAX = 2 ** 20;
+/** The memory of a word with its entry in the hash table, just after that has grown. */
+const WORD_BYTES = 72;
 
 /** Pairs of a slot and the number of a string. */
 export type DistinctTextState = {
@@ -47,6 +49,10 @@ export class DistinctTexts implements MergingAccumulator {
 
   get isLarge(): boolean {
     return this.#pairs > PAIRS_MAX;
+  }
+
+  get bytes(): number {
+    return this.#places.count * WORD_BYTES;
   }
 
   reserve(slots: number): void {

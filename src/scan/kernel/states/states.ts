@@ -33,11 +33,6 @@ export class States {
     return this.accumulators.some(({ isLarge }) => isLarge === true);
   }
 
-  /** Whether results are read from the rows of the sources, which must then stay in memory. */
-  get referToRows(): boolean {
-    return this.#edges.size > 0;
-  }
-
   reserve(slots: number): void {
     for (const accumulator of this.accumulators) accumulator.reserve(slots);
   }

@@ -7,11 +7,13 @@
  * Dictionaries only grow, so a mapping is never stale. The strings of tiles that have gone remain
  * until their whole column is evicted.
  */
+
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../../../base/arithmetic.ts';
 import { grownInts } from '../../../base/group-table.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import { CacheCounts } from '../../../host/cache-counts.ts';
+import type { SourceDictionary } from '../rows/open-tile.ts';
 import { TextTable } from './text-table.ts';
 
 const COUNTS = new CacheCounts('ordinal_cache');
@@ -23,6 +25,7 @@ const GROWTH = 1.25;
 export class ColumnOrdinals {
   readonly table = new TextTable();
   readonly #mappings = new WeakMap<ScanDictionary, Int32Array>();
+  readonly #byId = new Map<number, Int32Array>();
   #mappedBytes = 0;
 
   /** An upper bound, because the pages of a mapping in which no code is used take no memory. */
@@ -31,11 +34,13 @@ export class ColumnOrdinals {
   }
 
   /** Returns, for each code below `size`, one more than its ordinal, or 0 if that is unknown. */
-  mappingOf(dictionary: ScanDictionary, size: number): Int32Array {
-    const old = this.#mappings.get(dictionary);
+  mappingOf(dictionary: SourceDictionary, size: number): Int32Array {
+    const { id } = dictionary;
+    const old = id === undefined ? this.#mappings.get(dictionary) : this.#byId.get(id);
     if (old !== undefined && old.length >= size) return old;
     const mapping = old ? grownInts(old, Math.ceil(GROWTH * size)) : new Int32Array(size);
-    this.#mappings.set(dictionary, mapping);
+    if (id === undefined) this.#mappings.set(dictionary, mapping);
+    else this.#byId.set(id, mapping);
     this.#mappedBytes += mapping.byteLength - (old?.byteLength ?? 0);
     return mapping;
   }

@@ -2,6 +2,7 @@
  * Translates the codes of a string column, which differ between tiles and row groups, into ordinals
  * that hold for the whole scan. A code is translated when a row first has it.
  */
+import { sumOf } from '../../../base/arithmetic.ts';
 import type { ColumnDictionary, VectorSource } from '../rows/open-tile.ts';
 import { NO_DICTIONARY, NO_INTS } from '../rows/stored-cells.ts';
 import { type DerivedTexts, SharedDerivedTexts } from '../rows/text-functions.ts';
@@ -14,12 +15,19 @@ const FILTERED_BYTES_MAX = 1024 * 1024;
 /** With more codes than this for each row that is read, a mapping costs more than it saves. */
 const CODES_PER_ROW_MAX = 256;
 
+/** Some strings of a table. The ordinals may include that of NULL. */
+export interface TextSet {
+  readonly table: TextTable;
+  readonly ordinals: Int32Array;
+}
+
 export class TextOrdinals {
   readonly table: TextTable;
   /** The mapping of the bound dictionary, as ColumnOrdinals defines it. It may be empty. */
   mapping = NO_INTS;
   readonly #column: ColumnOrdinals;
   readonly #derived: DerivedTexts | undefined;
+  #members: Map<TextSet, Uint8Array> | undefined;
   #dictionary = NO_DICTIONARY;
 
   constructor(column: ColumnOrdinals, derived: DerivedTexts | undefined) {
@@ -52,6 +60,20 @@ export class TextOrdinals {
     return known >= 0 || this.table.bytes > FILTERED_BYTES_MAX ? known : this.ordinalOf(code);
   }
 
+  /** Returns 1 for each of these ordinals whose string is in the set. Later ones are not in it. */
+  membersOf(set: TextSet): Uint8Array {
+    this.#members ??= new Map();
+    let members = this.#members.get(set);
+    if (members !== undefined) return members;
+    const { table, ordinals } = set;
+    const translated = (ordinal: number) => ordinal && this.table.ofUtf8(table.utf8(ordinal));
+    const own = table === this.table ? ordinals : ordinals.map(translated);
+    members = new Uint8Array(this.table.count + 1);
+    for (const ordinal of own) members[ordinal] = ordinal === 0 ? 0 : 1;
+    this.#members.set(set, members);
+    return members;
+  }
+
   /** Returns the string of a code, after any functions. */
   textOf(code: number): string | null {
     return this.#derived ? this.#derived.of(this.#dictionary, code) : this.#dictionary.text(code);
@@ -66,6 +88,8 @@ export class TextOrdinals {
 
 /** Gives the filters, keys and aggregates of a kernel the same ordinals for the same strings. */
 export class ScanOrdinals {
+  /** The results of the kernel's sub-queries, by the ids of their scans. */
+  sets: ReadonlyMap<number, TextSet> | undefined;
   readonly #derived: SharedDerivedTexts;
   readonly #cached: ((name: string) => ColumnOrdinals) | undefined;
   #byName: Map<string, TextOrdinals> | undefined;
@@ -74,6 +98,10 @@ export class ScanOrdinals {
   constructor(derived = new SharedDerivedTexts(), cached?: (name: string) => ColumnOrdinals) {
     this.#derived = derived;
     this.#cached = cached;
+  }
+
+  get bytes(): number {
+    return sumOf([...(this.#byName?.values() ?? [])], ({ table }) => table.bytes);
   }
 
   of(column: Operand, functions?: readonly TextFunction[]): TextOrdinals {

@@ -1,4 +1,4 @@
-/** Tests ORDER BY a measure with LIMIT against the reference mode, on every layout. */
+/** Tests ORDER BY a measure or the time with LIMIT against the reference mode, on every layout. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf } from './dataset.ts';
@@ -25,13 +25,13 @@ const LIMITS = [
 ];
 
 /** `huge` has NaN and infinities, and `big` has integers that a double cannot tell apart. */
-test.each(['d', 'huge', 'n', 'big', 'ts'].map((key, at) => [key, at] as const))(
+test.each(['d', 'huge', 'n', 'big', 'ts', 'time'].map((key, at) => [key, at] as const))(
   'the first rows by %s are those of the reference',
   async (key, first) => {
     let turn = first * DIRECTIONS.length;
     for (const direction of DIRECTIONS) {
       turn += 1;
-      const sqlOf = (layout: string) => `SELECT time, host, s, ${key} FROM iot.${layout}
+      const sqlOf = (layout: string) => `SELECT time, host, s, b, ${key} AS k FROM iot.${layout}
         WHERE ${CONDITIONS[turn % CONDITIONS.length]}
         ORDER BY ${key} ${direction}, time ${LIMITS[turn % LIMITS.length]}`;
       const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sqlOf('hot')}`);
@@ -58,5 +58,5 @@ test.each([
 ])('%s searches the first rows: %s', async (sql, isSearched) => {
   const plan = JSON.stringify(await database.query(`EXPLAIN ${sql}`));
   expect(plan).toContain('"rows"');
-  expect(/Fast paths: [^"]*top_in_memory/.test(plan)).toBe(isSearched);
+  expect(/Fast paths: [^"]*top_rows/.test(plan)).toBe(isSearched);
 });

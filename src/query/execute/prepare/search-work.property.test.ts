@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { BothWays } from '../../../../test/differential/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
-import { SIZE_THRESHOLDS } from '../../../scan/api.ts';
 
 /** The doubles of each object. The last ones stay in the memory store. */
 const DOUBLES: readonly (readonly (string | undefined)[])[] = [
@@ -67,23 +66,12 @@ const statements = fc
   );
 
 test('top-N over objects returns the rows of the reference mode', async () => {
-  const bounds = new Set<string>();
-  const way = {
-    kernels: true,
-    isCold: true,
-    thresholds: { ...SIZE_THRESHOLDS, topGroupRows: 0 },
-    onSql(sql: string) {
-      if (!sql.includes('WITH bound')) bounds.add('none');
-      else bounds.add(sql.includes('parquet_metadata') ? 'statistics' : 'rows');
-    },
-  };
   await fc.assert(
     fc.asyncProperty(statements, async (sql) => {
       const expected = await ways.answer(world, sql, { kernels: false, isCold: true });
       expect(expected).toHaveProperty('rows');
-      expect(await ways.answer(world, sql, way)).toEqual(expected);
+      expect(await ways.summedAnswer(world, sql)).toEqual(expected);
     }),
     { numRuns: 100 },
   );
-  expect([...bounds].sort()).toEqual(['none', 'rows', 'statistics']);
 }, 120_000);

@@ -1,0 +1,56 @@
+/** Decides whether a scan searches objects for its few rows, and divides that among fragments. */
+import { FOUND_BYTES_MAX } from '../../../base/limits/query.ts';
+import {
+  balancedShares,
+  columnRequest,
+  isTopByTime,
+  type RowsFragment,
+  searchesObjects,
+  type TileSources,
+} from '../../../scan/api.ts';
+import type { TableScan } from './object-fragments.ts';
+
+export type RequestedRows = Pick<RowsFragment, 'columns' | 'filters' | 'top'>;
+
+/**
+ * Returns fragments for all sources that need no deduplication, or undefined if SQL should read the
+ * objects. The caller pins them.
+ */
+export function searchWork(
+  sources: TileSources,
+  requested: RequestedRows,
+  { scanned, deps, described, caches, fastPaths, fits }: TableScan,
+): readonly RowsFragment[] | undefined {
+  const { objects, hot } = sources;
+  const { columns, filters, top } = requested;
+  if (objects.length === 0 || !filters || !deps.readsFragments || deps.hasManyGroups)
+    return undefined;
+  const limits = { measures: scanned.measures, textBytesMax: deps.objectCache?.textBytesMax ?? 0 };
+  const verdict = searchesObjects(requested, objects, limits);
+  if (verdict === 'never' || !fits(objects)) return undefined;
+
+  const outputs = columns.flatMap(({ source }) => (source.kind === 'version' ? [] : source));
+  const columnsOf = columnRequest(filters, scanned.request, outputs);
+  const scan = { scanned, described, columnsOf, isByTime: isTopByTime(top) };
+  const read = caches.sources(objects, scan);
+  caches.request(scan, sources);
+  const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
+  if (!(readsFiles || read.every(({ isCached }) => isCached))) return undefined;
+
+  caches.recordUse(read);
+  // Without a filter, the nearest source usually has all rows, and further threads would add work.
+  const threads = scan.isByTime && filters.rowFilters.length === 0 ? 1 : deps.readers?.threads;
+  const shares = balancedShares([...described.tiles(hot, filters), ...read], threads ?? 1);
+  const foundBytesMax = Math.min(
+    FOUND_BYTES_MAX,
+    (deps.engineBytesMax ?? Infinity) / 2 / shares.length,
+  );
+  const { scan: scanId } = scanned.plan;
+  return shares.map((share) => ({
+    kind: 'part',
+    scanId,
+    sources: share,
+    ...requested,
+    foundBytesMax,
+  }));
+}

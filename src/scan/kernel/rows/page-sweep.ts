@@ -1,0 +1,117 @@
+/**
+ * Matches a pattern with neighbouring strings of a dictionary at once. A SIMD search for a required
+ * substring rules most of them out, and the others are decoded together if they are ASCII.
+ */
+import { isAscii } from 'node:buffer';
+import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
+import type { TextCondition } from '../scan-kernel.ts';
+import type { ByteMatcher } from './byte-matcher.ts';
+import type { RowRange } from './column-view.ts';
+import { WASM } from './find-literal.generated.ts';
+import type { SourceDictionary } from './open-tile.ts';
+import { requiredLiteral } from './required-literal.ts';
+
+interface Search extends WasmExports {
+  find(at: number, end: number, length: number): number;
+}
+
+/** The memory of the search has the literal, and from this address on a batch of strings. */
+const LITERAL_BYTES_MAX = 16;
+const BATCH_BYTES_MAX = 32 * 1024;
+const BATCH_TEXTS_MAX = 1024;
+/** Parquet stores a length before each string. */
+const GAP_BYTES_MAX = 4;
+/** Shorter literals rule out too little. */
+const LITERAL_BYTES_MIN = 2;
+
+/** The addresses of the strings of the current batch. */
+const STARTS = new Int32Array(BATCH_TEXTS_MAX);
+const ENDS = new Int32Array(BATCH_TEXTS_MAX);
+let search: Search | undefined;
+
+export class PageSweep {
+  readonly #search: Search;
+  readonly #memory: Buffer;
+  readonly #literal: Uint8Array;
+  /** Whether a string matches if it only has the literal. */
+  readonly #isDecisive: boolean;
+  readonly #bytes: ByteMatcher | undefined;
+  readonly #matches: (text: string) => boolean;
+  readonly #span: { readonly bytes: Uint8Array; from: number; length: number };
+
+  constructor(
+    condition: TextCondition,
+    bytes: ByteMatcher | undefined,
+    matches: (text: string) => boolean,
+  ) {
+    search ??= instantiate<Search>(WASM);
+    this.#search = search;
+    this.#memory = Buffer.from(search.memory.buffer);
+    const text = requiredLiteral(condition);
+    const literal = Buffer.from(text);
+    this.#literal = literal.subarray(0, literal.length < LITERAL_BYTES_MIN ? 0 : LITERAL_BYTES_MAX);
+    const isInfix = condition.kind === 'like' && condition.pattern === `%${text}%`;
+    this.#isDecisive = isInfix && text !== '' && literal.length === this.#literal.length;
+    this.#bytes = bytes;
+    this.#matches = matches;
+    this.#span = { bytes: new Uint8Array(search.memory.buffer), from: 0, length: 0 };
+  }
+
+  /** Sets the results of the codes that match to `mark`. The dictionary must have `utf8`. */
+  mark(
+    dictionary: SourceDictionary,
+    { from, until }: RowRange,
+    results: Uint8Array,
+    mark: number,
+  ): void {
+    this.#memory.set(this.#literal);
+    for (let first = from; first < until; ) {
+      const count = this.#load(dictionary, first, Math.min(BATCH_TEXTS_MAX, until - first));
+      if (count > 0) this.#markBatch(results.subarray(first, first + count), mark);
+      else if (this.#matches(dictionary.text(first))) results[first] = mark;
+      first += Math.max(1, count);
+    }
+  }
+
+  /** Copies strings while they are adjacent. Returns their number, or 0 if the first is too long. */
+  #load(dictionary: SourceDictionary, first: number, countMax: number): number {
+    const { bytes, from } = dictionary.utf8!(first);
+    // Shared memory is copied word by word only between addresses that are aligned alike.
+    const shift = LITERAL_BYTES_MAX + (from & 7) - from;
+    let [count, end] = [0, from];
+    for (; count < countMax; count++) {
+      const next = dictionary.utf8!(first + count);
+      const isAdjacent =
+        next.bytes === bytes && next.from >= end && next.from <= end + GAP_BYTES_MAX;
+      if (!isAdjacent || next.from + next.length - from > BATCH_BYTES_MAX) break;
+      end = next.from + next.length;
+      STARTS[count] = next.from + shift;
+      ENDS[count] = end + shift;
+    }
+    this.#memory.set(bytes.subarray(from, end), from + shift);
+    return count;
+  }
+
+  #markBatch(results: Uint8Array, mark: number): void {
+    const end = ENDS[results.length - 1]!;
+    const { length } = this.#literal;
+    const isSliced = this.#bytes === undefined && isAscii(this.#memory.subarray(STARTS[0], end));
+    const ascii = isSliced ? this.#memory.toString('latin1', 0, end) : undefined;
+    let hit = 0;
+    for (let at = 0; at < results.length; at++) {
+      if (length > 0 && hit < STARTS[at]!) hit = this.#search.find(STARTS[at]!, end, length);
+      if (hit + length <= ENDS[at]! && (this.#isDecisive || this.#test(at, ascii)))
+        results[at] = mark;
+    }
+  }
+
+  #test(at: number, ascii: string | undefined): boolean {
+    const [from, until] = [STARTS[at]!, ENDS[at]!];
+    if (ascii !== undefined) return this.#matches(ascii.slice(from, until));
+    this.#span.from = from;
+    this.#span.length = until - from;
+    return (
+      this.#bytes?.matches(this.#span) ?? this.#matches(this.#memory.toString('utf8', from, until))
+    );
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Aggregates vectors from any source, in any order, into one block of groups. It treats dimensions
+ * and times like measures, so many short series cost what a few long ones cost.
+ */
+import { sumOf } from '../../base/arithmetic.ts';
+import { assert } from '../../base/assert.ts';
+import { noOtherFields } from '../../base/fast-paths.ts';
+import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
+import { SlotList } from './groups/slot-list.ts';
+import { ValueGroups } from './groups/value-groups.ts';
+import { BLOCK_SLOTS } from './kernel-run.ts';
+import type { ResultColumn } from './results/results.ts';
+import type { VectorRows, VectorSource } from './rows/open-tile.ts';
+import type { ScanKernel } from './scan-kernel.ts';
+import { RUNS } from './states/accumulator.ts';
+import { States } from './states/states.ts';
+import type { ScanOrdinals, TextSet } from './texts/text-ordinals.ts';
+
+/** The memory of a slot for each key and aggregate, including the copy while it grows. */
+const COLUMN_BYTES = 32;
+
+/** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
+export function readsBySeries({ window, aggregates }: ScanKernel): boolean {
+  return window !== undefined || aggregates.some(({ kind }) => kind === 'time-series');
+}
+
+/** Whether results are read from rows, and so must be taken before the next row group is. */
+export function refersToRows({ aggregates }: ScanKernel): boolean {
+  return aggregates.some(({ kind }) => kind === 'first' || kind === 'last');
+}
+
+export class VectorRun implements GroupBlocks {
+  readonly slots = new SlotList(1);
+  readonly columns: readonly ResultColumn[];
+  readonly isWhole = true;
+  readonly ordinals: ScanOrdinals;
+  rowsRead = 0;
+  readonly #kernel: ScanKernel;
+  readonly #sources: VectorSource[] = [];
+  readonly #values: ValueGroups | undefined;
+  readonly #states: States;
+  #reserved = 0;
+
+  /** The caller applies the filters. */
+  constructor(kernel: ScanKernel, ordinals: ScanOrdinals) {
+    const { keys, aggregates, window: _window, ...filters } = kernel;
+    const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
+    noOtherFields(rest);
+    assert(!readsBySeries(kernel), 'vectors are not read by series');
+    this.#kernel = kernel;
+    this.ordinals = ordinals;
+    this.#states = new States(aggregates, this.#sources, ordinals);
+    const combination = new Int32Array(1);
+    if (keys.length === 0) this.slots.slotOf(combination);
+    else this.#values = new ValueGroups(kernel, this.slots, combination, ordinals);
+    this.columns = [...keys.map((_, at) => this.#values!.column(at)), ...this.#states.columns];
+    this.#reserve();
+  }
+
+  get groupsExpected(): number {
+    return this.slots.count;
+  }
+
+  /** Whether a block that is merged with others should end with the current row group. */
+  get isComplete(): boolean {
+    return this.slots.count >= BLOCK_SLOTS || this.#states.areLarge || refersToRows(this.#kernel);
+  }
+
+  /** Estimates the memory of the groups and their strings. */
+  get bytes(): number {
+    const grown = sumOf(this.#states.accumulators, ({ bytes = 0 }) => bytes);
+    return this.slots.capacity * this.columns.length * COLUMN_BYTES + grown + this.ordinals.bytes;
+  }
+
+  add(rows: VectorRows): void {
+    const values = this.#values;
+    this.#sources[rows.source.index] = rows.source;
+    RUNS.count = 0;
+    if (values === undefined) RUNS.push(0, rows.from, rows.until);
+    else {
+      values.bind(rows);
+      values.group(rows.from, rows.until, RUNS);
+      values.arrange(rows);
+      this.#reserve();
+    }
+    this.#states.add(rows, RUNS);
+  }
+
+  /** Returns the groups of a kernel whose only key is a string. */
+  keys(): TextSet {
+    const [key] = this.#kernel.keys;
+    assert(key !== undefined && key.kind !== 'bin', 'a sub-query has a key');
+    const { table } = this.ordinals.of(
+      key.column,
+      key.kind === 'value' ? key.functions : undefined,
+    );
+    return { table, ordinals: this.slots.cells[0]!.subarray(0, this.slots.count) };
+  }
+
+  partial(): PartialGroups {
+    const groups = this.slots.count;
+    return partialGroups(this.#kernel, this.columns, { groups, ...this.#states.shared(groups) });
+  }
+
+  #reserve(): void {
+    if (this.#reserved === this.slots.capacity) return;
+    this.#reserved = this.slots.capacity;
+    this.#states.reserve(this.#reserved);
+  }
+}
