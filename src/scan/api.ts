@@ -94,7 +94,7 @@ export type { LastRowsRequest } from './last-values/read-last-rows.ts';
 export { keysOnly } from './lookup/distinct-terms.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups } from './lookup/series-lookups.ts';
-export { cachedTexts, canRunWhole, sampledTexts } from './many-texts.ts';
+export { cachedTexts, canRunWhole, exactKernel, sampledTexts } from './many-texts.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,

@@ -201,7 +201,7 @@ function pointsOf(aggregates: readonly KernelAggregate[]): number {
 }
 
 /** Returns the number of bins that rows can fall into: 1 if the kernel does not group by bins. */
-function binsMax(keys: ScanKernel['keys'], extents: readonly Extent[]): number {
+export function binsMax(keys: ScanKernel['keys'], extents: readonly Extent[]): number {
   const bin = keys.find((key) => key.kind === 'bin');
   if (bin === undefined) return 1;
   const times = timesOf(extents);

@@ -229,14 +229,27 @@ export function scannedShares<Source>(objects: readonly Source[]): readonly (rea
   );
 }
 
+/** With this many objects for each thread, none has to be cut for the shares to be even. */
+const WHOLE_OBJECTS_MIN = 4;
+
 /** Divides sources among threads, with similar numbers of rows. Each share keeps their order. */
-export function balancedShares<Source extends FragmentSource>(
-  sources: readonly Source[],
+export function balancedShares(
+  whole: readonly FragmentSource[],
   threads: number,
-): readonly (readonly Source[])[] {
-  const sized = sources.map((source) => ({ source, rows: rowsOf(extentsOf([source])) }));
+): readonly (readonly FragmentSource[])[] {
+  const isCut = whole.filter(({ kind }) => kind === 'object').length < WHOLE_OBJECTS_MIN * threads;
+  const sized = whole.flatMap((source) => {
+    const rows = rowsOf(extentsOf([source]));
+    const of = Math.min(threads, Math.ceil(rows / OBJECT_ROW_GROUP_ROWS));
+    if (!isCut || source.kind !== 'object' || of < 2) return { source, rows };
+    return Array.from({ length: of }, (_, nth) => ({
+      source: { ...source, piece: { nth, of } },
+      rows: rows / of,
+    }));
+  });
+  const sources = sized.map(({ source }) => source);
   const count = Math.min(sources.length, threads);
-  const shares = Array.from({ length: count }, () => ({ rows: 0, own: new Set<Source>() }));
+  const shares = Array.from({ length: count }, () => ({ rows: 0, own: new Set<FragmentSource>() }));
   for (const { source, rows } of sized.sort((a, b) => b.rows - a.rows)) {
     const smallest = shares.reduce((best, share) => (share.rows < best.rows ? share : best));
     smallest.own.add(source);

@@ -97,6 +97,7 @@ export const LINE_BREAK = String.raw`(?:\r\n|[\n\v\f\r\u0085\u2028\u2029])`;
 const SURROGATES = String.raw`\uD800-\uDFFF`;
 const PAIR = String.raw`[\uD800-\uDBFF][\uDC00-\uDFFF]`;
 export const ANY_CHARACTER = `(?:${PAIR}|[^${SURROGATES}])`;
+export const UNIT_BUT_NEWLINE = `[^${TERMINATORS}]`;
 export const ANY_BUT_NEWLINE = `(?:${PAIR}|[^${TERMINATORS}${SURROGATES}])`;
 
 /**

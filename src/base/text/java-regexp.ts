@@ -27,6 +27,7 @@ import {
   type RegexpFlags,
   readClass,
   shorthandClass,
+  UNIT_BUT_NEWLINE,
   unsupported,
 } from './java-regexp-class.ts';
 
@@ -44,6 +45,13 @@ export interface JavaRegexp {
   expressionFor(text: string): RegExp;
 }
 
+const SURROGATE = /[\ud800-\udfff]/;
+
+function endsLine(text: string): boolean {
+  const last = text.charCodeAt(text.length - 1);
+  return (last < 0x20 || last > 0x7f) && LINE_TERMINATORS.includes(text.at(-1)!);
+}
+
 export function translateJavaRegexp(pattern: string): JavaRegexp {
   const plain = new Translator(pattern, false).translate();
   let terminated: RegExp | undefined;
@@ -51,8 +59,8 @@ export function translateJavaRegexp(pattern: string): JavaRegexp {
     groupCount: plain.groupCount,
     groupNames: plain.groupNames,
     expressionFor(text) {
-      if (!plain.hasDollar || !LINE_TERMINATORS.includes(text.at(-1) ?? '.')) {
-        return plain.expression;
+      if (!plain.hasDollar || !endsLine(text)) {
+        return plain.ofUnits && !SURROGATE.test(text) ? plain.ofUnits : plain.expression;
       }
       terminated ??= new Translator(pattern, true).translate().expression;
       return terminated;
@@ -110,17 +118,21 @@ class Translator {
       throw unsupported(`nested repetition together with ${this.#nonlinear}`);
     }
     const flags = this.#unicode ? 'gv' : 'g';
+    const source = this.#out.join('');
+    const ofUnits = source.replaceAll(ANY_BUT_NEWLINE, UNIT_BUT_NEWLINE);
     return {
-      expression: this.#compile(flags),
+      expression: this.#compile(source, flags),
+      // Without surrogate pairs, a repeated dot needs no stack for backtracking.
+      ofUnits: ofUnits === source ? undefined : this.#compile(ofUnits, flags),
       groupCount: this.#groups,
       groupNames: this.#names as ReadonlyMap<string, number>,
       hasDollar: this.#hasDollar,
     };
   }
 
-  #compile(flags: string): RegExp {
+  #compile(source: string, flags: string): RegExp {
     try {
-      return new RegExp(this.#out.join(''), flags);
+      return new RegExp(source, flags);
     } catch (error) {
       const { pattern } = this.#reader;
       throw new Error(`Invalid regular expression '${pattern}': ${(error as Error).message}`);

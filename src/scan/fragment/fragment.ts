@@ -136,6 +136,8 @@ export interface ObjectSource extends DecodableObject {
   /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */
   readonly cached?: ColumnsInCache;
   readonly isCached?: boolean;
+  /** Present if several threads divide its row groups: which of how many pieces this one is. */
+  readonly piece?: { readonly nth: number; readonly of: number };
 }
 
 /** Sources that may hold versions of the same rows and need deduplication, in write order. */

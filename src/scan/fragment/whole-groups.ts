@@ -2,9 +2,12 @@
  * Aggregates all tiles and objects of a fragment in one thread and into a single block. Its strings
  * then stay ordinals from the first row to the result, also those of its sub-queries.
  */
+
 import { KERNEL_CELLS_PER_TURN } from '../../base/limits/query.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import { RowSelection } from '../kernel/rows/row-selection.ts';
+import { valueKeysOf } from '../kernel/scan-kernel.ts';
+import { keyType } from '../kernel/states/aggregate-states.ts';
 import type { TextSet } from '../kernel/texts/text-ordinals.ts';
 import { VectorRun } from '../kernel/vector-run.ts';
 import { ordinalsFor } from '../read/object-groups.ts';
@@ -25,7 +28,10 @@ export async function wholeGroups(
 ): Promise<VectorRun> {
   const ordinals = ordinalsFor(sources, thread);
   ordinals.sets = await resultsOf(subqueries, thread, reading);
-  const run = new VectorRun(kernel, ordinals);
+  const known = valueKeysOf(kernel)
+    .filter((key) => keyType(key) === 'varchar')
+    .map(({ column, functions }) => ordinals.of(column, functions).table.count);
+  const run = new VectorRun(kernel, ordinals, 1 + Math.max(0, ...known));
   const checkMemory = (): void => {
     if (run.bytes > blockBytesMax) throw new TooManyGroups();
   };

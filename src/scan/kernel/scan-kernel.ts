@@ -187,6 +187,8 @@ export type KernelAggregate<C = KernelColumn> =
       readonly kind: 'percentile';
       readonly column: Operand<C>;
       readonly at: number | readonly number[];
+      /** Set for one percentile of doubles whose state is never merged (states/listed-values.ts). */
+      readonly isExact?: true;
     }
   /**
    * The number of distinct values: approximate for a measure that is not a boolean, and exact for

@@ -17,7 +17,7 @@ import { States } from './states/states.ts';
 import type { ScanOrdinals, TextSet } from './texts/text-ordinals.ts';
 
 /** The memory of a slot for each key and aggregate, including the copy while it grows. */
-const COLUMN_BYTES = 32;
+const COLUMN_BYTES = 48;
 
 /** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
 export function readsBySeries({ window, aggregates }: ScanKernel): boolean {
@@ -30,7 +30,7 @@ export function refersToRows({ aggregates }: ScanKernel): boolean {
 }
 
 export class VectorRun implements GroupBlocks {
-  readonly slots = new SlotList(1);
+  readonly slots: SlotList;
   readonly columns: readonly ResultColumn[];
   readonly isWhole = true;
   readonly ordinals: ScanOrdinals;
@@ -41,14 +41,15 @@ export class VectorRun implements GroupBlocks {
   readonly #states: States;
   #reserved = 0;
 
-  /** The caller applies the filters. */
-  constructor(kernel: ScanKernel, ordinals: ScanOrdinals) {
+  /** The caller applies the filters. Memory for the expected groups is touched only when used. */
+  constructor(kernel: ScanKernel, ordinals: ScanOrdinals, groupsExpected = 0) {
     const { keys, aggregates, window: _window, ...filters } = kernel;
     const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
     noOtherFields(rest);
     assert(!readsBySeries(kernel), 'vectors are not read by series');
     this.#kernel = kernel;
     this.ordinals = ordinals;
+    this.slots = new SlotList(1, groupsExpected);
     this.#states = new States(aggregates, this.#sources, ordinals);
     const combination = new Int32Array(1);
     if (keys.length === 0) this.slots.slotOf(combination);
@@ -69,7 +70,7 @@ export class VectorRun implements GroupBlocks {
   /** Estimates the memory of the groups and their strings. */
   get bytes(): number {
     const grown = sumOf(this.#states.accumulators, ({ bytes = 0 }) => bytes);
-    return this.slots.capacity * this.columns.length * COLUMN_BYTES + grown + this.ordinals.bytes;
+    return this.slots.count * this.columns.length * COLUMN_BYTES + grown + this.ordinals.bytes;
   }
 
   add(rows: VectorRows): void {

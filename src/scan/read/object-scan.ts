@@ -8,9 +8,9 @@
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
-import { zstdDecoder } from '../../codecs/parquet/api.ts';
+import { type RowRange, zstdDecoder } from '../../codecs/parquet/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import { SummaryCache } from '../../magnetic/api.ts';
+import { type RowGroup, SummaryCache } from '../../magnetic/api.ts';
 import { extractOf } from '../decode-object.ts';
 import { rangesIn, withoutDeletedRows } from '../deletion-list.ts';
 import type { ObjectSource } from '../fragment/fragment.ts';
@@ -70,9 +70,7 @@ export async function* scanObject(
     const tests = new RowFilters({ time: {}, rowFilters }, ordinals);
     const required = filters.rowFilters.flatMap((filter) => requiredValues(filter) ?? []);
     const groups = await summaries.rowGroups((object.base ?? object).path);
-    for (const [ordinal, group] of groups.entries()) {
-      const rows = { group, ordinal, ranges: rangesIn(group, ranges) };
-      if (rows.ranges.length === 0) continue;
+    for (const rows of groupsIn(groups, ranges, source.piece)) {
       reader.moveTo(rows);
       if (required.every(({ column, values }) => reader.mayHave(column, values)))
         yield new GroupScan(reader, rows, tests);
@@ -82,6 +80,17 @@ export async function* scanObject(
     reader.close();
     release?.();
   }
+}
+
+function groupsIn(
+  groups: readonly RowGroup[],
+  ranges: readonly RowRange[],
+  { nth, of } = { nth: 0, of: 1 },
+): readonly GroupRows[] {
+  return groups
+    .map((group, ordinal) => ({ group, ordinal, ranges: rangesIn(group, ranges) }))
+    .filter((rows) => rows.ranges.length > 0)
+    .filter((_, at, { length }) => Math.floor((at * of) / length) === nth);
 }
 
 /** Resolves with the rows to read, and the conditions on series that they still have to pass. */

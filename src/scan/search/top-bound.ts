@@ -6,12 +6,15 @@
  * same rank: times and large integers are rounded, and NaN and NULL count as infinite. All ties with
  * the bound therefore remain, and the statement sorts and limits the rows.
  */
+
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import type { FragmentSource, TopRows } from '../fragment/fragment.ts';
 import { ALL_VALID, ColumnView } from '../kernel/rows/column-view.ts';
+import { HOLDS } from '../kernel/rows/comparison.ts';
 import { SliceRows, type VectorRows } from '../kernel/rows/open-tile.ts';
 import type { Prefilter } from '../kernel/rows/row-selection.ts';
+import { selectLoops } from '../kernel/rows/select-loops.ts';
 import type { KernelColumn } from '../kernel/scan-kernel.ts';
 import { extentsOf, timesOf } from '../kernel-extents.ts';
 
@@ -50,6 +53,7 @@ export class TopBound implements Prefilter {
   /** Tightens the bound with these rows, and returns their smallest rank. */
   add(rows: VectorRows): number {
     if (this.#isSorted(rows)) return this.#addSorted(rows);
+    this.#view.bind(rows);
     this.#rank(rows);
     let { bound } = this;
     let smallest = Infinity;
@@ -66,6 +70,19 @@ export class TopBound implements Prefilter {
     if (bound === Infinity) return true;
     if (this.#isSorted(rows)) return this.#narrowSorted(rows);
     if (this.#floorOfVector(rows) > bound) return false;
+    const view = this.#view;
+    view.bind(rows);
+    const keepsNulls = view.valid !== undefined && this.#nullRank <= bound;
+    const loops = view.isAbsent || keepsNulls ? undefined : selectLoops(rows);
+    if (loops === undefined) return this.#narrowByRanks(rows);
+    // NaN is not less than anything, and so comes first in a descending order.
+    const passes = this.#sign > 0 ? HOLDS['<='] : ~HOLDS['<'];
+    loops.compare(rows, view, { passes, constant: this.#sign * bound }, KEPT);
+    return rows.from < rows.until;
+  }
+
+  #narrowByRanks(rows: VectorRows): boolean {
+    const { bound } = this;
     this.#rank(rows);
     const { order, from, until } = rows;
     let count = 0;
@@ -114,7 +131,6 @@ export class TopBound implements Prefilter {
   #rank(rows: VectorRows): void {
     const { from, until } = rows;
     const [sign, nullRank] = [this.#sign, this.#nullRank];
-    this.#view.bind(rows);
     const { isAbsent, doubles, base, valid = ALL_VALID } = this.#view;
     if (isAbsent) {
       RANKS.fill(nullRank, from, until);

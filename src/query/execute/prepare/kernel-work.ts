@@ -10,6 +10,7 @@
  * If it has many distinct strings to group, count or join, the statement reads everything itself.
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { KERNEL_TEXT_BYTES_MAX } from '../../../base/limits/query.ts';
 import {
@@ -18,6 +19,7 @@ import {
   cachedTexts,
   canRunWhole,
   columnRequest,
+  exactKernel,
   extentsOf,
   type FragmentSource,
   fitsKernel,
@@ -29,6 +31,7 @@ import {
   type Lookups,
   type ObjectSource,
   readsBySeries,
+  requestedRows,
   rowsOf,
   sampledTexts,
   sampledValues,
@@ -105,6 +108,8 @@ export function kernelWork(open: OpenScan, scan: StatementScan): KernelWork | un
   const division = divide(open.sources, answered, scan);
   if (division?.files === undefined) return undefined;
   const { local, objects, files, rest } = division;
+  const exact = answered === UNANSWERED ? exactWork(division, scan) : undefined;
+  if (exact !== undefined) return exact;
   const texts = objects.length === 0 ? 'few' : cachedTexts(kernel, objects, thresholds);
   if (texts === 'unique' && remoteGroups.length === 0) return undefined;
   const isWhole = () => answered === UNANSWERED && isOfOneThread(division, scan);
@@ -132,15 +137,40 @@ export function kernelWork(open: OpenScan, scan: StatementScan): KernelWork | un
 
 /** Like kernelWork(), for either side of a semi-join. */
 export function joinWork(open: OpenScan, scan: StatementScan): KernelWork | undefined {
-  const { scanned, kernel, deps, thresholds } = scan;
   const division = divide(open.sources, UNANSWERED, scan);
   if (division === undefined || !isOfOneThread(division, scan)) return undefined;
-  const isUnique = (): boolean =>
-    cachedTexts(kernel, division.objects, thresholds) === 'unique' ||
-    sampledTexts(kernel, division.local, deps.memory.slabs) === 'unique';
-  return !scanned.plan.kernel?.isSubquery && isUnique()
-    ? undefined
-    : workOfOneThread(division, scan);
+  const isSubquery = scan.scanned.plan.kernel?.isSubquery;
+  return isSubquery || !hasUniqueTexts(division, scan)
+    ? workOfOneThread(division, scan)
+    : undefined;
+}
+
+/** Returns the work of one thread if it computes exact results faster than the kernel's sketches. */
+function exactWork(division: Division, planned: StatementScan): KernelWork | undefined {
+  const { local, objects, rest } = division;
+  const { scanned, thresholds } = planned;
+  if (division.rows < thresholds.fileRowsMin) return undefined;
+  const stored = sumOf(rest.objects, (object) => requestedRows(object, scanned.request));
+  const size = { rows: rowsOf(extentsOf(local)) + stored, bytesMax: bytesMaxOf(planned) };
+  const kernel = exactKernel(planned.kernel, [...local, ...objects], size);
+  const scan = kernel && { ...planned, kernel };
+  if (!scan || !isOfOneThread(division, scan) || hasUniqueTexts(division, scan)) return undefined;
+  return workOfOneThread(division, scan);
+}
+
+function hasUniqueTexts(
+  { objects, local }: Division,
+  { kernel, deps, thresholds }: KernelScan,
+): boolean {
+  const isMostlyCached = rowsOf(extentsOf(objects)) > rowsOf(extentsOf(local));
+  const texts = isMostlyCached
+    ? cachedTexts(kernel, objects, thresholds)
+    : sampledTexts(kernel, local, deps.memory.slabs);
+  return texts === 'unique';
+}
+
+function bytesMaxOf({ deps }: KernelScan): number {
+  return Math.min(KERNEL_TEXT_BYTES_MAX, deps.engineBytesMax ?? Infinity);
 }
 
 /** Whether the statement's own thread can read all rows, and do so faster than SQL. */
@@ -211,14 +241,13 @@ function fragmentOf(
 }
 
 function workOfOneThread({ local, objects, rest }: Division, scan: KernelScan): KernelWork {
-  const bytesMax = Math.min(KERNEL_TEXT_BYTES_MAX, scan.deps.engineBytesMax ?? Infinity);
   scan.caches.recordUse(objects);
   if (rest.overlaps.length > 0) scan.fastPaths.recordUse('memory_deduplication');
   return {
     fragment: {
       ...fragmentOf([...local, ...objects], scan),
       hasManyTexts: true,
-      blockBytesMax: bytesMax,
+      blockBytesMax: bytesMaxOf(scan),
     },
     parts: [],
     localParts: [],

@@ -3,11 +3,12 @@ import { grownInts } from '../../../base/group-table.ts';
 
 export class SlotList {
   count = 0;
-  capacity = 16;
+  capacity: number;
   /** The keys, with one array for each of their integers, which is indexed by slot. */
   readonly cells: Int32Array[];
 
-  constructor(width: number) {
+  constructor(width: number, expected = 0) {
+    this.capacity = Math.max(16, expected);
     this.cells = Array.from({ length: width }, () => new Int32Array(this.capacity));
   }
 

@@ -19,6 +19,7 @@ import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { StoredType } from '../../../base/types.ts';
 import type { KernelColumn, Operand } from '../scan-kernel.ts';
 import { IN_PLACE, type VectorRows } from './open-tile.ts';
+import { selectLoops } from './select-loops.ts';
 import { NO_BYTES, NO_DOUBLES, NO_INTS, StoredCells } from './stored-cells.ts';
 
 const HIGH = 2 ** 32;
@@ -145,10 +146,22 @@ export class ColumnView extends ShownValues implements ComputedValues {
     this.valid = stored.bits && this.#validIn(rows, stored.bits);
   }
 
-  #validIn({ order, from, until }: VectorRows, bits: Uint8Array): Uint8Array {
+  #validIn(rows: VectorRows, bits: Uint8Array): Uint8Array {
+    const { order, from, until } = rows;
     const { firstBit, nullBit } = this.stored;
     this.#valid ??= new Uint8Array(CHUNK_ROWS_MAX);
     const valid = this.#valid;
+    const loops = selectLoops(rows);
+    if (loops) {
+      // The bits of every vector begin with a whole byte.
+      loops.expandBits(
+        rows,
+        bits.subarray(firstBit >> 3, (firstBit + CHUNK_ROWS_MAX) >> 3),
+        nullBit,
+        valid,
+      );
+      return valid;
+    }
     for (let at = from; at < until; at++) {
       const bit = (firstBit + order[at]!) | 0;
       valid[at] = ((bits[bit >> 3]! >> (bit & 7)) & 1) ^ nullBit;

@@ -11,12 +11,13 @@ import {
   type VectorRows,
 } from './open-tile.ts';
 import type { RowTest } from './row-test.ts';
+import { selectLoops } from './select-loops.ts';
 
 /** Halves that are compared as if they had no sign have this bit inverted. */
 const SIGN = 1 << 31;
 /** An outcome has one bit for `<=` and one for `>=`. Beside NaN, it has neither. */
 const [UNORDERED, LESS, GREATER, EQUAL] = [0, 1, 2, 3];
-const HOLDS: Readonly<Record<KernelComparison, number>> = {
+export const HOLDS: Readonly<Record<KernelComparison, number>> = {
   '<': 1 << LESS,
   '<=': (1 << LESS) | (1 << EQUAL),
   '=': 1 << EQUAL,
@@ -43,7 +44,6 @@ export class Comparison implements RowTest {
   /** Has a bit for each outcome with which a row passes. */
   readonly #passes: number;
   readonly #isDouble: boolean;
-  readonly #isSmall: boolean;
   readonly #range: ComparisonOptions['range'];
   /** The constant that `range` compares with. */
   readonly #value: number;
@@ -64,7 +64,6 @@ export class Comparison implements RowTest {
     this.#range = range;
     this.#value = Number(range?.value);
     this.#isExact = isDouble || Number.isSafeInteger(this.#value);
-    this.#isSmall = (this.#value | 0) === this.#value;
   }
 
   passing({ source: tile, slice }: VectorRows): Passing {
@@ -106,12 +105,16 @@ export class Comparison implements RowTest {
     const [left, right] = this.#sides;
     left.bind(rows);
     right.bind(rows);
-    let count = 0;
-    if (!left.isAbsent && !right.isAbsent) {
-      if (this.#isDouble) count = this.#ofDoubles(rows, out);
-      else count = this.#isSmall ? this.#ofSmall(rows, out) : this.#ofIntegers(rows, out);
-    }
-    rows.select(out, 0, count);
+    const loops = this.#range && selectLoops(rows);
+    if (left.isAbsent || right.isAbsent) rows.select(out, 0, 0);
+    else if (loops)
+      loops.compare(rows, left, { passes: this.#passes, constant: this.#range!.value }, out);
+    else
+      rows.select(
+        out,
+        0,
+        this.#isDouble ? this.#ofDoubles(rows, out) : this.#ofIntegers(rows, out),
+      );
   }
 
   /** Writes the rows that pass, and returns their number. */
@@ -127,26 +130,6 @@ export class Comparison implements RowTest {
       let holds = passes >> (+(left <= right) | (+(left >= right) << 1));
       if (hasX !== undefined) holds &= hasX[at]!;
       if (hasY !== undefined) holds &= hasY[at]!;
-      out[count] = isInPlace ? at : order[at]!;
-      count = (count + (holds & 1)) | 0;
-    }
-    return count;
-  }
-
-  /** Compares with a constant of 32 bits. All values beyond these are on one side of it. */
-  #ofSmall({ order, from, until }: VectorRows, out: Int32Array): number {
-    const { ints, base, valid } = this.#sides[0];
-    const isInPlace = order === IN_PLACE;
-    const [passes, constant] = [this.#passes, this.#value | 0];
-    let count = 0;
-    for (let at = from; at < until; at++) {
-      const cell = (base + at) << 1;
-      const low = ints[cell]!;
-      const high = ints[cell | 1]!;
-      let outcome = +(low <= constant) | (+(low >= constant) << 1);
-      if (high !== low >> 31) outcome = high < 0 ? LESS : GREATER;
-      let holds = passes >> outcome;
-      if (valid !== undefined) holds &= valid[at]!;
       out[count] = isInPlace ? at : order[at]!;
       count = (count + (holds & 1)) | 0;
     }

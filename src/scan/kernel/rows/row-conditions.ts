@@ -14,6 +14,7 @@ import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
 import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
+import { selectLoops } from './select-loops.ts';
 import { SemiJoin } from './semi-join.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
@@ -123,10 +124,13 @@ class OfText extends ColumnTest {
     return nulls === 'none' ? 'all' : 'some';
   }
 
-  protected pass({ ints, base, stored }: ColumnView, rows: VectorRows, out: Int32Array): void {
+  protected pass(view: ColumnView, rows: VectorRows, out: Int32Array): void {
+    const { ints, base, stored } = view;
     const { source, order, from, until } = rows;
     const tested = this.#test.bind(source, stored.dictionary);
     const [passing, isInPlace] = [this.#passing, order === IN_PLACE];
+    const loops = tested.results.length < stored.dictionary.size ? undefined : selectLoops(rows);
+    if (loops?.selectCodes(rows, view, { results: tested.results, expected: passing }, out)) return;
     let count = 0;
     // The inner loop calls nothing, so that its arrays are looked up once.
     for (let at = from; at < until; ) {
@@ -141,7 +145,7 @@ class OfText extends ColumnTest {
         count = (count + +(result === passing)) | 0;
       }
     }
-    rows.select(out, 0, count);
+    if (count < until - from || !isInPlace) rows.select(out, 0, count);
   }
 }
 

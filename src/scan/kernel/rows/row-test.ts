@@ -5,7 +5,9 @@
  * The narrowing loops write every row and advance only past one that passes. They are branch-free,
  * because mispredicted branches are slow when results vary from row to row.
  */
+
 import { IN_PLACE, type Passing, type VectorRows } from './open-tile.ts';
+import { selectLoops } from './select-loops.ts';
 
 export interface RowTest {
   /** Returns which rows of the slice pass, as far as is known without reading them. */
@@ -26,6 +28,11 @@ export function keepMarked(
   expected: 0 | 1,
   out: Int32Array,
 ): void {
+  const loops = selectLoops(rows);
+  if (loops) {
+    loops.selectBytes(rows, { bytes, base, isByRow: true }, expected, out);
+    return;
+  }
   const { order, from, until } = rows;
   const [flip, isInPlace] = [expected ^ 1, order === IN_PLACE];
   let count = 0;
@@ -44,6 +51,11 @@ export function keepValid(
   expected: 0 | 1,
   out: Int32Array,
 ): void {
+  const loops = selectLoops(rows);
+  if (loops) {
+    loops.selectBytes(rows, { bytes: valid, base: 0, isByRow: false }, expected, out);
+    return;
+  }
   const { order, from, until } = rows;
   const flip = expected ^ 1;
   let count = 0;

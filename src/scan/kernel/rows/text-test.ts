@@ -89,29 +89,36 @@ export class TextTest {
     if (tested.requests === undefined) {
       tested.requests = new Map();
       if (this.#fillFromCodes(tested)) return tested.results[code]!;
-      if (dictionary.utf8 && !this.#derived) this.#bytes ??= byteMatcher(this.#condition);
+      if (dictionary.utf8) this.#bytes ??= byteMatcher(this.#condition);
     }
     const results = this.#reserve(tested, dictionary.size ?? code + 1);
     results[code] = this.#test(dictionary, code);
-    const page = this.#derived ? undefined : dictionary.pageOf?.(code);
+    const page = dictionary.pageOf?.(code);
     if (page && this.#isRequestedOften(tested.requests, page.from)) this.#sweep(tested, page);
     return results[code]!;
   }
 
   #sweep({ dictionary, results }: Tested, page: RowRange): void {
-    if (this.#bytes?.isCheap) {
+    const bytes = this.#bytes;
+    if (this.#derived !== undefined) {
+      // Functions are too costly to evaluate for strings that no row may need.
+      const { mapping } = this.#derived;
+      for (let code = page.from; code < Math.min(page.until, mapping.length); code++) {
+        if (mapping[code]! > 0) results[code] = this.#testOrdinal(mapping[code]! - 1);
+      }
+    } else if (bytes?.isCheap) {
       for (let code = page.from; code < page.until; code++)
         results[code] = this.#test(dictionary, code);
-      return;
+    } else {
+      this.#patterns ??= new PageSweep(this.#condition, bytes, this.#matches);
+      this.#patterns.mark(dictionary, page, results.fill(NO_MATCH, page.from, page.until), MATCH);
     }
-    this.#patterns ??= new PageSweep(this.#condition, this.#bytes, this.#matches);
-    this.#patterns.mark(dictionary, page, results.fill(NO_MATCH, page.from, page.until), MATCH);
   }
 
   #isRequestedOften(requests: Map<number, number>, page: number): boolean {
     const count = (requests.get(page) ?? 0) + 1;
     requests.set(page, count);
-    return count >= (this.#bytes?.isCheap ? SWEEP_REQUESTS.cheap : SWEEP_REQUESTS.costly);
+    return count === (this.#bytes?.isCheap ? SWEEP_REQUESTS.cheap : SWEEP_REQUESTS.costly);
   }
 
   /** Returns false unless the codes of all constants are known. */
@@ -138,10 +145,19 @@ export class TextTest {
 
   #testDerived(derived: TextOrdinals, code: number): number {
     const ordinal = derived.cheapOrdinalOf(code);
-    if (ordinal < 0) return this.#testText(derived.textOf(code));
-    const results = this.#reserve(this.#byOrdinal, ordinal + 1);
-    results[ordinal] ||= this.#testText(ordinal === 0 ? null : derived.table.text(ordinal));
-    return results[ordinal];
+    return ordinal < 0 ? this.#testText(derived.textOf(code)) : this.#testOrdinal(ordinal);
+  }
+
+  #testOrdinal(ordinal: number): number {
+    if (ordinal === 0) return this.#ofNull;
+    const { table } = this.#derived!;
+    const results = this.#reserve(this.#byOrdinal, table.count + 1);
+    if (results[ordinal] === 0) {
+      const isMatch =
+        this.#bytes?.matches(table.utf8(ordinal)) ?? this.#matches(table.text(ordinal));
+      results[ordinal] = isMatch ? MATCH : NO_MATCH;
+    }
+    return results[ordinal]!;
   }
 
   #testText(text: string | null): number {

@@ -37,6 +37,7 @@ import { DistinctTexts } from './distinct-texts.ts';
 import { DistinctValues } from './distinct-values.ts';
 import { DoubleExtremes, IntegerExtremes } from './extremes.ts';
 import { IntegerSums } from './integer-sums.ts';
+import { ListedValues } from './listed-values.ts';
 import { Moments } from './moments.ts';
 import { Percentiles } from './percentiles.ts';
 import { TimeSeries } from './time-series.ts';
@@ -125,6 +126,8 @@ export class AggregateStates {
       }
       case 'percentile': {
         const view = this.#view(aggregate.column);
+        if (aggregate.isExact && typeof aggregate.at === 'number')
+          return this.#state(`exact ${key}`, () => new ListedValues(view)).column(aggregate.at);
         const state = this.#state(key, () => new Percentiles(view, cellsOf(aggregate.column)));
         return state.column(aggregate.at);
       }

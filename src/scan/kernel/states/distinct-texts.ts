@@ -1,20 +1,22 @@
 /**
- * Counts the distinct strings of a column in each slot, exactly. Each slot has a sparse bitmap of
- * their ordinals, whose words are found through a hash table.
+ * Counts the distinct strings of a column in each slot, exactly. Each slot has a bitmap of their
+ * ordinals. Those of the first slots are arrays, and the others have their words in a hash table.
  *
  *     slot 0  ordinals 1, 2, 1, 33  ─►  word (0, 0): 110   word (0, 1): 10  ─►  3
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { grownInts } from '../../../base/group-table.ts';
 import { NULL_NUMBER } from '../groups/key-values.ts';
 import { PairTable } from '../groups/pair-table.ts';
 import { ValueKey } from '../groups/value-keys.ts';
 import { countColumn } from '../results/results.ts';
 import { ColumnView } from '../rows/column-view.ts';
-import { SliceRows, type VectorRows } from '../rows/open-tile.ts';
+import { IN_PLACE, SliceRows, type VectorRows } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
-import { vectorLoops } from '../rows/vector-loops.ts';
+import { NO_INTS } from '../rows/stored-cells.ts';
 import type { KernelColumn } from '../scan-kernel.ts';
+import { extendedInts } from '../small-arrays.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
@@ -23,6 +25,10 @@ const PAIRS_MAX = 2 ** 20;
 /** The memory of a word with its entry in the hash table, just after that has grown. */
 const WORD_BYTES = 72;
 
+/** Slots get arrays while these would stay below this size together, and at most this many. */
+const DENSE_BYTES_MAX = 64 * 1024 * 1024;
+const DENSE_SLOTS_MAX = 1024;
+
 /** Pairs of a slot and the number of a string. */
 export type DistinctTextState = {
   readonly slots: Int32Array;
@@ -30,10 +36,14 @@ export type DistinctTextState = {
   readonly texts: readonly string[];
 };
 
+const ONE = new Int32Array(1);
+
 export class DistinctTexts implements MergingAccumulator {
   readonly #column: KernelColumn;
   readonly #key: ValueKey;
-  /** Numbers the words by their slot and their position in its bitmap. */
+  /** The bitmaps of the first slots. */
+  #dense: Int32Array[] = [];
+  /** Numbers the other words by their slot and their position in its bitmap. */
   #places = new PairTable();
   #words: Int32Array = new Int32Array(0);
   /** The number of bits that are set. */
@@ -52,7 +62,7 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   get bytes(): number {
-    return this.#places.count * WORD_BYTES;
+    return this.#places.count * WORD_BYTES + sumOf(this.#dense, ({ byteLength }) => byteLength);
   }
 
   reserve(slots: number): void {
@@ -60,6 +70,7 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   clear(slots: number): void {
+    this.#dense = [];
     this.#places = new PairTable();
     this.#words = new Int32Array(0);
     this.#pairs = 0;
@@ -74,40 +85,54 @@ export class DistinctTexts implements MergingAccumulator {
       this.#number = code < 0 ? NULL_NUMBER : texts.ofUtf8(tile.reader.dictionary.utf8(code));
     } else {
       this.#number = undefined;
-      const loops = vectorLoops();
-      loops.beginRuns(rows);
       this.#key.bind(rows);
-      this.#key.splitRuns(rows);
-      const until = loops.listRuns(rows, rows.until - rows.from);
-      this.#key.number(rows, { positions: loops.runStarts, from: 0, until });
+      this.#key.number(rows, { positions: IN_PLACE, from: rows.from, until: rows.until });
     }
   }
 
-  add({ count, slots, until }: Runs): void {
-    if (this.#number !== undefined) {
-      for (let i = 0; i < count; i++) this.#add(slots[i]!, this.#number);
-      return;
-    }
+  add({ count, slots, from, until }: Runs): void {
     const { numbers } = this.#key;
-    const { runStarts } = vectorLoops();
-    // The runs of slots and those of strings both cover the rows in order.
-    for (let i = 0, run = 0; i < count; ) {
-      this.#add(slots[i]!, numbers[run]!);
-      const ahead = until[i]! - runStarts[run + 1]!;
-      if (ahead <= 0) i++;
-      if (ahead >= 0) run++;
+    for (let i = 0; i < count; i++) {
+      if (this.#number === undefined) this.#addAll(slots[i]!, numbers, from[i]!, until[i]!);
+      else this.#add(slots[i]!, this.#number);
     }
   }
 
   #add(slot: number, number: number): void {
-    if (number === NULL_NUMBER) return;
-    const place = this.#places.numberOf(slot, number >>> 5);
-    if (place === this.#words.length) this.#words = grownInts(this.#words, 2 * place + 16);
-    const word = this.#words[place]!;
-    const added = ~(word >>> (number & 31)) & 1;
-    this.#words[place] = word | (1 << (number & 31));
+    ONE[0] = number;
+    this.#addAll(slot, ONE, 0, 1);
+  }
+
+  #addAll(slot: number, numbers: Int32Array, from: number, until: number): void {
+    const bitmap = this.#bitmapOf(slot);
+    let added = 0;
+    for (let at = from, last = NULL_NUMBER; at < until; at++) {
+      const number = numbers[at]!;
+      if (number === last || number === NULL_NUMBER) continue;
+      last = number;
+      added += bitmap ? setBit(bitmap, number >>> 5, number) : this.#addSparse(slot, number);
+    }
     this.#counts[slot]! += added;
     this.#pairs += added;
+  }
+
+  /** Returns an array with room for all known strings, unless the slot has a sparse bitmap. */
+  #bitmapOf(slot: number): Int32Array | undefined {
+    const dense = this.#dense;
+    const words = (this.#key.values.texts.count >>> 5) + 1;
+    if (slot >= dense.length) {
+      if (slot >= DENSE_SLOTS_MAX || 4 * words * slot > DENSE_BYTES_MAX) return undefined;
+      while (dense.length <= slot) dense.push(NO_INTS);
+    }
+    const old = dense[slot]!;
+    if (old.length < words) dense[slot] = extendedInts(old, Math.max(words, old.length * 2));
+    return dense[slot];
+  }
+
+  #addSparse(slot: number, number: number): number {
+    const place = this.#places.numberOf(slot, number >>> 5);
+    if (place === this.#words.length) this.#words = grownInts(this.#words, 2 * place + 16);
+    return setBit(this.#words, place, number);
   }
 
   /** The pairs are those of all slots. Their strings are renumbered, as the table may have more. */
@@ -117,14 +142,19 @@ export class DistinctTexts implements MergingAccumulator {
     const [slots, numbers] = [new Int32Array(this.#pairs), new Int32Array(this.#pairs)];
     const renumbered = new Int32Array(table.count + 1);
     const texts: string[] = [];
-    for (let place = 0, pair = 0; place < count; place++) {
-      for (let word = this.#words[place]!; word !== 0; word &= word - 1) {
-        const ordinal = 32 * rights[place]! + 31 - Math.clz32(word & -word);
+    let pair = 0;
+    const list = (slot: number, position: number, bits: number): void => {
+      for (let word = bits; word !== 0; word &= word - 1) {
+        const ordinal = 32 * position + 31 - Math.clz32(word & -word);
         renumbered[ordinal] ||= texts.push(table.text(ordinal));
-        slots[pair] = lefts[place]!;
+        slots[pair] = slot;
         numbers[pair++] = renumbered[ordinal] - 1;
       }
-    }
+    };
+    for (const [slot, bitmap] of this.#dense.entries())
+      for (let at = 0; at < bitmap.length; at++) list(slot, at, bitmap[at]!);
+    for (let place = 0; place < count; place++)
+      list(lefts[place]!, rights[place]!, this.#words[place]!);
     return { slots, numbers, texts };
   }
 
@@ -134,4 +164,11 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   readonly column = countColumn((slot) => this.#counts[slot]!);
+}
+
+/** Returns 1 if the bit of the number was not set in this word. */
+function setBit(words: Int32Array, at: number, number: number): number {
+  const word = words[at]!;
+  words[at] = word | (1 << number);
+  return ~(word >>> number) & 1;
 }

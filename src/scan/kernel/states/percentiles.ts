@@ -112,11 +112,15 @@ export class Percentiles implements MergingAccumulator {
 function indexesOf(percentiles: readonly number[], counts: Float64Array): readonly number[] {
   const total = counts.reduce((sum, count) => sum + count, 0);
   return percentiles.map((p) => {
-    const share = Math.min(1, p + RANK_SHIFT);
-    // As DuckDB computes it, so that it is rounded in the same way.
-    const rank = Math.max(1, total - Math.floor(total - share * total)) - 1;
+    const rank = rankOf(p, total);
     let index = 0;
     for (let seen = counts[0]!; seen <= rank; seen += counts[index]!) index++;
     return index;
   });
+}
+
+/** Computes the rank as DuckDB does, so that it is rounded in the same way. */
+export function rankOf(percentile: number, total: number): number {
+  const share = Math.min(1, percentile + RANK_SHIFT);
+  return Math.max(1, total - Math.floor(total - share * total)) - 1;
 }
