@@ -12,6 +12,7 @@
 export { columnRequest } from './column-cache/column-request.ts';
 export type { ColumnImage, PackRequest } from './column-cache/pack-column.ts';
 export { EarlierRows } from './earlier-rows.ts';
+export { exactKernel } from './exact-states.ts';
 export {
   type DueRows,
   FRAGMENT_FORMAT,
@@ -94,7 +95,7 @@ export type { LastRowsRequest } from './last-values/read-last-rows.ts';
 export { keysOnly } from './lookup/distinct-terms.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups } from './lookup/series-lookups.ts';
-export { cachedTexts, canRunWhole, exactKernel, sampledTexts } from './many-texts.ts';
+export { cachedTexts, canRunWhole, sampledTexts } from './many-texts.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,

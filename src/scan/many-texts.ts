@@ -11,7 +11,6 @@ import { sumOf } from '../base/arithmetic.ts';
 import type { Slabs } from '../memory/api.ts';
 import { fieldIdOf } from './column-cache/column-cache.ts';
 import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
-import { columnTypeOf } from './kernel/results/results.ts';
 import {
   countedTextsOf,
   type KernelAggregate,
@@ -21,7 +20,7 @@ import {
 } from './kernel/scan-kernel.ts';
 import { keyType } from './kernel/states/aggregate-states.ts';
 import { readsBySeries, refersToRows } from './kernel/vector-run.ts';
-import { binsMax, extentsOf, rowsOf } from './kernel-extents.ts';
+import { extentsOf, rowsOf } from './kernel-extents.ts';
 import { type Sample, sampleOf } from './sampled-values.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
 
@@ -41,42 +40,10 @@ const UNIQUE_SHARE_MIN = 0.9;
 
 /** Whether one thread can compute all groups of the kernel, and watch their memory. */
 export function canRunWhole(kernel: ScanKernel, objects: readonly ObjectSource[]): boolean {
-  const isGrowing = kernel.aggregates.some((each) => GROWING.has(each.kind) && !('isExact' in each));
+  const isGrowing = kernel.aggregates.some(
+    (each) => GROWING.has(each.kind) && !('isExact' in each),
+  );
   return !(isGrowing || (objects.length > 0 && refersToRows(kernel)) || readsBySeries(kernel));
-}
-
-/** With fewer bins or more rows, sketches on several threads are faster. */
-const LISTED_BINS_MIN = 24;
-const LISTED_ROWS_PER_BIN_MAX = 65_536;
-
-/**
- * Replaces the sketches that one thread beats with exact states: those of strings, and those of
- * percentiles in many bins. Returns undefined if there are none.
- */
-export function exactKernel(
-  kernel: ScanKernel,
-  sources: readonly FragmentSource[],
-  { rows, bytesMax }: { readonly rows: number; readonly bytesMax: number },
-): ScanKernel | undefined {
-  const mayList = (): boolean => {
-    const bins = binsMax(kernel.keys, extentsOf(sources));
-    const fits = 4 * rows * Float64Array.BYTES_PER_ELEMENT < bytesMax;
-    return fits && bins >= LISTED_BINS_MIN && rows <= bins * LISTED_ROWS_PER_BIN_MAX;
-  };
-  const aggregates = kernel.aggregates.map((each): KernelAggregate => {
-    if (
-      each.kind === 'distinct' &&
-      each.column.kind === 'measure' &&
-      each.column.type === 'varchar'
-    )
-      return { kind: 'distinct-texts', column: each.column };
-    if (each.kind !== 'percentile' || typeof each.at !== 'number') return each;
-    const isListed = columnTypeOf(each.column) === 'double' && mayList();
-    return isListed ? { ...each, isExact: true } : each;
-  });
-  return aggregates.some((each, at) => each !== kernel.aggregates[at])
-    ? { ...kernel, aggregates }
-    : undefined;
 }
 
 /** Returns the strings that get ordinals, as if they were all keys. */

@@ -168,9 +168,12 @@ function countsTexts(aggregate: ScanKernel['aggregates'][number]): boolean {
 export function rowGroupBytes(object: TileObject, columns: CachedObject['columns']): number {
   const { rows, bytes } = object.base ?? object;
   const read = columnsIn(object, columns);
-  const share = isDecodable(object, read) ? (1 + read.length) / (1 + object.columns.length) : 1;
-  const groupBytes = bytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / rows);
-  return Math.min(groupBytes * share, SEAL_PIECE_BYTES) * PAGE_COPIES;
+  const others = (bytes * (1 + read.length)) / (1 + object.columns.length);
+  // The sizes of large measures are those before compression, which only half of the copies have.
+  const isKnown = isDecodable(object, read, Number.MAX_VALUE);
+  const columnBytes = isKnown ? Math.min(bytes, Math.max(others, textBytesOf(read) / 2)) : bytes;
+  const groupBytes = columnBytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / rows);
+  return Math.min(groupBytes, SEAL_PIECE_BYTES) * PAGE_COPIES;
 }
 
 interface ReadingLimits {
@@ -233,10 +236,10 @@ export function scannedShares<Source>(objects: readonly Source[]): readonly (rea
 const WHOLE_OBJECTS_MIN = 4;
 
 /** Divides sources among threads, with similar numbers of rows. Each share keeps their order. */
-export function balancedShares(
-  whole: readonly FragmentSource[],
+export function balancedShares<Source extends FragmentSource>(
+  whole: readonly Source[],
   threads: number,
-): readonly (readonly FragmentSource[])[] {
+): readonly (readonly Source[])[] {
   const isCut = whole.filter(({ kind }) => kind === 'object').length < WHOLE_OBJECTS_MIN * threads;
   const sized = whole.flatMap((source) => {
     const rows = rowsOf(extentsOf([source]));
@@ -249,7 +252,7 @@ export function balancedShares(
   });
   const sources = sized.map(({ source }) => source);
   const count = Math.min(sources.length, threads);
-  const shares = Array.from({ length: count }, () => ({ rows: 0, own: new Set<FragmentSource>() }));
+  const shares = Array.from({ length: count }, () => ({ rows: 0, own: new Set<Source>() }));
   for (const { source, rows } of sized.sort((a, b) => b.rows - a.rows)) {
     const smallest = shares.reduce((best, share) => (share.rows < best.rows ? share : best));
     smallest.own.add(source);

@@ -22,6 +22,7 @@ function recordOf(row: number): object {
   const measures = [
     ['trace', 'VARCHAR', `trace ${row}`],
     ['size', 'BIGINT', random.integer(2 ** 31) - 2 ** 30],
+    ['latency', 'DOUBLE', random.integer(1e9) / 7],
     ['visitor', 'VARCHAR', `vïsitor ${skewed()}`],
     [
       'url',
@@ -78,6 +79,9 @@ const QUERIES = [
   'SELECT url_extract_query(url), count(DISTINCT url) FROM $ WHERE size > 0 GROUP BY 1',
   "SELECT visitor, count(*) FROM $ WHERE time < '2024-06-01 00:00:03' GROUP BY 1",
   'SELECT count(DISTINCT visitor) FROM $ WHERE size > 1070000000',
+  'SELECT bin(time, 1s), approx_distinct(visitor) FROM $ GROUP BY 1',
+  'SELECT approx_distinct(url) FROM $',
+  'SELECT bin(time, 4m), approx_percentile(latency, 0.99), approx_percentile(latency, 0) FROM $ GROUP BY 1',
   "SELECT regexp_extract(url, 'n/([0-9])[0-9]', 1), count(*) FROM $ GROUP BY 1",
   "SELECT service, count(*) FROM $ WHERE regexp_like(url, 'section/7.*a=1') OR visitor LIKE '%r 12%' GROUP BY 1",
   "SELECT count(*), sum(size) FROM $ WHERE trace IN ('trace 7', 'trace 59999', 'trace')",

@@ -90,6 +90,8 @@ const QUERIES = [
   "SELECT state, approx_distinct(state) FROM $ WHERE zone IN ('zone 1', 'zone 2') GROUP BY 1",
   'SELECT count(*), max(rare) FROM $ WHERE n >= 699920 OR NOT n > 1',
   'SELECT count(*), max(x) FROM $ WHERE n < 0',
+  'SELECT sum(if(ok, -7, 1)), count(CASE WHEN x > 1e5 THEN 1 WHEN NOT ok THEN 2 END) FROM $',
+  'SELECT max((x + 1) * x / 3 - rare), sum(n * -40000) FROM $ WHERE NOT x - 5 <= 1e4 AND level <> 0',
 ];
 
 const SEARCHES = [

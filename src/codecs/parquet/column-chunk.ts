@@ -35,6 +35,9 @@ let scratch = new Uint8Array(0);
 /** Holds the definition levels of one page. */
 let scratchLevels = new Int32Array(0);
 
+/** Holds the lengths of the strings of one page. */
+let scratchLengths = new Int32Array(0);
+
 /** A half-open range of rows. */
 export interface RowRange {
   readonly from: number;
@@ -53,18 +56,24 @@ interface Pages {
    * without any of these rows are not decompressed.
    */
   readonly needed?: RowRange | undefined;
+  /** Provides at least so much memory for strings. It need not be zeroed. */
+  readonly allocate?: Allocate;
 }
+
+type Allocate = (bytes: number) => ArrayBuffer;
+
+const allocateNew: Allocate = (bytes) => new ArrayBuffer(bytes);
 
 /** Numbers and the codes of strings begin at the start of the output buffer. */
 export type DecodedChunk = VectorView & Validity & { readonly encoded?: PageTexts };
 
 export function decodeChunk(
   { type, codec }: Pick<ColumnMetaData, 'type' | 'codec'>,
-  { bytes, rows, memory, needed = { from: 0, until: rows } }: Pages,
+  { bytes, rows, memory, needed = { from: 0, until: rows }, allocate = allocateNew }: Pages,
   decompress: Decompress,
 ): DecodedChunk {
   assert(codec === 'ZSTD' || codec === 'UNCOMPRESSED', `objects are not compressed by ${codec}`);
-  const chunk = chunkOf(type, rows, memory);
+  const chunk = chunkOf(type, rows, memory, allocate);
   for (let at = 0; chunk.filled < needed.until; ) {
     const header = readPageHeader(bytes, at);
     const { length, values, kind } = header;
@@ -79,19 +88,23 @@ export function decodeChunk(
     const packed = bytes.subarray(header.end, at);
     const isStored = codec === 'UNCOMPRESSED';
     assert(!isStored || packed.length === length, 'a page of an object has its length');
-    const allocate = (): Uint8Array => bufferFor(chunk, header);
-    const page = isStored ? allocate() : decompress(packed, length, allocate);
+    const buffer = (): Uint8Array => bufferFor(chunk, header, allocate);
+    const page = isStored ? buffer() : decompress(packed, length, buffer);
     if (isStored) page.set(packed);
     decodePage(chunk, page, header, needed);
   }
   return chunk.view();
 }
 
-/** Returns memory for a page. Strings stay in their pages, which are not reused. */
-function bufferFor(chunk: Chunk, { kind, encoding, length: bytes }: PageHeader): Uint8Array {
+/** Returns memory for a page. Strings stay in their pages. */
+function bufferFor(
+  chunk: Chunk,
+  { kind, encoding, length: bytes }: PageHeader,
+  allocate: Allocate,
+): Uint8Array {
   const hasIndexes = kind === 'data' && encoding.endsWith('_DICTIONARY');
   if (bytes > SCRATCH_BYTES_MAX || (chunk instanceof TextChunk && !hasIndexes)) {
-    return new Uint8Array(bytes);
+    return new Uint8Array(allocate(bytes), 0, bytes);
   }
   if (scratch.length < bytes) scratch = new Uint8Array(2 ** Math.ceil(Math.log2(bytes)));
   return scratch.subarray(0, bytes);
@@ -108,7 +121,12 @@ function decodePage(chunk: Chunk, page: Uint8Array, header: PageHeader, needed: 
   }
 }
 
-function chunkOf(type: ColumnMetaData['type'], rows: number, memory: ArrayBuffer): Chunk {
+function chunkOf(
+  type: ColumnMetaData['type'],
+  rows: number,
+  memory: ArrayBuffer,
+  allocate: Allocate,
+): Chunk {
   switch (type) {
     case 'DOUBLE':
     case 'INT64':
@@ -116,7 +134,7 @@ function chunkOf(type: ColumnMetaData['type'], rows: number, memory: ArrayBuffer
     case 'BOOLEAN':
       return new BooleanChunk(rows, new Int32Array(memory, 0, rows));
     default:
-      return new TextChunk(rows, new Int32Array(memory, 0, rows));
+      return new TextChunk(rows, new Int32Array(memory, 0, rows), allocate);
   }
 }
 
@@ -276,10 +294,15 @@ class BooleanChunk extends Chunk<Int32Array<ArrayBuffer>> {
 
 /** Its cells index a list of strings that starts with the dictionary's. */
 class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
-  readonly #texts = new PageTexts(this.cells);
+  readonly #texts: PageTexts;
+
+  constructor(rows: number, cells: Int32Array<ArrayBuffer>, allocate: Allocate) {
+    super(rows, cells);
+    this.#texts = new PageTexts(cells, allocate);
+  }
 
   setDictionary(page: Uint8Array, count: number): void {
-    this.#readPlain(page, new Int32Array(count));
+    this.#texts.add(page, 0, new Int32Array(count));
   }
 
   view(): DecodedChunk {
@@ -296,28 +319,17 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
         unpackRuns(page, { from: 1, bits: page[0] ?? 0 }, into);
         return;
       case 'PLAIN':
-        this.#readPlain(page, into);
+        this.#texts.add(page, 0, into);
         return;
       case 'DELTA_LENGTH_BYTE_ARRAY': {
-        const lengths = new Int32Array(into.length * 2);
-        let at = unpackDeltas(page, 0, lengths);
-        for (let row = 0; row < into.length; row++) {
-          const length = lengths[row * 2]!;
-          into[row] = this.#texts.add(page, at, length);
-          at += length;
-        }
+        if (scratchLengths.length < 2 * into.length)
+          scratchLengths = new Int32Array(2 * into.length);
+        const lengths = scratchLengths.subarray(0, 2 * into.length);
+        this.#texts.add(page, unpackDeltas(page, 0, lengths), into, lengths);
         return;
       }
       default:
         throw unknownEncoding(encoding);
-    }
-  }
-
-  #readPlain(page: Uint8Array, into: Int32Array): void {
-    for (let row = 0, at = 0; row < into.length; row++) {
-      const length = littleEndian(page, at);
-      into[row] = this.#texts.add(page, at + 4, length);
-      at += 4 + length;
     }
   }
 }

@@ -26,7 +26,7 @@ function open(columnsMax: number, whilePacking = (): void => {}) {
         packed.push(path);
         whilePacking();
         const chunks = [new Uint8Array(COLUMN_BYTES)];
-        return { kind: 'double', values: 1024, texts: 0, textBytes: 0, chunks, pages: [] };
+        return { kind: 'double', values: 1024, texts: 0, chunks, pages: [] };
       },
       onFailed: (error) => failures.push(error),
     },

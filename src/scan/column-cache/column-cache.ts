@@ -55,6 +55,8 @@ const VALUE_BYTES: Readonly<Record<CellKind, number>> = {
 };
 /** The main thread copies about this much at a time. */
 const TURN_BYTES = 2 * 1024 * 1024;
+/** Packing a few columns of this many objects takes as long as decoding one by series. */
+const BATCH_OBJECTS = 16;
 
 const COUNTS = new CacheCounts('column_cache');
 let lastId = 0;
@@ -76,7 +78,9 @@ export class ColumnCache {
   constructor(options: ColumnCacheOptions, space: CacheSpace) {
     this.#options = options;
     this.#space = space;
-    this.queue = new LoadQueue(options, (request) => this.#load(request));
+    this.queue = new LoadQueue({ ...options, batchItems: BATCH_OBJECTS }, (request) =>
+      this.#load(request),
+    );
   }
 
   /** The columns stay readable if `memory.blocks` is pinned in the same turn. */
@@ -172,8 +176,14 @@ export class ColumnCache {
     const blocks = await this.#share(parts);
     const addresses = Int32Array.from(blocks, ({ address }) => address);
     const chunks = addresses.subarray(0, image.chunks.length);
-    const column = { ...image, id: ++lastId, chunks, pages: addresses.subarray(chunks.length) };
     const bytes = sumOf(blocks, (block) => block.bytes);
+    const column = {
+      ...image,
+      id: ++lastId,
+      bytes,
+      chunks,
+      pages: addresses.subarray(chunks.length),
+    };
     const entries = this.#byPath.get(path) ?? new Map<number, Entry>();
     const drop = (): void => {
       for (const block of blocks) this.#options.memory.blocks.drop(block);

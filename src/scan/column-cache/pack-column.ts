@@ -46,7 +46,7 @@ export async function packColumn(
     pages.push(movable(packPage(table, first)));
     await reading.turn();
   }
-  return { kind, values, texts: table.count, textBytes: table.textBytes, chunks, pages };
+  return { kind, values, texts: table.count, chunks, pages };
 }
 
 export function kindOf(column: ColumnContent): CellKind {

@@ -38,10 +38,9 @@ export type CellKind = 'double' | 'integer' | 'code' | 'boolean';
 
 export interface PackedColumn<Blocks = Int32Array> {
   readonly kind: CellKind;
-  /** The number of rows that are not NULL, and of distinct strings with their total size. */
+  /** The number of rows that are not NULL, and of distinct strings. */
   readonly values: number;
   readonly texts: number;
-  readonly textBytes: number;
   readonly chunks: Blocks;
   readonly pages: Blocks;
 }
@@ -50,6 +49,7 @@ export interface PackedColumn<Blocks = Int32Array> {
 export interface ColumnInCache extends PackedColumn {
   /** It is never reused in a process. */
   readonly id: number;
+  readonly bytes: number;
 }
 
 /** The cached columns of an object, by field id. */

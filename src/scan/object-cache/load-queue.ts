@@ -5,6 +5,8 @@ export interface LoadQueueOptions {
   readonly giveWay?: () => Promise<void>;
   /** Whether another thread can be spared. Defaults to never. */
   readonly isIdle?: () => boolean;
+  /** The number of items that are loaded before it gives way again. Defaults to one. */
+  readonly batchItems?: number;
 }
 
 export class LoadQueue<Item> {
@@ -43,15 +45,20 @@ export class LoadQueue<Item> {
   }
 
   async #work(): Promise<void> {
-    const { giveWay, isIdle } = this.#options;
+    const { giveWay, isIdle, batchItems = 1 } = this.#options;
     const running = new Set<Promise<void>>();
+    let left = 0;
     while (this.waiting.size + running.size > 0) {
-      if (running.size === 0 && giveWay !== undefined) await giveWay();
+      if (running.size === 0 && left <= 0 && giveWay !== undefined) {
+        await giveWay();
+        left = batchItems;
+      }
       const [next] = this.waiting;
       if (next === undefined || (running.size > 0 && isIdle?.() !== true)) {
         if (running.size > 0) await Promise.race(running);
         continue;
       }
+      left--;
       this.waiting.delete(next[0]);
       const loading = this.#load(next[1]).finally(() => running.delete(loading));
       running.add(loading);

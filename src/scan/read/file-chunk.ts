@@ -12,23 +12,31 @@ import { NO_BYTES, NO_DICTIONARY } from '../kernel/rows/stored-cells.ts';
 
 /** Buffers are reused within a thread, because touching fresh memory takes as long as decoding. */
 const spareBuffers: ArrayBuffer[] = [];
-const SPARE_BUFFERS_MAX = 12;
-const SPARE_BYTES_MAX = 1024 * 1024;
+const SPARE_BYTES_MAX = 24 * 1024 * 1024;
+const BUFFER_BYTES_MIN = 64 * 1024;
+let spareBytes = 0;
 
+/** Sizes are rounded up to a power of two. The surplus takes no memory until it is used. */
 function takeBuffer(bytes: number): ArrayBuffer {
-  const spare = spareBuffers.pop();
-  if (spare !== undefined && spare.byteLength >= bytes) return spare;
-  return new ArrayBuffer(bytes > SPARE_BYTES_MAX ? bytes : 2 ** Math.ceil(Math.log2(bytes)));
+  if (bytes < BUFFER_BYTES_MIN) return new ArrayBuffer(bytes);
+  const size = 2 ** Math.ceil(Math.log2(bytes));
+  const at = spareBuffers.findLastIndex(({ byteLength }) => byteLength === size);
+  if (at < 0) return new ArrayBuffer(size);
+  spareBytes -= size;
+  return spareBuffers.splice(at, 1)[0]!;
 }
 
 function returnBuffer(buffer: ArrayBuffer): void {
-  if (spareBuffers.length < SPARE_BUFFERS_MAX && buffer.byteLength <= SPARE_BYTES_MAX)
-    spareBuffers.push(buffer);
+  if (buffer.byteLength < BUFFER_BYTES_MIN) return;
+  spareBuffers.push(buffer);
+  spareBytes += buffer.byteLength;
+  while (spareBytes > SPARE_BYTES_MAX) spareBytes -= spareBuffers.shift()!.byteLength;
 }
 
 export class FileChunk implements ColumnChunk {
   readonly dictionary: ColumnDictionary;
-  readonly #doubles: Float64Array<ArrayBuffer>;
+  readonly #buffers: ArrayBuffer[] = [];
+  readonly #doubles: Float64Array;
   readonly #ints: Int32Array;
   readonly #bytes: Uint8Array;
   readonly #validBits: Uint8Array | undefined;
@@ -40,10 +48,14 @@ export class FileChunk implements ColumnChunk {
     { rows, needed }: { readonly rows: number; readonly needed: RowRange },
     decompress: Decompress,
   ) {
-    const memory = takeBuffer(rows * ROW_BYTES);
+    const allocate = (size: number): ArrayBuffer => {
+      this.#buffers.push(takeBuffer(size));
+      return this.#buffers.at(-1)!;
+    };
+    const memory = allocate(rows * ROW_BYTES);
     const bytes = new Uint8Array(takeBuffer(location.bytes), 0, location.bytes);
     file.read(bytes, location.offset);
-    const values = decodeChunk(location, { bytes, rows, memory, needed }, decompress);
+    const values = decodeChunk(location, { bytes, rows, memory, needed, allocate }, decompress);
     returnBuffer(bytes.buffer);
     this.#doubles = new Float64Array(memory, 0, rows);
     this.#ints = new Int32Array(memory, 0, 2 * rows);
@@ -62,8 +74,8 @@ export class FileChunk implements ColumnChunk {
     return true;
   }
 
-  /** The dictionary stays valid. */
+  /** Neither the values nor the dictionary may be read afterwards. */
   release(): void {
-    returnBuffer(this.#doubles.buffer);
+    for (const buffer of this.#buffers) returnBuffer(buffer);
   }
 }

@@ -67,6 +67,11 @@ export class RowGroupReader implements OpenRowGroup {
     for (const field of this.#byId.values()) this.#enter(field);
   }
 
+  /** From now on, only these rows of the current row group are read. Decoded columns stay. */
+  narrowTo(range: RowRange): void {
+    this.#rows = { ...this.#rows!, ranges: [range] };
+  }
+
   chunkOf(column: KernelColumn): ColumnChunk | undefined {
     const field = this.#fieldOf(column);
     if (!field.location?.hasValues) return undefined;

@@ -38,6 +38,7 @@ export class FoundRows {
     };
     scan.feed({ add }, first);
     if (positions.length === 0) return;
+    scan.reader.narrowTo({ from: positions[0]!, until: positions.at(-1)! + 1 });
     const keys = this.#columns.map(({ source }) => {
       assert(source.kind !== 'version', 'searches read no versions');
       const isText = columnTypeOf(source) === 'varchar';

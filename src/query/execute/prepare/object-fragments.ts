@@ -2,9 +2,11 @@
 
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import {
+  balancedShares,
   isDecodable,
   isWorthSharing,
   type ObjectSource,
+  readsBySeries,
   rowsOf,
   type ScanKernel,
   type SizeThresholds,
@@ -66,8 +68,15 @@ export function objectFragments(
   const isMinor = rowsOf(objects) <= rows * scan.thresholds.fileShareMax;
   if (verdict === 'never' || (verdict === 'if-minor' && !isMinor)) return undefined;
   const files = sources.map((source) => ({ ...source, reading: 'brought' }) as const);
-  const shares = isShared ? shareObjects(files, sharing) : scannedShares(files);
-  return { shares, isShared, isTentative: verdict !== 'always' };
+  const isTentative = verdict !== 'always';
+  if (isShared) return { shares: shareObjects(files, sharing), isShared, isTentative };
+  const threads = deps.readers?.threads ?? 1;
+  const isCut = files.length < threads && !isSelective && !readsBySeries(scan.kernel);
+  return {
+    shares: isCut ? balancedShares(files, threads) : scannedShares(files),
+    isShared,
+    isTentative,
+  };
 }
 
 /** Returns whether this attempt of the statement should scan the files of these objects. */

@@ -3,11 +3,13 @@
  *
  *     a + b · 2    b · 2 ─► 1,024 doubles;   a + … ─► 1,024 doubles
  */
+
 import { assert, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { RunFailure } from '../../run-failure.ts';
 import type { Arithmetic, ComputedType, NumberFunction, RowValue } from '../scan-kernel.ts';
 import { type BoundValues, type ComputedValues, RowCells, type RowRange } from './column-view.ts';
+import { numberLoops } from './number-loops.ts';
 
 type Kinds = { readonly kind: string };
 
@@ -92,7 +94,14 @@ class Calculation<R extends RowRange> extends RowCells implements ComputedValues
     return valid;
   }
 
-  protected calculate(
+  protected calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
+    const { operator } = this;
+    const loops = numberLoops(rows.until - rows.from);
+    if (loops === undefined || operator === '%') this.#calculateEach(left, right, rows);
+    else this.doubles.set(loops.calculate(operator, left, right, rows), rows.from);
+  }
+
+  #calculateEach(
     { doubles: left, base: a }: BoundValues,
     { doubles: right, base: b }: BoundValues,
     { from, until }: RowRange,

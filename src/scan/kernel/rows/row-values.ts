@@ -4,6 +4,7 @@
  * A CASE copies the rows of each branch from its value. If all rows of the slice are of one branch,
  * as with a condition on a dimension, nothing is copied.
  */
+
 import { assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ComputedType, Operand, RowValue } from '../scan-kernel.ts';
@@ -15,6 +16,7 @@ import {
   RowCells,
   ShownValues,
 } from './column-view.ts';
+import { numberLoops } from './number-loops.ts';
 import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { rowTest } from './row-conditions.ts';
 import { keepMarked, mark, type RowTest } from './row-test.ts';
@@ -78,7 +80,8 @@ class ValuesOfRows extends ShownValues {
     this.gather(rows, 'integer');
     const valid = order === IN_PLACE ? hasValue : this.#valid;
     if (valid !== hasValue) for (let at = from; at < until; at++) valid[at] = hasValue[order[at]!]!;
-    const missing = valid.indexOf(0, from);
+    // Unlike the method of typed arrays, this one uses memchr().
+    const missing = Buffer.prototype.indexOf.call(valid, 0, from);
     this.valid = missing < 0 || missing >= until ? undefined : valid;
   }
 }
@@ -116,6 +119,8 @@ interface Branch {
 class Choice extends ValuesOfRows implements ComputedValues {
   readonly #branches: readonly Branch[];
   readonly #otherwise: ComputedValues;
+  /** Whether the ELSE value is prefilled and not NULL, so that all rows have a value at first. */
+  readonly #isFilled: boolean;
   /** Marks the rows that a branch has taken. */
   readonly #taken = { bytes: new Uint8Array(CHUNK_ROWS_MAX), base: 0 };
   readonly #rows = new Int32Array(CHUNK_ROWS_MAX);
@@ -124,6 +129,7 @@ class Choice extends ValuesOfRows implements ComputedValues {
     super();
     this.#branches = branches;
     this.#otherwise = otherwise;
+    this.#isFilled = otherwise instanceof Constant && !otherwise.isAbsent;
   }
 
   bind(rows: VectorRows): void {
@@ -142,7 +148,8 @@ class Choice extends ValuesOfRows implements ComputedValues {
       isDivided = true;
       test.narrow(rows, this.#rows);
       this.#put(values, rows);
-      mark(rows, this.#taken.bytes);
+      const isLast = test === this.#branches.at(-1)!.test && this.#otherwise instanceof Constant;
+      if (!isLast) mark(rows, this.#taken.bytes);
       rows.select(order, from, until);
     }
     if (!isDivided) {
@@ -169,6 +176,12 @@ class Choice extends ValuesOfRows implements ComputedValues {
 
   #put(values: ComputedValues, rows: VectorRows): void {
     values.bind(rows);
-    this.put(values, rows.from, rows);
+    const isConstant = values instanceof Constant && !values.isAbsent;
+    const loops = isConstant ? numberLoops(rows.until - rows.from) : undefined;
+    if (loops === undefined) this.put(values, rows.from, rows);
+    else {
+      loops.scatter(rows, values.ints, this.cells.ints);
+      if (!this.#isFilled) mark(rows, this.hasValue);
+    }
   }
 }

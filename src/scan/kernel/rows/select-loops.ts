@@ -22,7 +22,7 @@ const IDENTITY = 4 * REGION_BYTES;
 const ONES = 5 * REGION_BYTES;
 
 /** With fewer rows, the calls that copy them cost more than a loop in JavaScript. */
-const ROWS_MIN = 128;
+export const LOOP_ROWS_MIN = 128;
 
 class SelectLoops {
   readonly #loops = instantiate<Loops>(WASM);
@@ -122,7 +122,7 @@ let loops: SelectLoops | undefined;
 
 /** Returns undefined if the selection is too short. */
 export function selectLoops({ from, until }: RowRange): SelectLoops | undefined {
-  if (until - from < ROWS_MIN) return undefined;
+  if (until - from < LOOP_ROWS_MIN) return undefined;
   loops ??= new SelectLoops();
   return loops;
 }

@@ -11,6 +11,7 @@
 import type { ScanColumn } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
+import { numberLoops } from '../rows/number-loops.ts';
 import { NO_DOUBLES } from '../rows/stored-cells.ts';
 import { extendedDoubles, newDoubles } from '../small-arrays.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
@@ -45,9 +46,28 @@ export class IntegerSums implements MergingAccumulator, ResultColumn {
     this.#cells.fill(0, 0, slots * SLOT_CELLS);
   }
 
-  add({ count, slots, from, until }: Runs): void {
-    const { ints, base, valid, isAbsent } = this.#view;
-    if (isAbsent) return;
+  add(runs: Runs): void {
+    const { count, slots, from, until } = runs;
+    const view = this.#view;
+    if (view.isAbsent || count === 0) return;
+    const loops = view.valid ? undefined : numberLoops((until[count - 1]! - from[0]!) / count);
+    if (loops === undefined) {
+      this.#addEach(runs);
+      return;
+    }
+    const cells = this.#cells;
+    for (let i = 0; i < count; i++) {
+      const at = slots[i]! * SLOT_CELLS;
+      const sums = loops.sumHalves(view, from[i]!, until[i]!);
+      cells[at + LOW]! += sums[0]!;
+      cells[at + MIDDLE]! += sums[1]!;
+      cells[at + COUNT]! += until[i]! - from[i]!;
+      carry(cells, at);
+    }
+  }
+
+  #addEach({ count, slots, from, until }: Runs): void {
+    const { ints, base, valid } = this.#view;
     const cells = this.#cells;
     for (let i = 0; i < count; i++) {
       const at = slots[i]! * SLOT_CELLS;

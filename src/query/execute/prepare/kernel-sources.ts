@@ -1,0 +1,133 @@
+import { assertDefined } from '../../../base/assert.ts';
+import {
+  columnRequest,
+  type FragmentSource,
+  type GroupsFragment,
+  hasShortSeries,
+  isDecodable,
+  isInMemory,
+  type ObjectSource,
+  readsBySeries,
+  rowsOf,
+  type TileSources,
+} from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import { columnName } from '../../plan/api.ts';
+import { dividedOverlap } from './divided-overlap.ts';
+import {
+  fileVerdict,
+  type KernelScan,
+  type ObjectFragments,
+  objectFragments,
+} from './object-fragments.ts';
+import type { ColumnScan } from './scan-caches.ts';
+import { asFiles, hotOf, kindsOf, objectsOf, without } from './scanned-table.ts';
+
+export interface StatementScan extends KernelScan {
+  /** The groups that other members have sent for their hot rows. */
+  readonly remoteGroups: readonly Uint8Array[];
+  /** Whether the result may need only the newest or oldest bins. */
+  readonly hasTopBins: boolean;
+}
+
+export interface KernelWork {
+  readonly fragment: GroupsFragment;
+  /** Fragments that any process may read, and those that this process reads. */
+  readonly parts: readonly GroupsFragment[];
+  readonly localParts: readonly GroupsFragment[];
+  /** The objects whose files the statement needs, and those that fragments fetch themselves. */
+  readonly pinned: readonly TileObject[];
+  readonly held: readonly TileObject[];
+  /** The objects whose rows need not be read. */
+  readonly unread: ReadonlySet<TileObject>;
+}
+
+export interface Answered {
+  readonly objects: ReadonlySet<TileObject>;
+  readonly summed: readonly TileObject[];
+  readonly groups: readonly Uint8Array[];
+}
+
+export const UNANSWERED: Answered = { objects: new Set(), summed: [], groups: [] };
+
+/** The sources whose rows are read. */
+export interface Division {
+  readonly rest: TileSources;
+  readonly local: readonly FragmentSource[];
+  /** All objects of `rest` that need no deduplication, with their cached columns. */
+  readonly objects: readonly ObjectSource[];
+  readonly uncached: readonly TileObject[];
+  /** The fragments of the uncached ones, or undefined if SQL reads them faster. */
+  readonly files: ObjectFragments | undefined;
+  readonly late: ReturnType<typeof dividedOverlap>;
+  readonly pinned: readonly TileObject[];
+  /** The rows that SQL would read instead. */
+  readonly rows: number;
+}
+
+/** Also tells the caches what the scan could have used. Returns undefined if only SQL can read it. */
+export function divide(
+  sources: TileSources,
+  answered: Answered,
+  scan: StatementScan,
+): Division | undefined {
+  const { scanned, kernel, deps, described, caches } = scan;
+  const rest = shortSeriesAsFiles(
+    answered === UNANSWERED ? sources : without(sources, answered.objects),
+    scan,
+  );
+  const pinned = [...answered.summed, ...rest.overlaps.flatMap(({ objects }) => objects)];
+  if (!scan.fits(pinned)) return undefined;
+  const divided = rest.overlaps.map((overlap) => dividedOverlap(overlap, scan));
+  const whole = rest.overlaps.filter((_, at) => divided[at]!.length === 0);
+  const textBytesMax = deps.objectCache?.textBytesMax;
+  const isReadable = (object: TileObject) => isDecodable(object, scanned.measures, textBytesMax);
+  if (!whole.every(({ objects }) => objects.every(isReadable))) return undefined;
+  const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(whole)];
+
+  const columns = columnScanOf(objectsOf(rest), answered.summed, scan);
+  const objects = columns ? caches.sources(rest.objects, columns) : [];
+  const uncached = rest.objects.filter((_, at) => !objects[at]?.isCached);
+  pinned.push(...rest.objects.filter((_, at) => objects[at]?.isCached));
+  const rows =
+    rowsOf(hotOf(sources).map(({ statistics }) => statistics)) + rowsOf(objectsOf(sources));
+  const files = objectFragments(uncached, rows, scan);
+  const readHere = files?.isShared ? { ...rest, objects: [] } : rest;
+  if (objectsOf(readHere).length > 0) {
+    if (columns) caches.request(columns, readHere);
+    else caches.requestSeries(scanned, kindsOf(readHere).objects);
+  }
+  if (!(deps.readsFragments || local.every(isInMemory))) return undefined;
+  return { rest, local, objects, uncached, files, late: divided.flat(), pinned, rows };
+}
+
+/** Returns undefined unless the kernel can read these objects from the column cache. */
+function columnScanOf(
+  objects: readonly TileObject[],
+  pinned: readonly TileObject[],
+  { scanned, kernel, deps, described, fits, hasTopBins }: StatementScan,
+): ColumnScan | undefined {
+  if (objects.length === 0 || deps.hasManyGroups || readsBySeries(kernel)) return undefined;
+  if (!fits([...pinned, ...objects])) return undefined;
+  const isByTime = hasTopBins || scanned.needsLastRowsOnly;
+  return { scanned, described, columnsOf: columnRequest(kernel, scanned.request), isByTime };
+}
+
+export function fragmentOf(
+  sources: readonly FragmentSource[],
+  { scanned, kernel }: KernelScan,
+): GroupsFragment {
+  const { scan: scanId, kernel: planned } = scanned.plan;
+  const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
+  return { kind: 'part', scanId, kernel, names, sources };
+}
+
+/** Treats cached objects as uncached if visiting their series costs more than a scan. */
+function shortSeriesAsFiles(sources: TileSources, scan: KernelScan): TileSources {
+  const { kernel, thresholds, deps } = scan;
+  const files = sources.hot
+    .filter((source) => hasShortSeries(source, kernel, thresholds))
+    .flatMap(({ object }) => (object && deps.magnetic.isAvailableLocally(object) ? object : []));
+  const isScanned = files.length > 0 && fileVerdict(files, scan) === 'tentatively';
+  return isScanned ? asFiles(sources, files) : sources;
+}
