@@ -30,19 +30,23 @@ interface Frame {
 
 const HIGH = 2 ** 32;
 /** Times are usually whole seconds, milliseconds or microseconds. */
-const INTEGER_SCALE_MAX = 1e9;
+const INTEGER_SCALES = [1e9, 1e6, 1000, 1];
 const DECIMAL_SCALES = [1, 10, 100, 1000, 10_000];
 
 /** The values of the current vector without its NULLs, and their distances. */
 const doubles = new Float64Array(CHUNK_ROWS_MAX);
 const ints = new Int32Array(doubles.buffer);
-const distances = new Float64Array(CHUNK_ROWS_MAX);
+const distances = new Int32Array(CHUNK_ROWS_MAX);
+/** A block is built here and then copied, because touching fresh memory is slow. */
+let block = new Uint8Array(0);
 
 /** Returns the block, and the number of rows that are not NULL. */
 export function packChunk(chunk: PlainChunk): { bytes: Uint8Array; values: number } {
   const { kind, rows, validBits } = chunk;
   const vectors = Math.ceil(rows / CHUNK_ROWS_MAX);
-  const bytes = new Uint8Array(vectors * (HEADER_BYTES + VALIDITY_BYTES) + rows * PLAIN_WIDTH);
+  const bytesMax = vectors * (HEADER_BYTES + VALIDITY_BYTES) + rows * PLAIN_WIDTH;
+  if (block.length < bytesMax) block = new Uint8Array(bytesMax);
+  const bytes = block.fill(0, 0, vectors * HEADER_BYTES);
   const [fields, bounds] = [new Int32Array(bytes.buffer), new Float64Array(bytes.buffer)];
   let end = vectors * HEADER_BYTES;
   let values = 0;
@@ -96,13 +100,13 @@ const FRAMES: Readonly<Record<CellKind, (count: number) => Frame>> = {
   double: frameOfDoubles,
 };
 
-function frameOfCodes(count: number): Frame {
-  let [min, max] = [ints[0]!, ints[0]!];
+function frameOfCodes(count: number, codes = ints): Frame {
+  let [min, max] = [codes[0]!, codes[0]!];
   for (let at = 1; at < count; at++) {
-    if (ints[at]! < min) min = ints[at]!;
-    if (ints[at]! > max) max = ints[at]!;
+    if (codes[at]! < min) min = codes[at]!;
+    if (codes[at]! > max) max = codes[at]!;
   }
-  if (min < max) for (let at = 0; at < count; at++) distances[at] = ints[at]! - min;
+  if (min < max) for (let at = 0; at < count; at++) distances[at] = codes[at]! - min;
   return { min, max, baseLow: min, baseHigh: 0, scale: 1, span: max - min };
 }
 
@@ -118,44 +122,47 @@ function frameOfIntegers(count: number): Frame {
     if (difference(at, smallest) < 0) smallest = at;
     else if (difference(at, largest) > 0) largest = at;
   }
-  let scale = INTEGER_SCALE_MAX;
-  for (let at = 0; at < count; at++) {
-    const distance = difference(at, smallest);
-    while (scale > 1 && Math.floor(distance / scale) * scale !== distance) scale /= 1000;
-    distances[at] = distance;
-  }
-  const span = distances[largest]! < 2 ** 52 ? distances[largest]! / scale : Infinity;
-  if (scale > 1) for (let at = 0; at < count; at++) distances[at]! /= scale;
+  const range = difference(largest, smallest);
+  const scale = INTEGER_SCALES.find((each) => areMultiples(count, smallest, each))!;
+  const span = range < 2 ** 52 ? range / scale : Infinity;
   const rounded = (at: number): number => ints[2 * at + 1]! * HIGH + (ints[2 * at]! >>> 0);
   const [baseLow, baseHigh] = [ints[2 * smallest]!, ints[2 * smallest + 1]!];
   return { min: rounded(smallest), max: rounded(largest), baseLow, baseHigh, scale, span };
 }
 
+/** Fills `distances`, unless one of them is not a whole number. */
+function areMultiples(count: number, smallest: number, scale: number): boolean {
+  const inverse = 1 / scale;
+  for (let at = 0; at < count; at++) {
+    const distance = difference(at, smallest);
+    const steps = Math.floor(distance * inverse + 0.5);
+    if (scale > 1 && steps * scale !== distance) return false;
+    distances[at] = steps;
+  }
+  return true;
+}
+
 function frameOfDoubles(count: number): Frame {
+  const scale = DECIMAL_SCALES.find((each) => areDecimals(count, each));
+  if (scale !== undefined) {
+    const frame = frameOfCodes(count, distances);
+    return { ...frame, min: frame.min / scale, max: frame.max / scale, scale };
+  }
   let [min, max] = [doubles[0]!, doubles[0]!];
   for (let at = 1; at < count; at++) {
     min = Math.min(min, doubles[at]!);
     max = Math.max(max, doubles[at]!);
   }
-  for (const scale of DECIMAL_SCALES) {
-    const baseLow = digitsOf(min, scale);
-    if (areDecimals(count, scale, baseLow))
-      return { min, max, baseLow, baseHigh: 0, scale, span: digitsOf(max, scale) - baseLow };
-  }
   return { min, max, baseLow: 0, baseHigh: 0, scale: 1, span: Infinity };
 }
 
-function digitsOf(value: number, scale: number): number {
-  return Math.floor(value * scale + 0.5) | 0;
-}
-
-/** Fills `distances`, unless a value would not be restored bit for bit. */
-function areDecimals(count: number, scale: number, base: number): boolean {
+/** Fills `distances` with the scaled values, unless one would not be restored bit for bit. */
+function areDecimals(count: number, scale: number): boolean {
   for (let at = 0; at < count; at++) {
     const value = doubles[at]!;
-    const digits = digitsOf(value, scale);
-    if (digits / scale !== value || Object.is(value, -0)) return false;
-    distances[at] = digits - base;
+    const digits = Math.floor(value * scale + 0.5) | 0;
+    if ((scale === 1 ? digits : digits / scale) !== value || Object.is(value, -0)) return false;
+    distances[at] = digits;
   }
   return true;
 }

@@ -22,7 +22,7 @@ import {
 import { WASM } from './widen-loops.generated.ts';
 
 type Loop = (from: number, to: number, end: number, ...frame: readonly number[]) => void;
-type Loops = WasmExports & Record<`widen${1 | 2 | 4}` | 'toIntegers' | 'toDoubles', Loop>;
+type Loops = WasmExports & Record<`widen${1 | 2 | 4}` | 'toIntegers' | 'toWholeDoubles' | 'toDoubles', Loop>;
 
 /** The addresses of a vector's distances, its 32-bit cells and its 64-bit cells. */
 const REGION_BYTES = 8 * CHUNK_ROWS_MAX + 256;
@@ -50,7 +50,8 @@ class Widener {
     if (kind === 'code' || kind === 'boolean') return this.#ints.subarray(WIDE / 4, end / 4);
     const scale = slab[header + HEADER.scale]!;
     const last = WIDEST + 8 * count;
-    if (kind === 'double') loops.toDoubles(WIDE, WIDEST, last, scale);
+    if (kind === 'double' && scale === 1) loops.toWholeDoubles(WIDE, WIDEST, last);
+    else if (kind === 'double') loops.toDoubles(WIDE, WIDEST, last, scale);
     else loops.toIntegers(WIDE, WIDEST, last, scale, low, slab[header + HEADER.baseHigh]!);
     return this.#ints.subarray(WIDEST / 4, last / 4);
   }

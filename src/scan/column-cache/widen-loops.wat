@@ -44,6 +44,13 @@
       (local.set $to (i32.add (local.get $to) (i32.const 16)))
       (br_if $next (i32.lt_u (local.get $to) (local.get $end)))))
 
+  (func (export "toWholeDoubles") (param $from i32) (param $to i32) (param $end i32)
+    (loop $next
+      (v128.store (local.get $to) (f64x2.convert_low_i32x4_s (v128.load64_zero (local.get $from))))
+      (local.set $from (i32.add (local.get $from) (i32.const 8)))
+      (local.set $to (i32.add (local.get $to) (i32.const 16)))
+      (br_if $next (i32.lt_u (local.get $to) (local.get $end)))))
+
   ;; Divides signed 32-bit integers by $scale.
   (func (export "toDoubles") (param $from i32) (param $to i32) (param $end i32) (param $scale f64)
     (loop $next
