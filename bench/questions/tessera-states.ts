@@ -112,6 +112,8 @@ export class TesseraStates {
       await runAll(system, queries);
       await tessera.settle();
     }
+    // Each query worker maps strings to ordinals when it first reads them from memory.
+    if (state !== 'constrained') await runAll(system, queries);
     await printState(state, tessera);
     return measureAll(system, queries);
   }

@@ -133,7 +133,7 @@ export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
 export { requestedRows } from './reading-costs.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind, TooManyGroups } from './run-failure.ts';
-export { sampledValues } from './sampled-values.ts';
+export { sampledSeriesGroups, sampledValues } from './sampled-values.ts';
 export { openNeededRows } from './search/search-rows.ts';
 export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';

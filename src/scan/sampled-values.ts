@@ -42,6 +42,22 @@ export function sampledValues(
   return keys.length === 0 ? undefined : sampleOf({ ...kernel, keys }, sources, slabs, SAMPLE_ROWS);
 }
 
+/** With fewer series, even a group for each is cheap to merge. */
+const SERIES_MIN = 1000;
+
+/** Estimates the groups that the dimensions among the keys make of many series, if they are few. */
+export function sampledSeriesGroups(
+  kernel: ScanKernel,
+  sources: readonly FragmentSource[],
+  slabs: Slabs,
+): number | undefined {
+  const keys = kernel.keys.filter(({ kind }) => kind === 'series');
+  if (keys.length === 0 || extentsOf(sources).every(({ series }) => series < SERIES_MIN))
+    return undefined;
+  const sample = sampleOf({ ...kernel, keys, rowFilters: [] }, sources, slabs, SAMPLE_ROWS / 4);
+  return sample && sample.seen < SAMPLE_ROWS / 8 ? 2 * sample.seen : undefined;
+}
+
 /** Groups about `size` rows. Returns undefined if the rows are few or not all in memory. */
 export function sampleOf(
   kernel: ScanKernel,

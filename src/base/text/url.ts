@@ -17,9 +17,16 @@ const PARTS =
 /** Characters that a URI contains only when escaped. */
 const FORBIDDEN = /[\s"<>\\^`{|}\p{Cc}]|%(?![0-9A-Fa-f]{2})/u;
 const AUTHORITY = /^(?:[^@]*@)?(\[[0-9A-Fa-f:.]+\]|[^:@]*)(?::(\d*))?$/;
+/** Matches the usual URLs, which have neither a user nor escapes, in a single pass. */
+const PLAIN = /^([a-z]+):\/\/([\w.-]*)(?::(\d*))?(\/[\w.~/-]*)?(?:\?([\w.~/=&+-]*))?$/;
 
 /** The path, the query and the fragment of the result are still escaped. */
 export function readUri(text: string): Uri | undefined {
+  const plain = PLAIN.exec(text);
+  if (plain !== null) {
+    const { 1: protocol = '', 2: host = '', 3: port, 4: path = '', 5: query = '' } = plain;
+    return { protocol, host, port, path, query, fragment: '' };
+  }
   const parts = FORBIDDEN.test(text) ? null : PARTS.exec(text);
   if (parts === null) return undefined;
   const authority = AUTHORITY.exec(parts[2] ?? '');
@@ -46,10 +53,16 @@ function utf8(hexBytes: readonly string[]): string {
 
 /** The value of the first parameter with the name, or '' if the parameter has no value. */
 export function urlParameter(text: string, name: string): string | null {
-  if (FORBIDDEN.test(text)) return null;
-  const query = PARTS.exec(text)?.[4];
-  if (query === undefined) return null;
-  for (const pair of query.replaceAll('+', ' ').split('&')) {
+  const fragment = text.indexOf('#');
+  const end = fragment < 0 ? text.length : fragment;
+  const start = text.indexOf('?') + 1;
+  if (start === 0 || start > end || FORBIDDEN.test(text)) return null;
+  const escaped = text.slice(start, end);
+  const query = escaped.includes('+') ? escaped.replaceAll('+', ' ') : escaped;
+  for (let from = 0; from <= query.length; ) {
+    const next = query.indexOf('&', from);
+    const pair = query.slice(from, next < 0 ? undefined : next);
+    from += pair.length + 1;
     const at = pair.indexOf('=');
     const key = at < 0 ? pair : pair.slice(0, at);
     if (percentDecoded(key) === name) return at < 0 ? '' : percentDecoded(pair.slice(at + 1));

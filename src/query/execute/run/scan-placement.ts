@@ -1,6 +1,6 @@
 /**
- * Decides, by estimated cost, which threads of this process execute a statement. All functions are
- * pure.
+ * Decides, by estimated cost, which threads of this process execute a statement. No function has
+ * side effects.
  *
  *     small, all in memory, no SQL ───────► the main thread: a millisecond at most, no worker
  *     kernel over large tiles or many
@@ -19,6 +19,7 @@ import {
   IN_PLACE_FILTER_BYTES_MAX,
   IN_PLACE_RESULT_CELLS_MAX,
 } from '../../../base/limits/query.ts';
+import type { Slabs } from '../../../memory/api.ts';
 import {
   columnsRead,
   extentsOf,
@@ -36,6 +37,7 @@ import {
   overlapCells,
   type RowsFragment,
   rowsOf,
+  sampledSeriesGroups,
   splitFragment,
   summedCells,
   textsParsed,
@@ -129,6 +131,8 @@ export interface LocalReaders {
   readonly groupsBytesMax: number;
   /** Minimum number of cells for which a second worker is used. */
   readonly cellsMin: number;
+  /** The memory of the tiles, for samples of their rows. */
+  readonly slabs?: Slabs;
 }
 
 /**
@@ -201,7 +205,7 @@ export function searchFragments(
  */
 function groupFragments(
   part: GroupsFragment,
-  { threads, groupsBytesMax, cellsMin }: LocalReaders,
+  { threads, groupsBytesMax, cellsMin, slabs }: LocalReaders,
 ): readonly GroupsFragment[] {
   const { kernel, sources } = part;
   const { keys, aggregates } = kernel;
@@ -215,8 +219,17 @@ function groupFragments(
   const cells = kernelCells(kernel, tiles);
   // Tiles are split between series, so fragments share few groups keyed by series and bin.
   const times = isBySeriesAndTime(kernel) ? 1 : fragments.length;
-  const merged = groupsMax(kernel, extentsOf(tiles)) * times * (keys.length + aggregates.length);
-  return cells === 0 || merged * MERGED_CELLS < cells / 2 ? fragments : [];
+  const isWorthIt = (seriesMax = Infinity): boolean => {
+    const extents = extentsOf(tiles).map((each) => ({
+      ...each,
+      series: Math.min(each.series, seriesMax),
+    }));
+    const merged = groupsMax(kernel, extents) * times * (keys.length + aggregates.length);
+    return cells === 0 || merged * MERGED_CELLS < cells / 2;
+  };
+  return isWorthIt() || (slabs && isWorthIt(sampledSeriesGroups(kernel, tiles, slabs)))
+    ? fragments
+    : [];
 }
 
 /**

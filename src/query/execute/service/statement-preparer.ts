@@ -137,7 +137,7 @@ export class StatementPreparer {
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
       readers: groupsBytesMax
-        ? { threads: workerPool.workers, groupsBytesMax, cellsMin }
+        ? { threads: workerPool.workers, groupsBytesMax, cellsMin, slabs: options.memory.slabs }
         : undefined,
     };
   }

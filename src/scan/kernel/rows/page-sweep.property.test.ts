@@ -1,6 +1,8 @@
 /** Tests that a sweep over adjacent strings finds the same matches as testing each of them. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
 import type { TextCondition } from '../scan-kernel.ts';
 import { TextTable } from '../texts/text-table.ts';
 import { byteMatcher } from './byte-matcher.ts';
@@ -11,7 +13,21 @@ import { matcherOf } from './text-test.ts';
 const joined = (...parts: readonly string[]) =>
   fc.array(fc.constantFrom(...parts), { maxLength: 5 }).map((each) => each.join(''));
 const LETTERS = ['a', 'b', 'ab', '/', 'ab'.repeat(9)];
-const SYNTAX = ['a?', 'b*', 'b{0,2}', '.', '|', '(ab|/)', '(ba)?', '[ab]', '[]ab]', '^', '$'];
+const SYNTAX = [
+  'a?',
+  'b*',
+  'b{0,2}',
+  '.',
+  '.*',
+  '.*?',
+  '|',
+  '(ab|/)',
+  '(ba)?',
+  '[ab]',
+  '[]ab]',
+  '^',
+  '$',
+];
 const condition = fc.oneof(
   joined(...LETTERS, 'é', '%', '%', '_').map((pattern) => ({ kind: 'like', pattern }) as const),
   joined(...LETTERS).map((text) => ({ kind: 'like', pattern: `%${text}%` }) as const),
@@ -27,7 +43,9 @@ function expectSameMatches(tested: TextCondition, texts: readonly string[]): voi
   const matches = matcherOf(tested);
   const sweep = new PageSweep(tested, byteMatcher(tested), matches);
   sweep.mark(table, { from: 1, until: results.length }, results, 1);
-  expect(codes.map((code) => results[code] === 1)).toEqual(texts.map(matches));
+  const regexp = tested.kind === 'regexp' && translateJavaRegexp(tested.pattern);
+  const expected = regexp ? (text: string) => expressionAtStart(regexp, text).test(text) : matches;
+  expect(codes.map((code) => results[code] === 1)).toEqual(texts.map(expected));
 }
 
 test('random patterns match the same strings', () => {

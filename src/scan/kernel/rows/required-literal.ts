@@ -1,4 +1,4 @@
-/** Finds a substring that every match of a pattern has. Pure. */
+/** Finds parts of a pattern that every match has, and that are cheaper to search for. Pure. */
 import type { TextCondition } from '../scan-kernel.ts';
 
 /**
@@ -8,7 +8,9 @@ import type { TextCondition } from '../scan-kernel.ts';
 const TOKEN =
   /[\w /=:;,@%"'<>!~&#-]|\[\^?[^[\]\\^]+\]|\\[dDwWsSb\W]|\{[\d,]+\}|\((?:\?:|(?!\?))|[).*+?|^$]/gy;
 
-/** Returns the longest one that is found, which may be empty. */
+const QUANTIFIER = /^[*+?{]/;
+
+/** Returns the longest required substring that is found, which may be empty. */
 export function requiredLiteral(condition: TextCondition): string {
   const literals =
     condition.kind === 'like' && condition.escape === undefined
@@ -20,17 +22,39 @@ export function requiredLiteral(condition: TextCondition): string {
   return longest.isWellFormed() ? longest : '';
 }
 
+/**
+ * Returns what follows the last `.*` of a regular expression. If a string lacks that, a
+ * backtracking engine would search for it again after every match of the beginning.
+ */
+export function requiredTail(pattern: string): string | undefined {
+  const tokens = tokensOf(pattern);
+  const at = tokens.findLastIndex(
+    ({ text, isOutermost, next }) => isOutermost && text === '.' && next === '*',
+  );
+  const tail = tokens
+    .slice(at + 2)
+    .map(({ text }) => text)
+    .join('');
+  return at < 0 || tail === '' || QUANTIFIER.test(tail) ? undefined : tail;
+}
+
 function literalsIn(pattern: string): readonly string[] {
-  const tokens = pattern.match(TOKEN) ?? [];
-  if (tokens.join('') !== pattern) return [];
   const literals = [''];
-  let depth = 0;
-  for (const [at, token] of tokens.entries()) {
-    if (token === '|' && depth === 0) return [];
-    depth += Number(token.startsWith('(')) - Number(token === ')');
-    const isPlain =
-      depth === 0 && /^[^).*+?^$]$/.test(token) && !/^[*+?{]/.test(tokens[at + 1] ?? '');
-    literals.push(isPlain ? literals.pop() + token : '');
+  for (const { text, isOutermost, next } of tokensOf(pattern)) {
+    const isPlain = isOutermost && /^[^).*+?^$]$/.test(text) && !QUANTIFIER.test(next);
+    literals.push(isPlain ? literals.pop() + text : '');
   }
   return literals;
+}
+
+/** Returns no tokens unless all are understood, and every match needs all outermost ones. */
+function tokensOf(pattern: string) {
+  const texts = pattern.match(TOKEN) ?? [];
+  let depth = 0;
+  const tokens = texts.map((text, at) => {
+    depth += Number(text.startsWith('(')) - Number(text === ')');
+    return { text, isOutermost: depth === 0, next: texts[at + 1] ?? '' };
+  });
+  const hasChoice = tokens.some(({ text, isOutermost }) => isOutermost && text === '|');
+  return hasChoice || texts.join('') !== pattern ? [] : tokens;
 }

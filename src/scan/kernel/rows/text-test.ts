@@ -24,6 +24,7 @@ import type {
   VectorSource,
 } from './open-tile.ts';
 import { PageSweep } from './page-sweep.ts';
+import { requiredTail } from './required-literal.ts';
 import { NO_BYTES } from './stored-cells.ts';
 
 /** The cached result for a string: 0 if untested, or one of these. */
@@ -193,7 +194,9 @@ export function matcherOf(condition: TextCondition): (text: string) => boolean {
   if (condition.kind === 'is-null') return () => false;
   if (condition.kind === 'regexp') {
     const regexp = translateJavaRegexp(condition.pattern);
-    return (text) => expressionAtStart(regexp, text).test(text);
+    const pattern = requiredTail(condition.pattern);
+    const tail = pattern === undefined ? undefined : matcherOf({ kind: 'regexp', pattern });
+    return (text) => tail?.(text) !== false && expressionAtStart(regexp, text).test(text);
   }
   if (condition.kind === 'in') {
     const texts = new Set(condition.texts);
