@@ -113,6 +113,7 @@ export {
   measuresOf,
 } from './object-cache/cached-object.ts';
 export { ObjectCache } from './object-cache/object-cache.ts';
+export { contentOf } from './object-fields.ts';
 export {
   balancedShares,
   blockBytesMax,
@@ -152,7 +153,7 @@ export {
   withinRetention,
 } from './table-snapshot.ts';
 export { withKnownCodes } from './text-lookups.ts';
-export { contentOf, hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
+export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type MemorySource,
   type Overlap,

@@ -6,10 +6,10 @@
  */
 import { sumOf } from '../base/arithmetic.ts';
 import type { Slabs } from '../memory/api.ts';
-import { fieldIdOf } from './column-cache/column-cache.ts';
 import type { FragmentSource } from './fragment/fragment.ts';
 import type { KernelAggregate, KernelColumn, ScanKernel } from './kernel/scan-kernel.ts';
 import { binsMax, extentsOf, isInMemory } from './kernel-extents.ts';
+import { fieldIdOf } from './object-fields.ts';
 import { sampleOf } from './sampled-values.ts';
 
 /** With fewer groups or more rows, sketches on several threads are faster. */

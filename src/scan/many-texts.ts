@@ -9,7 +9,6 @@
 
 import { sumOf } from '../base/arithmetic.ts';
 import type { Slabs } from '../memory/api.ts';
-import { fieldIdOf } from './column-cache/column-cache.ts';
 import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
 import {
   countedTextsOf,
@@ -21,6 +20,7 @@ import {
 import { keyType } from './kernel/states/aggregate-states.ts';
 import { readsBySeries, refersToRows } from './kernel/vector-run.ts';
 import { extentsOf, rowsOf } from './kernel-extents.ts';
+import { fieldIdOf } from './object-fields.ts';
 import { type Sample, sampleOf } from './sampled-values.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
 

@@ -129,10 +129,6 @@ export function sourceOf(holds: ColumnContent): RowsColumn['source'] {
   return holds.kind === 'measure-name' ? { kind: 'measure_name' } : holds;
 }
 
-export function contentOf(source: RowsColumn['source']): ColumnContent {
-  return source.kind === 'measure_name' ? { kind: 'measure-name' } : source;
-}
-
 const PHYSICAL: Readonly<Record<StoredType, ColumnType>> = {
   double: 'double',
   bigint: 'bigint',

@@ -14,14 +14,14 @@ import { OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import { nextTurn } from '../../host/timers.ts';
-import { type MagneticStore, objectColumn } from '../../magnetic/api.ts';
+import type { MagneticStore } from '../../magnetic/api.ts';
 import type { MemoryStore, SharedBlock } from '../../memory/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import type { KernelColumn } from '../kernel/scan-kernel.ts';
 import type { CacheSpace, SpaceEntry } from '../object-cache/cache-space.ts';
 import { columnsIn, textBytesOf } from '../object-cache/cached-object.ts';
 import { LoadQueue, type LoadQueueOptions } from '../object-cache/load-queue.ts';
-import { contentOf } from '../tile-scan-source.ts';
+import { contentOf, fieldIdOf } from '../object-fields.ts';
 import { type ColumnImage, kindOf, type PackRequest } from './pack-column.ts';
 import type { CellKind, ColumnInCache, ColumnsInCache } from './packed-format.ts';
 
@@ -209,10 +209,6 @@ export class ColumnCache {
     }
     return blocks;
   }
-}
-
-export function fieldIdOf(column: KernelColumn): number {
-  return objectColumn(contentOf(column)).fieldId;
 }
 
 function storedColumns({ object, columns }: ColumnRequest): readonly KernelColumn[] {

@@ -6,7 +6,8 @@ import { mapColumns } from '../kernel/map-columns.ts';
 import type { ScanFilters } from '../kernel/rows/row-selection.ts';
 import { TIME } from '../kernel/rows/stored-cells.ts';
 import type { KernelColumn, ScanKernel } from '../kernel/scan-kernel.ts';
-import { type ColumnRequest, fieldIdOf } from './column-cache.ts';
+import { fieldIdOf } from '../object-fields.ts';
+import type { ColumnRequest } from './column-cache.ts';
 
 /** Parts of a kernel with these kinds read the time without naming it as a column. */
 const OF_TIME: ReadonlySet<unknown> = new Set(['time', 'bin', 'first', 'last']);

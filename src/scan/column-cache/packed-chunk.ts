@@ -22,7 +22,8 @@ import {
 import { WASM } from './widen-loops.generated.ts';
 
 type Loop = (from: number, to: number, end: number, ...frame: readonly number[]) => void;
-type Loops = WasmExports & Record<`widen${1 | 2 | 4}` | 'toIntegers' | 'toWholeDoubles' | 'toDoubles', Loop>;
+type Loops = WasmExports &
+  Record<`widen${1 | 2 | 4}` | 'toIntegers' | 'toWholeDoubles' | 'toDoubles', Loop>;
 
 /** The addresses of a vector's distances, its 32-bit cells and its 64-bit cells. */
 const REGION_BYTES = 8 * CHUNK_ROWS_MAX + 256;

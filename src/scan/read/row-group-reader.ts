@@ -7,13 +7,13 @@ import { type Decompress, mayContain, type RowRange } from '../../codecs/parquet
 import { BlockingFile } from '../../host/blocking-file.ts';
 import type { ChunkLocation, RowGroup } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
-import { fieldIdOf } from '../column-cache/column-cache.ts';
 import { PackedChunk } from '../column-cache/packed-chunk.ts';
 import { PackedTexts } from '../column-cache/packed-texts.ts';
 import type { ObjectSource } from '../fragment/fragment.ts';
 import type { ColumnChunk, OpenRowGroup, ZoneMap } from '../kernel/rows/open-tile.ts';
 import type { KernelColumn } from '../kernel/scan-kernel.ts';
 import type { CachedObject } from '../object-cache/cached-object.ts';
+import { fieldIdOf } from '../object-fields.ts';
 import { FileChunk } from './file-chunk.ts';
 
 /** Some rows of a row group, in ascending ranges that count from its first row. */

@@ -4,13 +4,16 @@
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
-import type { BoundValues, RowRange } from './column-view.ts';
-import { IN_PLACE, type VectorRows } from './open-tile.ts';
+import { IN_PLACE, type VectorCells, type VectorRows } from './open-tile.ts';
 import { WASM } from './select-loops.generated.ts';
 
 type Loop = (row: number, end: number, to: number, ...others: (number | bigint)[]) => number;
 type Loops = WasmExports &
   Record<`select${'Doubles' | 'Integers' | 'Bytes' | 'Codes'}` | 'expandBits', Loop>;
+
+type Values = Pick<VectorCells, 'doubles' | 'ints' | 'base'> & {
+  readonly valid: Uint8Array | undefined;
+};
 
 /** The addresses of the regions. IDENTITY is a copy of IN_PLACE, and ONES of ALL_VALID. */
 const REGION_BYTES = 8 * CHUNK_ROWS_MAX + 256;
@@ -38,7 +41,7 @@ class SelectLoops {
   /** Compares doubles with a number, or integers with a bigint. NULL never passes. */
   compare(
     rows: VectorRows,
-    { doubles, ints, base, valid }: BoundValues,
+    { doubles, ints, base, valid }: Values,
     { passes, constant }: { readonly passes: number; readonly constant: number | bigint },
     out: Int32Array,
   ): void {
@@ -80,7 +83,7 @@ class SelectLoops {
    */
   selectCodes(
     rows: VectorRows,
-    { ints, base }: BoundValues,
+    { ints, base }: Values,
     { results, expected }: { readonly results: Uint8Array; readonly expected: number },
     out: Int32Array,
   ): boolean {
@@ -121,7 +124,7 @@ class SelectLoops {
 let loops: SelectLoops | undefined;
 
 /** Returns undefined if the selection is too short. */
-export function selectLoops({ from, until }: RowRange): SelectLoops | undefined {
+export function selectLoops({ from, until }: VectorRows): SelectLoops | undefined {
   if (until - from < LOOP_ROWS_MIN) return undefined;
   loops ??= new SelectLoops();
   return loops;
