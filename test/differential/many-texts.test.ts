@@ -1,6 +1,6 @@
 /**
- * Compares kernels that group, count and join strings by their ordinals with SQL. The generated campaigns
- * have too few rows to be sampled, and too few strings to fill a block of groups.
+ * Compares kernels that group, count and join strings by their ordinals with SQL. The generated
+ * campaigns have too few rows to be sampled, and too few strings to fill a block of groups.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../support/seeded-random.ts';

@@ -1,3 +1,5 @@
+/** Feeds a kernel with the vectors of objects. */
+
 import type { FragmentSource, ObjectSource } from '../fragment/fragment.ts';
 import type { ReadContext, ReadingThread } from '../fragment/open-tiles.ts';
 import type { PartialGroups } from '../kernel/groups/partial-groups.ts';

@@ -3,8 +3,8 @@
  * n-th smallest rank so far, and narrows vectors to the rows within it.
  *
  * A rank is a double that never decreases along the requested order. Different values may have the
- * same rank: times and large integers are rounded, and NaN and NULL count as infinite. All ties with
- * the bound therefore remain, and the statement sorts and limits the rows.
+ * same rank: times and large integers are rounded, and NaN and NULL count as infinite. All ties
+ * with the bound therefore remain, and the statement sorts and limits the rows.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';

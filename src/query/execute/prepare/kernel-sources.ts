@@ -1,3 +1,5 @@
+/** Divides the sources of a kernel's scan by where their rows are. */
+
 import { assertDefined } from '../../../base/assert.ts';
 import {
   columnRequest,
