@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- questions [--seed N] [--table events|metrics] [--rows 1000000]
- * [--questions 40] [--states memory,cold,warm,constrained] [--alone] [--json FILE]`
+ * [--questions 40] [--states memory,cold,warm,constrained] [--alone] [--keep DIRECTORY] [--json FILE]`
  *
  * Runs random queries on a random table, both generated from the seed. Odd seeds generate events
  * and even seeds metrics, unless `--table` is given. Tessera is measured by wall clock and by CPU
@@ -13,7 +13,8 @@
  *   mixed         only recent and late rows are in memory     ClickHouse; not run by default
  *
  * DuckDB reads the objects that Tessera wrote. ClickHouse is the chdb library, and `--alone` skips
- * it. The benchmark fails if a query fails or its result differs from DuckDB's exact result.
+ * it. `--keep` keeps its installation for later runs. The benchmark fails if a query fails or its
+ * result differs from DuckDB's exact result.
  */
 import { numberFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness, loadText } from './lib/harness.ts';

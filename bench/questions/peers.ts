@@ -1,4 +1,5 @@
 /** Measures DuckDB and ClickHouse. Both get their rows from the objects that Tessera wrote. */
+import { textFlag } from '../lib/flags.ts';
 import { dirname } from 'node:path';
 import type { Harness } from '../lib/harness.ts';
 import { cpuMs } from '../lib/machine.ts';
@@ -56,7 +57,7 @@ export async function warmClickHouse(
   { queries, clickHouse }: Workload,
 ): Measurements {
   try {
-    const chdb = await EmbeddedPeer.install(harness.directory, CHDB);
+    const chdb = await EmbeddedPeer.install(harness.directory, CHDB, textFlag('keep'));
     await harness.start(chdb);
     await disableResultCaches(chdb);
     const directory = dirname(objectFiles(dataDir)[0]?.[0] ?? '');

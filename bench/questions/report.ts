@@ -151,7 +151,7 @@ function distributionText(ratios: readonly number[]): string {
   const percent = (max: number): string =>
     `${Math.floor(100 * shareWithin(ratios, max) + 1e-9)} %`.padStart(5);
   return (
-    `at or below ${percent(1)}, within 1.5× ${percent(1.5)}, within 2× ${percent(2)}, ` +
+    `at or below ${percent(1)}, within 1.3× ${percent(1.3)}, within 2× ${percent(2)}, ` +
     `median ${median(ratios).toFixed(2)}, worst ${Math.max(...ratios).toFixed(2)}`
   );
 }

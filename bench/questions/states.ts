@@ -14,9 +14,9 @@ export type State = 'memory' | 'cold' | 'warm' | 'constrained' | 'mixed';
 
 export const STATES: Readonly<Record<State, StateDefinition>> = {
   memory: { title: 'rows in the memory store', peer: 'ClickHouse', target: { most: 1, all: 2 } },
-  cold: { title: 'first query after a restart', peer: 'DuckDB', target: { most: 1.5, all: 3 } },
+  cold: { title: 'first query after a restart', peer: 'DuckDB', target: { most: 1.3, all: 3 } },
   warm: { title: 'sealed rows, warm caches', peer: 'ClickHouse', target: { most: 1, all: 2 } },
-  constrained: { title: 'data larger than memory', peer: 'DuckDB', target: { most: 1.5, all: 3 } },
+  constrained: { title: 'data larger than memory', peer: 'DuckDB', target: { most: 1.3, all: 3 } },
   mixed: { title: 'old rows sealed, recent and late rows in memory', peer: 'ClickHouse' },
 };
 

@@ -1,5 +1,5 @@
 /** Writes and reads the dictionary of a cached column (packed-format.ts). */
-import { hash32Range } from '../../base/hash.ts';
+import { hash32, hash32Range } from '../../base/hash.ts';
 import type { Utf8Span } from '../../base/utf8-span.ts';
 import { byteOf, type Slabs, slabOf } from '../../memory/api.ts';
 import type { ColumnDictionary } from '../kernel/rows/open-tile.ts';
@@ -63,6 +63,19 @@ export class PackedTexts implements ColumnDictionary {
     const at = (byteOf(address) >> 2) + count + 1 + 2 * (code & (PAGE_TEXTS - 1));
     into[to] = ints[at]!;
     into[to + 1] = ints[at + 1]!;
+  }
+
+  codeOf(text: string): number {
+    const hash = hash32(text) | 0;
+    for (const [page, address] of this.#pages.entries()) {
+      const first = page << PAGE_SHIFT;
+      const count = Math.min(PAGE_TEXTS, this.size - first);
+      const ints = this.#slabs.i32[slabOf(address)]!;
+      const hashes = (byteOf(address) >> 2) + count + 1;
+      for (let at = 0; at < count; at++)
+        if (ints[hashes + 2 * at] === hash && this.text(first + at) === text) return first + at;
+    }
+    return -1;
   }
 
   pageOf(code: number): { readonly from: number; readonly until: number } {

@@ -18,7 +18,7 @@ export interface ReadingThread {
   readonly dictionaries: TileDictionaries;
   /** Caches summaries across statements. Without it, each summary is read every time. */
   readonly summaries?: SummaryCache;
-  /** Without it, each statement maps the codes of its strings to ordinals anew. */
+  /** Without it, each statement maps the codes of its strings to ordinals again. */
   readonly ordinals?: OrdinalCache;
 }
 

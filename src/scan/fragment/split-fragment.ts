@@ -39,7 +39,9 @@ export function splitFragment<P extends Fragment>(
   // Fragments that send raw rows have no filters.
   const kernel = 'kernel' in part ? part.kernel : part.filters;
   if (kernel === undefined || threads < 2) return [part];
-  const read = { keys: [], aggregates: [], ...kernel };
+  const top = 'top' in part ? part.top : undefined;
+  const ranked = top ? [{ kind: 'max', column: top.column } as const] : [];
+  const read = { keys: [], aggregates: ranked, ...kernel };
   const sizes = part.sources.map((source) => kernelCells(read, [source]));
   const cells = kernelCells(read, part.sources);
   if (cells < 2 * cellsMin) return [part];

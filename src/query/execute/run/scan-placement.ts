@@ -158,7 +158,7 @@ export function takeLocalFragments(
       return { statement: { ...statement, scans: statement.scans.map(rest) }, own };
     case 'rows':
       // With a LIMIT, one thread usually finds enough rows quickly.
-      if (statement.result.limit !== undefined && !isLookup(statement.scan)) {
+      if (statement.result.limit !== undefined && !readsAllRows(statement.scan)) {
         return { statement, own };
       }
       return { statement: { ...statement, scan: rest(statement.scan) }, own };
@@ -175,8 +175,9 @@ export function takeLocalFragments(
 /** An integer of this size is taken for an identifier, which few rows have. */
 const IDENTIFIER_MIN = 100_000n;
 
-/** Whether the scan looks for an identifier, and so reads all rows despite a LIMIT. */
-function isLookup({ filters }: RowsFragment): boolean {
+/** Whether the scan ranks a measure or looks for an identifier, so that a LIMIT spares it no row. */
+function readsAllRows({ filters, top }: RowsFragment): boolean {
+  if (top !== undefined && !isTopByTime(top)) return true;
   return (filters?.rowFilters ?? []).some(
     (filter) =>
       filter.kind === 'compare' && filter.operator === '=' && filter.value >= IDENTIFIER_MIN,
@@ -193,7 +194,7 @@ export function searchFragments(
   const { found: _found, foundBytesMax: _bytes, ...rest } = others;
   noOtherFields(rest);
   const isSearched =
-    filters && filters.rowFilters.length > 0 && (!isTopByTime(top) || isLookup(part));
+    readsAllRows(part) || (filters && filters.rowFilters.length > 0 && !top);
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
   return splitFragment(part, threads, cellsMin);
 }

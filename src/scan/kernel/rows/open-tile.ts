@@ -19,6 +19,8 @@ export interface SourceDictionary extends ScanDictionary {
   pageOf?(code: number): { readonly from: number; readonly until: number };
   /** Present if the hashes of text-hashes.ts are stored. Writes the two halves of one. */
   copyHash?(code: number, into: Int32Array, to: number): void;
+  /** Searches those hashes for a string. Returns -1 if the dictionary lacks it. */
+  codeOf?(text: string): number;
   /** Identifies a dictionary of the column cache across statements. */
   readonly id?: number;
   /** The codes of strings that were looked up; -1 for those that the dictionary lacks. */

@@ -7,7 +7,7 @@
  * of all its strings are tested in the order in which they are stored, which avoids cache misses.
  *
  * A test for equality reads no strings at all if the codes of its constants have been looked up
- * (text-lookups.ts).
+ * (text-lookups.ts), or can be found by the hashes of a cached column.
  */
 
 import { likeMatcher } from '../../../base/like-matcher.ts';
@@ -35,6 +35,8 @@ const UNKNOWN = 3;
 
 /** A whole page is tested once this many of its strings have been requested. */
 const SWEEP_REQUESTS = { cheap: 2, costly: 8 };
+/** Testing a string takes as long as comparing its stored hash with about this many others. */
+const SEARCHED_CONSTANTS_MAX = 16;
 
 /** What is known about the strings of one dictionary. */
 interface Tested {
@@ -124,14 +126,15 @@ export class TextTest {
 
   /** Returns false unless the codes of all constants are known. */
   #fillFromCodes(tested: Tested): boolean {
-    const { size, knownCodes } = tested.dictionary;
-    if (this.#equality === undefined || size === undefined || knownCodes === undefined)
-      return false;
+    const { dictionary } = tested;
+    const { size, knownCodes } = dictionary;
+    if (this.#equality === undefined || size === undefined) return false;
     const { texts, isNegated } = this.#equality;
-    if (!texts.every((text) => knownCodes.has(text))) return false;
+    const searched = texts.length <= SEARCHED_CONSTANTS_MAX ? dictionary : undefined;
+    const codes = texts.flatMap((text) => knownCodes?.get(text) ?? searched?.codeOf?.(text) ?? []);
+    if (codes.length < texts.length) return false;
     const results = this.#reserve(tested, size).fill(isNegated ? MATCH : NO_MATCH);
-    for (const text of texts) {
-      const code = knownCodes.get(text)!;
+    for (const code of codes) {
       if (code >= 0 && code < size) results[code] = isNegated ? NO_MATCH : MATCH;
     }
     return true;
