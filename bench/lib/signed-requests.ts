@@ -83,7 +83,9 @@ function recordOf(host: number, timeMs: number, interval: number): string {
 }
 
 export function sign(target: Target, operation: string, input: object | string): PreparedRequest {
-  const body = Buffer.from(typeof input === 'string' ? input : JSON.stringify(input));
+  const body = Buffer.isBuffer(input)
+    ? input
+    : Buffer.from(typeof input === 'string' ? input : JSON.stringify(input));
   const stamp = new Date().toISOString().replace(/[-:]|\.\d{3}/g, '');
   const headers: Record<string, string> = {
     'content-type': 'application/x-amz-json-1.0',

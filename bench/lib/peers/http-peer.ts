@@ -71,6 +71,10 @@ export abstract class HttpPeer implements System {
     return { ms: performance.now() - startMs, body };
   }
 
+  get pid(): number {
+    return this.#peer?.pid ?? 0;
+  }
+
   cpuSeconds(): number {
     return this.#peer?.cpuSeconds() ?? 0;
   }

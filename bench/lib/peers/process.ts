@@ -72,6 +72,10 @@ export class PeerProcess {
     return ticks / TICKS_PER_SECOND;
   }
 
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
   async stop(): Promise<void> {
     process.off('exit', this.#kill);
     if (this.#child.exitCode !== null) return;

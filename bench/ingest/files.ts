@@ -1,6 +1,4 @@
 /**
- * `npm run bench -- import [--rows 10000000] [--runs 1]`
- *
  * Measures `tessera import` of a CSV file and of a Parquet file with the same rows, which have two
  * dimensions and ten values. There are two baselines:
  *
@@ -14,8 +12,8 @@
  */
 import { linkSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { openEngine, readRows } from '../src/engine/api.ts';
+import { dirname, join } from 'node:path';
+import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
 import {
   type Cost,
   describeCost,
@@ -24,39 +22,42 @@ import {
   measure,
   newTable,
   writeRows,
-} from './lib/file-loads.ts';
-import { numberFlag } from './lib/flags.ts';
-import { describeMachine } from './lib/machine.ts';
-import { BenchServer } from './lib/server.ts';
+} from '../lib/file-loads.ts';
+import { numberFlag } from '../lib/flags.ts';
+import { BenchServer } from '../lib/server.ts';
 
-const ROWS = numberFlag('rows', 10_000_000);
 const RUNS = numberFlag('runs', 1);
 const FLEET = { hosts: 1000, stepMs: 1000 };
 const WARM_UP_ROWS = 20_000;
 
-const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
-const duckDb = await openEngine({
-  memoryLimitBytes: 2 * 2 ** 30,
-  threads: availableParallelism(),
-  tempDirectory: join(dataDir, 'spill'),
-  allowedDirectories: [dataDir],
-});
-console.log(`machine   ${describeMachine()}`);
-try {
-  const small = await benchmark(ROWS / 10);
-  const large = await benchmark(ROWS);
-  console.log('growth    with ten times as many rows');
-  for (const [name, { seconds, cpu }] of large) {
-    const before = small.get(name)!;
-    const [wall, total] = [seconds / before.seconds, cpu / before.cpu].map((x) => x.toFixed(1));
-    console.log(`  ${name.padEnd(16)} ${wall} times as long, ${total} times the CPU time`);
+export async function measureFiles(rows: number): Promise<void> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+  const duckDb = await openEngine({
+    memoryLimitBytes: 2 * 2 ** 30,
+    threads: availableParallelism(),
+    tempDirectory: join(dataDir, 'spill'),
+    allowedDirectories: [dataDir],
+  });
+  try {
+    const small = await benchmark(rows / 10, dataDir, duckDb);
+    const large = await benchmark(rows, dataDir, duckDb);
+    console.log('growth    with ten times as many rows');
+    for (const [name, { seconds, cpu }] of large) {
+      const before = small.get(name)!;
+      const [wall, total] = [seconds / before.seconds, cpu / before.cpu].map((x) => x.toFixed(1));
+      console.log(`  ${name.padEnd(16)} ${wall} times as long, ${total} times the CPU time`);
+    }
+  } finally {
+    await duckDb.close();
+    rmSync(dataDir, { recursive: true, force: true });
   }
-} finally {
-  await duckDb.close();
-  rmSync(dataDir, { recursive: true, force: true });
 }
 
-async function benchmark(rows: number): Promise<ReadonlyMap<string, Cost>> {
+async function benchmark(
+  rows: number,
+  dataDir: string,
+  duckDb: Engine,
+): Promise<ReadonlyMap<string, Cost>> {
   const costs = new Map<string, Cost>();
   // The engine caches Parquet metadata by path, so each size has its own directory.
   const directory = join(dataDir, `files-${rows}`);
@@ -82,7 +83,7 @@ async function benchmark(rows: number): Promise<ReadonlyMap<string, Cost>> {
     });
     const ratio = (cost.seconds / loaded.seconds).toFixed(2);
     report(`import ${format}`, cost, `; ${ratio} times as long as the batch load`);
-    report(`DuckDB ${format}`, await readWithDuckDb(file));
+    report(`DuckDB ${format}`, await readWithDuckDb(duckDb, file));
   }
   return costs;
 }
@@ -92,7 +93,7 @@ async function onNewServer(
   files: string,
   run: (server: BenchServer, table: string) => Promise<number | undefined>,
 ): Promise<Cost> {
-  const directory = join(dataDir, 'server');
+  const directory = join(dirname(files), 'server');
   const bucket = join(directory, 'buckets', 'bench');
   mkdirSync(bucket, { recursive: true });
   for (const name of ['rows.csv', 'warm-up.csv']) linkSync(join(files, name), join(bucket, name));
@@ -108,7 +109,7 @@ async function onNewServer(
 }
 
 /** Hashing the values keeps DuckDB from using the statistics of a Parquet file instead. */
-async function readWithDuckDb(file: string): Promise<Cost> {
+async function readWithDuckDb(duckDb: Engine, file: string): Promise<Cost> {
   const [startMs, cpuBefore] = [performance.now(), process.cpuUsage()];
   await readRows(duckDb, `SELECT max(hash(COLUMNS(*)))::DOUBLE FROM '${file}'`);
   const { user, system } = process.cpuUsage(cpuBefore);
