@@ -2,12 +2,14 @@
  * Scrapes of machines, as remote write and as OTLP. A machine has 25 metrics of 20 series each, and
  * its own offset within the interval. Half of the metrics are counters.
  */
+
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { ProtobufWriter } from '../../src/api/common/protobuf-writer.ts';
 import { Random } from '../lib/random.ts';
+import { END_MS } from '../lib/tsbs/cpu-data.ts';
 
-/** A fixed time, so that prepared bodies stay valid. */
-export const FROM_MS = Date.UTC(2026, 0, 1);
+/** Even the longest run ends before now, so that its tiles are sealed as soon as they are cut. */
+export const FROM_MS = END_MS - 30 * 86_400_000;
 const INTERVAL_MS = 15_000;
 const PER_METRIC = 20;
 const PER_MACHINE = 500;

@@ -10,7 +10,6 @@ import { cpuSeconds, peakMemoryBytes } from '../lib/machine.ts';
 import { VictoriaMetrics } from '../lib/peers/victoria-metrics.ts';
 import { BenchServer } from '../lib/server.ts';
 import { type PreparedRequest, sign, type Target } from '../lib/signed-requests.ts';
-import { FROM_MS } from './samples.ts';
 import type { Workload } from './workloads.ts';
 
 export interface Load {
@@ -27,10 +26,7 @@ export interface Cost extends LoadResult {
 type Member = Pick<BenchServer, 'pid' | 'port' | 'target'>;
 
 const IS_HOT = switchFlag('hot');
-const FLAGS = [
-  ...['--memory-limit', textFlag('memory-limit') ?? '4G'],
-  ...['--clock', 'manual', '--clock-start', new Date(FROM_MS + 30 * 86_400_000).toISOString()],
-];
+const FLAGS = ['--clock', 'manual', '--memory-limit', textFlag('memory-limit') ?? '4G'];
 
 export async function loadTessera(harness: Harness, load: Load, program?: string): Promise<Cost> {
   if (switchFlag('cluster')) return await loadCluster(load, program);
@@ -74,7 +70,7 @@ async function loadMembers(members: readonly Member[], load: Load): Promise<Cost
     DatabaseName: 'bench',
     TableName: 'loaded',
     RetentionProperties: {
-      MemoryStoreRetentionPeriodInHours: IS_HOT ? 8000 : 1,
+      MemoryStoreRetentionPeriodInHours: IS_HOT ? 8766 : 1,
       MagneticStoreRetentionPeriodInDays: 3650,
     },
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },

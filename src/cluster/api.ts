@@ -11,14 +11,14 @@ export {
   serveFragments,
 } from './cluster-readers.ts';
 export { COMMON_ROWS_VERSION, MEMBER_ROWS_PATH, serveCommonRequest } from './common-rows.ts';
+export { encodeOutcomes, ForwardedBatches, MEMBER_BATCH_PATH } from './forwarded-batch.ts';
+export { MEMBER_WRITE_PATH, outcomesToJson } from './forwarded-json.ts';
 export { MemberChoice } from './member-choice.ts';
 export { memberTag } from './member-tag.ts';
 export { isMemberToken, MEMBER_TOKEN_HEADER, memberToken } from './member-token.ts';
 export { type KnownMember, MEMBER_ROLE, type Member, Members } from './members.ts';
 export {
   MEMBER_CALL_PATH,
-  MEMBER_WRITE_PATH,
-  outcomeToJson,
   Peers,
   type PeersOptions,
 } from './peers.ts';

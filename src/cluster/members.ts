@@ -13,6 +13,7 @@ import type { Timers } from '../host/timers.ts';
 import { FRAGMENT_FORMAT } from '../scan/api.ts';
 import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
 import { isSkewed } from './clock-differences.ts';
+import { BATCH_FORMAT } from './forwarded-batch.ts';
 import { Presence } from './presence.ts';
 import { withEffectiveRoles } from './roles.ts';
 
@@ -41,6 +42,8 @@ export interface Member {
   readonly version?: string | undefined;
   /** Its FRAGMENT_FORMAT (scan/fragment/fragment.ts); undefined for the first release. */
   readonly partsFormat?: number | undefined;
+  /** Its BATCH_FORMAT (forwarded-batch.ts); undefined up to version 0.4.0. */
+  readonly batchFormat?: number | undefined;
   /** The RECORDS_FORMAT that it supports (catalog/records.ts). */
   readonly recordsFormat: number;
 }
@@ -87,6 +90,7 @@ export class Members {
         isStarting: this.#isStarting,
         isLeaving: this.#isLeaving,
         partsFormat: FRAGMENT_FORMAT,
+        batchFormat: BATCH_FORMAT,
         recordsFormat: options.recordsFormat ?? RECORDS_FORMAT,
         owns: [...options.owned()].map((each) => each.join(':')).join(','),
         holds: options.held().join(','),
@@ -148,7 +152,7 @@ export class Members {
     const [isStarting, isLeaving] = [this.#isStarting, this.#isLeaving];
     const holds = new Set(held());
     const applied = this.#applied;
-    const formats = { partsFormat: FRAGMENT_FORMAT, recordsFormat };
+    const formats = { partsFormat: FRAGMENT_FORMAT, batchFormat: BATCH_FORMAT, recordsFormat };
     return { ...self, ...formats, role, isStarting, isLeaving, owns: owned(), holds, applied };
   }
 
@@ -212,6 +216,7 @@ function readMember(heartbeat: Heartbeat): Member {
     holds: new Set(listed(status['holds']).map(Number) as ShardId[]),
     version: String(status['version'] ?? '') || undefined,
     partsFormat: formatOf(heartbeat),
+    batchFormat: Number(status['batchFormat']) || undefined,
     // Older versions do not report it.
     recordsFormat: Number(status['recordsFormat'] ?? 1),
   };

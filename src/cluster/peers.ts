@@ -2,7 +2,7 @@
  * Forwards requests to other members over HTTP: rows go to their shard's owner, and calls about a
  * query go to the member that runs it.
  *
- *   POST <member>/member/write?table=7&shards=1,4   records ──► outcome of each
+ *   POST <member>/member/batch?table=7&shards=1,4   records ──► outcome of each
  *   POST <member>/member/call?operation=Query       client request ──► response
  *
  * If an owner does not respond, it may or may not have stored the rows. They are resent to the
@@ -17,29 +17,45 @@ import {
   QUERY_SILENCE_MS_MAX,
   SHARD_WATCH_MS,
 } from '../base/limits/cluster.ts';
+import { RECORDS_PER_WRITE_MAX } from '../base/limits/write.ts';
 import type { Catalog } from '../catalog/api.ts';
 import type { HttpPost, HttpPostResponse } from '../host/http-post.ts';
 import { abortAfter, type Timers } from '../host/timers.ts';
 import type {
-  DecodedWrite,
   OtherOwners,
   PartialOutcomes,
+  RecordBatch,
   RecordOutcome,
   RecordsLeft,
   ShardRows,
+  WriteSettings,
 } from '../ingest/api.ts';
-import { forwardedWrite } from './forwarded-write.ts';
+import { BATCH_FORMAT, decodeOutcomes, encodeBatch, MEMBER_BATCH_PATH } from './forwarded-batch.ts';
+import { batchToJson, MEMBER_WRITE_PATH, outcomesFromJson } from './forwarded-json.ts';
 import { memberTag, tagOf } from './member-tag.ts';
 import type { Member, Members } from './members.ts';
 import { postWhileAlive } from './post-while-alive.ts';
 import { newAttempt, type WriteFence } from './write-fence.ts';
 
-export const MEMBER_WRITE_PATH = '/member/write';
 export const MEMBER_CALL_PATH = '/member/call';
 
 const OK = 200;
 /** The status returned by a member that owns a shard but does not accept rows yet. */
 const STARTING = 503;
+
+const BINARY = {
+  path: MEMBER_BATCH_PATH,
+  recordsMax: Infinity,
+  encode: encodeBatch,
+  outcomesOf: decodeOutcomes,
+};
+/** Ingest sends the records beyond the maximum in its next attempt. */
+const FORMER = {
+  path: MEMBER_WRITE_PATH,
+  recordsMax: RECORDS_PER_WRITE_MAX,
+  encode: batchToJson,
+  outcomesOf: outcomesFromJson,
+};
 
 /** The client whose call is forwarded. */
 export interface Client extends Origin {
@@ -54,7 +70,7 @@ export interface PeersOptions {
   /** Sends requests with the members' token. */
   readonly post: HttpPost;
   /** Stores rows for shards that this member acquired after the rows were routed. */
-  readonly takeHere: (decoded: DecodedWrite, rows: ShardRows) => Promise<readonly RecordOutcome[]>;
+  readonly takeHere: (batch: RecordBatch, rows: ShardRows) => Promise<readonly RecordOutcome[]>;
 }
 
 /** The records of a request for one owner. */
@@ -72,21 +88,22 @@ export class Peers implements OtherOwners {
   }
 
   async write(
-    decoded: DecodedWrite,
+    batch: RecordBatch,
     { table, records }: RecordsLeft,
   ): Promise<readonly PartialOutcomes[]> {
     const { catalog, timers } = this.#options;
     const byOwner = new Map<string | undefined, OwnerBatch>();
     for (const [shard, own] of records) {
       const owner = catalog.state.owners.get(shard);
-      const batch = byOwner.get(owner) ?? { table, shards: [], records: [] };
-      batch.shards.push(shard);
-      batch.records.push(...own);
-      byOwner.set(owner, batch);
+      const part = byOwner.get(owner) ?? { table, shards: [], records: [] };
+      part.shards.push(shard);
+      part.records.push(...own);
+      byOwner.set(owner, part);
     }
-    const answers = await Promise.all(
-      [...byOwner].map(([owner, batch]) => this.#send(owner, decoded, batch)),
-    );
+    const sending = [...byOwner].map(([owner, part]) => this.#send(owner, batch, part));
+    // The caller reuses the batch, so even a failure has to wait until nothing reads it.
+    await Promise.allSettled(sending);
+    const answers = await Promise.all(sending);
     const outcomes = answers.filter((response) => response !== undefined);
     // A failover is in progress, so an immediate retry would fail too.
     const isMoving = outcomes.length < answers.length || outcomes.some(hasAcceptedNothing);
@@ -94,7 +111,7 @@ export class Peers implements OtherOwners {
     return outcomes;
   }
 
-  checkFence({ fencingTokens }: DecodedWrite): void {
+  checkFence({ fencingTokens }: WriteSettings): void {
     this.#options.fence.check(fencingTokens);
   }
 
@@ -147,25 +164,28 @@ export class Peers implements OtherOwners {
   /** Returns undefined if the owner is unavailable or does not respond. */
   async #send(
     owner: string | undefined,
-    decoded: DecodedWrite,
+    batch: RecordBatch,
     { table, shards, records: wanted }: OwnerBatch,
   ): Promise<PartialOutcomes | undefined> {
     const { members, catalog, timers, takeHere } = this.#options;
     if (owner === members.self.name) {
-      const outcomes = await takeHere(decoded, { table, shards: new Set(shards) });
+      const outcomes = await takeHere(batch, { table, shards: new Set(shards) });
       return { records: wanted, outcomes: wanted.map((record) => outcomes[record]!) };
     }
     const member = owner === undefined ? undefined : members.find(owner);
     if (member === undefined) return undefined;
-    const { body, records } = forwardedWrite(decoded, wanted);
-    const origin = decoded.isLoad ? '&load=1' : decoded.isInsert ? '&insert=1' : '';
-    const load = origin + (decoded.load && `&id=${decoded.load}`);
-    const reportFlag = decoded.isReported ? '&told=1' : '';
-    const taken = decoded.takenMs === undefined ? '' : `&taken=${decoded.takenMs}`;
-    const again = `${decoded.isSentAgain ? '&again=1' : ''}&invocation=${decoded.invocation}`;
+    const format = member.batchFormat === BATCH_FORMAT ? BINARY : FORMER;
+    const records = wanted.slice(0, format.recordsMax);
+    const body = format.encode(batch, records);
+    const { settings } = batch;
+    const origin = settings.isLoad ? '&load=1' : settings.isInsert ? '&insert=1' : '';
+    const load = origin + (settings.load && `&id=${settings.load}`);
+    const reportFlag = settings.isReported ? '&told=1' : '';
+    const taken = settings.takenMs === undefined ? '' : `&taken=${settings.takenMs}`;
+    const again = `${settings.isSentAgain ? '&again=1' : ''}&invocation=${settings.invocation}`;
     const target = `?table=${table}&shards=${shards.join(',')}${load}${reportFlag}${taken}${again}`;
-    const attempt = newAttempt(decoded.fencingTokens);
-    const url = `${member.url}${MEMBER_WRITE_PATH}${target}&tokens=${attempt.tokens}`;
+    const attempt = newAttempt(settings.fencingTokens);
+    const url = `${member.url}${format.path}${target}&tokens=${attempt.tokens}`;
     const signal = abortAfter(timers, FORWARDED_WRITE_MS_MAX);
     // A hung member never responds. Abort once a shard has a new owner, and retry there.
     const isOwner = (): boolean =>
@@ -175,30 +195,15 @@ export class Peers implements OtherOwners {
       { url, body, signal },
       () => members.find(member.name) !== undefined && isOwner(),
     ).catch(() => undefined);
-    if (response === undefined) decoded.fencingTokens = attempt.revoke(decoded.fencingTokens);
+    if (response === undefined) settings.fencingTokens = attempt.revoke(settings.fencingTokens);
     if (response === undefined || response.status === STARTING) return undefined;
     if (response.status !== OK) throw errorOf(response);
-    const outcomes = JSON.parse(response.body.toString()) as OutcomeJson[];
-    return { records, outcomes: outcomes.map(fromJson) };
+    return { records, outcomes: format.outcomesOf(response.body) };
   }
 }
 
 function hasAcceptedNothing({ outcomes }: PartialOutcomes): boolean {
   return outcomes.every(({ kind }) => kind === 'elsewhere');
-}
-
-type OutcomeJson = Omit<RecordOutcome, 'existingVersion'> & { readonly existingVersion?: string };
-
-export function outcomeToJson(outcome: RecordOutcome): OutcomeJson {
-  if (outcome.kind !== 'rejected' || outcome.existingVersion === undefined) {
-    return outcome as OutcomeJson;
-  }
-  return { ...outcome, existingVersion: String(outcome.existingVersion) } as OutcomeJson;
-}
-
-function fromJson({ existingVersion, ...outcome }: OutcomeJson): RecordOutcome {
-  if (existingVersion === undefined) return outcome as RecordOutcome;
-  return { ...outcome, existingVersion: BigInt(existingVersion) } as RecordOutcome;
 }
 
 interface ErrorJson {

@@ -1,5 +1,5 @@
 /**
- * Parses line protocol into records, the same way as the server's InfluxDB endpoint:
+ * Parses line protocol into records, with the tokenizer of the server's InfluxDB endpoint:
  *
  *   measurement[,tag=value …] field=value[,field=value …] [timestamp]
  *   measure name  dimensions  values of a multi-measure record
@@ -11,6 +11,14 @@
  * the second pass merges their fields (joined-points.ts).
  */
 import { LINE_CHARS_MAX, POINT_CHARS_MAX } from '../base/limits/formats.ts';
+import {
+  LineTokenizer,
+  MEASUREMENT_DIMENSION,
+  TAB,
+  unescapeName,
+  unescapeString,
+  unescapeTag,
+} from '../codecs/line-protocol/api.ts';
 import type { BuiltRecord } from './built-record.ts';
 import { JoinedPoints, type LinePoint } from './joined-points.ts';
 import { SINGLE_MEASURE } from './mapping.ts';
@@ -25,10 +33,6 @@ type Series = Pick<BuiltRecord, 'Dimensions' | 'MeasureName'>;
 /** A series, with the field names of its first line. */
 type KnownSeries = Series & { fields?: readonly string[] };
 
-/** A backslash before a delimiter escapes it, making it part of the name. */
-const MEASUREMENT = /(?:\\[, ]|[^, ])+/y;
-const TAG = /,((?:\\[,= ]|[^,= ])+)=((?:\\[,= ]|[^, ])+)/y;
-const FIELD = /((?:\\[,= ]|[^,= "])(?:\\[,= ]|[^,= ])*)=("(?:[^"\\]|\\[\s\S])*"|[^,\s"]+)/y;
 const TIME = /^[ \t]*(?:(-?\d+)[ \t]*)?\r?$/;
 const FLOAT = /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?$/;
 const BOOLEAN = /^(?:t|true|f|false)$/i;
@@ -158,23 +162,22 @@ export class LinePoints {
 
   #record(text: string): BuildResult {
     if (this.#chunks.isDamaged(text)) return 'The line is not UTF-8 text.';
-    const space = endOfSeries(text);
-    if (space < 0) return NO_FIELDS;
-    const series = this.#seriesOf(text.slice(0, space));
+    const tokens = new PointTokens(text);
+    if (!tokens.series(Infinity)) return NO_FIELDS;
+    const series = this.#seriesOf(tokens);
     if (typeof series === 'string') return series;
     const values = new Map<string, Value>();
-    FIELD.lastIndex = space + (/^[ \t]+/.exec(text.slice(space))?.[0].length ?? 0);
-    for (;;) {
-      const from = FIELD.lastIndex;
-      const [, name = '', written = ''] = FIELD.exec(text) ?? [];
-      if (name === '') return `There is no field at ${quoted(text.slice(from))}.`;
-      const value = this.#value(unescaped(name), written);
+    tokens.skipSpace();
+    do {
+      const { at } = tokens;
+      const name = !tokens.isAtString && tokens.fieldName() ? tokens.token() : undefined;
+      const written = name && tokens.value();
+      if (!(name && written)) return `There is no field at ${quoted(tokens.slice(at))}.`;
+      const value = this.#value(unescapeName(name), written);
       if (typeof value === 'string') return value;
       values.set(value.Name, value);
-      if (text[FIELD.lastIndex] !== ',') break;
-      FIELD.lastIndex++;
-    }
-    const rest = text.slice(FIELD.lastIndex);
+    } while (tokens.comma());
+    const rest = tokens.slice(tokens.at);
     const time = TIME.exec(rest);
     if (time === null) return `There is no timestamp at ${quoted(rest)}.`;
     if (time[1] === undefined) return 'The line has no timestamp.';
@@ -190,22 +193,22 @@ export class LinePoints {
     this.#isScattered = !series.fields.some((name) => values.has(name));
   }
 
-  #seriesOf(text: string): KnownSeries | string {
+  #seriesOf(tokens: PointTokens): KnownSeries | string {
+    const text = tokens.token();
     const known = this.#series.get(text);
     if (known !== undefined) return known;
-    MEASUREMENT.lastIndex = 0;
-    const [measurement = ''] = MEASUREMENT.exec(text) ?? [];
+    tokens.measurement(0);
+    const MeasureName = unescapeName(tokens.token());
     const Dimensions: { Name: string; Value: string }[] = [];
-    TAG.lastIndex = MEASUREMENT.lastIndex;
-    while (TAG.lastIndex < text.length) {
-      const from = TAG.lastIndex;
-      const [, name, value] = TAG.exec(text) ?? [];
-      if (name === undefined || value === undefined)
-        return `There is no tag at ${quoted(text.slice(from))}.`;
-      Dimensions.push({ Name: unescapedTag(name), Value: unescapedTag(value) });
+    while (tokens.tag()) {
+      const { from, equals, until, at } = tokens;
+      if (equals === from || equals + 1 >= until)
+        return `There is no tag at ${quoted(tokens.slice(from - 1, at))}.`;
+      const Name = unescapeTag(tokens.slice(from, equals));
+      Dimensions.push({ Name, Value: unescapeTag(tokens.slice(equals + 1, until)) });
     }
-    const MeasureName = unescaped(measurement);
-    if (Dimensions.length === 0) Dimensions.push({ Name: '_measurement', Value: MeasureName });
+    if (Dimensions.length === 0)
+      Dimensions.push({ Name: MEASUREMENT_DIMENSION, Value: MeasureName });
     const series = { Dimensions, MeasureName };
     if (this.#series.size >= SERIES_KEPT_MAX) this.#series.clear();
     this.#series.set(text, series);
@@ -214,7 +217,7 @@ export class LinePoints {
 
   #value(Name: string, written: string): Value | string {
     if (written.startsWith('"')) {
-      return { Name, Value: written.slice(1, -1).replace(/\\(["\\])/g, '$1'), Type: 'VARCHAR' };
+      return { Name, Value: unescapeString(written.slice(1, -1)), Type: 'VARCHAR' };
     }
     if (FLOAT.test(written)) return { Name, Value: written, Type: 'DOUBLE' };
     if (/^-?\d+[iu]$/.test(written)) {
@@ -237,32 +240,54 @@ function measured(values: Value[]): Omit<BuiltRecord, keyof Series | 'Time'> {
   return { MeasureValues: values, MeasureValueType: 'MULTI' };
 }
 
-/** Returns the offset of the first unescaped space. */
-function endOfSeries(text: string): number {
-  let space = text.indexOf(' ');
-  while (space > 0 && text[space - 1] === '\\') space = text.indexOf(' ', space + 1);
-  return space;
+const [ENCODER, DECODER] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
+const SHORT_POINT = new Uint8Array(16 * 1024);
+
+/** The tokens of one point as strings. Only the newest object is valid. */
+class PointTokens extends LineTokenizer {
+  readonly #ascii: string | undefined;
+
+  constructor(text: string) {
+    const { read, written } = ENCODER.encodeInto(text, SHORT_POINT);
+    super(read === text.length ? SHORT_POINT.subarray(0, written) : ENCODER.encode(text));
+    this.#ascii = this.bytes.length === text.length ? text : undefined;
+  }
+
+  slice(from: number, until?: number): string {
+    return this.#ascii?.slice(from, until) ?? DECODER.decode(this.bytes.subarray(from, until));
+  }
+
+  token(): string {
+    return this.slice(this.from, this.until);
+  }
+
+  /** Reads a value, with its quotes. Returns undefined for a string that does not end. */
+  value(): string | undefined {
+    const { at } = this;
+    if (this.isAtString) return this.string(Infinity) ? this.slice(at, this.at) : undefined;
+    this.word(Infinity);
+    // Files that people have aligned may have a tab before the timestamp.
+    if (this.token().includes('\t')) this.at = this.bytes.indexOf(TAB, at);
+    return this.slice(at, this.at);
+  }
 }
 
 /** Whether the line ends inside a quoted string. Quotes in tags are ordinary characters. */
 function endsInText(line: string): boolean {
   if (!line.includes('="')) return false;
-  const fields = line.slice(endOfSeries(line));
-  return fields.replace(/="(?:[^"\\]|\\[\s\S])*"/g, '').includes('="');
+  const tokens = new PointTokens(line);
+  if (!(tokens.point() && tokens.series(Infinity))) return false;
+  tokens.skipSpace();
+  do {
+    if (!tokens.fieldName()) return false;
+    if (tokens.value() === undefined) return true;
+  } while (tokens.comma());
+  return false;
 }
 
 function quoted(text: string): string {
   const [line = ''] = text.trim().split('\n');
   return `'${line.slice(0, 40)}'`;
-}
-
-function unescaped(text: string): string {
-  return text.includes('\\') ? text.replace(/\\([,= "])/g, '$1') : text;
-}
-
-/** Quotes are ordinary characters in tags. */
-function unescapedTag(text: string): string {
-  return text.includes('\\') ? text.replace(/\\([,= ])/g, '$1') : text;
 }
 
 const DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;

@@ -5,10 +5,12 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { CacheBudget } from '../base/cache-budget.ts';
+import { PROCESS_MEMORY_BYTES_MIN } from '../base/limits/memory.ts';
 import {
   SERIES_CACHE_BYTES_DEFAULT,
   SERIES_CACHE_HEAP_SHARE_MAX,
   SERIES_CACHE_MEMORY_SHARE,
+  SERIES_CACHE_SPARE_SHARE,
 } from '../base/limits/write.ts';
 import { processMemoryLimit } from './thread-memory.ts';
 
@@ -16,8 +18,9 @@ export const seriesCaches = new CacheBudget(SERIES_CACHE_BYTES_DEFAULT);
 
 /** Sizes the caches by the memory limit of the process. */
 export function limitSeriesCaches(): void {
+  const spareBytes = Math.max(0, processMemoryLimit() - PROCESS_MEMORY_BYTES_MIN);
   seriesCaches.limitBytes = Math.min(
-    processMemoryLimit() * SERIES_CACHE_MEMORY_SHARE,
+    processMemoryLimit() * SERIES_CACHE_MEMORY_SHARE + spareBytes * SERIES_CACHE_SPARE_SHARE,
     getHeapStatistics().heap_size_limit * SERIES_CACHE_HEAP_SHARE_MAX,
   );
 }

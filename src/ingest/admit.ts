@@ -1,5 +1,5 @@
 /**
- * Validates merged records against their table. Each record is checked independently, in request
+ * Validates records against their table. Each record is checked independently, in request
  * order, and rejected with the first reason that applies:
  *
  *   size  →  partition key  →  types, names and counts of the schema  →  time window
@@ -8,6 +8,8 @@
  * durable before the records are stored; the same call with the extended schema then returns
  * undefined. The version rule is applied later, in the memory store.
  */
+
+import { validation } from '../base/errors.ts';
 import { SERIES_BYTES_MAX } from '../base/limits/write.ts';
 import type { MeasureType } from '../base/types.ts';
 import {
@@ -16,7 +18,9 @@ import {
   SchemaBuilder,
   type TableEntry,
 } from '../catalog/api.ts';
-import type { MergedRows } from './merged-rows.ts';
+import type { MeasureShape } from './batch/measure-shape.ts';
+import type { RecordBatch } from './batch/record-batch.ts';
+import type { SeriesForm } from './batch/series.ts';
 import {
   missingPartitionKey,
   type Rejection,
@@ -24,74 +28,77 @@ import {
   schemaRejectionIn,
 } from './reasons.ts';
 import { totalSizeRejection } from './record-rules.ts';
+import type { RecordStates } from './record-states.ts';
+import type { TableWrites } from './table-writes.ts';
 import type { TimeWindow } from './time-window.ts';
-import { typeName } from './value-type.ts';
+import { MULTI, typeName } from './value-type.ts';
 
-/** Sets `rejection` and `isLate` of every row. */
+interface Rules {
+  readonly table: TableEntry;
+  readonly writes: TableWrites;
+  readonly window: TimeWindow;
+}
+
+interface Admission extends Rules {
+  readonly builder: SchemaBuilder;
+  readonly isLate: Uint8Array;
+}
+
+/** Sets `rejection` and `isLate` of every record. Throws ValidationException for an invalid name. */
 export function admitRecords(
-  rows: MergedRows,
-  table: TableEntry,
-  { window, dimensionsMax }: { readonly window: TimeWindow; readonly dimensionsMax: number },
+  batch: RecordBatch,
+  { rejection, isLate }: RecordStates,
+  { table, writes, window }: Rules,
 ): SchemaAdditions | undefined {
-  const builder = new SchemaBuilder(table.schema, dimensionsMax);
-  const deps = { table, window, builder };
-  for (let row = 0; row < rows.count; row++) {
-    rows.rejection[row] = checkRecord(rows, row, deps);
-  }
+  if (batch.error !== undefined) throw validation(batch.error.message);
+  const builder = new SchemaBuilder(table.schema, batch.settings.dimensionsMax);
+  const admission = { table, writes, window, builder, isLate };
+  for (let row = 0; row < batch.records; row++) rejection[row] = checkRecord(batch, row, admission);
   return builder.additions;
 }
 
-interface AdmissionContext {
-  readonly table: TableEntry;
-  readonly window: TimeWindow;
-  readonly builder: SchemaBuilder;
-}
-
-function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rejection | undefined {
-  const { table, window, builder } = deps;
-  const dimensions = rows.dimensions[row]!;
-  if (dimensions.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
-  const tooLarge = rows.measures[row] && totalSizeRejection(rows.valueBytes[row]!);
-  if (tooLarge !== undefined) return tooLarge;
-  const key = table.partitionKey;
-  if (key.kind === 'dimension' && key.enforcement === 'REQUIRED') {
-    const { formerNames } = table.schema;
-    const isKey = (name: string): boolean => formerNames.get(name) === key.name;
-    if (!dimensions.names.includes(key.name) && !dimensions.names.some(isKey)) {
-      return missingPartitionKey(key.name);
-    }
-  }
-  const { i32 } = rows.time;
+function checkRecord(batch: RecordBatch, row: number, admission: Admission): Rejection | undefined {
+  const { table, writes, window, builder } = admission;
+  const series = batch.series[row]!;
+  const shape = batch.shapes[row]!;
+  const admitted = writes.admitted(series);
+  const invalid = admitted === undefined ? (series.form.error ?? shape.error) : shape.error;
+  if (invalid !== undefined) throw validation(invalid);
+  if (series.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
+  const unfit =
+    (shape.type === MULTI ? totalSizeRejection(batch.valueBytes[row]!) : undefined) ??
+    (admitted?.hasKeyDimension ? undefined : keyRejection(series.form, table));
+  if (unfit !== undefined) return unfit;
+  const { i32 } = batch.time;
   const placement = window.classify(i32[row * 2]!, i32[row * 2 + 1]!);
-  rows.isLate[row] = placement === 'magnetic' ? 1 : 0;
-  if (!isKnown(rows, row, table)) {
+  admission.isLate[row] = placement === 'magnetic' ? 1 : 0;
+  const hasColumns = writes.columnsOf(shape, table.schema) !== undefined;
+  if (admitted?.type !== shape.type || !hasColumns) {
     // A record that is rejected for its time must not change the schema.
     const taker =
       placement === 'outside' ? new SchemaBuilder(builder.schema, builder.dimensionsMax) : builder;
-    const error = taker.take(shapeOf(rows, row, table));
+    const error = taker.take(recordShapeOf(series.form, shape, hasColumns));
     if (error !== undefined) return schemaRejectionIn(table, error);
   }
   return placement === 'outside' ? window.rejection() : undefined;
 }
 
-/** Whether the schema is already known to contain all names and types of the record. */
-function isKnown(rows: MergedRows, row: number, table: TableEntry): boolean {
-  const series = rows.dimensions[row]!.seriesOf(rows.measureName[row]!);
-  if (series === undefined || series.type !== typeName(rows.type[row]!)) return false;
-  const measures = rows.measures[row];
-  return measures === undefined || measures.resolve(table.schema) !== undefined;
+function keyRejection(
+  form: SeriesForm,
+  { partitionKey: key, schema }: TableEntry,
+): Rejection | undefined {
+  if (key.kind !== 'dimension' || key.enforcement !== 'REQUIRED') return undefined;
+  for (const name of form.names)
+    if (name === key.name || schema.formerNames.get(name) === key.name) return undefined;
+  return missingPartitionKey(key.name);
 }
 
-const NO_ATTRIBUTES: RecordShape['attributes'] = [];
-
 /** Attributes that the table's schema is known to contain need no check, and are left out. */
-function shapeOf(rows: MergedRows, row: number, { schema }: TableEntry): RecordShape {
-  const measures = rows.measures[row];
-  const isResolved = measures === undefined || measures.resolve(schema) !== undefined;
+function recordShapeOf(form: SeriesForm, shape: MeasureShape, hasColumns: boolean): RecordShape {
   return {
-    measureName: rows.measureName[row]!,
-    measureType: typeName(rows.type[row]!) as MeasureType,
-    dimensions: rows.dimensions[row]!.names,
-    attributes: isResolved ? NO_ATTRIBUTES : measures.attributes(),
+    measureName: form.measureName,
+    measureType: typeName(shape.type) as MeasureType,
+    dimensions: form.names,
+    attributes: hasColumns ? [] : shape.attributes(),
   };
 }

@@ -1,24 +1,23 @@
 /**
- * The public interface of ingest: the columns that a request is decoded into, and the call that
- * stores them.
+ * The public interface of ingest: the batch that all producers build, and the call that stores it.
  *
- *   api/timestream/write-records ── DecodedWrite ──► Ingest.write() ──► ingested | rejected
+ *   decoder or job ──► BatchWriter ── RecordBatch ──► Ingest.write() ──► ingested | rejected
  */
 
-export type { CheckedRow, EarlierRows, EarlierSources } from './conflict-checker.ts';
+export { BatchWriter, type BatchWriterOptions } from './batch/batch-writer.ts';
+export { DimensionSet } from './batch/dimension-set.ts';
 export {
-  COMMON_ROW,
-  type DecodedMemory,
-  DecodedWrite,
-  decodedMemory,
-  SCALAR_IN_CELL,
-  TIME_INVALID,
-  TIME_READ,
-} from './decoded-write.ts';
-export { chargeSeries, DimensionSet, dimensionsError } from './dimensions.ts';
+  MeasureShape,
+  NO_MEASURES,
+  SCALAR_SHAPES,
+  TIMESTAMP_IS_INVALID,
+} from './batch/measure-shape.ts';
+export { packStrings, StringPacker, unpackStrings } from './batch/packed-strings.ts';
+export { type MeasureValue, RecordBatch, type WriteSettings } from './batch/record-batch.ts';
+export { chargeSeries, dimensionsError, Series, SeriesForm } from './batch/series.ts';
+export type { CheckedRow, EarlierRows, EarlierSources } from './conflict-checker.ts';
 export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
-export { MeasureShape, measuresError, NO_MEASURES } from './measures.ts';
 export { invalidValue, readValue } from './read-value.ts';
 export { RecordChecker } from './record-checker.ts';
 export type {
@@ -35,8 +34,8 @@ export {
   BIGINT,
   BOOLEAN,
   DOUBLE,
+  MILLISECONDS,
   MULTI,
-  NANOSECONDS,
   nanosPerUnit,
   TIMESTAMP,
   typeCode,

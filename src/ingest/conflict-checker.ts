@@ -19,16 +19,16 @@
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
-import type { RowOfBatch, RowOutcome, SeriesDefinition, WouldMerge } from '../memory/api.ts';
+import type { RowOfBatch, RowOutcome, WouldMerge } from '../memory/api.ts';
 import type { Tile, TileObject } from '../tiles/api.ts';
-import type { DecodedWrite } from './decoded-write.ts';
-import { seriesDefinition } from './fill-batch.ts';
-import type { MergedRows } from './merged-rows.ts';
+import type { WriteSettings } from './batch/record-batch.ts';
+import type { RoutedSeries } from './fill-batch.ts';
 import { DELETED_MEANWHILE, versionRejection } from './reasons.ts';
+import type { RecordStates } from './record-states.ts';
 import type { AttemptOrder, WriteAttempts } from './write-attempts.ts';
 
 export interface CheckedRow extends RowOfBatch {
-  readonly series: SeriesDefinition;
+  readonly series: RoutedSeries;
 }
 
 /** The existing data that rows are checked against. */
@@ -50,6 +50,9 @@ export interface EarlierRows {
   outcomesOf(rows: readonly CheckedRow[], sources: EarlierSources): Promise<readonly RowOutcome[]>;
 }
 
+/** Returns the series of the record with this index. */
+type SeriesOf = (record: number) => RoutedSeries;
+
 interface OpenBatch {
   readonly batch: RowOfBatch['batch'];
   readonly sources: EarlierSources;
@@ -58,7 +61,7 @@ interface OpenBatch {
 }
 
 /** Whether the caller wants exact outcomes, and whether the request is a retry. */
-type CheckMode = Pick<DecodedWrite, 'isReported' | 'isSentAgain' | 'invocation'>;
+type CheckMode = Pick<WriteSettings, 'isReported' | 'isSentAgain' | 'invocation'>;
 
 export class ConflictChecker {
   readonly #earlier: EarlierRows;
@@ -80,7 +83,7 @@ export class ConflictChecker {
    * Checks the batched rows; the batches must be refilled afterwards. Returns undefined if there
    * are no unchecked sources.
    */
-  check(rows: MergedRows, table: TableEntry): Promise<void> | undefined {
+  check(rows: RecordStates, table: TableEntry, seriesOf: SeriesOf): Promise<void> | undefined {
     const { isReported, isSentAgain } = this.#mode;
     let orderOf: ReturnType<WriteAttempts['orderOf']> | undefined;
     const open = rows.batches.used.flatMap(({ tile, generation: active, batch }): OpenBatch[] => {
@@ -105,17 +108,17 @@ export class ConflictChecker {
       ];
     });
     if (open.length === 0) return undefined;
-    return this.#check(rows, open);
+    return this.#check(rows, open, seriesOf);
   }
 
-  async #check(rows: MergedRows, open: readonly OpenBatch[]): Promise<void> {
+  async #check(rows: RecordStates, open: readonly OpenBatch[], seriesOf: SeriesOf): Promise<void> {
     const doubtful: number[] = [];
     for (const { batch, sources, order } of open) {
       const candidates: CheckedRow[] = [];
       for (let row = 0; row < batch.rows; row++) {
         if (amends(batch, row) && (batch.lockedLoads === undefined || order !== undefined))
           continue;
-        const series = seriesDefinition(rows, batch.recordIndex[row]!, sources.table);
+        const series = seriesOf(batch.recordIndex[row]!);
         candidates.push({ batch, row, series });
       }
       const outcomes = await this.#earlier.outcomesOf(candidates, sources);
@@ -155,16 +158,16 @@ export async function losesElsewhere(
   earlier: EarlierRows,
   merges: WouldMerge['merges'],
   target: Pick<RowOfBatch, 'batch'> & {
-    readonly rows: MergedRows;
+    readonly seriesOf: SeriesOf;
     readonly table: TableEntry;
     readonly tile: Tile;
     readonly generation: GenerationId;
   },
 ): Promise<boolean> {
-  const { rows, table, tile, batch, generation: active } = target;
+  const { seriesOf, table, tile, batch, generation: active } = target;
   const outcomes = await earlier.outcomesOf(
     merges.map(({ row }) => {
-      return { batch, row, series: seriesDefinition(rows, batch.recordIndex[row]!, table) };
+      return { batch, row, series: seriesOf(batch.recordIndex[row]!) };
     }),
     { table, tile: tile.id, objects: tile.objects, generations: tile.frozen, active },
   );

@@ -1,8 +1,8 @@
 /**
- * The write path, from a decoded WriteRecords request to the memory store:
+ * The write path, from a batch of records to the memory store:
  *
- *   backpressure  →  table  →  merge and validate all  →  admit each  ⇄  extend the schema
- *                 →  batch  →  memory store (version rule, WAL, hot tile)  →  outcome
+ *   backpressure  →  table  →  admit each record  ⇄  extend the schema
+ *                 →  route  →  memory store (version rule, WAL, hot tile)  →  outcome
  *
  * A request fails as a whole (ServiceError) only before any of it is stored. After that, each
  * record has its own outcome: rejected records are listed, and all others are durable when the
@@ -12,7 +12,7 @@
  * written to the tile that covers their time in the same way. They are counted for the magnetic
  * store, which they reach with that tile. As in Timestream, the response omits late records that
  * lose by the version rule: they are dropped and listed in the table's rejected-records reports
- * (late-losses.ts). Callers can request exact per-record outcomes instead (`DecodedWrite.isReported`),
+ * (late-losses.ts). Callers can request exact per-record outcomes instead (`WriteSettings.isReported`),
  * which is slower where rows overlap sealed ones (conflict-checker.ts).
  *
  * In a cluster, each process stores the rows of its own tiles, and forwards the request to the
@@ -36,11 +36,9 @@ import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
 import { admitRecords } from './admit.ts';
+import type { RecordBatch } from './batch/record-batch.ts';
 import type { EarlierRows } from './conflict-checker.ts';
-import type { DecodedWrite } from './decoded-write.ts';
 import { type LateLosses, lateLossesOf } from './late-losses.ts';
-import { mergeRecords } from './merge.ts';
-import { MergedRows } from './merged-rows.ts';
 import { type IngestMetrics, ingestMetrics } from './metrics.ts';
 import { type Rejection, versionRejection } from './reasons.ts';
 import {
@@ -51,6 +49,7 @@ import {
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
+import { RecordStates } from './record-states.ts';
 import { RejectionLog } from './rejection-log.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { TableWrites } from './table-writes.ts';
@@ -88,7 +87,7 @@ interface LogDisk {
 }
 
 /**
- * Number of MergedRows objects kept for reuse, each about 60 KB: as many as there are usually
+ * Number of RecordStates objects kept for reuse: as many as there are usually
  * requests in flight.
  */
 const SPARE_ROWS_MAX = 64;
@@ -116,7 +115,7 @@ export class Ingest {
   readonly #tables = new Map<TableId, TableWrites>();
   readonly #attempts: WriteAttempts;
   readonly #holds = new TileHolds();
-  readonly #spareRows: MergedRows[] = [];
+  readonly #spareRows: RecordStates[] = [];
   readonly #inFlight = new Shares(WRITES_IN_FLIGHT_MAX);
 
   constructor(options: IngestOptions) {
@@ -143,36 +142,36 @@ export class Ingest {
   }
 
   /**
-   * Stores the records in a table of the account. The request object may be reused when the promise
+   * Stores the records in a table of the account. The batch may be reused when the promise
    * has settled.
    */
-  write(decoded: DecodedWrite, accountId: string): Promise<IngestOutcome> {
-    decoded.takenMs = this.#clock.nowMs();
+  write(batch: RecordBatch, accountId: string): Promise<IngestOutcome> {
+    batch.settings.takenMs = this.#clock.nowMs();
     return this.#withBackpressure(accountId, async () => {
-      const destination = { accountId, database: decoded.databaseName, table: decoded.tableName };
+      const destination = { accountId, database: batch.database, table: batch.table };
       try {
-        const outcome = await this.#route(decoded, accountId);
+        const outcome = await this.#route(batch, accountId);
         const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
         if (rejected.length > 0)
           this.rejections.add(destination, rejected.length, rejected.at(-1)!.reason);
         return outcome;
       } catch (error) {
         if (error instanceof ServiceError && LASTING_ERRORS.includes(error.name))
-          this.rejections.add(destination, decoded.records, error.message);
+          this.rejections.add(destination, batch.error?.records ?? batch.records, error.message);
         throw error;
       }
     });
   }
 
-  async #route(decoded: DecodedWrite, accountId: string): Promise<IngestOutcome> {
-    let outcomes = await this.#take(decoded, this.#tableOf(decoded, accountId), undefined);
+  async #route(batch: RecordBatch, accountId: string): Promise<IngestOutcome> {
+    let outcomes = await this.#take(batch, this.#tableOf(batch, accountId), undefined);
     for (let attempt = 1; ; attempt++) {
       const records = recordsLeft(outcomes);
       if (records.size === 0) return ingestOutcome(outcomes);
       if (this.#others === undefined || attempt > ROUTING_ATTEMPTS_MAX) throw ownersBusy();
-      this.#others.checkFence(decoded);
-      const { id: table } = this.#tableOf(decoded, accountId);
-      for (const others of await this.#others.write(decoded, { table, records })) {
+      this.#others.checkFence(batch.settings);
+      const { id: table } = this.#tableOf(batch, accountId);
+      for (const others of await this.#others.write(batch, { table, records })) {
         outcomes = combineOutcomes(outcomes, others);
       }
     }
@@ -182,23 +181,19 @@ export class Ingest {
    * Continues a request that another process has begun: stores its rows in those of the shards that
    * this process owns.
    */
-  writeShards(
-    decoded: DecodedWrite,
-    { table, shards }: ShardRows,
-  ): Promise<readonly RecordOutcome[]> {
+  writeShards(batch: RecordBatch, { table, shards }: ShardRows): Promise<readonly RecordOutcome[]> {
     const owner = this.#catalog.tableById(table)?.account;
     const { accountId } = owner === undefined ? this.#catalog.own : this.#catalog.forAccount(owner);
     return this.#withBackpressure(accountId, async () => {
       const isBehind =
         this.#catalog.tableById(table) === undefined ||
-        (decoded.isInsert && !openInsert(this.#catalog.state.inserts, decoded.load));
+        (batch.settings.isInsert && !openInsert(this.#catalog.state.inserts, batch.settings.load));
       if (isBehind) await this.#catalog.catchUp();
       const entry = presentTable(this.#catalog, table);
-      if (entry === undefined) throw missingTable(decoded.tableName);
+      if (entry === undefined) throw missingTable(batch.table);
       // The other process may have received the request by line protocol or remote write.
-      decoded.versionMin = 0;
-      decoded.dimensionsMax = LABELS_PER_TABLE_MAX;
-      return await this.#take(decoded, entry, shards);
+      batch.settings.dimensionsMax = LABELS_PER_TABLE_MAX;
+      return await this.#take(batch, entry, shards);
     });
   }
 
@@ -228,15 +223,15 @@ export class Ingest {
   }
 
   async #take(
-    decoded: DecodedWrite,
+    batch: RecordBatch,
     table: TableEntry,
     only: ReadonlySet<ShardId> | undefined,
   ): Promise<readonly RecordOutcome[]> {
-    const rows = this.#spareRows.pop() ?? new MergedRows();
+    const rows = this.#spareRows.pop() ?? new RecordStates();
     try {
-      return await this.#write({ decoded, rows, only }, table);
+      return await this.#write({ batch, rows, only }, table);
     } finally {
-      rows.release();
+      rows.batches.clear();
       if (this.#spareRows.length < SPARE_ROWS_MAX) this.#spareRows.push(rows);
     }
   }
@@ -283,26 +278,27 @@ export class Ingest {
 
   async #write(
     {
-      decoded,
+      batch,
       rows,
       only,
     }: {
-      readonly decoded: DecodedWrite;
-      readonly rows: MergedRows;
+      readonly batch: RecordBatch;
+      readonly rows: RecordStates;
       readonly only: ReadonlySet<ShardId> | undefined;
     },
     requested: TableEntry,
   ): Promise<readonly RecordOutcome[]> {
     let table = requested;
-    if (decoded.load !== '' && this.#hasOlderMembers()) decoded.load = '';
-    const nowMs = decoded.takenMs ?? this.#clock.nowMs();
+    if (batch.settings.load !== '' && this.#hasOlderMembers()) batch.settings.load = '';
+    const nowMs = batch.settings.takenMs ?? this.#clock.nowMs();
     const writes = this.#writesOf(table);
-    mergeRecords(decoded, writes, rows);
+    rows.begin(batch.records);
 
     const admit = () =>
-      admitRecords(rows, table, {
-        window: new TimeWindow(table, nowMs, decoded),
-        dimensionsMax: decoded.dimensionsMax,
+      admitRecords(batch, rows, {
+        table,
+        writes,
+        window: new TimeWindow(table, nowMs, batch.settings),
       });
     let additions = admit();
     if (this.#others !== undefined && hasCatalogRejection(rows)) {
@@ -321,7 +317,7 @@ export class Ingest {
     }
 
     const losers = await storeRows(
-      decoded,
+      batch,
       rows,
       { table, writes, only },
       {
@@ -334,17 +330,15 @@ export class Ingest {
         fence: this.#others,
       },
     );
-    if (decoded.isReported) for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
+    if (batch.settings.isReported)
+      for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
     const lost = losers.filter(({ recordIndex }) => rows.isLate[recordIndex] === 1);
-    if (lost.length > 0) this.#losses?.add(lateLossesOf({ decoded, rows, table, lost }));
-    const reporting = { lateDropped: lost.length, isReported: decoded.isReported };
+    if (lost.length > 0) this.#losses?.add(lateLossesOf(batch, table, lost));
+    const reporting = { lateDropped: lost.length, isReported: batch.settings.isReported };
     return this.#outcomes(rows, losers, reporting);
   }
 
-  #tableOf(
-    { databaseName: database, tableName: table }: DecodedWrite,
-    accountId: string,
-  ): TableEntry {
+  #tableOf({ database, table }: RecordBatch, accountId: string): TableEntry {
     const entry = this.#catalog.forAccount(accountId).table({ database, table });
     if (entry.view === undefined) return entry;
     throw validation(`${database}.${table} is a view, so records cannot be written to it.`);
@@ -366,7 +360,7 @@ export class Ingest {
   }
 
   #outcomes(
-    rows: MergedRows,
+    rows: RecordStates,
     losers: readonly RejectedRow[],
     { lateDropped, isReported }: { readonly lateDropped: number; readonly isReported: boolean },
   ): readonly RecordOutcome[] {
@@ -407,7 +401,7 @@ export class Ingest {
 /** The kinds of rejection that a change of the table's definition can lift. */
 const CATALOG_REJECTIONS: readonly unknown[] = ['type-conflict', 'time', 'partition-key'];
 
-function hasCatalogRejection({ rejection, count }: MergedRows): boolean {
+function hasCatalogRejection({ rejection, count }: RecordStates): boolean {
   for (let row = 0; row < count; row++) {
     if (CATALOG_REJECTIONS.includes(rejection[row]?.kind)) return true;
   }
@@ -439,7 +433,7 @@ export interface OtherOwners extends Fence {
    * limited time for a shard that is changing owner. Rejects if an owner fails the whole request.
    * Rows stored by other owners then remain, and are accepted as duplicates on retry.
    */
-  write(decoded: DecodedWrite, left: RecordsLeft): Promise<readonly PartialOutcomes[]>;
+  write(batch: RecordBatch, left: RecordsLeft): Promise<readonly PartialOutcomes[]>;
 }
 
 export interface RecordsLeft {

@@ -2,7 +2,7 @@
 import type { TableId } from '../base/brand.ts';
 import { lockedByInsert, ServiceError } from '../base/errors.ts';
 import { type Inserts, insertsInto, isRunning } from '../catalog/api.ts';
-import type { DecodedWrite } from './decoded-write.ts';
+import type { WriteSettings } from './batch/record-batch.ts';
 
 /**
  * Returns the ids of the INSERTs whose rows the write must not meet, if there are any. Throws a
@@ -11,7 +11,7 @@ import type { DecodedWrite } from './decoded-write.ts';
  */
 export function lockedLoadsOf(
   inserts: Inserts,
-  { isInsert, load }: Pick<DecodedWrite, 'isInsert' | 'load'>,
+  { isInsert, load }: Pick<WriteSettings, 'isInsert' | 'load'>,
   table: TableId,
 ): readonly string[] | undefined {
   if (isInsert && !isRunning(inserts, load)) {

@@ -13,6 +13,9 @@ interface RowBatch {
   readonly batch: WriteBatch;
 }
 
+/** Writes to more local tiles than this are rare, so further batches are not kept for reuse. */
+const KEPT_MAX = 4;
+
 export class RowBatches {
   readonly #batches: RowBatch[] = [];
   #count = 0;
@@ -38,8 +41,7 @@ export class RowBatches {
 
   clear(): void {
     for (let i = 0; i < this.#count; i++) this.#batches[i]!.batch.clear();
-    // Requests over many tiles are rare, so only one batch is kept for reuse.
-    if (this.#batches.length > 1) this.#batches.length = 1;
+    if (this.#batches.length > KEPT_MAX) this.#batches.length = KEPT_MAX;
     this.#count = 0;
   }
 }

@@ -39,18 +39,18 @@ import {
   WouldReplace,
 } from '../memory/api.ts';
 import { type Manifest, ManifestsNeeded, shardOf, type Tile } from '../tiles/api.ts';
+import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import { ConflictChecker, type EarlierRows, losesElsewhere } from './conflict-checker.ts';
-import type { DecodedWrite } from './decoded-write.ts';
-import { fillBatches } from './fill-batch.ts';
+import { fillBatches, RoutedSeries } from './fill-batch.ts';
 import { lockedLoadsOf } from './insert-locks.ts';
-import type { MergedRows } from './merged-rows.ts';
+import type { RecordStates } from './record-states.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileHolds } from './tile-holds.ts';
 import type { WriteAttempts } from './write-attempts.ts';
 
 export interface Fence {
   /** Throws if the sender has given up this attempt of the write, and has resent it. */
-  checkFence(decoded: DecodedWrite): void;
+  checkFence(settings: WriteSettings): void;
 }
 
 export interface RowStoreOptions {
@@ -80,28 +80,31 @@ const NO_RECORDS: ReadonlySet<number> = new Set();
 
 /** Resolves with the rows that the version rule rejected. */
 export async function storeRows(
-  decoded: DecodedWrite,
-  rows: MergedRows,
+  records: RecordBatch,
+  rows: RecordStates,
   target: RowTarget,
   store: RowStoreOptions,
 ): Promise<readonly RejectedRow[]> {
   const { table, writes, only } = target;
   const { catalog, memory, holds, earlier, attempts } = store;
+  const { settings } = records;
+  const seriesOf = (record: number) => new RoutedSeries(records, record, target);
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
   let isPartlyStored = false;
   let checker: ConflictChecker | undefined;
   let mergeable = NO_RECORDS;
-  for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX; attempt++) {
+  for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX + rows.count; attempt++) {
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
     if (writes.isOutdated) throw renamedMeanwhile();
-    store.fence?.checkFence(decoded);
-    const lockedLoads = lockedLoadsOf(catalog.state.inserts, decoded, table.id);
+    store.fence?.checkFence(settings);
+    const lockedLoads = lockedLoadsOf(catalog.state.inserts, settings, table.id);
     let unready: Tile | undefined;
     try {
-      unready = fillBatches(decoded, rows, {
+      unready = fillBatches(records, rows, {
         table,
+        writes,
         memory,
         routes: writes.routes(catalog.state.tiles),
         remoteShard: (tile) => remoteShardOf(tile, store, only),
@@ -118,14 +121,14 @@ export async function storeRows(
     }
     const { used } = rows.batches;
     for (const { batch } of used) batch.lockedLoads = lockedLoads;
-    if (earlier !== undefined && (decoded.isReported || decoded.isSentAgain || lockedLoads))
-      checker ??= new ConflictChecker(earlier, attempts, decoded);
-    const checking = checker?.check(rows, table);
+    if (earlier !== undefined && (settings.isReported || settings.isSentAgain || lockedLoads))
+      checker ??= new ConflictChecker(earlier, attempts, settings);
+    const checking = checker?.check(rows, table, seriesOf);
     if (checking !== undefined) {
       await checking;
       continue;
     }
-    attempts.add(decoded, used);
+    attempts.add(settings, used);
     for (const { tile, batch } of used) {
       const hasEarlier = earlier !== undefined && tile.objects.length + tile.frozen.length > 0;
       batch.mergeable = hasEarlier ? mergeable : undefined;
@@ -149,7 +152,13 @@ export async function storeRows(
         const current = catalog.state.tiles.tile(tile.id);
         if (current === undefined) continue;
         if (
-          await losesElsewhere(earlier, merges, { rows, table, tile: current, generation, batch })
+          await losesElsewhere(earlier, merges, {
+            seriesOf,
+            table,
+            tile: current,
+            generation,
+            batch,
+          })
         )
           await openGeneration(catalog, tile.id, generation);
         // A seal may have moved rows out of reach of the check, which is then repeated.
@@ -196,7 +205,7 @@ function remoteShardOf(
 }
 
 function markStored(
-  rows: MergedRows,
+  rows: RecordStates,
   batch: { readonly rows: number; readonly recordIndex: Int32Array },
 ): void {
   for (let row = 0; row < batch.rows; row++) rows.isStored[batch.recordIndex[row]!] = 1;

@@ -1,22 +1,24 @@
 /**
- * Per-table state that ingest caches between requests: column types, tile routes, and the count of
- * rejected records. The memos of dimensions and measures refer to it.
+ * Per-table state that ingest caches between requests: the forms and shapes that the schema is known
+ * to contain, column types and tile routes.
  */
 
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { StoredType } from '../base/types.ts';
-import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
-import type { ColumnTypes } from '../memory/api.ts';
+import {
+  ATTRIBUTE_COLUMN_FIRST,
+  SCALAR_TYPES,
+  type TableEntry,
+  type TableSchema,
+} from '../catalog/api.ts';
+import { type ColumnTypes, SeriesHasher } from '../memory/api.ts';
 import type { TileIndex } from '../tiles/api.ts';
+import type { MeasureShape } from './batch/measure-shape.ts';
+import type { AdmittedForm, Series, SeriesForm } from './batch/series.ts';
 import { TileRoutes } from './tile-routes.ts';
-
-interface DimensionIds {
-  readonly schema: TableSchema;
-  readonly names: readonly string[];
-  readonly ids: readonly number[];
-}
+import { MULTI } from './value-type.ts';
 
 export class TableWrites {
   readonly table: TableId;
@@ -25,8 +27,10 @@ export class TableWrites {
   #columnTypes: ColumnTypes | undefined;
   #tiles: TileIndex | undefined;
   #routes: TileRoutes | undefined;
-  /** Ids for the most recently used list of names, which similar series share. */
-  #ids: DimensionIds | undefined;
+  readonly #forms = new WeakMap<SeriesForm, AdmittedForm>();
+  readonly #columns = new WeakMap<MeasureShape, Int32Array>();
+  #lastShape: MeasureShape | undefined;
+  #lastColumns: Int32Array | undefined;
 
   constructor(table: TableId) {
     this.table = table;
@@ -51,13 +55,41 @@ export class TableWrites {
     return this.#columnTypes;
   }
 
-  /** Ids of the names, all of which the schema has to contain. */
-  dimensionIds(schema: TableSchema, names: readonly string[]): readonly number[] {
-    if (this.#ids?.names !== names || this.#ids.schema !== schema) {
-      const ids = names.map((name) => assertDefined(schema.dimensionId(name), `dimension ${name}`));
-      this.#ids = { schema, names, ids };
+  /** Returns undefined unless the schema is known to have all names of the series. */
+  admitted({ admitted, form }: Series): AdmittedForm | undefined {
+    return admitted?.owner === this ? admitted : this.#forms.get(form);
+  }
+
+  /** The schema must contain all names of the form, and its measure name must have this type. */
+  admit(form: SeriesForm, type: number, { schema, partitionKey }: TableEntry): AdmittedForm {
+    const { names, measureName } = form;
+    const dimensionIds = names.map((name) => assertDefined(schema.dimensionId(name), name));
+    const keys = dimensionIds.map((id) => assertDefined(schema.seriesKey(id), 'a dimension'));
+    const isByMeasure = partitionKey.kind === 'measure';
+    // The record may have a former name of the dimension.
+    const keyAt = isByMeasure
+      ? -1
+      : dimensionIds.indexOf(schema.dimensionId(partitionKey.name) ?? -1);
+    const constantKey = isByMeasure ? measureName : '';
+    const hasher = new SeriesHasher(keys, measureName, keyAt < 0 ? constantKey : keyAt);
+    const admitted = { owner: this, type, dimensionIds, hasKeyDimension: keyAt >= 0, hasher };
+    this.#forms.set(form, admitted);
+    form.charge();
+    return admitted;
+  }
+
+  /** The column of each value, if the schema has all of them with the right types, and none twice. */
+  columnsOf(shape: MeasureShape, schema: TableSchema): Int32Array | undefined {
+    if (shape === this.#lastShape) return this.#lastColumns;
+    let columns = this.#columns.get(shape);
+    if (columns === undefined) {
+      columns = findColumns(shape, schema);
+      if (columns === undefined) return undefined;
+      this.#columns.set(shape, columns);
     }
-    return this.#ids.ids;
+    this.#lastShape = shape;
+    this.#lastColumns = columns;
+    return columns;
   }
 
   routes(tiles: TileIndex): TileRoutes {
@@ -67,6 +99,21 @@ export class TableWrites {
     }
     return this.#routes;
   }
+}
+
+function findColumns(shape: MeasureShape, schema: TableSchema): Int32Array | undefined {
+  // The columns of single values are in the order of the type codes.
+  if (shape.type !== MULTI) return Int32Array.of(shape.type - 1);
+  const columns = new Int32Array(shape.length);
+  for (const [at, { name, type }] of shape.attributes().entries()) {
+    const index = schema.attributeIndex(name);
+    if (index === undefined || schema.attributes[index]!.type !== type) return undefined;
+    columns[at] = ATTRIBUTE_COLUMN_FIRST + index;
+  }
+  // After a rename, two names can refer to the same column.
+  return schema.formerNames.size > 0 && new Set(columns).size < columns.length
+    ? undefined
+    : columns;
 }
 
 function typeOfColumn(schema: TableSchema, columnId: number): StoredType {

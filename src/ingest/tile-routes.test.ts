@@ -47,7 +47,7 @@ function corners(index: TileIndex): readonly (readonly [space: bigint, time: big
 
 function found(routes: TileRoutes, space: bigint, time: bigint): number {
   const halves = new Int32Array(new BigInt64Array([time]).buffer);
-  const coordinate = { high: Number(space >> 32n), low: Number(space & 0xffff_ffffn) };
+  const coordinate = { spaceHigh: Number(space >> 32n) | 0, spaceLow: Number(space & 0xffff_ffffn) | 0 };
   return routes.find(coordinate, halves[0]!, halves[1]!).id;
 }
 
@@ -88,5 +88,5 @@ test('a route includes the active generation of its tile', () => {
   const index = TileIndex.empty
     .withTable(TABLE, 1 as TileId)
     .withGeneration({ tile: 1 as TileId, generation: 2 as GenerationId });
-  expect(new TileRoutes(TABLE, index).find({ high: 0, low: 0 }, 0, 0).active).toBe(2);
+  expect(new TileRoutes(TABLE, index).find({ spaceHigh: 0, spaceLow: 0 }, 0, 0).active).toBe(2);
 });

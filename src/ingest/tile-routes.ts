@@ -17,6 +17,12 @@ const RECENT_TILES_MAX = 16;
 const SPACE_END = 1n << 64n;
 const TIME_END = 1n << 63n;
 
+/** The halves of a series' coordinate, which may be signed. */
+interface Placed {
+  readonly spaceHigh: number;
+  readonly spaceLow: number;
+}
+
 export class TileRoutes {
   readonly #table: TableId;
   readonly #tiles: TileIndex;
@@ -29,7 +35,7 @@ export class TileRoutes {
   }
 
   /** The tile of a row whose time is given as halves. Throws ManifestsNeeded if it is offloaded. */
-  find(space: SpaceCoordinate, lo: number, hi: number): Tile {
+  find(space: Placed, lo: number, hi: number): Tile {
     const recent = this.#recent;
     for (let i = 0; i < recent.length; i++) {
       if (recent[i]!.contains(space, lo, hi)) return recent[i]!.tile;
@@ -47,8 +53,8 @@ export class TileRoutes {
   }
 }
 
-function coordinateOf({ high, low }: SpaceCoordinate): bigint {
-  return (BigInt(high) << 32n) | BigInt(low);
+function coordinateOf({ spaceHigh, spaceLow }: Placed): bigint {
+  return (BigInt(spaceHigh >>> 0) << 32n) | BigInt(spaceLow >>> 0);
 }
 
 /** A tile and its rectangle. An upper bound at the end of the plane is left out. */
@@ -68,7 +74,7 @@ class TileBounds {
     this.#spaceUntil = spaceHi >= SPACE_END ? undefined : spaceOf(spaceHi);
   }
 
-  contains(space: SpaceCoordinate, lo: number, hi: number): boolean {
+  contains(space: Placed, lo: number, hi: number): boolean {
     const from = this.#timeFrom;
     if (compareInt64(lo, hi, from.lo, from.hi) < 0) return false;
     const until = this.#timeUntil;
@@ -82,6 +88,6 @@ function spaceOf(coordinate: bigint): SpaceCoordinate {
   return { high: Number(coordinate >> 32n), low: Number(coordinate & 0xffff_ffffn) };
 }
 
-function isBelow(a: SpaceCoordinate, b: SpaceCoordinate): boolean {
-  return a.high < b.high || (a.high === b.high && a.low < b.low);
+function isBelow({ spaceHigh, spaceLow }: Placed, { high, low }: SpaceCoordinate): boolean {
+  return spaceHigh >>> 0 < high || (spaceHigh >>> 0 === high && spaceLow >>> 0 < low);
 }

@@ -11,9 +11,9 @@ import { ATTEMPTS_REMEMBERED_MAX, RETRY_AGE_MS_MAX } from '../base/limits/write.
 import type { TableEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { DeletedRows, Tile } from '../tiles/api.ts';
-import type { DecodedWrite } from './decoded-write.ts';
+import type { WriteSettings } from './batch/record-batch.ts';
 
-type Request = Pick<DecodedWrite, 'invocation' | 'isSentAgain'>;
+type Request = Pick<WriteSettings, 'invocation' | 'isSentAgain'>;
 type Deletion = Pick<DeletedRows, 'atMs' | 'mutationId'>;
 
 /** Whether an earlier attempt of a request wrote its rows before a deletion. */

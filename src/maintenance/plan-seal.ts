@@ -24,7 +24,7 @@ export interface SealSources {
   readonly snapshots: readonly TileSnapshot[];
   /** Whether rows overwritten by imports and batch loads are retained. */
   readonly keepsReplaced?: boolean;
-  /** Present if the objects are re-tiled into these slots. */
+  /** Present if the objects, or a generation without any, are divided by series into these slots. */
   readonly slots?: readonly Slot[];
 }
 

@@ -13,6 +13,8 @@
  * are long, and by its third rewrite. When the window has stopped growing, what is left in each
  * slot is passed down and settled.
  *
+ * A large generation with short series takes the first step when it is sealed.
+ *
  * Every step is an ordinary compaction of bounded size. Slots only guide this policy: queries prune
  * by the keys that an object really has, so an uneven split costs time and never a row.
  */
@@ -97,6 +99,30 @@ export function nextRetiling(
     }
   }
   return undefined;
+}
+
+/** Whether a generation has series that recur, and so many that objects by time would be re-tiled. */
+export function isWide(
+  { rows, series }: { readonly rows: number; readonly series: number },
+  objectRowsMax: number,
+): boolean {
+  return (
+    series * longSeriesRows(objectRowsMax) > objectRowsMax &&
+    rows >= series * OBJECTS_PER_SERIES_MIN
+  );
+}
+
+/** Returns the slots of the objects for a wide generation, unless it is too small to be split. */
+export function sealedSlots(
+  { rows, series }: { readonly rows: number; readonly series: number },
+  objectRowsMax: number,
+): readonly Slot[] | undefined {
+  const objects = objectsFor(rows, objectRowsMax);
+  if (objects < 2 || objects > FAN_OUT * INPUTS_MAX) return undefined;
+  if (rows >= series * longSeriesRows(objectRowsMax)) return Array<Slot>(objects).fill(SETTLED);
+  if (objects < FAN_OUT / 2) return undefined;
+  const each = Math.ceil(objects / FAN_OUT);
+  return Array.from({ length: each * FAN_OUT }, (_, part) => `${Math.floor(part / each)}`);
 }
 
 /** Returns the oldest objects, up to the size of one step. */

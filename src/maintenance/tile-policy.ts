@@ -34,7 +34,15 @@ import {
 } from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { isLargeObject, objectWeight, totalWeight } from './object-size.ts';
-import { awaitsRetiling, nextRetiling, type Retiling, slotOf, undescribed } from './retiling.ts';
+import {
+  awaitsRetiling,
+  isWide,
+  longSeriesRows,
+  nextRetiling,
+  type Retiling,
+  slotOf,
+  undescribed,
+} from './retiling.ts';
 import type { TileSettings } from './tile-settings.ts';
 import { DAY, nanosOf, newestOf, sliceOf, spanMax } from './tile-times.ts';
 import {
@@ -111,6 +119,10 @@ const OVERLAPPING_MIN = 4;
 const OVERLAPPING_MAX = 8;
 /** Writes to a tile wait for a seal while it joins a window, and that reads each of its objects. */
 const JOINING_OBJECTS_MAX = 32;
+/** A wide tile has at most this many times the usual rows, which bounds its WAL and its seal. */
+const WIDE_GROWTH_MAX = 20;
+/** Its series grow a little longer than necessary, because some of its objects get shorter ones. */
+const LONG_MARGIN = 1.2;
 
 export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const { rectangle, objects, frozen } = tile;
@@ -247,29 +259,56 @@ function isOld(generation: GenerationId, { ageOf, settings }: TileFacts): boolea
 
 function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask | undefined {
   const { settings } = facts;
-  const { rows, bytes } = facts.usageOf(active);
+  const usage = facts.usageOf(active);
+  const { rows, bytes } = usage;
   if (rows === 0) {
     // Views count the whole tile as changing while it has a generation, even one without rows.
     const isIdle =
       facts.views && tile.rectangle.timeLo < horizons(facts).memory && isOld(active, facts);
     return isIdle ? { kind: 'seal', why: 'late' } : undefined;
   }
-  const isLarge = rows >= settings.hotRowsMax || bytes >= settings.hotBytesMax;
   const extent = facts.extentOf(active);
   if (extent === undefined) return undefined;
   const { memory } = horizons(facts);
+  const parts = partsFor(facts.rateOf(active), settings);
+  const fullness = fullnessOf(tile, usage, extent, facts);
+  // A tile that has to be split for its rate does not wait for its series to grow.
+  const isLarge = fullness >= 1 || (parts > 1 && rows >= settings.hotRowsMax);
   // Sealed rows may be newer than the hot ones that came after them.
   const newest = newestOf(storedIn(tile), extent.newest);
   const isCuttable = newest + 1n < tile.rectangle.timeHi;
   // A backfill is also outside the memory retention, but more of it is coming, so check the age.
   const isIdle = newest < memory && isOld(active, facts);
   if (isCuttable && (isLarge || isIdle || isLong(extent, bytes, facts))) {
-    return { kind: 'cut', parts: partsFor(facts.rateOf(active), settings) };
+    return { kind: 'cut', parts };
   }
   // A cut does not help if rows keep arriving below the newest one; only a seal does.
-  const isOverfull = rows >= settings.hotRowsMax * 2 || bytes >= settings.hotBytesMax * 2;
+  const isOverfull = fullness >= 2;
   const isLate = tile.objects.length > 0 && extent.oldest < memory && isOld(active, facts);
   return isOverfull || isLate ? { kind: 'seal', why: 'late' } : undefined;
+}
+
+/**
+ * Returns the size of a generation as a share of that at which it is cut. Every generation indexes,
+ * logs and seals its series again, so one with many series grows until they are long.
+ */
+function fullnessOf(
+  { objects }: Tile,
+  usage: GenerationUsage,
+  { oldest, newest }: TimeExtent,
+  { settings, windows, retention }: TileFacts,
+): number {
+  const { hotRowsMax, objectRowsMax } = settings;
+  const { rows, bytes, series } = usage;
+  const plain = Math.max(rows / hotRowsMax, bytes / settings.hotBytesMax);
+  if (windows === undefined || objects.length > 0 || !isWide(usage, objectRowsMax)) return plain;
+  const wide = Math.max(
+    rows /
+      Math.min(WIDE_GROWTH_MAX * hotRowsMax, series * longSeriesRows(objectRowsMax) * LONG_MARGIN),
+    bytes / settings.wideBytesMax,
+    (2 * Number(newest - oldest)) / Number(spanMax(retention)),
+  );
+  return Math.min(plain, wide);
 }
 
 /** Whether the hot rows span enough time that a new tile should begin. */

@@ -8,6 +8,8 @@ export interface TileSettings {
   /** A hot tile that reaches this many rows or bytes is cut above its newest row. */
   readonly hotRowsMax: number;
   readonly hotBytesMax: number;
+  /** A tile with many short series may grow up to this size instead. */
+  readonly wideBytesMax: number;
   /**
    * Above this ingest rate, a cut also splits the key space, into at most `splitPartsMax` tiles.
    */
@@ -54,6 +56,7 @@ export function tileSettings({
     keepDeletedMs,
     hotRowsMax,
     hotBytesMax: Math.min(DEFAULTS.hotBytesMax * Math.max(1, scale), storeBytesMax / 4),
+    wideBytesMax: Math.min(DEFAULTS.wideBytesMax * Math.max(1, scale), storeBytesMax / 3),
     rowsPerSecondMax: DEFAULTS.rowsPerSecondMax * scale,
     splitPartsMax: shards === 1 ? 1 : DEFAULTS.splitPartsMax,
     objectRowsMax: Math.ceil(DEFAULTS.objectRowsMax * scale),
@@ -65,6 +68,7 @@ const DEFAULTS: TileSettings = {
   // use.
   hotRowsMax: 2_000_000,
   hotBytesMax: 256 * 1024 * 1024,
+  wideBytesMax: 1024 * 1024 * 1024,
   // At this rate a tile fills in two minutes. Any faster, and its series table would outweigh its
   // rows.
   rowsPerSecondMax: 20_000,

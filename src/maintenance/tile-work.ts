@@ -26,11 +26,13 @@ import { ALL_TIMES } from '../base/types.ts';
 import { readSetOf } from '../catalog/api.ts';
 import { type Timers, within } from '../host/timers.ts';
 import type { Ingest } from '../ingest/api.ts';
+import type { TileSnapshot } from '../memory/api.ts';
 import { generationsOf, storedIn } from '../tiles/api.ts';
 import { expiredTimes } from './expired-times.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { ObjectReplacer, type ObjectReplacerOptions, type SealSources } from './object-replacer.ts';
+import { isWide, sealedSlots } from './retiling.ts';
 import { SealAbandoned } from './seal-protocol.ts';
 import {
   type SealRecord,
@@ -40,6 +42,7 @@ import {
 } from './tile-commits.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
 import type { TileTask } from './tile-policy.ts';
+import { spanMax } from './tile-times.ts';
 
 export interface TileWorkOptions extends ObjectReplacerOptions, TileCommitOptions {
   readonly ingest: Ingest;
@@ -135,13 +138,27 @@ export class TileWork {
         : memory.snapshot(generation, ALL_TIMES),
     );
     try {
-      await this.objects.replace({ ...found, snapshots }, ['seal: written', 'seal: put all']);
+      const slots = this.#slotsOf(found, snapshots);
+      await this.objects.replace({ ...found, snapshots, ...(slots && { slots }) }, [
+        'seal: written',
+        'seal: put all',
+      ]);
     } finally {
       for (const snapshot of snapshots) snapshot.release();
     }
     this.#options.reached('seal: recorded');
     await memory.trimLogs();
     this.#options.reached('seal: trimmed');
+  }
+
+  /** Returns slots if the first rows of a tile are to be divided by series instead of by time. */
+  #slotsOf({ table, tile }: TileRead, [only, other]: readonly TileSnapshot[]) {
+    const { settings, hasOlderMembers } = this.#options;
+    if (only === undefined || other !== undefined || tile.objects.length > 0) return undefined;
+    const { statistics } = only;
+    if (hasOlderMembers?.() || !isWide(statistics, settings.objectRowsMax)) return undefined;
+    const fitsWindow = statistics.maxTime! - statistics.minTime! <= spanMax(table.retention);
+    return fitsWindow ? sealedSlots(statistics, settings.objectRowsMax) : undefined;
   }
 
   /**

@@ -14,6 +14,7 @@
 export type { LentMemory } from './chunks/arena.ts';
 export { halvesOf } from './chunks/halves.ts';
 export { LentChunks } from './chunks/lent-chunks.ts';
+export { ChunkTimes } from './chunks/row-keys.ts';
 export type { SharedBlock, SharedBlocks } from './chunks/shared-blocks.ts';
 export { byteOf, type SlabFeed, type SlabHandle, Slabs, slabOf } from './chunks/slabs.ts';
 export type {
@@ -44,6 +45,7 @@ export { followCatalog, openGenerations } from './follow-catalog.ts';
 export { WouldMerge, WouldReplace } from './log/batch-check.ts';
 export { MalformedEntry, readEntrySize } from './log/batch-format.ts';
 export { type EntrySummary, summarizeEntry } from './log/entry-summary.ts';
+export { TextList } from './log/text-list.ts';
 export {
   Cells,
   type ColumnTypes,
@@ -51,7 +53,7 @@ export {
 } from './log/write-batch.ts';
 export { createMemoryStore, type MemoryStoreOptions } from './memory-store.ts';
 export type { DictionaryReader } from './series/dictionary.ts';
-export { spaceOf } from './series/series-key.ts';
+export { SeriesHasher, spaceOf } from './series/series-key.ts';
 export { TextNumbers } from './series/text-numbers.ts';
 export { NotOwner } from './shard.ts';
 export { copiedTile } from './snapshot/copied-tile.ts';
@@ -60,6 +62,7 @@ export {
   dividedSlices,
   sampledSnapshot,
   selectedSnapshot,
+  snapshotOfSeries,
   trimmedSnapshot,
 } from './snapshot/cut-snapshot.ts';
 export { LastRows, type SkippedRow } from './snapshot/last-rows.ts';

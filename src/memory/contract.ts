@@ -6,6 +6,7 @@ import type { Rectangle } from '../tiles/api.ts';
 import type { LentMemory } from './chunks/arena.ts';
 import type { SharedBlocks } from './chunks/shared-blocks.ts';
 import type { SlabFeed, Slabs } from './chunks/slabs.ts';
+import type { TextList } from './log/text-list.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 
 /**
@@ -47,6 +48,14 @@ export interface SeriesDefinition {
   readonly partitionKey: string;
   /** The result of spaceOf() for this definition, if the caller knows it. */
   readonly space?: SpaceCoordinate;
+}
+
+/** The same with the values as UTF-8, in the order of their ids. */
+export interface EncodedSeries {
+  readonly measureName: string;
+  readonly dimensionIds: readonly number[];
+  readonly values: TextList;
+  readonly space: SpaceCoordinate;
 }
 
 /**
@@ -256,13 +265,13 @@ export interface MemoryStore {
    * costs a few dictionary look-ups, so ingest keeps its own cache; ids stay valid until the
    * generation is dropped.
    */
-  resolveSeries(generation: GenerationId, definition: SeriesDefinition): number;
+  resolveSeries(generation: GenerationId, series: SeriesDefinition | EncodedSeries): number;
   /**
    * Checks the rows against the version rule, appends the accepted ones to the WAL as one entry,
-   * applies the entry, and resolves. Every later snapshot contains all of these rows. A batch must
-   * fit in one WAL entry (LOG_ENTRY_BYTES_MAX).
+   * applies the entry, and resolves. Every later snapshot contains all of these rows.
    *
    * The promise rejects
+   * - with ValidationException if the entry would exceed LOG_ENTRY_BYTES_MAX;
    * - if the WAL fails. The shard then rejects all writes until own() is called again;
    * - with ThrottlingException if memory, the WAL's queue or the generation's queue is full;
    * - with TileChanged if the rows must be routed again. None of the batch was written;

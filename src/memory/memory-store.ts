@@ -22,6 +22,7 @@ import type { ColumnDefinition } from './chunks/packed-column.ts';
 import { SharedBlocks } from './chunks/shared-blocks.ts';
 import { SlabFeed, type Slabs } from './chunks/slabs.ts';
 import type {
+  EncodedSeries,
   GenerationUsage,
   MemoryStore,
   MemoryUsage,
@@ -146,10 +147,10 @@ class HotTiles implements MemoryStore {
     return this.#generations.has(generation);
   }
 
-  resolveSeries(generation: GenerationId, definition: SeriesDefinition): number {
+  resolveSeries(generation: GenerationId, series: SeriesDefinition | EncodedSeries): number {
     const { tile } = this.#get(generation).writer;
     this.#totals.touch(tile);
-    return tile.series.resolve(definition);
+    return 'values' in series ? tile.series.resolveEncoded(series) : tile.series.resolve(series);
   }
 
   async write(

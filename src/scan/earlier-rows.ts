@@ -21,8 +21,6 @@ import {
   type RemoteTile,
   type RowOfBatch,
   type RowOutcome,
-  type SeriesDefinition,
-  spaceOf,
 } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import {
@@ -51,7 +49,7 @@ export interface EarlierRowsOptions {
 }
 
 interface CheckedRow extends RowOfBatch {
-  readonly series: SeriesDefinition;
+  readonly series: RowOfBatch['series'] & { readonly spaceLow: number };
 }
 
 interface Sources {
@@ -124,7 +122,7 @@ export class EarlierRows {
       if (time < minTime || time > maxTime) return false;
       if (seriesTimes === undefined) return true;
       const { series } = rows[at]!;
-      return mayHaveRow(seriesTimes, (series.space ?? spaceOf(series)).low, time);
+      return mayHaveRow(seriesTimes, series.spaceLow, time);
     });
   }
 

@@ -3,7 +3,6 @@
  * clients.
  */
 
-import { writeRecords } from '../api/api.ts';
 import type { CreatorOf } from '../base/caller.ts';
 import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
@@ -34,27 +33,11 @@ export interface ScheduleDeps {
   readonly registry: Registry;
 }
 
-export function newSchedules({ config, ingest, platform, ...deps }: ScheduleDeps) {
-  const write = writeRecords({ ingest });
-  const context = {
-    requestId: '',
-    region: config.region,
-    address: '',
-    scheme: 'http' as const,
-    host: '',
-    userAgent: '',
-    signal: () => NEVER,
-  };
+export function newSchedules({ config, platform, ...deps }: ScheduleDeps) {
   return new QueryScheduler({
     ...deps,
     queryWorkers: config.queryWorkers,
     random: platform.random,
     timers: platform.timers,
-    write: async (request, caller) => {
-      const { accountId } = caller;
-      await write(Buffer.from(JSON.stringify(request)), { ...context, accountId, caller });
-    },
   });
 }
-
-const NEVER = new AbortController().signal;

@@ -4,12 +4,9 @@
  */
 import { basename } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { BatchPool, BatchSet } from '../../src/api/common/batch.ts';
-import { WriteReport } from '../../src/api/common/write-report.ts';
-import { LineMemory, LineReader } from '../../src/api/influx/line-reader.ts';
-import { precisionOf } from '../../src/api/influx/precision.ts';
 import { ObjectColumns } from '../../src/magnetic/api.ts';
 import { TileIndex } from '../../src/tiles/api.ts';
+import { writeLines } from '../support/line-reader.ts';
 import { Database, EXECUTORS } from './database.ts';
 
 const DAY_SECONDS = 86_400;
@@ -57,17 +54,16 @@ class Table {
 
   /** Writes a point in line protocol, which amends the stored row. */
   async amend(host: string, second: number, fields: string): Promise<void> {
-    const request = {
-      body: Buffer.from(`cpu,host=${host} ${fields} ${startMs + second * 1000}`),
-      precision: precisionOf(new URLSearchParams('precision=ms')),
-      table: this.name,
-      now: { lo: 0, hi: 0 },
-      batches: new BatchSet(new BatchPool(), 'iot'),
-      report: new WriteReport(),
-    };
-    const { decoded } = new LineReader(request, new LineMemory()).next()!;
     const { ingest, catalog } = database.world;
-    expect(await ingest.write(decoded, catalog.own.accountId)).toMatchObject({ kind: 'ingested' });
+    await writeLines(
+      this.name,
+      `cpu,host=${host} ${fields} ${startMs + second * 1000}`,
+      async (batch) => {
+        expect(await ingest.write(batch, catalog.own.accountId)).toMatchObject({
+          kind: 'ingested',
+        });
+      },
+    );
   }
 
   seal(cut = true): Promise<void> {

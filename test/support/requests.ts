@@ -6,10 +6,8 @@ import {
   COMMON_ROW,
   type DecodedWrite,
   TIME_READ,
-  typeName,
-  VARCHAR,
-  WIRE_UNITS,
-} from '../../src/ingest/api.ts';
+} from '../../src/api/timestream/write-records/decoded-write.ts';
+import { typeName, VARCHAR, WIRE_UNITS } from '../../src/ingest/api.ts';
 
 /** The full contents of a request as one comparable value. */
 export function told(decoded: DecodedWrite): unknown {
@@ -29,7 +27,10 @@ function toldRow(decoded: DecodedWrite, row: number): unknown {
   const isRead = decoded.timeState[row] === TIME_READ;
   const hasScalar = scalarStart[row]! >= 0;
   return {
-    dimensions: set?.names.map((name, i) => [name, set.values[i]]),
+    dimensions: set
+      ?.seriesOf('')
+      .dimensions()
+      .map(({ name, value }) => [name, value]),
     measureName: decoded.measureName[row],
     type: typeName(decoded.measureType[row]!),
     time: [decoded.timeState[row], isRead ? decoded.time.i64[row] : undefined],
@@ -38,7 +39,6 @@ function toldRow(decoded: DecodedWrite, row: number): unknown {
     value: hasScalar
       ? Buffer.from(source).toString('utf8', scalarStart[row], scalarEnd[row])
       : undefined,
-    bytes: decoded.valueBytes[row],
     measures: measures[row]!.names.map((name, i) => {
       const cell = decoded.cellStart[row]! + i;
       const type = measures[row]!.types[i]!;

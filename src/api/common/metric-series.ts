@@ -1,15 +1,14 @@
 /** Maps the name and the labels of a Prometheus or OTLP series to a measure name and dimensions. */
 
-import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
+import { DIMENSIONS_PER_RECORD_MAX, LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
-import { DimensionSet } from '../../ingest/api.ts';
+import { Series, type SeriesForm } from '../../ingest/api.ts';
 
-export interface MetricSeries {
-  readonly measureName: string;
-  readonly dimensions: DimensionSet;
-  /** The reason why no sample of this series can be stored, if there is one. */
-  readonly error: string | undefined;
-}
+/** How samples are written. Their senders are told of every conflict. */
+export const SAMPLE_RULES = {
+  version: 1n,
+  settings: { dimensionsMax: LABELS_PER_TABLE_MAX, isReported: true },
+};
 
 /**
  * The dimension that holds the metric's name when the measure name cannot: names of recording rules
@@ -23,19 +22,37 @@ export const NAME_LABEL = '__name__';
  */
 export const OTHER_LABELS = '__labels__';
 
-/** The labels must have no empty values. They may include NAME_LABEL, which is then `metric`. */
-export function metricSeries(metric: string, labels: readonly Label[]): MetricSeries {
+/**
+ * The labels must have no empty values. They may include NAME_LABEL, which is then `metric`. Returns
+ * the reason instead if no sample of the series can be stored.
+ */
+export function metricSeries(metric: string, labels: readonly Label[]): Series | string {
   const measureName = measureNameOf(metric);
   const error = measureNameError(measureName);
-  if (error !== undefined) return unusableSeries(measureName, error);
+  if (error !== undefined) return error;
   if (new Set(labels.map(({ name }) => name)).size < labels.length) {
-    return unusableSeries(measureName, 'duplicate labels');
+    return 'duplicate labels';
   }
   const others = labels.filter(({ name }) => name !== NAME_LABEL);
   if (others.length === 0 || measureName !== metric) {
     others.push({ name: NAME_LABEL, value: metric });
   }
-  return { measureName, dimensions: dimensionsOf(others), error: undefined };
+  const dimensions = dimensionsOf(others);
+  return Series.of(
+    measureName,
+    dimensions.map(({ name }) => name),
+    dimensions.map(({ value }) => value),
+  );
+}
+
+/** Whether metricSeries() would keep these names of a metric and of its other labels as they are. */
+export function isVerbatim({ error, names }: SeriesForm): boolean {
+  return (
+    error === undefined &&
+    names.length <= DIMENSIONS_PER_RECORD_MAX &&
+    !names.includes(OTHER_LABELS) &&
+    !names.includes(NAME_LABEL)
+  );
 }
 
 /** The measure name of a metric, in which colons are replaced. */
@@ -43,28 +60,17 @@ export function measureNameOf(metric: string): string {
   return metric.replaceAll(':', '.');
 }
 
-export function unusableSeries(measureName: string, error: string): MetricSeries {
-  return { measureName, dimensions: new DimensionSet([], []), error };
-}
-
-function dimensionsOf(labels: readonly Label[]): DimensionSet {
+function dimensionsOf(labels: readonly Label[]): readonly Label[] {
   const fitting = labels.filter(
     ({ name }) => name !== OTHER_LABELS && dimensionNameError(name) === undefined,
   );
   if (fitting.length === labels.length && labels.length <= DIMENSIONS_PER_RECORD_MAX) {
-    return dimensionSet(labels);
+    return labels;
   }
   const own = new Set(fitting.slice(0, DIMENSIONS_PER_RECORD_MAX - 1));
   const rest = labels.filter((label) => !own.has(label));
   const value = JSON.stringify(Object.fromEntries(rest.map((each) => [each.name, each.value])));
-  return dimensionSet([...own, { name: OTHER_LABELS, value }]);
-}
-
-function dimensionSet(labels: readonly Label[]): DimensionSet {
-  return new DimensionSet(
-    labels.map(({ name }) => name),
-    labels.map(({ value }) => value),
-  );
+  return [...own, { name: OTHER_LABELS, value }];
 }
 
 export interface Label {

@@ -19,6 +19,8 @@ export class ProtobufCursor {
   readonly bytes: Buffer;
   readonly view: DataView;
   at = 0;
+  /** The offset of the value that field() has passed, after its length if it has one. */
+  from = 0;
 
   constructor(bytes: Buffer) {
     this.bytes = bytes;
@@ -28,6 +30,23 @@ export class ProtobufCursor {
   /** Reads a tag: field number × 8 + wire type. */
   tag(end: number): number {
     return this.small(end);
+  }
+
+  /** Moves past a whole field, and returns its tag. */
+  field(end: number): number {
+    const tag = this.small(end);
+    // No field has the number 0. Without this check, a body of zeros would be an empty message.
+    if (tag < 8) throw malformed();
+    const until = (tag & 7) === BYTES ? this.valueEnd(end) : -1;
+    this.from = this.at;
+    if (until < 0) this.skip(tag, end);
+    else this.at = until;
+    return tag;
+  }
+
+  /** A view of the value that field() has passed. */
+  value(): Buffer {
+    return this.bytes.subarray(this.from, this.at);
   }
 
   /** Reads the length of a value of wire type BYTES, and returns where the value ends. */
@@ -91,11 +110,17 @@ export class ProtobufCursor {
 
   /** Reads a varint below 2^32, as all tags and lengths are. */
   small(end: number): number {
+    return this.at < end && this.bytes[this.at]! < 0x80
+      ? this.bytes[this.at++]!
+      : this.#longer(end);
+  }
+
+  #longer(end: number): number {
     let value = 0;
     for (let i = 0; i < VARINT_BYTES_MAX / 2; i++) {
       if (this.at >= end) throw malformed();
       const byte = this.bytes[this.at++]!;
-      value += (byte & 0x7f) * 2 ** (7 * i);
+      value += (byte & 0x7f) * (1 << (7 * i));
       if (byte < 0x80) return value;
     }
     throw malformed();

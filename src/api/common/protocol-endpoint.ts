@@ -15,7 +15,7 @@ import type { RequestHeaders } from '../../http/route.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
-import type { BatchTarget } from './write-batches.ts';
+import type { BatchTarget } from './write-body.ts';
 import type { WriteQueue, WriteQueues } from './write-queues.ts';
 import { type Noun, WriteReport } from './write-report.ts';
 

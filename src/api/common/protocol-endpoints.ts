@@ -14,7 +14,6 @@ import { prometheusEndpoints } from '../prometheus/endpoints.ts';
 import { resultRoutes } from '../results/endpoint.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';
-import { BatchPool } from './batch.ts';
 import type { EndpointMetrics } from './metrics.ts';
 import { type EndpointContext, type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
 import { TableMaker } from './table-maker.ts';
@@ -57,7 +56,6 @@ export class ProtocolEndpoints {
   open({ region, auditLog, catalog: whole, ...deps }: OpenOptions): void {
     const shared = {
       ...deps,
-      pool: new BatchPool(),
       queues: new WriteQueues({ clock: systemClock, timers: systemTimers }),
     };
     const accounts = new Map<string, EndpointDeps>();

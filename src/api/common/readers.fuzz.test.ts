@@ -4,46 +4,37 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { readBody } from '../../../test/support/line-reader.ts';
 import { requestOf } from '../../../test/support/messages.ts';
 import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/mutations.ts';
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
-import { chargeSeries } from '../../ingest/api.ts';
+import { type BatchWriter, chargeSeries, type Series } from '../../ingest/api.ts';
 import { LineMemory, LineReader } from '../influx/line-reader.ts';
 import { precisionOf } from '../influx/precision.ts';
 import { asVersion1 } from '../prometheus/remote-write-2.ts';
 import { RemoteWriteReader } from '../prometheus/remote-write-reader.ts';
-import { BatchPool, BatchSet } from './batch.ts';
-import type { MetricSeries } from './metric-series.ts';
-import type { BatchReader } from './write-batches.ts';
+import type { BodyReader } from './write-body.ts';
 import { WriteReport } from './write-report.ts';
 
-type Open = (body: Buffer, batches: BatchSet, report: WriteReport) => BatchReader;
+type Open = (body: Buffer, writer: BatchWriter, report: WriteReport) => BodyReader;
 
-const pool = new BatchPool();
 const memory = new LineMemory();
-const seriesCache = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
+const seriesCache = new BytesCache<Series | string>(seriesCaches, chargeSeries);
 const precision = precisionOf(new URLSearchParams());
 const now = { lo: 0, hi: 0 };
 
-const lines: Open = (body, batches, report) =>
-  new LineReader({ body, precision, table: undefined, now, batches, report }, memory);
-const samples: Open = (body, batches, report) =>
-  new RemoteWriteReader({ body, table: 'metrics', batches, report }, seriesCache);
+const lines: Open = (body, writer, report) =>
+  new LineReader({ body, precision, table: undefined, now, writer, report }, memory);
+const samples: Open = (body, writer, report) =>
+  new RemoteWriteReader({ body, writer, report }, seriesCache);
 
 function read(open: Open, body: Buffer, sliceBytes: number) {
   const report = new WriteReport();
-  const reader = open(body, new BatchSet(pool, 'db'), report);
-  let pauses = 0;
-  for (;;) {
-    const batch = reader.next(reader.position + sliceBytes);
-    if (batch !== undefined) {
-      report.stored += batch.decoded.records;
-      pool.giveBack(batch);
-    } else if (reader.position >= body.length) return { pauses, outcome: report.text('line') };
-    else pauses++;
-  }
+  const { records, pauses } = readBody((writer) => open(body, writer, report), { sliceBytes });
+  report.stored = records.length;
+  return { pauses, outcome: report.text('line') };
 }
 
 function checkSlices(open: Open, body: Buffer): void {

@@ -7,31 +7,18 @@
  * The format is always line protocol, whichever protocol the record arrived by. Long strings are
  * truncated.
  */
-import { assertDefined } from '../../base/assert.ts';
 import { RECORD_QUOTED_CHARS_MAX } from '../../base/limits/write.ts';
-import {
-  BIGINT,
-  BOOLEAN,
-  type DecodedWrite,
-  DOUBLE,
-  nanosPerUnit,
-  VARCHAR,
-} from '../../ingest/api.ts';
+import type { MeasureValue, RecordBatch } from '../../ingest/api.ts';
 
-export function recordText(decoded: DecodedWrite, row: number): string {
-  const { names, values } = assertDefined(decoded.dimensions[row], 'dimensions');
-  const measures = assertDefined(decoded.measures[row], 'measures');
-  const first = decoded.cellStart[row]!;
-  const series = [decoded.measureName[row], ...names.map((name, at) => `${name}=${values[at]}`)];
-  const type = assertDefined(decoded.measureType[row], 'a type');
-  const fields =
-    measures.length === 0
-      ? [valueText(decoded, first, type)]
-      : measures.names.map(
-          (name, at) => `${name}=${valueText(decoded, first + at, measures.types[at]!)}`,
-        );
-  const text = shortened(series.join(','));
-  return `'${text} ${shortened(fields.join(','))}' at ${timeText(decoded, row)}`;
+export function recordText(batch: RecordBatch, row: number): string {
+  const series = batch.series[row]!;
+  const { names } = batch.shapes[row]!;
+  const tags = series.dimensions().map(({ name, value }) => `,${name}=${value}`);
+  const fields = batch
+    .valuesOf(row)
+    .map((value, at) => (names[at] && `${names[at]}=`) + valueText(value));
+  const time = new Date(Number(batch.time.i64[row]! / 1_000_000n)).toISOString();
+  return `'${shortened(series.form.measureName + tags.join(''))} ${shortened(fields.join())}' at ${time}`;
 }
 
 function shortened(text: string): string {
@@ -39,24 +26,6 @@ function shortened(text: string): string {
   return `${text.slice(0, RECORD_QUOTED_CHARS_MAX)}…`;
 }
 
-function valueText({ cells, texts }: DecodedWrite, cell: number, type: number): string {
-  switch (type) {
-    case DOUBLE:
-      return String(cells.f64[cell]);
-    case BIGINT:
-      return `${cells.i64[cell]}i`;
-    case BOOLEAN:
-      return String(cells.i32[cell * 2] === 1);
-    case VARCHAR:
-      return JSON.stringify(texts[cells.i32[cell * 2]!]);
-    default:
-      return '?';
-  }
-}
-
-/** The record's time as a date, or as the raw number if it is out of range. */
-function timeText({ time, timeUnit }: DecodedWrite, row: number): string {
-  const ms = (Number(time.i64[row]) * nanosPerUnit(timeUnit[row]!)) / 1e6;
-  const date = new Date(ms);
-  return Number.isNaN(date.getTime()) ? String(time.i64[row]) : date.toISOString();
+function valueText(value: MeasureValue): string {
+  return typeof value === 'bigint' ? `${value}i` : JSON.stringify(value);
 }

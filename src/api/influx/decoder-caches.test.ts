@@ -1,16 +1,12 @@
 /** The caches of the line protocol and WriteRecords decoders, with what ingest attaches to them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { writeLines } from '../../../test/support/line-reader.ts';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
 import { retainedBytes } from '../../../test/support/retained-bytes.ts';
 import { SERIES_CACHE_BYTES_DEFAULT } from '../../base/limits/write.ts';
 import { seriesCacheBytes, seriesCaches } from '../../host/series-cache-limits.ts';
-import { BatchPool, BatchSet } from '../common/batch.ts';
-import { WriteReport } from '../common/write-report.ts';
-import { LineMemory, LineReader } from './line-reader.ts';
-import { precisionOf } from './precision.ts';
 
 const ROWS = 4000;
-const memory = new LineMemory();
 
 /** Writes 100 rows, whose numbers start at `first`. */
 type Writer = (world: IngestWorld, first: number) => Promise<unknown>;
@@ -25,16 +21,10 @@ const fieldsOf = (row: number): string[] =>
 function lines(lineOf: (row: number) => string): Writer {
   return (world, first) => {
     const nowMs = Math.floor(world.clock.nowMs());
-    const request = {
-      body: Buffer.from(hundred(first, (row) => `${lineOf(row)} ${nowMs + row}`).join('\n')),
-      precision: precisionOf(new URLSearchParams('precision=ms')),
-      table: 'sensors',
-      now: { lo: 0, hi: 0 },
-      batches: new BatchSet(new BatchPool(), 'iot'),
-      report: new WriteReport(),
-    };
-    const { decoded } = new LineReader(request, memory).next()!;
-    return world.ingest.write(decoded, world.catalog.own.accountId);
+    const body = hundred(first, (row) => `${lineOf(row)} ${nowMs + row}`).join('\n');
+    return writeLines('sensors', body, (batch) =>
+      world.ingest.write(batch, world.catalog.own.accountId),
+    );
   };
 }
 

@@ -10,16 +10,10 @@
  */
 import { validation } from '../../base/errors.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
+import { BACKSLASH, NEWLINE, QUOTE, RETURN } from '../../codecs/line-protocol/api.ts';
 import { nextTurn } from '../../host/timers.ts';
-import { BACKSLASH, NEWLINE, QUOTE, RETURN } from './syntax.ts';
 
 const END_OF_FILE = 0x1a;
-
-export const BYTE_ORDER_MARK = Uint8Array.of(0xef, 0xbb, 0xbf);
-
-export function isByteOrderMark(bytes: Uint8Array, at: number): boolean {
-  return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
-}
 
 /** Throws ValidationException for a compressed body that is not declared as such. */
 export async function plainLines(body: Uint8Array): Promise<Uint8Array> {

@@ -13,13 +13,12 @@ import { fromBigInt } from '../../base/int64.ts';
 import { LINE_PROTOCOL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { nowNanos } from '../../host/clock.ts';
 import type { HttpPage } from '../../http/buffered-route.ts';
-import { BatchSet } from '../common/batch.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
-import { requireTable, writeBatches } from '../common/write-batches.ts';
+import { requireTable, writeBody } from '../common/write-body.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { plainLines } from './encoding.ts';
-import { LineMemory, LineReader } from './line-reader.ts';
+import { LINE_RULES, LineMemory, LineReader } from './line-reader.ts';
 import { cutTo, type Precision, precisionOf } from './precision.ts';
 
 /** The routes of all three versions, which share one series cache. */
@@ -68,11 +67,14 @@ async function write(
   requireTable(deps.caller, { database, table });
   await deps.tables.needDatabase(destination, deps.caller);
   const report = new WriteReport();
-  const batches = new BatchSet(deps.pool, database);
   const now = fromBigInt(cutTo(precision, nowNanos(deps.clock)));
   const lines = await plainLines(body);
-  const reader = new LineReader({ body: lines, precision, table, now, batches, report }, memory);
-  await writeBatches(reader, { bytes: lines.length, database, table, creates, report }, deps);
+  const request = { ...LINE_RULES, bytes: lines.length, database, table, creates, report };
+  await writeBody(
+    request,
+    deps,
+    (writer) => new LineReader({ body: lines, precision, table, now, writer, report }, memory),
+  );
   return report;
 }
 

@@ -8,15 +8,15 @@
  * comparison and parsing its value.
  */
 
+import { isSame } from '../../base/byte-ranges.ts';
 import type { CacheAccount, CacheBudget } from '../../base/cache-budget.ts';
 import {
   ELEMENT_TEMPLATES_MAX,
   MEASURE_TRIE_NODES_MAX,
   MEASURES_PER_RECORD_MAX,
 } from '../../base/limits/write.ts';
-import { isSame } from '../../base/same-bytes.ts';
 import { attributeNameError } from '../../catalog/api.ts';
-import { ABSENT, MeasureShape, NO_MEASURES, VARCHAR, valueBytes } from '../../ingest/api.ts';
+import { ABSENT, MeasureShape, NO_MEASURES, VARCHAR } from '../../ingest/api.ts';
 
 /** Heap memory of a FieldName apart from its bytes, and of a FieldNode with its lists of names. */
 const NAME_BYTES = 450;
@@ -44,8 +44,6 @@ export class FieldNode {
   readonly name: string;
   readonly type: number;
   readonly depth: number;
-  /** The size of all non-string values, as Timestream counts it toward the record size limit. */
-  readonly fixedBytes: number;
   /** Zero-based position of an earlier field with this name and type. The last value wins. */
   readonly repeats: number | undefined;
   /** The reason why no line with these fields can be stored, if there is one. */
@@ -61,8 +59,6 @@ export class FieldNode {
     this.name = name;
     this.type = type;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
-    const ownBytes = parent === undefined || type === VARCHAR ? 0 : valueBytes(type);
-    this.fixedBytes = (parent?.fixedBytes ?? 0) + ownBytes;
     this.repeats = repeatedBy(this);
     this.error = parent && (parent.error ?? errorOf(this));
   }

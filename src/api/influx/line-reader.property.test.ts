@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type ReadRecord, recordsOf } from '../../../test/support/line-reader.ts';
+import { type ReadRecord, readBody } from '../../../test/support/line-reader.ts';
 import { DIMENSION_NAME_BYTES_MAX } from '../../base/limits/write.ts';
-import { type Batch, BatchPool, BatchSet } from '../common/batch.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { LineMemory, LineReader } from './line-reader.ts';
 import { precisionOf } from './precision.ts';
@@ -11,16 +10,9 @@ const memory = new LineMemory();
 
 function readAll(body: Uint8Array): { records: readonly ReadRecord[]; report: WriteReport } {
   const report = new WriteReport();
-  const pool = new BatchPool();
   const precision = precisionOf(new URLSearchParams());
-  const batches = new BatchSet(pool, 'db');
-  const now = { lo: 0, hi: 0 };
-  const reader = new LineReader({ body, precision, table: 'all', now, batches, report }, memory);
-  const records: ReadRecord[] = [];
-  for (let batch: Batch | undefined = reader.next(); batch; batch = reader.next()) {
-    records.push(...recordsOf(batch));
-    pool.giveBack(batch);
-  }
+  const request = { body, precision, table: 'all', now: { lo: 0, hi: 0 }, report };
+  const { records } = readBody((writer) => new LineReader({ ...request, writer }, memory), request);
   return { records, report };
 }
 

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type ReadRecord, recordsOf } from '../../../test/support/line-reader.ts';
-import { type Batch, BatchPool, BatchSet } from '../common/batch.ts';
+import { type ReadRecord, readBody } from '../../../test/support/line-reader.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { LineMemory, LineReader } from './line-reader.ts';
 import { precisionOf } from './precision.ts';
@@ -19,25 +18,18 @@ function readAll(
   options: { table?: string; precision?: string } = {},
 ): Read {
   const report = new WriteReport();
-  const pool = new BatchPool();
   const { table, precision = '' } = options;
-  const reader = new LineReader(
-    {
-      body: Buffer.from(body),
-      precision: precisionOf(new URLSearchParams({ precision })),
-      table,
-      now: NOW,
-      batches: new BatchSet(pool, 'db'),
-      report,
-    },
-    memory,
-  );
-  const records: ReadRecord[] = [];
-  for (let batch: Batch | undefined = reader.next(); batch; batch = reader.next()) {
-    records.push(...recordsOf(batch));
-    pool.giveBack(batch);
-  }
-  return { records: records.toSorted((a, b) => a.line - b.line), report };
+  const request = {
+    body: Buffer.from(body),
+    precision: precisionOf(new URLSearchParams({ precision })),
+    table,
+    now: NOW,
+    report,
+  };
+  const { records } = readBody((writer) => new LineReader({ ...request, writer }, memory), {
+    table,
+  });
+  return { records, report };
 }
 
 describe('a line', () => {

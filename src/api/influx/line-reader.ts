@@ -16,28 +16,26 @@ import {
   LINE_FIELDS_BYTES_MAX,
   LINE_QUOTED_BYTES_MAX,
 } from '../../base/limits/requests.ts';
-import { MEASURE_NAME_BYTES_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
+import { MEASURE_NAME_BYTES_MAX } from '../../base/limits/write.ts';
+import { unescapeName } from '../../codecs/line-protocol/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
-import { ABSENT, chargeSeries, MULTI, NANOSECONDS, TIME_READ } from '../../ingest/api.ts';
-import type { Batch, BatchSet } from '../common/batch.ts';
+import {
+  ABSENT,
+  type BatchWriter,
+  chargeSeries,
+  type RecordBatch,
+  type Series,
+  type SeriesForm,
+} from '../../ingest/api.ts';
+import type { BodyReader } from '../common/write-body.ts';
 import type { WriteReport } from '../common/write-report.ts';
-import { BYTE_ORDER_MARK, isByteOrderMark } from './encoding.ts';
 import { type FieldName, type FieldNode, FieldTrie } from './field-trie.ts';
 import { guessedPrecision, type Precision } from './precision.ts';
-import { decodeSeries, type Series } from './series.ts';
-import {
-  BACKSLASH,
-  COMMA,
-  EQUALS,
-  findUnescaped,
-  HASH,
-  NEWLINE,
-  RETURN,
-  SPACE,
-  TAB,
-  unescapeName,
-} from './syntax.ts';
-import { FIELDS_TOO_LONG, isEnd, ValueReader } from './value-reader.ts';
+import { decodeSeries, tableOf } from './series.ts';
+import { FIELDS_TOO_LONG, ValueReader } from './value-reader.ts';
+
+/** With version 0, the fields of a line are merged into the existing point. */
+export const LINE_RULES = { version: 0n };
 
 /** The maximum length of a fully escaped name. Longer ones are not cached. */
 const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
@@ -46,8 +44,9 @@ const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
  * Caches the repeated parts of lines. It is shared by all requests, so a series is decoded once.
  */
 export class LineMemory {
-  readonly series = new BytesCache<Series>(seriesCaches, chargeSeries);
+  readonly series = new BytesCache<Series | string>(seriesCaches, chargeSeries);
   readonly fields = new FieldTrie(seriesCaches);
+  readonly tables = new WeakMap<SeriesForm, string>();
 }
 
 export interface LineRequest {
@@ -57,304 +56,151 @@ export interface LineRequest {
   readonly table: string | undefined;
   /** The time, in nanoseconds, of lines that have none. */
   readonly now: { readonly lo: number; readonly hi: number };
-  readonly batches: BatchSet;
+  readonly writer: BatchWriter;
   readonly report: WriteReport;
 }
 
-export class LineReader extends ValueReader {
+export class LineReader extends ValueReader implements BodyReader {
   readonly #request: LineRequest;
-  readonly #series: BytesCache<Series>;
-  readonly #fields: FieldTrie;
+  readonly #memory: LineMemory;
   #line = 0;
-  /** The line break that was found last. It is cached, because each field may need it. */
-  #nextBreak = -1;
-  /** The batch that was filled last. */
-  #batch: Batch | undefined;
-  #table = '';
+  /** The form whose table is selected. */
+  #form: SeriesForm | undefined;
 
   constructor(request: LineRequest, memory: LineMemory) {
-    super();
+    super(request.body);
     this.#request = request;
-    this.#series = memory.series;
-    this.#fields = memory.fields;
-    this.begin(request.body);
+    this.#memory = memory;
   }
 
-  get position(): number {
-    return this.at;
+  read(bytes: number): boolean {
+    const { tokens } = this;
+    const { writer } = this.#request;
+    const { sent } = writer;
+    const until = Math.min(this.bytes.length, tokens.at + bytes);
+    while (tokens.at < until && writer.sent === sent) {
+      const start = tokens.at;
+      this.#line++;
+      const series = this.#readSeries();
+      if (typeof series === 'string') this.error = series;
+      if (typeof series !== 'object' || !this.#readRecord(series)) this.#skipLine(start);
+      this.#line += tokens.breaks;
+      tokens.breaks = 0;
+    }
+    return tokens.at < this.bytes.length;
   }
 
-  /**
-   * Returns the next full batch; after the last line, the partial ones, and then undefined. It also
-   * returns undefined instead of starting a line at or after the offset `until`.
-   */
-  next(until = this.bytes.length): Batch | undefined {
-    const { length } = this.bytes;
-    while (this.at < length) {
-      if (this.at >= until) return undefined;
-      const batch = this.#readLine();
-      if (batch !== undefined) return batch;
+  /** Returns an error as a string, and undefined for a line without a point. */
+  #readSeries(): Series | string | undefined {
+    const { tokens, view } = this;
+    const cache = this.#memory.series;
+    const follower = cache.follower(view, tokens.at);
+    if (follower !== undefined) {
+      tokens.at = cache.end;
+      return follower;
     }
-    return this.#takeAny();
+    if (!tokens.point()) return undefined;
+    if (!tokens.series(ENCODED_SERIES_BYTES_MAX)) {
+      return tokens.until - tokens.from === ENCODED_SERIES_BYTES_MAX
+        ? `a measurement and tags of more than ${ENCODED_SERIES_BYTES_MAX} bytes`
+        : 'missing fields';
+    }
+    // The key includes the space, so that it cannot be a prefix of a longer series.
+    const { from, at } = tokens;
+    const known = cache.lookUp(view, from, at);
+    if (known !== undefined) return known;
+    return this.isText() ? cache.remember(decodeSeries(tokens, view), view, from, at) : this.error;
   }
 
-  #readLine(): Batch | undefined {
-    const start = this.at;
-    this.#line++;
-    const series = this.#seriesAt();
-    if (series === undefined) {
-      this.#endLine(start);
-      return undefined;
-    }
-    const table = this.#request.table ?? series.table;
-    if (this.#table !== table) {
-      const taken = this.#request.batches.isCrowded ? this.#takeAny() : undefined;
-      if (taken !== undefined) {
-        // The line is read again when a batch has been taken.
-        this.at = start;
-        this.#line--;
-        return taken;
-      }
-      this.#batch = this.#request.batches.of(table);
-      this.#table = table;
-      this.decoded = this.#batch.decoded;
-    }
-    return this.#readRecord(series, start);
+  #readRecord(series: Series): boolean {
+    const { writer, table } = this.#request;
+    if (table === undefined && series.form !== this.#form) this.#selectTable(series.form);
+    const { batch } = writer;
+    const fields = this.#readFields(batch);
+    const isRead = fields !== undefined && this.#readTime(batch);
+    if (isRead) writer.add(series, this.#memory.fields.shapeOf(fields), this.#line);
+    else batch.discard();
+    return isRead;
   }
 
-  /** The series of a record that has been started; undefined for a line without one. */
-  #seriesAt(): Series | undefined {
-    const known = this.#series.follower(this.view, this.at);
-    if (known !== undefined) {
-      this.at = this.#series.end;
-      return this.#usable(known);
-    }
-    // Concatenated files also have byte-order marks between lines.
-    while (isByteOrderMark(this.bytes, this.at)) this.at += BYTE_ORDER_MARK.length;
-    this.#skipSpace();
-    const byte = this.bytes[this.at];
-    if (byte === HASH || byte === NEWLINE || byte === RETURN || byte === undefined)
-      return undefined;
-    return this.#otherSeries();
-  }
-
-  #otherSeries(): Series | undefined {
-    const { bytes, view } = this;
-    const from = this.at;
-    const limit = from + ENCODED_SERIES_BYTES_MAX;
-    const space = findUnescaped(
-      bytes,
-      { from, end: Math.min(this.#lineEnd(), limit) },
-      SPACE,
-      SPACE,
-    );
-    if (space === limit) {
-      this.error = `a measurement and tags of more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
-      return undefined;
-    }
-    if (bytes[space] !== SPACE) {
-      this.#skipEscapedBreaks(limit);
-      this.error = 'missing fields';
-      return undefined;
-    }
-    // Include the space in the key, so that it cannot be a prefix of a longer series.
-    const end = space + 1;
-    let series = this.#series.lookUp(view, from, end);
-    if (series === undefined) {
-      if (!this.isText(from, space)) {
-        this.error = 'not valid UTF-8';
-        return undefined;
-      }
-      series = decodeSeries(bytes, from, space);
-      this.#series.remember(series, view, from, end);
-    }
-    this.at = end;
-    return this.#usable(series);
-  }
-
-  #usable(series: Series): Series | undefined {
-    if (series.error === undefined) return series;
-    this.error = series.error;
-    return undefined;
-  }
-
-  #readRecord(series: Series, start: number): Batch | undefined {
-    const { decoded } = this;
-    const row = decoded.records;
-    const { cellCount } = decoded;
-    const texts = decoded.texts.length;
-    decoded.beginRow(row);
-    this.textBytes = 0;
-    const fields = this.#readFields();
-    if (fields === undefined || !this.#readTime(row)) {
-      decoded.cellCount = cellCount;
-      decoded.texts.length = texts;
-      this.#endLine(start);
-      return undefined;
-    }
-    decoded.dimensions[row] = series.dimensions;
-    decoded.measureName[row] = series.measurement;
-    decoded.measureType[row] = MULTI;
-    decoded.measures[row] = this.#fields.shapeOf(fields);
-    decoded.valueBytes[row] = fields.fixedBytes + this.textBytes;
-    decoded.timeState[row] = TIME_READ;
-    decoded.timeUnit[row] = NANOSECONDS;
-    // Version 0 means that the fields are merged into the existing point.
-    decoded.versionMin = 0;
-    decoded.hasVersion[row] = 1;
-    decoded.version.i32[row * 2] = 0;
-    decoded.version.i32[row * 2 + 1] = 0;
-    const batch = this.#batch!;
-    batch.position[row] = this.#line;
-    this.#line += this.breaks;
-    this.breaks = 0;
-    decoded.records = row + 1;
-    return row + 1 === RECORDS_PER_WRITE_MAX ? this.#take(batch) : undefined;
+  #selectTable(form: SeriesForm): void {
+    const { tables } = this.#memory;
+    if (!tables.has(form)) tables.set(form, tableOf(form.measureName));
+    this.#request.writer.select(tables.get(form)!);
+    this.#form = form;
   }
 
   /** The node of all fields of the line; undefined, with `error` set, when they cannot be read. */
-  #readFields(): FieldNode | undefined {
-    this.#skipSpace();
-    const first = this.decoded.cellCount;
-    const limit = this.at + LINE_FIELDS_BYTES_MAX;
-    let node = this.#fields.root();
-    for (;;) {
-      let name = node.match(this.view, this.at);
-      if (name !== undefined) this.at += name.length;
-      else {
-        name = this.#otherName(node);
-        if (name === undefined) return undefined;
-      }
-      const type = this.value();
+  #readFields(batch: RecordBatch): FieldNode | undefined {
+    const { tokens } = this;
+    const trie = this.#memory.fields;
+    tokens.skipSpace();
+    const first = batch.cellCount;
+    const limit = tokens.at + LINE_FIELDS_BYTES_MAX;
+    for (let node = trie.root(); tokens.at <= limit; ) {
+      let name = node.match(this.view, tokens.at);
+      if (name !== undefined) tokens.at += name.length;
+      else name = this.#otherName(node);
+      const type = name === undefined ? ABSENT : this.value(batch);
       if (type === ABSENT) return undefined;
-      const next = this.#fields.child(node, name, type);
-      if (next.error !== undefined) {
-        this.error = next.error;
-        return undefined;
-      }
+      const next = trie.child(node, name!, type);
+      if (next.error !== undefined) return this.#fail(next.error);
       if (next.repeats === undefined) node = next;
-      else this.#replaceCell(first + next.repeats);
-      if (this.bytes[this.at] !== COMMA) return node;
-      if (++this.at > limit) {
-        this.error = FIELDS_TOO_LONG;
-        return undefined;
-      }
+      else batch.cells.copy(first + next.repeats, batch.cells, --batch.cellCount);
+      if (!tokens.comma()) return node;
     }
-  }
-
-  /** Overwrites this cell with the last one. */
-  #replaceCell(cell: number): void {
-    const { cells } = this.decoded;
-    const last = --this.decoded.cellCount;
-    cells.i32.copyWithin(cell * 2, last * 2, last * 2 + 2);
+    return this.#fail(FIELDS_TOO_LONG);
   }
 
   #otherName(node: FieldNode): FieldName | undefined {
-    const { bytes } = this;
-    const from = this.at;
-    const equals = findUnescaped(bytes, { from, end: this.#lineEnd() }, EQUALS, SPACE);
-    const isName = findUnescaped(bytes, { from, end: equals }, COMMA, COMMA) === equals;
-    if (bytes[equals] !== EQUALS || from === equals || !isName) {
-      const isAbsent = from === equals;
-      this.error = isAbsent ? 'missing fields' : 'missing field value';
-      return undefined;
-    }
-    if (equals - from > NAME_SPELLING_BYTES_MAX) {
-      this.error = 'a field name that is too long';
-      return undefined;
-    }
-    this.at = equals + 1;
-    const name = this.textOf(from, equals);
-    if (name === undefined) return undefined;
-    return this.#fields.name(node, bytes.subarray(from, equals + 1), unescapeName(name));
+    const { bytes, tokens } = this;
+    const isName = tokens.fieldName();
+    const { from, until } = tokens;
+    if (!isName) return this.#fail(from === until ? 'missing fields' : 'missing field value');
+    if (until - from > NAME_SPELLING_BYTES_MAX) return this.#fail('a field name that is too long');
+    if (!this.isText()) return undefined;
+    const name = unescapeName(bytes.toString('utf8', from, until));
+    return this.#memory.fields.name(node, bytes.subarray(from, until + 1), name);
   }
 
   /** Reads the time, or fills in the server's, and the end of the line. */
-  #readTime(row: number): boolean {
-    const { time } = this.decoded;
-    this.#skipSpace();
-    const start = this.at;
-    if (isEnd(this.bytes[start])) {
-      const { now } = this.#request;
-      time.i32[row * 2] = now.lo;
-      time.i32[row * 2 + 1] = now.hi;
-    } else {
-      let end = start;
-      while (!isEnd(this.bytes[end])) end++;
-      this.at = end;
-      if (!parseInt64(this.bytes, start, end, time.i32, row)) this.error = 'bad timestamp';
-      else if (!this.#toNanos(row)) this.error = 'time outside range';
-      if (this.error !== '') return false;
-      this.#skipSpace();
-    }
-    if (this.bytes[this.at] === RETURN) this.at++;
-    if (this.bytes[this.at] !== NEWLINE && this.at < this.bytes.length) {
-      this.error = 'something behind the timestamp';
-      return false;
-    }
-    this.at++;
-    return true;
+  #readTime(batch: RecordBatch): boolean {
+    const { bytes, tokens } = this;
+    const { time, records: row } = batch;
+    const { now } = this.#request;
+    tokens.skipSpace();
+    if (tokens.word(bytes.length) === 0) time.set(row, now.lo, now.hi);
+    else if (!parseInt64(bytes, tokens.from, tokens.until, time.i32, row))
+      this.error = 'bad timestamp';
+    else if (!this.#toNanos(batch)) this.error = 'time outside range';
+    if (this.error === '' && !tokens.endOfLine()) this.error = 'something behind the timestamp';
+    return this.error === '';
   }
 
   /** Converts the time to nanoseconds; returns false on overflow. */
-  #toNanos(row: number): boolean {
-    const { time } = this.decoded;
+  #toNanos({ time, records: row }: RecordBatch): boolean {
     let { precision } = this.#request;
     if (precision.isGuessed) precision = guessedPrecision(Number(time.i64[row]));
     const { factor, secondFactor } = precision;
     return multiplyInt64(time.i32, row, factor) && multiplyInt64(time.i32, row, secondFactor);
   }
 
+  #fail(error: string): undefined {
+    this.error = error;
+  }
+
   /** Advances to the next line, and reports this one if it has an error. */
-  #endLine(start: number): void {
-    if (this.error !== '') {
-      this.#request.report.malform(this.#line, () => this.#errorMessage(start), this.error);
-      this.error = '';
-    }
-    this.#line += this.breaks;
-    this.breaks = 0;
-    this.at = this.#lineEnd() + 1;
-  }
-
-  /** Skips escaped line breaks, which are part of a name. */
-  #skipEscapedBreaks(limit: number): void {
-    const length = Math.min(this.bytes.length, limit);
-    for (let end = this.#lineEnd(); end < length; end = this.#lineEnd()) {
-      if (this.bytes[end - 1] !== BACKSLASH) return;
-      this.at = end + 1;
-      this.breaks++;
-    }
-  }
-
-  #errorMessage(start: number): string {
-    const end = Math.min(this.#endFrom(start), start + LINE_QUOTED_BYTES_MAX);
-    return `unable to parse '${this.bytes.toString('utf8', start, end)}': ${this.error}`;
-  }
-
-  #lineEnd(): number {
-    if (this.#nextBreak < this.at) this.#nextBreak = this.#endFrom(this.at);
-    return this.#nextBreak;
-  }
-
-  #endFrom(at: number): number {
-    const end = this.bytes.indexOf(NEWLINE, at);
-    return end < 0 ? this.bytes.length : end;
-  }
-
-  #skipSpace(): void {
-    const { bytes } = this;
-    let byte = bytes[this.at];
-    while (byte === SPACE || byte === TAB) byte = bytes[++this.at];
-  }
-
-  #takeAny(): Batch | undefined {
-    this.#table = '';
-    return this.#request.batches.takeAny();
-  }
-
-  #take(batch: Batch): Batch {
-    this.#table = '';
-    this.#request.batches.close(batch);
-    return batch;
+  #skipLine(start: number): void {
+    const { error, bytes } = this;
+    const quoted = () =>
+      bytes.toString('utf8', start, start + LINE_QUOTED_BYTES_MAX).split('\n')[0];
+    if (error !== '')
+      this.#request.report.malform(
+        this.#line,
+        () => `unable to parse '${quoted()}': ${error}`,
+        error,
+      );
+    this.error = '';
+    this.tokens.at = this.tokens.lineEnd() + 1;
   }
 }

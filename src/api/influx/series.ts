@@ -1,54 +1,60 @@
-/** The decoded measurement and tags of a line, which all lines of one series share. */
+/** Decodes the measurement and tags of a line, which all lines of one series share. */
 
 import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
-import { DimensionSet } from '../../ingest/api.ts';
-import { COMMA, EQUALS, findUnescaped, SPACE, unescapeName, unescapeTag } from './syntax.ts';
-
-/**
- * The dimension given to lines without tags, because a record needs one. Its value is the
- * measurement. InfluxDB uses this name in its own results, and reserves names with a leading
- * underscore.
- */
-export const MEASUREMENT_DIMENSION = '_measurement';
+import {
+  type LineTokenizer,
+  MEASUREMENT_DIMENSION,
+  unescapeName,
+  unescapeTag,
+} from '../../codecs/line-protocol/api.ts';
+import { Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
 
 /** The usual reason is a backslash at the end of the value before, which escapes the comma. */
 const BARE_EQUALS = 'invalid tag format: an equals sign in a tag value has no backslash before it';
 
-export interface Series {
-  readonly measurement: string;
-  /** The table of the measurement, if each measurement has its own. */
-  readonly table: string;
-  readonly dimensions: DimensionSet;
-  /** The reason why no line of this series can be stored, if there is one. */
-  readonly error: string | undefined;
+const NAMES = new StringPacker();
+const VALUES = new StringPacker();
+
+/**
+ * Decodes the series that has just been read, which is valid UTF-8. Returns the reason instead if no
+ * line of it can be stored. `view` has the bytes of the tokenizer.
+ */
+export function decodeSeries(tokens: LineTokenizer, view: DataView): Series | string {
+  const { from } = tokens;
+  NAMES.clear();
+  VALUES.clear();
+  tokens.measurement(from);
+  NAMES.add(view, from, tokens.until);
+  let isComplete = tokens.until > from;
+  let hasBareEquals = false;
+  while (tokens.tag()) {
+    const { equals, until } = tokens;
+    NAMES.add(view, tokens.from, equals);
+    VALUES.add(view, Math.min(equals + 1, until), until);
+    isComplete &&= tokens.from < equals && equals + 1 < until;
+    hasBareEquals ||= tokens.hasBareEquals;
+  }
+  // Escapes are ASCII, so they can be removed from packed strings.
+  const series = new Series(SeriesForm.of(NAMES.packed()), unescapeTag(VALUES.packed()));
+  const { key, error, names } = series.form;
+  const isValid =
+    isComplete && !hasBareEquals && !error && names.length <= DIMENSIONS_PER_RECORD_MAX;
+  return isValid && !key.includes('\\') ? series : unusualSeries(series, hasBareEquals);
 }
 
-/** Decodes `bytes[from, end)`, which is valid UTF-8 without the space that follows. */
-export function decodeSeries(bytes: Buffer, from: number, end: number): Series {
-  const nameEnd = findUnescaped(bytes, { from, end }, COMMA, SPACE);
-  const measurement = unescapeName(bytes.toString('utf8', from, nameEnd));
-  const names: string[] = [];
-  const values: string[] = [];
-  let hasBareEquals = false;
-  for (let at = nameEnd; at < end; ) {
-    const tagEnd = findUnescaped(bytes, { from: at + 1, end }, COMMA, SPACE);
-    const equals = findUnescaped(bytes, { from: at + 1, end: tagEnd }, EQUALS, EQUALS);
-    const value = { from: Math.min(equals + 1, tagEnd), end: tagEnd };
-    names.push(unescapeTag(bytes.toString('utf8', at + 1, equals)));
-    values.push(unescapeTag(bytes.toString('utf8', value.from, tagEnd)));
-    hasBareEquals ||= findUnescaped(bytes, value, EQUALS, EQUALS) < tagEnd;
-    at = tagEnd;
-  }
+/** Handles a series with escapes in its names, without tags, or with an error. */
+function unusualSeries(series: Series, hasBareEquals: boolean): Series | string {
+  const measurement = unescapeName(series.form.measureName);
+  const names = series.form.names.map(unescapeTag);
+  const values = series.dimensions().map(({ value }) => value);
   const error =
     seriesError(measurement, names, values) ?? (hasBareEquals ? BARE_EQUALS : undefined);
-  if (names.length === 0) {
-    names.push(MEASUREMENT_DIMENSION);
-    values.push(measurement);
-  }
-  const table = tableOf(measurement);
-  return { measurement, table, dimensions: new DimensionSet(names, values), error };
+  if (error !== undefined) return error;
+  return names.length === 0
+    ? Series.of(measurement, [MEASUREMENT_DIMENSION], [measurement])
+    : Series.of(measurement, names, values);
 }
 
 /**

@@ -1,20 +1,22 @@
 /**
- * A cursor over a request's bytes that parses field values directly into cells:
+ * Parses field values from the tokens of a request directly into the cells of a batch:
  *
  *   1.5  -2e3      DOUBLE       common ones, of at most 15 digits, are parsed in one pass
  *   5i  5u         BIGINT       unsigned ones above the largest bigint are rejected
  *   t  TRUE  false BOOLEAN
  *   "text"         VARCHAR      may contain line breaks
  *
- * `error` holds the reason if a value cannot be parsed. Reading past the end is harmless.
+ * `error` holds the reason if a value cannot be parsed.
  */
 import { isUtf8 } from 'node:buffer';
+import { dataViewOf } from '../../base/byte-ranges.ts';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
 import { parseInt64 } from '../../base/int64.ts';
 import { LINE_FIELDS_BYTES_MAX } from '../../base/limits/requests.ts';
 import { MEASURE_VALUE_BYTES_MAX as TEXT_BYTES_MAX } from '../../base/limits/write.ts';
-import { ABSENT, BIGINT, BOOLEAN, DecodedWrite, DOUBLE, VARCHAR } from '../../ingest/api.ts';
-import { BACKSLASH, COMMA, NEWLINE, QUOTE, RETURN, SPACE, unescapeString } from './syntax.ts';
+import { isEnd, LineTokenizer } from '../../codecs/line-protocol/api.ts';
+import { ABSENT, BIGINT, BOOLEAN, DOUBLE, type RecordBatch, VARCHAR } from '../../ingest/api.ts';
+import type { Cells, TextList } from '../../memory/api.ts';
 
 const PLUS = 0x2b;
 const MINUS = 0x2d;
@@ -32,69 +34,58 @@ const TEXT_SPELLING_BYTES_MAX = 2 * TEXT_BYTES_MAX + 1;
 export const FIELDS_TOO_LONG = `fields of more than ${LINE_FIELDS_BYTES_MAX} bytes`;
 
 export class ValueReader {
-  protected bytes: Buffer = Buffer.alloc(0);
-  protected view: DataView = new DataView(new ArrayBuffer(0));
-  protected at = 0;
+  protected readonly bytes: Buffer;
+  protected readonly view: DataView;
+  protected readonly tokens: LineTokenizer;
   /** The reason why the line cannot be read; empty if there is none. */
   protected error = '';
-  protected decoded = new DecodedWrite();
-  /** Total bytes of the line's string values. */
-  protected textBytes = 0;
-  /** Line breaks within the line's string values. */
-  protected breaks = 0;
-  #isUtf8 = true;
+  readonly #isUtf8: boolean;
 
-  protected begin(body: Uint8Array): void {
+  constructor(body: Uint8Array) {
     this.bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
-    this.view = new DataView(body.buffer, body.byteOffset, body.byteLength);
-    this.at = 0;
+    this.view = dataViewOf(body);
+    this.tokens = new LineTokenizer(this.bytes);
     this.#isUtf8 = isUtf8(body);
   }
 
   /** Reads the value into a new cell. Returns its type's code, or ABSENT with `error` set. */
-  protected value(): number {
-    const { bytes, decoded } = this;
-    const cell = decoded.addCell();
-    const start = this.at;
-    const end = readShortDouble(bytes, start, decoded.cells.f64, cell);
-    if (end < 0) return this.#other(cell);
+  protected value(batch: RecordBatch): number {
+    const { bytes, tokens } = this;
+    const cell = batch.addCell();
+    const { cells } = batch;
+    const start = tokens.at;
+    const end = readShortDouble(bytes, start, cells.f64, cell);
+    if (end < 0) return tokens.isAtString ? this.#text(batch, cell) : this.#word(cells, cell);
     if (isEnd(bytes[end])) {
-      this.at = end;
+      tokens.at = end;
       return DOUBLE;
     }
     const isInteger = bytes[end] === LETTER_I && isEnd(bytes[end + 1]);
-    if (!isInteger || !parseInt64(bytes, start, end, decoded.cells.i32, cell)) {
-      return this.#other(cell);
+    if (!isInteger || !parseInt64(bytes, start, end, cells.i32, cell)) {
+      return this.#word(cells, cell);
     }
-    this.at = end + 1;
+    tokens.at = end + 1;
     return BIGINT;
   }
 
-  /** Decodes UTF-8. Returns undefined, with `error` set, when the bytes are not valid. */
-  protected textOf(start: number, end: number): string | undefined {
-    if (this.isText(start, end)) return this.bytes.toString('utf8', start, end);
+  /** Whether the last token is valid UTF-8. If not, `error` is set. */
+  protected isText(): boolean {
+    if (this.#isUtf8 || isUtf8(this.bytes.subarray(this.tokens.from, this.tokens.until)))
+      return true;
     this.error = 'not valid UTF-8';
-    return undefined;
+    return false;
   }
 
-  protected isText(start: number, end: number): boolean {
-    return this.#isUtf8 || isUtf8(this.bytes.subarray(start, end));
-  }
-
-  /** Parses a value that is not a short decimal. */
-  #other(cell: number): number {
-    const { bytes, decoded } = this;
-    const start = this.at;
-    if (bytes[start] === QUOTE) return this.#text(cell);
-    let end = start;
-    const limit = start + LINE_FIELDS_BYTES_MAX;
-    while (end < limit && !isEnd(bytes[end])) end++;
-    this.at = end;
-    if (end === limit) return this.#refuse(FIELDS_TOO_LONG);
+  /** Parses a value that is neither a short decimal nor a string. */
+  #word(cells: Cells, cell: number): number {
+    const { bytes, tokens } = this;
+    if (tokens.word(LINE_FIELDS_BYTES_MAX) === LINE_FIELDS_BYTES_MAX)
+      return this.#refuse(FIELDS_TOO_LONG);
+    const { from: start, until: end } = tokens;
     if (end === start) return this.#refuse('missing field value');
     const suffix = bytes[end - 1];
     if (suffix === LETTER_I || suffix === LETTER_U) {
-      if (!parseInt64(bytes, start, end - 1, decoded.cells.i32, cell)) {
+      if (!parseInt64(bytes, start, end - 1, cells.i32, cell)) {
         return this.#refuse('not an integer of 64 bits');
       }
       const isUnsigned = suffix === LETTER_U;
@@ -104,53 +95,29 @@ export class ValueReader {
     if (end - start <= BOOLEAN_BYTES_MAX) {
       const truth = BOOLEANS.get(bytes.toString('latin1', start, end));
       if (truth !== undefined) {
-        this.#setLow(cell, truth);
+        cells.set(cell, truth, 0);
         return BOOLEAN;
       }
     }
     const isSigned = bytes[start] === PLUS;
-    if (!isSigned && parseDouble(bytes, start, end, decoded.cells.f64, cell)) return DOUBLE;
+    if (!isSigned && parseDouble(bytes, start, end, cells.f64, cell)) return DOUBLE;
     return this.#refuse('invalid number');
   }
 
-  #text(cell: number): number {
-    const { bytes, decoded } = this;
-    const start = this.at + 1;
+  #text({ cells, texts }: RecordBatch, cell: number): number {
+    const { bytes, tokens } = this;
     // Without this limit a missing quote would have each line search the rest of the request.
-    const limit = Math.min(bytes.length, start + TEXT_SPELLING_BYTES_MAX);
-    let end = start;
-    let escapes = 0;
-    let breaks = 0;
-    for (; end < limit; end++) {
-      const byte = bytes[end];
-      if (byte === QUOTE) break;
-      if (byte === NEWLINE) breaks++;
-      else if (byte === BACKSLASH && (bytes[end + 1] === QUOTE || bytes[end + 1] === BACKSLASH)) {
-        escapes++;
-        end++;
-      }
-    }
-    if (bytes[end] !== QUOTE) {
+    if (!tokens.string(TEXT_SPELLING_BYTES_MAX))
       return this.#refuse(`unbalanced quotes, or a text of more than ${TEXT_BYTES_MAX} bytes`);
-    }
-    this.at = end + 1;
-    this.breaks += breaks;
-    if (!isEnd(bytes[this.at])) return this.#refuse('something behind a text');
-    const length = end - start - escapes;
-    if (length > TEXT_BYTES_MAX) {
+    const { from, until, escapes, at } = tokens;
+    if (!isEnd(bytes[at])) return this.#refuse('something behind a text');
+    if (until - from - escapes > TEXT_BYTES_MAX)
       return this.#refuse(`a text of more than ${TEXT_BYTES_MAX} bytes`);
-    }
-    const text = this.textOf(start, end);
-    if (text === undefined) return ABSENT;
-    this.#setLow(cell, decoded.texts.push(escapes > 0 ? unescapeString(text) : text) - 1);
-    this.textBytes += length;
+    if (!this.isText()) return ABSENT;
+    const text =
+      escapes === 0 ? texts.addBytes(this.view, from, until - from) : addUnescaped(texts, tokens);
+    cells.set(cell, text, 0);
     return VARCHAR;
-  }
-
-  #setLow(cell: number, value: number): void {
-    const { i32 } = this.decoded.cells;
-    i32[cell * 2] = value;
-    i32[cell * 2 + 1] = 0;
   }
 
   #refuse(error: string): number {
@@ -159,9 +126,7 @@ export class ValueReader {
   }
 }
 
-/** Whether a value ends before this byte. */
-export function isEnd(byte: number | undefined): boolean {
-  return (
-    byte === COMMA || byte === SPACE || byte === NEWLINE || byte === RETURN || byte === undefined
-  );
+function addUnescaped(texts: TextList, tokens: LineTokenizer): number {
+  const start = texts.reserve(tokens.until - tokens.from);
+  return texts.commit(tokens.copyString(texts.bytes, start));
 }

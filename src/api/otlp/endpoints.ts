@@ -1,21 +1,8 @@
-/**
- * The OpenTelemetry protocol over HTTP (OTLP/HTTP):
- *
- *   POST /v1/metrics                                        protobuf or JSON, plain or gzip
- *   POST /v1/traces, /v1/logs, /v1development/profiles      unsupported
- *
- * Exporters append these paths to a base URL, which therefore cannot have a query string. The
- * parameters `db` and `create` can be sent as the headers X-Tessera-Db and X-Tessera-Create instead.
- */
-import { BytesCache } from '../../base/bytes-cache.ts';
 import { OTLP_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders, Route, RouteHandler } from '../../http/route.ts';
-import { chargeSeries } from '../../ingest/api.ts';
-import { BatchSet } from '../common/batch.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
-import type { MetricSeries } from '../common/metric-series.ts';
+import { SAMPLE_RULES } from '../common/metric-series.ts';
 import {
   type ProtocolEndpoint,
   type Refusal,
@@ -23,7 +10,7 @@ import {
   refusalOf,
   withRetryAfter,
 } from '../common/protocol-endpoint.ts';
-import { requireTable, writeBatches } from '../common/write-batches.ts';
+import { requireTable, writeBody } from '../common/write-body.ts';
 import type { WriteReport } from '../common/write-report.ts';
 import { protobufFromJson } from './json-request.ts';
 import { MetricsReader } from './metrics-reader.ts';
@@ -37,6 +24,7 @@ import {
   successPage,
   UNIMPLEMENTED,
 } from './responses.ts';
+import { SeriesCache } from './series-finder.ts';
 
 const METRICS_PATH = '/v1/metrics';
 const OTHER_SIGNALS = {
@@ -48,7 +36,7 @@ const DATABASE_DEFAULT = 'otel';
 const TABLE_DEFAULT = 'metrics';
 
 export function otlpEndpoint(): ProtocolEndpoint {
-  const cache = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
+  const cache = new SeriesCache();
   return {
     protocol: 'otlp',
     noun: 'data point',
@@ -101,7 +89,7 @@ async function write(
   body: Uint8Array,
   head: RequestHead,
   deps: RequestDeps,
-  cache: BytesCache<MetricSeries>,
+  cache: SeriesCache,
 ): Promise<WriteReport> {
   const destination = destinationIn(head);
   const { database, table = TABLE_DEFAULT, creates } = destination;
@@ -112,13 +100,14 @@ async function write(
       : Buffer.from(body.buffer, body.byteOffset, body.length);
   await deps.tables.needDatabase(destination, deps.caller);
   const report = new PointReport();
-  const batches = new BatchSet(deps.pool, database);
+  const request = { ...SAMPLE_RULES, bytes: content.length, database, table, creates, report };
   const schema = deps.catalog.findTable({ database, table })?.schema;
-  const pass = async (): Promise<MetricsReader> => {
-    const reader = new MetricsReader({ body: content, table, schema, batches, report }, cache);
-    await writeBatches(reader, { bytes: content.length, database, table, creates, report }, deps);
-    return reader;
-  };
+  const pass = () =>
+    writeBody(
+      request,
+      deps,
+      (writer) => new MetricsReader({ body: content, schema, writer, report }, cache),
+    );
   const { hasMore, damage } = await pass();
   report.hasStoredTotals = true;
   if (hasMore) await pass();

@@ -8,12 +8,12 @@
  *                                  10: ExponentialHistogram; 11: Summary }
  *   Gauge, Sum, …                { 1: data point …; 2: aggregation temporality }
  *
- * A message is read twice, because the fields that describe its items may follow them. The
- * generators yield undefined for every other field, so that the caller can pause anywhere.
+ * A message is read twice, because the fields that describe its items may follow them. The cursor
+ * reads one field at a time, so that the caller can pause anywhere.
  */
 import { ServiceError } from '../../base/errors.ts';
-import { BYTES, VARINT } from '../common/protobuf-cursor.ts';
-import { EMPTY, fieldsOf, integerOf } from './fields.ts';
+import { BYTES, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
+import { EMPTY, integerOf } from './fields.ts';
 
 /** `unknown` is a metric without data, or with a type from a later version of the protocol. */
 export type MetricType = 'gauge' | 'sum' | 'histogram' | 'exponential' | 'summary' | 'unknown';
@@ -34,13 +34,6 @@ export interface Metric {
   readonly temporality: '' | 'delta' | 'cumulative';
 }
 
-export interface EncodedPoint {
-  readonly metric: Metric;
-  readonly message: Buffer;
-}
-
-type Steps<Result = void> = Generator<EncodedPoint | undefined, Result>;
-
 const FIRST = 1 * 8 + BYTES;
 const SECOND = 2 * 8 + BYTES;
 const UNIT = 3 * 8 + BYTES;
@@ -54,70 +47,117 @@ const TYPES = new Map<number, MetricType>([
 ]);
 const TEMPORALITIES = ['', 'delta', 'cumulative'] as const;
 
-/** Throws MalformedHttpRequestException. */
-export function* pointsOf(request: Buffer): Steps {
-  for (const { tag, value } of fieldsOf(request)) {
-    yield;
-    if (tag === FIRST) yield* pointsOfResource(value);
-  }
+/** The depths of the messages. */
+const REQUEST = 0;
+const RESOURCE = 1;
+const SCOPE = 2;
+const METRIC = 3;
+const DATA = 4;
+
+const NO_SCOPE: Scope = { resource: EMPTY, message: EMPTY };
+
+function newMetric(scope: Scope): { -readonly [Key in keyof Metric]: Metric[Key] } {
+  return { scope, name: EMPTY, unit: EMPTY, type: 'unknown', temporality: '' };
 }
 
-function* pointsOfResource(resourceMetrics: Buffer): Steps {
-  const resource = yield* firstField(resourceMetrics, 'resource');
-  for (const { tag, value } of fieldsOf(resourceMetrics)) {
-    yield;
-    if (tag === SECOND) yield* pointsOfScope(value, resource);
-  }
-}
+export class PointCursor {
+  /** The metric of the point that has been found, and the range of its message. */
+  metric = newMetric(NO_SCOPE);
+  from = 0;
+  until = 0;
+  readonly #cursor: ProtobufCursor;
+  /** The range of the current message at each depth. */
+  readonly #starts = [0, 0, 0, 0, 0];
+  readonly #ends = [0, 0, 0, 0, 0];
+  #depth = REQUEST;
+  #isFirstReading = false;
+  /** The Resource or the InstrumentationScope that this reading has found. */
+  #description: Buffer | undefined;
+  #scope = NO_SCOPE;
 
-function* pointsOfScope(scopeMetrics: Buffer, resource: Buffer): Steps {
-  const scope = { resource, message: yield* firstField(scopeMetrics, 'scope') };
-  for (const { tag, value } of fieldsOf(scopeMetrics)) {
-    yield;
-    if (tag === SECOND) yield* pointsOfMetric(value, scope);
+  constructor(request: Buffer) {
+    this.#cursor = new ProtobufCursor(request);
+    this.#ends[REQUEST] = request.length;
   }
-}
 
-function* firstField(message: Buffer, name: string): Steps<Buffer> {
-  let found: Buffer | undefined;
-  for (const { tag, value } of fieldsOf(message)) {
-    yield;
-    if (tag !== FIRST) continue;
-    if (found !== undefined) throw repeated(`A list of metrics has more than one ${name}.`);
-    found = value;
+  get isDone(): boolean {
+    return this.#depth < REQUEST;
   }
-  return found ?? EMPTY;
-}
 
-function* pointsOfMetric(message: Buffer, scope: Scope): Steps {
-  let [name, unit, data] = [EMPTY, EMPTY, EMPTY];
-  let type: MetricType = 'unknown';
-  for (const { tag, value } of fieldsOf(message)) {
-    yield;
-    const found = TYPES.get(tag);
-    if (tag === FIRST) name = value;
-    else if (tag === UNIT) unit = value;
-    else if (found !== undefined) {
-      if (type !== 'unknown') throw repeated('A metric has more than one type of data.');
-      [type, data] = [found, value];
+  /** Returns whether it has found a point. Throws MalformedHttpRequestException. */
+  step(): boolean {
+    const cursor = this.#cursor;
+    const depth = this.#depth;
+    if (cursor.at === this.#ends[depth]) return this.#endReading();
+    const tag = cursor.field(this.#ends[depth]!);
+    if (this.#isFirstReading) this.#describe(tag);
+    else if (depth === DATA) {
+      this.from = cursor.from;
+      this.until = cursor.at;
+      return tag === FIRST;
+    } else if (tag === (depth === REQUEST ? FIRST : SECOND)) {
+      this.#noteRange(depth + 1);
+      this.#begin(depth + 1, true);
+      if (depth === SCOPE) this.metric = newMetric(this.#scope);
+    }
+    return false;
+  }
+
+  #describe(tag: number): void {
+    const depth = this.#depth;
+    if (depth === METRIC) this.#describeMetric(tag);
+    else if (depth === DATA && tag === TEMPORALITY) {
+      this.metric.temporality = TEMPORALITIES[Number(integerOf(this.#cursor.value()))] ?? '';
+    } else if (depth !== DATA && tag === FIRST) {
+      const name = depth === RESOURCE ? 'resource' : 'scope';
+      if (this.#description) throw repeated(`A list of metrics has more than one ${name}.`);
+      this.#description = this.#cursor.value();
     }
   }
-  const temporality = type === 'sum' || type === 'histogram' ? yield* temporalityOf(data) : '';
-  const metric = { scope, name, unit, type, temporality };
-  // Its points cannot be counted, so the metric is reported as one point that was not stored.
-  if (type === 'unknown') yield { metric, message: EMPTY };
-  for (const { tag, value } of fieldsOf(data)) {
-    yield tag === FIRST ? { metric, message: value } : undefined;
-  }
-}
 
-function* temporalityOf(data: Buffer): Steps<Metric['temporality']> {
-  let temporality = 0;
-  for (const { tag, value } of fieldsOf(data)) {
-    yield;
-    if (tag === TEMPORALITY) temporality = Number(integerOf(value));
+  #describeMetric(tag: number): void {
+    const { metric } = this;
+    const type = TYPES.get(tag);
+    if (tag === FIRST) metric.name = this.#cursor.value();
+    else if (tag === UNIT) metric.unit = this.#cursor.value();
+    else if (type !== undefined) {
+      if (metric.type !== 'unknown') throw repeated('A metric has more than one type of data.');
+      metric.type = type;
+      this.#noteRange(DATA);
+    }
   }
-  return TEMPORALITIES[temporality] ?? '';
+
+  /** A metric without known data counts as one point, because its points cannot be counted. */
+  #endReading(): boolean {
+    const depth = this.#depth;
+    const { type } = this.metric;
+    const isUnknown = depth === METRIC && type === 'unknown';
+    if (isUnknown || !this.#isFirstReading) {
+      this.#depth = Math.min(depth, METRIC) - 1;
+      this.#cursor.at = this.#ends[this.#depth + 1]!;
+      this.#isFirstReading = false;
+      this.from = this.until;
+    } else if (depth === METRIC) this.#begin(DATA, type === 'sum' || type === 'histogram');
+    else {
+      const message = this.#description ?? EMPTY;
+      if (depth === RESOURCE) this.#scope = { resource: message, message: EMPTY };
+      if (depth === SCOPE) this.#scope = { resource: this.#scope.resource, message };
+      this.#begin(depth, false);
+    }
+    return isUnknown;
+  }
+
+  #noteRange(depth: number): void {
+    this.#starts[depth] = this.#cursor.from;
+    this.#ends[depth] = this.#cursor.at;
+  }
+
+  #begin(depth: number, isFirstReading: boolean): void {
+    this.#depth = depth;
+    this.#cursor.at = this.#starts[depth]!;
+    this.#isFirstReading = isFirstReading;
+    this.#description = undefined;
+  }
 }
 
 /** Protobuf would merge or discard such fields. No encoder produces them. */

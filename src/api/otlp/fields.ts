@@ -3,7 +3,7 @@
  * and may come in any order, so each is returned as a view of the body.
  */
 import { isUtf8 } from 'node:buffer';
-import { BYTES, malformed, ProtobufCursor, VARINT_BYTES_MAX } from '../common/protobuf-cursor.ts';
+import { malformed, ProtobufCursor, VARINT_BYTES_MAX } from '../common/protobuf-cursor.ts';
 
 export interface Field {
   /** The field number × 8 + the wire type. */
@@ -21,16 +21,7 @@ export const EMPTY: Buffer = Buffer.alloc(0);
 export function* fieldsOf(message: Buffer): Generator<Field> {
   const cursor = new ProtobufCursor(message);
   const { length } = message;
-  while (cursor.at < length) {
-    const tag = cursor.tag(length);
-    // No field has the number 0. Without this check, a body of zeros would be an empty request.
-    if (tag < 8) throw malformed();
-    const end = (tag & 7) === BYTES ? cursor.valueEnd(length) : undefined;
-    const from = cursor.at;
-    if (end === undefined) cursor.skip(tag, length);
-    else cursor.at = end;
-    yield { tag, value: message.subarray(from, cursor.at) };
-  }
+  while (cursor.at < length) yield { tag: cursor.field(length), value: cursor.value() };
 }
 
 /** Decodes a varint as a signed 64-bit integer. */

@@ -1,53 +1,32 @@
 /** Tests how OTLP requests become records. Most are written as JSON, which is converted first. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { readBody } from '../../../test/support/line-reader.ts';
 import { field } from '../../../test/support/messages.ts';
 import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/mutations.ts';
 import { attributesOf, exportOf, gauge } from '../../../test/support/otlp.ts';
-import { BytesCache } from '../../base/bytes-cache.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
-import { chargeSeries, DOUBLE } from '../../ingest/api.ts';
-import { BatchPool, BatchSet } from '../common/batch.ts';
-import type { MetricSeries } from '../common/metric-series.ts';
 import { protobufFromJson } from './json-request.ts';
 import { MetricsReader } from './metrics-reader.ts';
 import { PointReport } from './point-report.ts';
+import { SeriesCache } from './series-finder.ts';
 
-const pool = new BatchPool();
-const cache = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
+const cache = new SeriesCache();
 
 function readProtobuf(body: Buffer, sliceBytes = BODY_BYTES_PER_TURN) {
   const report = new PointReport();
-  const batches = new BatchSet(pool, 'db');
-  const newReader = () => new MetricsReader({ body, table: 'metrics', batches, report }, cache);
-  let reader = newReader();
-  const positions: number[] = [];
-  const rows: [name: string, labels: Record<string, string>, value: number | bigint][] = [];
-  const times: bigint[] = [];
-  let pauses = 0;
-  for (;;) {
-    const batch = reader.next(reader.position + sliceBytes);
-    if (batch === undefined) {
-      if (reader.position < body.length) pauses++;
-      else if (reader.damage) throw reader.damage;
-      else if (!reader.hasMore) break;
-      else [report.hasStoredTotals, reader] = [true, newReader()];
-      continue;
-    }
-    const { decoded } = batch;
-    for (let row = 0; row < decoded.records; row++) {
-      const { names, values } = decoded.dimensions[row]!;
-      const cells = decoded.measureType[row] === DOUBLE ? decoded.cells.f64 : decoded.cells.i64;
-      const labels = Object.fromEntries(names.map((name, at) => [name, values[at]!]));
-      const at = positions.findLastIndex((each) => each <= batch.position[row]!) + 1;
-      positions.splice(at, 0, batch.position[row]!);
-      rows.splice(at, 0, [decoded.measureName[row]!, labels, cells[decoded.cellStart[row]!]!]);
-      times.push(decoded.time.i64[row]!);
-    }
-    pool.giveBack(batch);
-  }
+  const pass = () =>
+    readBody((writer) => new MetricsReader({ body, writer, report }, cache), { sliceBytes });
+  const { reader, records, pauses } = pass();
+  if (reader.damage) throw reader.damage;
+  report.hasStoredTotals = true;
+  if (reader.hasMore) records.push(...pass().records);
+  records.sort((a, b) => a.line - b.line);
+  const rows = records.map(
+    (each) => [each.measureName, each.dimensions, each.fields['']![1]] as const,
+  );
+  const times = records.map(({ time }) => time);
   report.finish();
   return { rows, times, errors: report.errors.map(({ reason }) => reason), report, pauses };
 }

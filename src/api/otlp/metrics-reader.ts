@@ -2,23 +2,21 @@
  * Reads an OTLP metrics request from its protobuf bytes into batches, a record for each sample.
  *
  * A rejected point must leave no rows, although ingest decides on each row by itself. The first
- * pass checks the whole point, and yields only its totals: its value, or its count and sum.
- * They reveal a conflict with a stored point. A second pass yields the rest of the accepted points.
+ * pass checks the whole point, and writes only its totals: its value, or its count and sum.
+ * They reveal a conflict with a stored point. A second pass writes the rest of the accepted points.
  */
-import type { BytesCache } from '../../base/bytes-cache.ts';
 import { MEASURE_NAME_BYTES_MAX, MEASURE_NAMES_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { TableSchema } from '../../catalog/api.ts';
-import type { Batch } from '../common/batch.ts';
-import type { MetricSeries } from '../common/metric-series.ts';
-import { addSample, type SampleTarget } from '../common/sample-rows.ts';
-import type { BatchReader } from '../common/write-batches.ts';
-import { decodePoint, type Sample } from './data-point.ts';
-import { type EncodedPoint, type Metric, pointsOf } from './export-request.ts';
+import { type BatchWriter, BIGINT, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
+import type { BodyReader } from '../common/write-body.ts';
+import { DataPoint, type Sample } from './data-point.ts';
+import { type Metric, PointCursor } from './export-request.ts';
 import { PointError } from './fields.ts';
 import type { PointReport } from './point-report.ts';
-import { SeriesFinder } from './series-finder.ts';
+import { type SeriesCache, SeriesFinder } from './series-finder.ts';
 
-export interface MetricsRequest extends SampleTarget {
+export interface MetricsRequest {
+  readonly writer: BatchWriter;
   /** The decompressed body of the request, as protobuf. */
   readonly body: Buffer;
   readonly report: PointReport;
@@ -28,106 +26,101 @@ export interface MetricsRequest extends SampleTarget {
 
 /** The work for a field and for a data point, as the bytes that take as long to parse. */
 const FIELD_COST = 32;
-const POINT_COST = 256;
+const POINT_COST = 32;
 
-export class MetricsReader implements BatchReader {
+export class MetricsReader implements BodyReader {
   /** Whether the first pass has left out samples. */
   hasMore = false;
   /** The error for a malformed body, which is deferred so that stored points can be completed. */
   damage: unknown;
   readonly #newNames = new Set<string>();
-  #hasYielded = false;
   readonly #request: MetricsRequest;
   readonly #series: SeriesFinder;
-  readonly #batches = this.#read();
-  readonly #time = new BigInt64Array(1);
-  readonly #timeHalves = new Int32Array(this.#time.buffer);
-  /** The work that may be done before the next pause. */
-  #budget = 0;
-  #isDone = false;
+  readonly #points: PointCursor;
+  readonly #point: DataPoint;
+  #position = 0;
 
-  constructor(request: MetricsRequest, cache: BytesCache<MetricSeries>) {
+  constructor(request: MetricsRequest, cache: SeriesCache) {
     this.#request = request;
     this.#series = new SeriesFinder(cache);
+    this.#points = new PointCursor(request.body);
+    this.#point = new DataPoint(request.body);
   }
 
-  /** Messages are read more than once, so no part of the body is finished before all of it is. */
-  get position(): number {
-    return this.#isDone ? this.#request.body.length : 0;
-  }
-
-  /** Pauses after the work that `until` bytes stand for. Throws MalformedHttpRequestException. */
-  next(until: number): Batch | undefined {
-    this.#budget = until;
+  /** Throws MalformedHttpRequestException, unless some of the body has been stored. */
+  read(bytes: number): boolean {
+    const { writer, report } = this.#request;
+    const { sent } = writer;
+    const points = this.#points;
     try {
-      const step = this.#batches.next();
-      if (!step.done) return step.value;
-    } catch (error) {
-      if (!this.#hasYielded && !this.#request.report.hasStoredTotals) throw error;
-      this.damage = error;
-    }
-    this.#isDone = true;
-    return this.#request.batches.takeAny();
-  }
-
-  *#read(): Generator<Batch | undefined, void> {
-    const { body, report } = this.#request;
-    let position = 0;
-    for (const point of pointsOf(body)) {
-      if (point !== undefined && !report.isRejected(++position)) {
-        report.points = Math.max(report.points, position);
-        try {
-          yield* this.#add(point, position);
-        } catch (error) {
-          if (!(error instanceof PointError)) throw error;
-          report.reject(position, () => `${nameOf(point.metric)}: ${error.message}`);
-        }
+      for (let work = 0; work < bytes && writer.sent === sent && !points.isDone; ) {
+        const isPoint = points.step();
+        if (isPoint) this.#readPoint(++this.#position);
+        work += isPoint ? POINT_COST + points.until - points.from : FIELD_COST;
       }
-      this.#budget -= point === undefined ? FIELD_COST : POINT_COST + point.message.length;
-      if (this.#budget <= 0) yield;
+    } catch (error) {
+      if (writer.sent === 0 && !report.hasStoredTotals) throw error;
+      this.damage = error;
+      return false;
+    }
+    return !points.isDone;
+  }
+
+  #readPoint(position: number): void {
+    const { report } = this.#request;
+    if (report.hasStoredTotals && report.isRejected(position)) return;
+    report.points = Math.max(report.points, position);
+    try {
+      const samples = this.#point.decode(this.#points);
+      if (samples.length > 0) this.#add(samples);
+      else if (!report.hasStoredTotals) report.skipped++;
+    } catch (error) {
+      if (!(error instanceof PointError)) throw error;
+      this.#reject('', error.message);
     }
   }
 
-  *#add(encoded: EncodedPoint, position: number): Generator<Batch> {
-    const { report } = this.#request;
-    const point = decodePoint(encoded);
-    if (point.samples.length === 0) {
-      if (!report.hasStoredTotals) report.skipped++;
+  #add(samples: readonly Sample[]): void {
+    const { report, writer } = this.#request;
+    const point = this.#point;
+    const totals = samples.length > 1 && samples[1]!.suffix === '_sum' ? 2 : 1;
+    const from = report.hasStoredTotals ? totals : 0;
+    const until = report.hasStoredTotals ? samples.length : totals;
+    if (from === until) return;
+    const series = this.#series.find(this.#points.metric, point, samples);
+    const invalid = samples.find(isNotFinite);
+    if (invalid !== undefined) {
+      this.#reject(invalid.suffix, `the value ${invalid.value} cannot be stored`);
       return;
     }
-    const totals = point.samples[1]?.suffix === '_sum' ? 2 : 1;
-    const [from, until] = report.hasStoredTotals ? [totals, point.samples.length] : [0, totals];
-    if (from === until) return;
-    const series = this.#series.find(encoded.metric, point);
-    this.#time[0] = point.time;
-    const invalid = point.samples.find(
-      ({ value }) => typeof value === 'number' && !Number.isFinite(value),
-    );
-    if (invalid !== undefined) {
-      const reason = `the value ${invalid.value} cannot be stored`;
-      return report.reject(position, () => `${nameOf(encoded.metric)}${invalid.suffix}: ${reason}`);
-    }
-    if (from === 0 && series.length > 1) this.#checkRows(point.samples, series);
+    if (from === 0 && series.length > 1) this.#checkRows(samples, series);
     this.hasMore ||= until < series.length;
     for (let at = from; at < until; at++) {
-      const full = addSample(
-        this.#request,
+      const { batch } = writer;
+      const { value } = samples[at]!;
+      batch.time.set(batch.records, point.timeLo, point.timeHi);
+      batch.addValue(value);
+      writer.add(
         series[at]!,
-        point.samples[at]!.value,
-        this.#timeHalves,
-        position,
+        SCALAR_SHAPES[typeof value === 'number' ? DOUBLE : BIGINT]!,
+        this.#position,
       );
-      if (full === undefined) continue;
-      this.#hasYielded = true;
-      yield full;
     }
+  }
+
+  #reject(suffix: string, reason: string): void {
+    this.#request.report.reject(
+      this.#position,
+      () => `${nameOf(this.#points.metric)}${suffix}: ${reason}`,
+    );
   }
 
   /** Throws PointError for what ingest would reject in only some rows of a point. */
-  #checkRows(samples: readonly Sample[], series: readonly MetricSeries[]): void {
+  #checkRows(samples: readonly Sample[], series: readonly Series[]): void {
     const { measures } = this.#request.schema ?? TableSchema.empty;
     const added = new Set<string>();
-    for (const [at, { measureName }] of series.entries()) {
+    for (const [at, { form }] of series.entries()) {
+      const { measureName } = form;
       const type = measures.get(measureName)?.type;
       if (type === undefined && !this.#newNames.has(measureName)) added.add(measureName);
       if (
@@ -142,6 +135,10 @@ export class MetricsReader implements BatchReader {
     }
     for (const name of added) this.#newNames.add(name);
   }
+}
+
+function isNotFinite({ value }: Sample): boolean {
+  return typeof value === 'number' && !Number.isFinite(value);
 }
 
 function nameOf({ name }: Metric): string {

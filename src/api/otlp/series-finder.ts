@@ -2,13 +2,16 @@
  * Finds the series of the samples of one request. Series are cached between requests, so that their
  * attributes are decoded, and checked by ingest, only once. The key of a series is:
  *
- *   SHA-256 of (resource, scope, metric, attributes of the point)  ·  suffix  ·  bound
+ *   number of resource and scope · type · name · unit · attributes of the point · suffix · bound
+ *
+ * Each part follows its length, so that no two series have the same key.
  */
-import { createHash } from 'node:crypto';
-import type { BytesCache } from '../../base/bytes-cache.ts';
-import { MEASURE_NAME_BYTES_MAX } from '../../base/limits/write.ts';
-import { type Label, type MetricSeries, metricSeries } from '../common/metric-series.ts';
-import { ProtobufWriter } from '../common/protobuf-writer.ts';
+import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
+import { BytesCache, ENTRY_BYTES_MAX } from '../../base/bytes-cache.ts';
+import { MEASURE_NAME_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { chargeSeries, type Series } from '../../ingest/api.ts';
+import { type Label, metricSeries } from '../common/metric-series.ts';
 import type { DataPoint, Sample } from './data-point.ts';
 import type { Metric, Scope } from './export-request.ts';
 import { PointError, stringOf } from './fields.ts';
@@ -21,58 +24,121 @@ import {
   scopeLabels,
 } from './point-labels.ts';
 
+export class SeriesCache {
+  readonly series = new BytesCache<Series>(seriesCaches, chargeSeries);
+  /** The numbers of scopes are never reused. */
+  readonly scopes = new BytesCache<number>(seriesCaches, () => {});
+  scopeCount = 0;
+}
+
+/** Builds a key. Beyond the length that a cache accepts, it only counts the bytes. */
+class Key {
+  length = 0;
+  readonly #bytes = new Uint8Array(ENTRY_BYTES_MAX);
+  readonly view = dataViewOf(this.#bytes);
+
+  addRange(view: DataView, from: number, until: number): void {
+    const at = this.#part(until - from);
+    if (at > 0) copyBytes(view, from, this.view, at, until - from);
+  }
+
+  addBytes(bytes: Uint8Array): void {
+    const at = this.#part(bytes.length);
+    if (at > 0) this.#bytes.set(bytes, at);
+  }
+
+  addAscii(text: string): void {
+    const at = this.#part(text.length);
+    for (let i = 0; at > 0 && i < text.length; i++) this.#bytes[at + i] = text.charCodeAt(i);
+  }
+
+  addNumber(value: number): void {
+    const at = this.#part(8);
+    if (at > 0) this.view.setFloat64(at, value, true);
+  }
+
+  /** Returns the offset for the bytes of a part, or 0 if they do not fit. */
+  #part(bytes: number): number {
+    const at = this.length;
+    this.length += 2 + bytes;
+    if (this.length > ENTRY_BYTES_MAX) return 0;
+    this.view.setUint16(at, bytes, true);
+    return at + 2;
+  }
+}
+
 export class SeriesFinder {
-  readonly #cache: BytesCache<MetricSeries>;
-  readonly #key = new ProtobufWriter();
-  readonly #resourceDigest = memoizeLast((resource: Buffer) => digestOf(resource));
-  readonly #scopeDigest = memoizeLast(({ resource, message }: Scope) =>
-    digestOf(this.#resourceDigest(resource), message),
-  );
-  readonly #metricDigest = memoizeLast(({ scope, name, unit, type, temporality }: Metric) =>
-    digestOf(this.#scopeDigest(scope), `${type} ${temporality} ${name.length} `, name, unit),
-  );
+  readonly #cache: SeriesCache;
+  readonly #key = new Key();
   readonly #resourceLabels = memoizeLast(resourceLabels);
   readonly #scopeLabels = memoizeLast(scopeLabels);
+  readonly #scopeNumber = memoizeLast((scope: Scope) => this.#numberOf(scope));
+  /** The metric with which the key begins, and the length of that part. */
+  #metric: Metric | undefined;
+  #metricBytes = 0;
 
-  constructor(cache: BytesCache<MetricSeries>) {
+  constructor(cache: SeriesCache) {
     this.#cache = cache;
   }
 
   /** Returns the series of each sample. Throws PointError or MalformedHttpRequestException. */
-  find(metric: Metric, { attributes, samples }: DataPoint): readonly MetricSeries[] {
+  find(metric: Metric, point: DataPoint, samples: readonly Sample[]): readonly Series[] {
+    const cache = this.#cache.series;
+    const key = this.#keyOf(metric, point);
+    const pointBytes = key.length;
     let labels: readonly Label[] | undefined;
-    const pointKey = this.#pointKey(metric, attributes);
     return samples.map((sample) => {
-      const key = this.#sampleKey(pointKey, sample);
-      const cached = this.#cache.lookUp(key, 0, key.byteLength);
+      key.length = pointBytes;
+      key.addAscii(sample.suffix);
+      if (sample.bound === undefined) key.addAscii('');
+      else key.addNumber(sample.bound);
+      const cached = cache.lookUp(key.view, 0, key.length);
       if (cached !== undefined) return cached;
-      labels ??= pointLabels(metric, {
-        point: attributeLabels(attributes),
-        scope: this.#scopeLabels(metric.scope.message),
-        resource: this.#resourceLabels(metric.scope.resource),
-      });
-      const series = seriesOf(metric, sample, labels);
-      this.#cache.remember(series, key, 0, key.byteLength);
-      return series;
+      labels ??= this.#labelsOf(metric, point);
+      return cache.remember(seriesOf(metric, sample, labels), key.view, 0, key.length);
     });
   }
 
-  #pointKey(metric: Metric, attributes: readonly Buffer[]): Buffer {
-    const key = this.#key;
-    key.clear();
-    key.raw(this.#metricDigest(metric));
-    for (const attribute of attributes) key.bytes(1, attribute);
-    return digestOf(key.written);
+  #labelsOf(metric: Metric, point: DataPoint): readonly Label[] {
+    return pointLabels(metric, {
+      point: attributeLabels(point.messages(point.attributesTag)),
+      scope: this.#scopeLabels(metric.scope.message),
+      resource: this.#resourceLabels(metric.scope.resource),
+    });
   }
 
-  #sampleKey(pointKey: Buffer, { suffix, bound }: Sample): DataView {
+  #keyOf(metric: Metric, { view, fields, tags, starts, ends, attributesTag }: DataPoint): Key {
     const key = this.#key;
-    key.clear();
-    key.raw(pointKey);
-    key.text(1, suffix);
-    if (bound !== undefined) key.double(2, bound);
-    const { buffer, byteOffset, length } = key.written;
-    return new DataView(buffer, byteOffset, length);
+    if (metric !== this.#metric) this.#begin(metric);
+    key.length = this.#metricBytes;
+    for (let at = 0; at < fields; at++)
+      if (tags[at] === attributesTag) key.addRange(view, starts[at]!, ends[at]!);
+    return key;
+  }
+
+  #begin(metric: Metric): void {
+    const key = this.#key;
+    const scope = this.#scopeNumber(metric.scope);
+    key.length = 0;
+    key.addNumber(scope);
+    key.addAscii(metric.type);
+    key.addAscii(metric.temporality);
+    key.addBytes(metric.name);
+    key.addBytes(metric.unit);
+    this.#metric = metric;
+    this.#metricBytes = key.length;
+  }
+
+  #numberOf({ resource, message }: Scope): number {
+    const key = this.#key;
+    const { scopes } = this.#cache;
+    key.length = 0;
+    key.addBytes(resource);
+    key.addBytes(message);
+    const { view, length } = key;
+    return (
+      scopes.lookUp(view, 0, length) ?? scopes.remember(++this.#cache.scopeCount, view, 0, length)
+    );
   }
 }
 
@@ -84,14 +150,9 @@ function seriesOf(metric: Metric, { suffix, bound }: Sample, labels: readonly La
   const name = BOUND_LABELS[metric.type];
   const own = name === undefined || bound === undefined ? [] : [{ name, value: String(bound) }];
   const series = metricSeries(stringOf(metric.name, 'the name') + suffix, [...own, ...labels]);
-  if (series.error !== undefined) throw new PointError(series.error);
-  const { names, values } = series.dimensions;
-  checkSize(names.map((each, at) => ({ name: each, value: values[at]! })));
+  if (typeof series === 'string') throw new PointError(series);
+  if (series.bytes > SERIES_BYTES_MAX) checkSize(series.dimensions());
   return series;
-}
-
-function digestOf(...inputs: readonly (Buffer | string)[]): Buffer {
-  return inputs.reduce((hash, input) => hash.update(input), createHash('sha256')).digest();
 }
 
 /** Reuses the result, or the error, for as long as the argument is the same object. */

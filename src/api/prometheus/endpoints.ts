@@ -13,12 +13,11 @@ import { validation } from '../../base/errors.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
-import { chargeSeries } from '../../ingest/api.ts';
-import { BatchSet } from '../common/batch.ts';
+import { chargeSeries, type Series } from '../../ingest/api.ts';
 import { destinationOf } from '../common/destination.ts';
-import type { MetricSeries } from '../common/metric-series.ts';
+import { SAMPLE_RULES } from '../common/metric-series.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
-import { requireTable, writeBatches } from '../common/write-batches.ts';
+import { requireTable, writeBody } from '../common/write-body.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { readSamples, TABLE_DEFAULT } from './read-samples.ts';
 import { asVersion1, beginsAsVersion2 } from './remote-write-2.ts';
@@ -30,7 +29,7 @@ const VERSION_2 = 'io.prometheus.write.v2.Request';
 const MESSAGES = ['prometheus.WriteRequest', VERSION_2];
 
 export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
-  const known = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
+  const known = new BytesCache<Series | string>(seriesCaches, chargeSeries);
   const common = {
     noun: 'sample',
     bodyBytesMax: REMOTE_WRITE_BODY_BYTES_MAX,
@@ -53,7 +52,10 @@ export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
 async function write(
   body: Uint8Array,
   head: RequestHead,
-  { parts: deps, known }: { readonly parts: RequestDeps; readonly known: BytesCache<MetricSeries> },
+  {
+    parts: deps,
+    known,
+  }: { readonly parts: RequestDeps; readonly known: BytesCache<Series | string> },
 ): Promise<WriteReport> {
   const location = head.query.get('db');
   if (location === null) throw validation('The database is missing: db=database[/table].');
@@ -65,9 +67,12 @@ async function write(
   const isVersion2 = messageOf(head) === VERSION_2 || beginsAsVersion2(sent);
   const content = isVersion2 ? await asVersion1(sent) : sent;
   const report = new WriteReport();
-  const batches = new BatchSet(deps.pool, database);
-  const reader = new RemoteWriteReader({ body: content, table, batches, report }, known);
-  await writeBatches(reader, { bytes: content.length, database, table, creates, report }, deps);
+  const request = { ...SAMPLE_RULES, bytes: content.length, database, table, creates, report };
+  await writeBody(
+    request,
+    deps,
+    (writer) => new RemoteWriteReader({ body: content, writer, report }, known),
+  );
   return report;
 }
 

@@ -1,36 +1,25 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { readBody } from '../../../test/support/line-reader.ts';
 import { field, requestOf, type SentSeries, seriesOf } from '../../../test/support/messages.ts';
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
-import { chargeSeries } from '../../ingest/api.ts';
-import { type Batch, BatchPool, BatchSet } from '../common/batch.ts';
-import type { MetricSeries } from '../common/metric-series.ts';
+import { chargeSeries, type Series } from '../../ingest/api.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';
 
-const known = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
+const known = new BytesCache<Series | string>(seriesCaches, chargeSeries);
 
 function readAll(body: Buffer) {
   const report = new WriteReport();
-  const pool = new BatchPool();
-  const batches = new BatchSet(pool, 'db');
-  const reader = new RemoteWriteReader({ body, table: 'metrics', batches, report }, known);
-  const records: object[] = [];
-  for (let batch: Batch | undefined = reader.next(); batch; batch = reader.next()) {
-    const { decoded } = batch;
-    for (let row = 0; row < decoded.records; row++) {
-      const { names, values } = decoded.dimensions[row]!;
-      records.push({
-        name: decoded.measureName[row],
-        labels: Object.fromEntries(names.map((name, i) => [name, values[i]])),
-        value: decoded.cells.f64[decoded.cellStart[row]!],
-        time: decoded.time.i64[row],
-      });
-    }
-    pool.giveBack(batch);
-  }
+  const read = readBody((writer) => new RemoteWriteReader({ body, writer, report }, known));
+  const records = read.records.map(({ measureName, dimensions, fields, time }) => ({
+    name: measureName,
+    labels: dimensions,
+    value: fields['']![1],
+    time,
+  }));
   return { records, report };
 }
 

@@ -13,10 +13,9 @@
 import type { BytesCache } from '../../base/bytes-cache.ts';
 import { multiplyInt64 } from '../../base/int64.ts';
 import { ENCODED_SERIES_BYTES_MAX } from '../../base/limits/requests.ts';
-import type { Batch } from '../common/batch.ts';
-import type { MetricSeries } from '../common/metric-series.ts';
+import { type BatchWriter, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
 import { BYTES, FIXED64, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
-import { addSample, type SampleTarget } from '../common/sample-rows.ts';
+import type { BodyReader } from '../common/write-body.ts';
 import type { WriteReport } from '../common/write-report.ts';
 import { decodeMetricSeries } from './series-labels.ts';
 
@@ -32,46 +31,38 @@ const NANOS_PER_MS = 1e6;
 const STALENESS_MARKER = 0x7ff0_0000_0000_0002n;
 const LABELS_TOO_LONG = `the labels take more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
 
-export interface RemoteWriteRequest extends SampleTarget {
+export interface RemoteWriteRequest {
+  readonly writer: BatchWriter;
   /** The decompressed body of the request. */
   readonly body: Buffer;
   readonly report: WriteReport;
 }
 
-export class RemoteWriteReader {
+export class RemoteWriteReader implements BodyReader {
   readonly #request: RemoteWriteRequest;
   readonly #cursor: ProtobufCursor;
-  readonly #known: BytesCache<MetricSeries>;
+  readonly #known: BytesCache<Series | string>;
   /** The end of the series that is being read. It has more fields while `at` is before its end. */
   #seriesEnd = 0;
-  /** Undefined if the labels are too long to be decoded. */
-  #series: MetricSeries | undefined;
+  /** A string says why none of its samples can be stored. */
+  #series: Series | string = '';
   #sample = 0;
-  /** The two halves of the current sample's timestamp. */
-  readonly #time = new Int32Array(2);
 
-  constructor(request: RemoteWriteRequest, known: BytesCache<MetricSeries>) {
+  constructor(request: RemoteWriteRequest, known: BytesCache<Series | string>) {
     this.#request = request;
     this.#cursor = new ProtobufCursor(request.body);
     this.#known = known;
   }
 
-  get position(): number {
-    return this.#cursor.at;
-  }
-
-  /**
-   * Returns the next full batch; after the last sample, the partial one, and then undefined. It
-   * also returns undefined instead of starting a field at or after the offset `until`.
-   */
-  next(until = this.#request.body.length): Batch | undefined {
+  read(bytes: number): boolean {
     const cursor = this.#cursor;
-    const { length } = this.#request.body;
-    while (cursor.at < length) {
-      if (cursor.at >= until) return undefined;
+    const { length } = cursor.bytes;
+    const { writer } = this.#request;
+    const { sent } = writer;
+    const until = Math.min(length, cursor.at + bytes);
+    while (cursor.at < until && writer.sent === sent) {
       if (cursor.at < this.#seriesEnd) {
-        const batch = this.#readField();
-        if (batch !== undefined) return batch;
+        this.#readField();
         continue;
       }
       const tag = cursor.tag(length);
@@ -81,68 +72,69 @@ export class RemoteWriteReader {
         this.#series = this.#readLabels();
       }
     }
-    return this.#request.batches.takeAny();
+    return cursor.at < length;
   }
 
   /** Reads the labels. They come first, so their bytes are one run, which identifies the series. */
-  #readLabels(): MetricSeries | undefined {
+  #readLabels(): Series | string {
     const cursor = this.#cursor;
     const end = this.#seriesEnd;
     const from = cursor.at;
+    const known = this.#known;
+    const follower = known.follower(cursor.view, from);
+    if (follower !== undefined && known.end < end && cursor.bytes[known.end] === SAMPLE) {
+      cursor.at = known.end;
+      return follower;
+    }
     let until = from;
     while (cursor.at < end && cursor.tag(end) === LABEL) {
       cursor.at = cursor.valueEnd(end);
       until = cursor.at;
-      if (until - from > ENCODED_SERIES_BYTES_MAX) return undefined;
+      if (until - from > ENCODED_SERIES_BYTES_MAX) return LABELS_TOO_LONG;
     }
-    cursor.at = until;
-    const known = this.#known.follower(cursor.view, from);
-    if (known !== undefined && this.#known.end === until) return known;
-    const found = this.#known.lookUp(cursor.view, from, until);
-    if (found !== undefined) return found;
-    const series = decodeMetricSeries(cursor.bytes.subarray(from, until));
-    this.#known.remember(series, cursor.view, from, until);
-    return series;
+    const found = known.lookUp(cursor.view, from, until);
+    cursor.at = found === undefined ? from : until;
+    return found ?? known.remember(decodeMetricSeries(cursor, until), cursor.view, from, until);
   }
 
-  #readField(): Batch | undefined {
+  #readField(): void {
     const cursor = this.#cursor;
     const tag = cursor.tag(this.#seriesEnd);
-    if (tag === SAMPLE) return this.#readSample(cursor.valueEnd(this.#seriesEnd));
-    cursor.skip(tag, this.#seriesEnd);
+    if (tag === SAMPLE) this.#readSample(cursor.valueEnd(this.#seriesEnd));
+    else cursor.skip(tag, this.#seriesEnd);
     if (tag === HISTOGRAM) {
       this.#sample++;
       this.#request.report.reject(this.#sample, this.#message('native histograms are not stored'));
     }
-    return undefined;
   }
 
-  #readSample(end: number): Batch | undefined {
-    const { report } = this.#request;
+  #readSample(end: number): void {
+    const { report, writer } = this.#request;
+    const { batch } = writer;
     const cursor = this.#cursor;
     const series = this.#series;
-    const time = this.#time;
+    const { time, records: row } = batch;
     this.#sample++;
     let value = 0;
     let valueAt = 0;
     // Protobuf does not send a field whose value is 0.
-    time[0] = 0;
-    time[1] = 0;
+    time.set(row, 0, 0);
     while (cursor.at < end) {
       const tag = cursor.tag(end);
       if (tag === VALUE) {
         valueAt = cursor.at;
         value = cursor.double(end);
-      } else if (tag === TIMESTAMP) cursor.int64(end, time, 0);
+      } else if (tag === TIMESTAMP) cursor.int64(end, time.i32, row);
       else cursor.skip(tag, end);
     }
-    if (series === undefined) report.reject(this.#sample, LABELS_TOO_LONG);
-    else if (series.error !== undefined) report.reject(this.#sample, this.#message(series.error));
+    if (typeof series === 'string') report.reject(this.#sample, series);
     else if (!Number.isFinite(value)) this.#skip(value, valueAt);
-    else if (!multiplyInt64(time, 0, NANOS_PER_MS)) {
+    else if (!multiplyInt64(time.i32, row, NANOS_PER_MS)) {
       report.reject(this.#sample, this.#message('the timestamp is outside the range'));
-    } else return addSample(this.#request, series, value, time, this.#sample);
-    return undefined;
+    } else {
+      batch.addDouble(value);
+      writer.add(series, SCALAR_SHAPES[DOUBLE]!, this.#sample);
+    }
   }
 
   #skip(value: number, at: number): void {
@@ -152,6 +144,7 @@ export class RemoteWriteReader {
   }
 
   #message(reason: string): string {
-    return `${this.#series?.measureName ?? ''}: ${reason}`;
+    const series = this.#series;
+    return typeof series === 'string' ? series : `${series.form.measureName}: ${reason}`;
   }
 }

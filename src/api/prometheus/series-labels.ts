@@ -1,63 +1,70 @@
 /** Decodes the labels of a Prometheus series, which all its samples share. */
 
 import { isUtf8 } from 'node:buffer';
-import {
-  type Label,
-  type MetricSeries,
-  metricSeries,
-  NAME_LABEL,
-  unusableSeries,
-} from '../common/metric-series.ts';
-import { BYTES, ProtobufCursor } from '../common/protobuf-cursor.ts';
+import { dataViewOf, isSameBytes } from '../../base/byte-ranges.ts';
+import { Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
+import { isVerbatim, measureNameOf, metricSeries, NAME_LABEL } from '../common/metric-series.ts';
+import { BYTES, type ProtobufCursor } from '../common/protobuf-cursor.ts';
 
-const LABELS_TAG = 1 * 8 + BYTES;
 const NAME_TAG = 1 * 8 + BYTES;
 const VALUE_TAG = 2 * 8 + BYTES;
+const METRIC_LABEL = dataViewOf(Buffer.from(NAME_LABEL));
 
-/** Decodes the bytes of all `labels` fields of a TimeSeries. */
-export function decodeMetricSeries(bytes: Buffer): MetricSeries {
-  if (!isUtf8(bytes) && !hasTextLabels(bytes)) {
-    return unusableSeries('', 'a label is not valid UTF-8');
+const METRIC = new StringPacker();
+const NAMES = new StringPacker();
+const VALUES = new StringPacker();
+
+/**
+ * Reads the `labels` fields of a TimeSeries up to the offset `end`. If no sample of the series can
+ * be stored, it returns the measure name and the reason, as a message.
+ */
+export function decodeMetricSeries(cursor: ProtobufCursor, end: number): Series | string {
+  // The protobuf bytes between the strings are usually ASCII.
+  const isChecked = isUtf8(cursor.bytes.subarray(cursor.at, end));
+  let isValid = true;
+  for (const packer of [METRIC, NAMES, VALUES]) packer.clear();
+  while (cursor.at < end) {
+    cursor.tag(end);
+    if (!readLabel(cursor, cursor.valueEnd(end), isChecked)) isValid = false;
   }
-  // In Prometheus an empty label is the same as none.
-  const labels = labelsOf(bytes).filter(({ value }) => value !== '');
-  const metric = labels.find(({ name }) => name === NAME_LABEL)?.value;
-  if (metric === undefined) return unusableSeries('', 'the series has no metric name');
-  return metricSeries(metric, labels);
+  if (!isValid) return ': a label is not valid UTF-8';
+  if (METRIC.count === 0) return ': the series has no metric name';
+  const series = new Series(SeriesForm.of(METRIC.packed() + NAMES.packed()), VALUES.packed());
+  if (isVerbatim(series.form)) return series;
+  const metric = series.form.measureName;
+  const mapped = metricSeries(metric, [
+    { name: NAME_LABEL, value: metric },
+    ...series.dimensions(),
+  ]);
+  return typeof mapped === 'string' ? `${measureNameOf(metric)}: ${mapped}` : mapped;
 }
 
-/** Whether all labels are valid UTF-8, which the protobuf bytes between them need not be. */
-function hasTextLabels(bytes: Buffer): boolean {
-  return labelsOf(bytes).every(
-    ({ name, value }) => !name.includes('\ufffd') && !value.includes('\ufffd'),
+/** Returns whether the label is valid UTF-8. */
+function readLabel(cursor: ProtobufCursor, end: number, isChecked: boolean): boolean {
+  const { view } = cursor;
+  let [name, nameEnd, value, valueEnd] = [0, 0, 0, 0];
+  while (cursor.at < end) {
+    const tag = cursor.field(end);
+    if (tag === NAME_TAG) [name, nameEnd] = [cursor.from, cursor.at];
+    else if (tag === VALUE_TAG) [value, valueEnd] = [cursor.from, cursor.at];
+  }
+  const { length } = NAME_LABEL;
+  const isMetric =
+    METRIC.count === 0 &&
+    nameEnd - name === length &&
+    isSameBytes(METRIC_LABEL, 0, view, name, length);
+  // In Prometheus an empty label is the same as none.
+  if (value < valueEnd) {
+    if (!isMetric) NAMES.add(view, name, nameEnd);
+    (isMetric ? METRIC : VALUES).add(view, value, valueEnd);
+  }
+  return (
+    isText(cursor.bytes, name, nameEnd, isChecked) &&
+    isText(cursor.bytes, value, valueEnd, isChecked)
   );
 }
 
-function labelsOf(bytes: Buffer): readonly Label[] {
-  const cursor = new ProtobufCursor(bytes);
-  const labels: Label[] = [];
-  while (cursor.at < bytes.length) {
-    const tag = cursor.tag(bytes.length);
-    if (tag === LABELS_TAG) labels.push(readLabel(cursor, cursor.valueEnd(bytes.length)));
-    else cursor.skip(tag, bytes.length);
-  }
-  return labels;
-}
-
-function readLabel(cursor: ProtobufCursor, end: number): Label {
-  let name = '';
-  let value = '';
-  while (cursor.at < end) {
-    const tag = cursor.tag(end);
-    if (tag !== NAME_TAG && tag !== VALUE_TAG) {
-      cursor.skip(tag, end);
-      continue;
-    }
-    const textEnd = cursor.valueEnd(end);
-    const text = cursor.bytes.toString('utf8', cursor.at, textEnd);
-    if (tag === NAME_TAG) name = text;
-    else value = text;
-    cursor.at = textEnd;
-  }
-  return { name, value };
+/** A string within valid UTF-8 follows an ASCII byte, but may end within a character. */
+function isText(bytes: Buffer, from: number, until: number, isChecked: boolean): boolean {
+  return (isChecked && bytes[until - 1]! < 0x80) || isUtf8(bytes.subarray(from, until));
 }

@@ -4,7 +4,7 @@
  */
 import { ServiceError } from '../../base/errors.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
-import { advanceSnappy, readSnappyHeader, type SnappyState } from '../../base/snappy.ts';
+import { advanceSnappy, readSnappyHeader, type SnappyState } from '../../codecs/compression/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 
 type Decompression = SnappyState & { readonly output: Buffer };

@@ -6,25 +6,30 @@
 import type { CallerOf } from '../../access/api.ts';
 import type { ShardId, TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { LOG_ENTRY_BYTES_MAX } from '../../base/limits/substrate.ts';
 import {
   COMMON_ROWS_VERSION,
+  encodeOutcomes,
+  ForwardedBatches,
   isMemberToken,
+  MEMBER_BATCH_PATH,
   MEMBER_CALL_PATH,
   MEMBER_FRAGMENTS_PATH,
   MEMBER_ROWS_PATH,
   MEMBER_TOKEN_HEADER,
   MEMBER_WRITE_PATH,
-  outcomeToJson,
+  outcomesToJson,
   type ReadFragments,
   serveCommonRequest,
   serveFragments,
 } from '../../cluster/api.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { errorResponse, unknownOperation } from '../../http/respond.ts';
-import type { Ingest } from '../../ingest/api.ts';
+import type { Ingest, RecordBatch } from '../../ingest/api.ts';
 import { FRAGMENT_FORMAT } from '../../scan/api.ts';
 import type { Operation } from './operation.ts';
 import { WriteRecordsDecoder } from './write-records/decoder.ts';
+import { mergeRecords } from './write-records/merge.ts';
 
 /** Handlers for requests from other members. Each is absent until the server can serve it. */
 export interface MemberHandlers {
@@ -38,6 +43,7 @@ const JSON_TYPE = 'application/json';
 const BYTES_TYPE = 'application/octet-stream';
 
 export function memberRoutes(handlers: MemberHandlers, token: string): readonly BufferedRoute[] {
+  const batches = new ForwardedBatches();
   const decoder = new WriteRecordsDecoder({ allowsEmptyStrings: true });
   return [
     fragmentsRoute(handlers, token),
@@ -48,30 +54,37 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
         BYTES_TYPE,
       );
     }),
-    route(token, MEMBER_WRITE_PATH, async (body, { query }) => {
-      const table = Number(query.get('table')) as TableId;
-      const shards = new Set(query.get('shards')?.split(',').map(Number) as ShardId[]);
-      const decoded = decoder.decode(body);
-      decoded.isLoad = query.has('load');
-      decoded.isInsert = query.has('insert');
-      decoded.isReported = query.has('told') || decoded.isLoad;
-      decoded.isSentAgain = query.has('again');
-      decoded.invocation = Number(query.get('invocation')) || 0;
-      decoded.fencingTokens = query.get('tokens') ?? '';
-      decoded.load = query.get('id') ?? '';
-      // Older versions do not send it.
-      if (query.has('taken')) decoded.takenMs = Number(query.get('taken'));
-      try {
-        const outcomes = await opened(handlers.ingest).writeShards(decoded, { table, shards });
-        return page(JSON.stringify(outcomes.map(outcomeToJson)));
-      } finally {
-        decoder.recycle(decoded);
-      }
-    }),
+    {
+      ...route(token, MEMBER_BATCH_PATH, async (body, { query }) =>
+        page(encodeOutcomes(await write(handlers, batches.decode(body), query)), BYTES_TYPE),
+      ),
+      bodyBytesMax: LOG_ENTRY_BYTES_MAX,
+    },
+    route(token, MEMBER_WRITE_PATH, async (body, { query }) =>
+      page(outcomesToJson(await write(handlers, mergeRecords(decoder.decode(body), 0), query))),
+    ),
     route(token, MEMBER_CALL_PATH, async (body, head, signal) =>
       page(await call(handlers, body, { ...head, signal })),
     ),
   ];
+}
+
+async function write({ ingest }: MemberHandlers, batch: RecordBatch, query: URLSearchParams) {
+  const table = Number(query.get('table')) as TableId;
+  const shards = new Set(query.get('shards')?.split(',').map(Number) as ShardId[]);
+  const { settings } = batch;
+  settings.isLoad = query.has('load');
+  settings.isInsert = query.has('insert');
+  settings.isReported = query.has('told') || settings.isLoad;
+  settings.isSentAgain = query.has('again');
+  settings.invocation = Number(query.get('invocation')) || 0;
+  settings.fencingTokens = query.get('tokens') ?? '';
+  settings.load = query.get('id') ?? '';
+  // Older versions do not send it.
+  if (query.has('taken')) settings.takenMs = Number(query.get('taken'));
+  return await opened(ingest)
+    .writeShards(batch, { table, shards })
+    .finally(() => batch.release());
 }
 
 /** The only route that a worker has (cluster/cluster-readers.ts). */

@@ -10,12 +10,13 @@ import type { CellDirectory } from '../../cells/api.ts';
 import type { CatalogBarrier, Peers } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { ReplyBody } from '../../http/send-reply.ts';
-import type { DecodedWrite, Ingest } from '../../ingest/api.ts';
+import type { Ingest } from '../../ingest/api.ts';
 import type { QueryNotifications, QueryScheduler } from '../../jobs/api.ts';
 import type { TableRestores } from '../../maintenance/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
 import type { RequestQueue } from './request-turns.ts';
+import type { DecodedWrite } from './write-records/decoded-write.ts';
 
 /** The dependencies of operations. */
 export interface OperationDeps {

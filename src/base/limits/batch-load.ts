@@ -42,11 +42,6 @@ export const BATCH_LOAD_WAIT_MS_MAX = 10 * 60_000;
  */
 export const BATCH_LOAD_MEMORY_SHARE = 0.85;
 /**
- * Batches of 100 records of one task that are written at once, so that one sync of the disk covers
- * them.
- */
-export const BATCH_LOAD_BATCHES_MAX = 32;
-/**
  * First line of a batch in a LoadRows request, with its columns and its data model. The widest
  * record with the longest names takes half of this. @public
  */

@@ -196,17 +196,10 @@ export const REMOTE_WRITE_BODY_BYTES_MAX = 32 * 1024 * 1024;
  */
 export const REMOTE_READ_SAMPLES_MAX = 5_000_000;
 /**
- * Batches of RECORDS_PER_WRITE_MAX records of one request that are written at once. Group commit
- * makes all of them durable together.
- */
-export const BATCHES_IN_FLIGHT_MAX = 16;
-/**
  * Concurrent line protocol, remote write and OTLP requests in each of the two queues, for small and
  * for bulk writes. The batches of one queue take at most half of WRITES_IN_FLIGHT_MAX.
  */
 export const LINE_REQUESTS_BEGUN_MAX = 32;
-/** Batches that are parsed before yielding to the event loop: a millisecond. */
-export const BATCHES_PER_TURN = 3;
 /** Bytes of a body that are parsed before yielding to the event loop: a few milliseconds at most. */
 export const BODY_BYTES_PER_TURN = 64 * 1024;
 /**
@@ -243,8 +236,6 @@ export const OTLP_ATTRIBUTE_DEPTH_MAX = 8;
  * 13, and each map within it takes four more. @public
  */
 export const OTLP_JSON_DEPTH_MAX = 64;
-/** Tables for which one request fills batches at the same time, at about 60 KB each. */
-export const BATCHES_OPEN_MAX = 64;
 /** Rejected lines, samples or data points that a response lists. The others are only counted. @public */
 export const WRITE_ERRORS_LISTED_MAX = 20;
 /** Bytes of an invalid line that the error message repeats. */

@@ -68,10 +68,12 @@ export const REPAIR_POLL_MS = 500;
 // --- decoding: caches between requests ---
 
 /**
- * Share of the memory limit for the caches of all decoders. A series with ten dimensions takes
- * about 1.5 KB in them.
+ * Share of the memory limit for the caches of all decoders. A series takes 160 bytes in them, plus
+ * the bytes that spell it in a request and those of its dimension values.
  */
 export const SERIES_CACHE_MEMORY_SHARE = 0.04;
+/** They also get this share of the memory beyond the minimum that a server needs. */
+export const SERIES_CACHE_SPARE_SHARE = 0.1;
 /** Largest share of the heap for these caches, which matters on machines with much memory. */
 export const SERIES_CACHE_HEAP_SHARE_MAX = 0.3;
 /** Their size in a process that has no memory limit. */
@@ -91,6 +93,17 @@ export const RECORD_TEMPLATES_MAX = 8;
 export const RECORD_QUOTED_CHARS_MAX = 200;
 
 // --- writes under way ---
+
+/** Records of a batch. With this many, the cost of a WAL entry or of forwarding it is negligible. */
+export const BATCH_RECORDS_MAX = 1000;
+/** Size at which a batch of long records is full. Storing it takes a millisecond or two. */
+export const BATCH_BYTES_MAX = 256 * 1024;
+/** Batches of one writer that are written at once, so that one group commit covers them. */
+export const BATCHES_IN_FLIGHT_MAX = 16;
+/** The total size of those batches. */
+export const BYTES_IN_FLIGHT_MAX = 1024 * 1024;
+/** Tables for which one writer fills batches at the same time. */
+export const BATCHES_OPEN_MAX = 64;
 
 /** Share of the memory store's limit above which responses to writes are delayed. @public */
 export const WRITE_DELAY_MEMORY_SHARE = 0.85;
@@ -134,8 +147,8 @@ export const SEAL_PIECE_BYTES = 12 * 1024 * 1024;
  */
 export const PARTITION_KEYS_PRUNED_MAX = 64;
 /**
- * Attempts to route the rows of one request before it fails with ThrottlingException. Each of 100
- * late records may be the first of its tile, and a few tiles may change in the meantime.
+ * Attempts to route the rows of a batch before it fails with ThrottlingException. Locally, it has
+ * one more for each record, because a late record may be the first of its tile.
  */
 export const ROUTING_ATTEMPTS_MAX = 128;
 /**

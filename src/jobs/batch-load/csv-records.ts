@@ -12,7 +12,7 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
-import { fromBigInt, multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
 import { BATCH_LOAD_QUOTED_CHARS_MAX } from '../../base/limits/batch-load.ts';
 import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
 import { measureNameError } from '../../catalog/api.ts';
@@ -20,24 +20,21 @@ import { type CsvReader, readTime, UTC } from '../../formats/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
 import {
+  type BatchWriter,
   BIGINT,
-  chargeSeries,
-  type DecodedWrite,
   DimensionSet,
   DOUBLE,
   MULTI,
-  NANOSECONDS,
+  type RecordBatch,
   readValue,
-  SCALAR_IN_CELL,
-  TIME_READ,
+  SCALAR_SHAPES,
   TIMESTAMP,
   typeName,
   VARCHAR,
 } from '../../ingest/api.ts';
 import type { Cells } from '../../memory/api.ts';
+import { MeasureShapes, type ShapeNode } from '../measure-shapes.ts';
 import type { LoadPlan, PlannedMeasure } from './load-plan.ts';
-import { MeasureShapes, type ShapeNode } from './measure-shapes.ts';
-import type { RecordWriter } from './record-writer.ts';
 
 interface Series {
   readonly dimensions: DimensionSet;
@@ -61,10 +58,9 @@ export interface CsvRecordsOptions {
   readonly header: readonly string[];
   /** Columns that are not in the file, with the value that all its rows have; undefined for none. */
   readonly fixed?: ReadonlyMap<string, string | undefined> | undefined;
-  readonly version: bigint;
   /** Whether a quoted empty string is an empty dimension rather than a missing one. */
   readonly hasEmptyTexts?: boolean;
-  readonly writer: RecordWriter;
+  readonly writer: BatchWriter;
   /** Called for each row that cannot be parsed. */
   readonly onError: (reason: string, lines: readonly [number, number]) => void;
 }
@@ -94,24 +90,23 @@ export class CsvRecords {
   readonly #dimensionNames: readonly string[];
   /** The mappings by the measure name that selects them; undefined is the key for all rows. */
   readonly #measures = new Map<string | undefined, BoundMeasure[]>();
-  readonly #version: { readonly lo: number; readonly hi: number };
-  readonly #series = new BytesCache<Series>(seriesCaches, chargeSeries);
+  readonly #series = new BytesCache<Series>(seriesCaches, ({ dimensions }, account) =>
+    dimensions.chargeTo(account),
+  );
   readonly #hasEmptyTexts: boolean;
   readonly #key = new Uint8Array(4 * SERIES_BYTES_MAX);
   readonly #keyView = new DataView(this.#key.buffer);
   /** Error messages by cause, so that all rows with the same error share one message. */
   readonly #reasons = new Map<string, string>();
   #error: string | undefined;
-  #textBytes = 0;
 
   constructor(options: CsvRecordsOptions) {
-    const { plan, header, version } = options;
+    const { plan, header } = options;
     // If a name occurs twice, its first column is used.
     const indexes = new Map(header.map((name, at) => [name, at] as const).reverse());
     const indexOf = (source: string): number => indexes.get(source) ?? -1;
     this.#options = options;
     this.#hasEmptyTexts = options.hasEmptyTexts ?? false;
-    this.#version = fromBigInt(version);
     this.#time = indexOf(plan.timeColumn);
     this.#dimensionNames = plan.dimensions.map(({ name }) => name);
     const named = plan.measureNameColumn === undefined ? [] : [plan.measureNameColumn];
@@ -212,7 +207,7 @@ export class CsvRecords {
     const end = this.#writeKey(reader);
     if (end < 0) return this.#decodeSeries(reader);
     const view = this.#keyView;
-    const known = this.#series.follower(view, 0) ?? this.#series.lookUp(view, 0, end);
+    const known = this.#series.lookUp(view, 0, end);
     if (known !== undefined) return known;
     const series = this.#decodeSeries(reader);
     this.#series.remember(series, view, 0, end);
@@ -262,51 +257,35 @@ export class CsvRecords {
     else if (measureName !== undefined) error ??= measureNameError(measureName);
     // A valid model does not mix mappings for all rows with those for one measure name.
     const measures = this.#measures.get(measureName) ?? this.#measures.get(undefined) ?? [];
-    return { dimensions: new DimensionSet(names, values), measureName, measures, error };
+    return { dimensions: DimensionSet.of(names, values), measureName, measures, error };
   }
 
   /** Returns false if there is no such record, or its `#error` says why it cannot be read. */
   #readRecord(reader: CsvReader, series: Series, measure: BoundMeasure): boolean {
     const { writer } = this.#options;
-    const { decoded } = writer.batch;
-    const row = decoded.records;
-    const { cellCount } = decoded;
-    const texts = decoded.texts.length;
-    decoded.beginRow(row);
-    this.#textBytes = 0;
-    const node = this.#readTime(reader, decoded, row)
-      ? this.#readValues(reader, decoded, measure)
+    const { batch } = writer;
+    const node = this.#readTime(reader, batch)
+      ? this.#readValues(reader, batch, measure)
       : undefined;
-    if (node === undefined || decoded.cellCount === cellCount) {
-      decoded.cellCount = cellCount;
-      decoded.texts.length = texts;
+    if (node === undefined || node.shape.length === 0) {
+      batch.discard();
       return false;
     }
-    decoded.dimensions[row] = series.dimensions;
-    decoded.measureName[row] = measure.name ?? series.measureName;
-    decoded.measureType[row] = measure.type;
-    if (measure.type === MULTI) {
-      decoded.measures[row] = node.shape;
-      decoded.valueBytes[row] = node.fixedBytes + this.#textBytes;
-    } else decoded.scalarStart[row] = SCALAR_IN_CELL;
-    decoded.hasVersion[row] = 1;
-    decoded.version.i32[row * 2] = this.#version.lo;
-    decoded.version.i32[row * 2 + 1] = this.#version.hi;
-    writer.add(reader.line, reader.lastLine);
+    const named = series.dimensions.seriesOf(measure.name ?? series.measureName ?? '');
+    const shape = measure.type === MULTI ? node.shape : SCALAR_SHAPES[measure.type]!;
+    writer.add(named, shape, reader.line, reader.lastLine);
     return true;
   }
 
-  #readTime({ bytes, starts, ends }: CsvReader, decoded: DecodedWrite, row: number): boolean {
+  #readTime({ bytes, starts, ends }: CsvReader, { time, records: row }: RecordBatch): boolean {
     const { plan } = this.#options;
     const start = starts[this.#time]!;
     const end = ends[this.#time]!;
-    const cells = decoded.time.i32;
-    decoded.timeState[row] = TIME_READ;
-    decoded.timeUnit[row] = NANOSECONDS;
+    const cells = time.i32;
     if (parseInt64(bytes, start, end, cells, row) && multiplyInt64(cells, row, plan.nanosPerUnit)) {
       return true;
     }
-    if (readTimeText(bytes, start, end, decoded.time, row)) return true;
+    if (readTimeText(bytes, start, end, time, row)) return true;
     this.#error = this.#reason('time', () => {
       const found = end > start ? `is ${quoted(bytes, start, end)}` : 'is empty';
       const unit = plan.timeUnit.toLowerCase();
@@ -318,7 +297,7 @@ export class CsvRecords {
   /** Returns the shape of the present values, or undefined if one of them is invalid. */
   #readValues(
     reader: CsvReader,
-    decoded: DecodedWrite,
+    batch: RecordBatch,
     { columns, types, shapes, sources }: BoundMeasure,
   ): ShapeNode | undefined {
     const { bytes, starts, ends } = reader;
@@ -332,12 +311,12 @@ export class CsvRecords {
         continue;
       }
       node = node.with ?? shapes.extend(node, true);
-      const cell = decoded.addCell();
+      const cell = batch.addCell();
       const isRead =
         types[i] === DOUBLE
-          ? readShortDouble(bytes, start, decoded.cells.f64, cell) === end ||
-            parseDouble(bytes, start, end, decoded.cells.f64, cell)
-          : this.#readOther(reader, column, { decoded, cell, type: types[i]! });
+          ? readShortDouble(bytes, start, batch.cells.f64, cell) === end ||
+            parseDouble(bytes, start, end, batch.cells.f64, cell)
+          : this.#readOther(reader, column, { batch, cell, type: types[i]! });
       if (isRead) continue;
       this.#error = this.#reason(`value ${column} ${types[i]}`, () => {
         const value = quoted(bytes, start, end);
@@ -355,16 +334,15 @@ export class CsvRecords {
   #readOther(
     reader: CsvReader,
     column: number,
-    { decoded, cell, type }: { decoded: DecodedWrite; cell: number; type: number },
+    { batch, cell, type }: { batch: RecordBatch; cell: number; type: number },
   ): boolean {
     const { bytes } = reader;
     const start = reader.starts[column]!;
     const end = reader.ends[column]!;
-    const { cells } = decoded;
+    const { cells } = batch;
     if (type === VARCHAR) {
       if (end - start > MEASURE_VALUE_BYTES_MAX) return false;
-      this.#textBytes += end - start;
-      cells.i32[cell * 2] = decoded.texts.push(reader.text(column)) - 1;
+      cells.i32[cell * 2] = batch.texts.add(reader.text(column));
       cells.i32[cell * 2 + 1] = 0;
       return true;
     }

@@ -6,9 +6,9 @@ import { BytesCache } from '../../base/bytes-cache.ts';
 import { ColumnReader } from '../../formats/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
-import { chargeSeries, type Ingest } from '../../ingest/api.ts';
-import { type BatchSeries, ColumnRecords, seriesOf } from './column-records.ts';
-import { type LoadedRows, type LoadTarget, RequestWriter, SparePool } from './request-writer.ts';
+import { chargeSeries, type Ingest, type Series } from '../../ingest/api.ts';
+import { ColumnRecords, seriesOf } from './column-records.ts';
+import { type LoadedRows, type LoadTarget, RequestWriter } from './request-writer.ts';
 
 export interface GivenColumns {
   readonly bytes: Uint8Array;
@@ -25,8 +25,7 @@ const ROW_CELLS = 10;
 
 export class ColumnLoads {
   readonly #ingest: Pick<Ingest, 'write'>;
-  readonly #spare = new SparePool<RequestWriter>();
-  readonly #series = new BytesCache<BatchSeries>(seriesCaches, chargeSeries);
+  readonly #series = new BytesCache<Series>(seriesCaches, chargeSeries);
 
   constructor(ingest: Pick<Ingest, 'write'>) {
     this.#ingest = ingest;
@@ -42,13 +41,12 @@ export class ColumnLoads {
   ): Promise<LoadedRows> {
     const reader = await ColumnReader.open(bytes, nextTurn);
     const series = await seriesOf(reader, this.#series);
-    const key = JSON.stringify([target.accountId, target.database, target.table.name, load]);
-    const request = this.#spare.take(key) ?? new RequestWriter(this.#ingest, target, load);
+    const request = new RequestWriter(this.#ingest, target, load, version);
     const { writer } = request;
     const onError = (reason: string, row: number) => request.reject(reason, row);
-    const records = new ColumnRecords(reader, { series, version, writer, onError });
+    const records = new ColumnRecords(reader, { series, writer, onError });
     const rowsPerTurn = Math.ceil(CELLS_PER_TURN / (ROW_CELLS + reader.columns.length));
-    const loaded = await request.run(target, async () => {
+    return await request.run(target, async () => {
       for (let row = 0; row < reader.rows; row++) {
         records.read(row);
         if (writer.isBusy) await writer.waitForCapacity();
@@ -56,7 +54,5 @@ export class ColumnLoads {
         if ((row + 1) % rowsPerTurn === 0) await nextTurn();
       }
     });
-    this.#spare.put(key, request);
-    return loaded;
   }
 }

@@ -81,11 +81,12 @@ class RowLoader {
       columns,
       csv,
       load,
+      version,
       ...own
     }: Omit<GivenRows, 'rows' | 'model' | 'rejectedMax'> & { readonly plan: LoadPlan },
     target: LoadTarget & { readonly ingest: Pick<Ingest, 'write'> },
   ) {
-    const request = new RequestWriter(target.ingest, target, load);
+    const request = new RequestWriter(target.ingest, target, load, version);
     this.#csv = csv;
     this.#request = request;
     this.#records = new CsvRecords({

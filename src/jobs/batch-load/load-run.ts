@@ -37,7 +37,7 @@ import { Backoff, type RetryPolicy } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { nextTurn } from '../../host/timers.ts';
-import type { Ingest } from '../../ingest/api.ts';
+import type { BatchWriter, Ingest } from '../../ingest/api.ts';
 import {
   BucketError,
   type BucketFile,
@@ -50,7 +50,7 @@ import { LoadErrors } from './load-errors.ts';
 import { type LoadPlan, planOf, sourcesOf } from './load-plan.ts';
 import { putLoadReport } from './load-report.ts';
 import { LoadStopped } from './load-stopped.ts';
-import { RecordWriter } from './record-writer.ts';
+import { loadWriter } from './load-writer.ts';
 import { escapesByBackslash, type UnloadedFile, unloadedFile } from './unloaded-file.ts';
 import { DecompressionError, isGzip, unpacked } from './unpacked.ts';
 
@@ -84,7 +84,9 @@ export class LoadRun {
   readonly #deps: LoadDeps;
   readonly #signal: AbortSignal;
   readonly #backoff: Backoff;
-  readonly #writer: RecordWriter;
+  readonly #writer: BatchWriter;
+  /** The file that all of the writer's records come from. */
+  #file = '';
   readonly #counts: Counts;
   readonly #errors: LoadErrors;
   #position: LoadPosition | undefined;
@@ -100,20 +102,20 @@ export class LoadRun {
     this.#errors = new LoadErrors(faults);
     this.#position = place;
     this.#steppedMs = deps.clock.elapsedMs();
-    this.#writer = new RecordWriter({
+    this.#writer = loadWriter({
       ...deps,
       accountId: deps.catalog.accountId,
       database: definition.targetDatabaseName,
       table: definition.targetTableName,
       backoff: this.#backoff,
-      isTask: true,
-      load: task.id,
+      version: BigInt(definition.recordVersion),
+      settings: { isLoad: true, load: task.id },
       onStored: (records) => {
         this.#counts.recordsIngested += records;
       },
-      onRefused: (reason, file, lines) => {
+      onRefused: (reason, lines) => {
         this.#counts.recordIngestionFailures++;
-        this.#errors.add(reason, file, lines);
+        this.#errors.add(reason, this.#file, lines);
       },
     });
   }
@@ -173,6 +175,8 @@ export class LoadRun {
       if (typeof head === 'string') return this.#giveUp(file, head);
       this.#position = before ?? { key, etag, bytes: head.bytes, lines: head.lines };
       if (before === undefined) this.#counts.bytesMetered += head.bytes;
+      await this.#writer.settled();
+      this.#file = key;
       const records = this.#recordsOf(key, plan, { head, unloaded });
       // After a bucket failure, reading resumes after the last row.
       const problem = await this.#readUnchanged(file, () => this.#readFrom(file, head, records));
@@ -215,13 +219,11 @@ export class LoadRun {
     plan: LoadPlan,
     file: { readonly head: FileHead; readonly unloaded: UnloadedFile | undefined },
   ): CsvRecords {
-    this.#writer.file = key;
     return new CsvRecords({
       plan,
       header: file.head.columns,
       writer: this.#writer,
       fixed: file.unloaded?.fixed,
-      version: BigInt(this.#task.definition.recordVersion),
       onError: (reason, lines) => {
         this.#counts.parseFailures++;
         this.#errors.add(reason, key, lines);

@@ -3,9 +3,9 @@ import { assertDefined } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { LOAD_ROWS_REJECTED_MAX } from '../../base/limits/batch-load.ts';
 import type { TableEntry } from '../../catalog/api.ts';
-import type { Ingest } from '../../ingest/api.ts';
+import type { BatchWriter, Ingest } from '../../ingest/api.ts';
 import { NOTHING_MEASURED } from './csv-records.ts';
-import { RecordWriter } from './record-writer.ts';
+import { loadWriter } from './load-writer.ts';
 
 export interface LoadTarget {
   readonly accountId: string;
@@ -25,26 +25,26 @@ export interface LoadedRows {
   readonly rejected: readonly { readonly position: number; readonly reason: string }[];
 }
 
-/** Keeps its decode buffers between batches. It must not be reused after a failure. */
+/** It must not be reused after a failure. */
 export class RequestWriter {
-  readonly writer: RecordWriter;
+  readonly writer: BatchWriter;
   #loaded = nothing();
 
-  constructor(ingest: Pick<Ingest, 'write'>, target: LoadTarget, load: string) {
-    this.writer = new RecordWriter({
+  constructor(ingest: Pick<Ingest, 'write'>, target: LoadTarget, load: string, version: bigint) {
+    this.writer = loadWriter({
       ingest,
       accountId: target.accountId,
       database: target.database,
       table: target.table.name,
       backoff: FAIL_FAST,
-      isTask: false,
-      load,
+      version,
+      settings: { load },
       hasCapacity: () => true,
       onStored: (records, repeated) => {
         this.#loaded.stored += records - repeated;
         this.#loaded.repeated += repeated;
       },
-      onRefused: (reason, _, [position]) => this.reject(reason, position),
+      onRefused: (reason, [position]) => this.reject(reason, position),
     });
   }
 
@@ -64,7 +64,7 @@ export class RequestWriter {
 
   /** Resolves when all records that `addRecords` gives to the writer are stored or rejected. */
   async run({ fencingTokens }: LoadTarget, addRecords: () => Promise<void>): Promise<LoadedRows> {
-    this.writer.fencingTokens = fencingTokens;
+    this.writer.settings.fencingTokens = fencingTokens;
     try {
       await addRecords();
       await this.writer.settled();

@@ -55,7 +55,7 @@ function scheduler(
     timers: systemTimers,
     random: seededRandom(1),
     queries: { query } as unknown as QueryService,
-    write: () => Promise.resolve(),
+    ingest: {} as never,
     viewObjects: { write: () => Promise.resolve(), retire: () => {} },
     creatorOf: () => OWNER,
     reports: { put: () => Promise.resolve() },

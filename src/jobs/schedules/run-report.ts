@@ -5,14 +5,16 @@
  *   <ObjectKeyPrefix>/<query>/<invocation, s>/<AUTO|MANUAL>/<trigger, ms>/<report id>
  */
 import type { ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
+import { MULTI, WIRE_TYPES } from '../../ingest/api.ts';
 import { keyUnder, type ReportSink } from '../../magnetic/api.ts';
-import type { TargetRecord } from './target-records.ts';
+import { formatDouble } from '../../query/functions/api.ts';
+import type { TypedRecord } from '../typed-records.ts';
 
 export interface RunError {
   readonly reason: string;
   /** The row of the result, where it could not become a record. */
   readonly rawLine?: string;
-  readonly records?: readonly TargetRecord[];
+  readonly records?: readonly TypedRecord[];
 }
 
 /** Writes the report, and resolves with its location. */
@@ -47,23 +49,21 @@ export async function putReport(
   return { bucketName, objectKey };
 }
 
-function recordJson(record: TargetRecord): object {
+function recordJson({ series, shape, values, time }: TypedRecord): object {
+  const measures = values.map((value, at) => ({
+    name: shape.names[at],
+    value: typeof value === 'number' ? formatDouble(value) : String(value),
+    type: WIRE_TYPES[shape.types[at]!],
+  }));
   return {
-    dimensions: record.Dimensions.map(({ Name: name, Value: value }) => ({
-      name,
-      value,
-      dimensionValueType: null,
-    })),
-    measureName: record.MeasureName,
-    measureValue: record.MeasureValue ?? null,
-    measureValues:
-      record.MeasureValues?.map(({ Name: name, Value: value, Type: type }) => ({
-        name,
-        value,
-        type,
-      })) ?? null,
-    measureValueType: record.MeasureValueType,
-    time: record.Time,
+    dimensions: series
+      .dimensions()
+      .map((dimension) => ({ ...dimension, dimensionValueType: null })),
+    measureName: series.form.measureName,
+    measureValue: shape.type === MULTI ? null : measures[0]?.value,
+    measureValues: shape.type === MULTI ? measures : null,
+    measureValueType: WIRE_TYPES[shape.type],
+    time: String(time),
     timeUnit: 'NANOSECONDS',
     version: null,
   };

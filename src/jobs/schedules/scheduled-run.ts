@@ -1,7 +1,7 @@
 /**
  * Executes one run of a scheduled query:
  *
- *   statement, @scheduled_runtime bound ──► pages ──► records ──► WriteRecords, 100 at a time
+ *   statement, @scheduled_runtime bound ──► pages ──► records ──► BatchWriter ──► ingest
  *                                             └─ invalid rows and rejected records ──► error report
  *
  * The run's trigger time is the record version, so a later run overwrites an earlier run's results
@@ -9,13 +9,13 @@
  *
  * An aborted run is not recorded and is retried.
  */
-import type { Caller, CreatorOf } from '../../base/caller.ts';
+import { type Caller, type CreatorOf, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SCHEDULED_ERRORS_REPORTED_MAX } from '../../base/limits/catalog.ts';
-import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
 import type { RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Random, randomHex } from '../../host/random.ts';
+import { BatchWriter, type Ingest, type RecordBatch } from '../../ingest/api.ts';
 import type { ReportSink } from '../../magnetic/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
 import {
@@ -25,13 +25,13 @@ import {
   valuesOf,
 } from '../../query/execute/api.ts';
 import { bindParameter } from '../../query/parse/api.ts';
+import { addRecord, type TypedRecord } from '../typed-records.ts';
 import { putReport, type RunError } from './run-report.ts';
-import { InvalidRowError, type TargetRecord, TargetRecords } from './target-records.ts';
+import { InvalidRowError, TargetRecords } from './target-records.ts';
 
 export interface ScheduledRunDeps {
   readonly queries: QueryService;
-  /** Carries out a WriteRecords request. Throws ServiceError. */
-  readonly write: (request: object, caller: Caller) => Promise<void>;
+  readonly ingest: Pick<Ingest, 'write' | 'delayResponse'>;
   readonly creatorOf: CreatorOf;
   readonly reports: ReportSink;
   readonly clock: Clock;
@@ -98,6 +98,7 @@ class RunWork {
   readonly #startMs: number;
   readonly #errors: RunError[] = [];
   readonly #stats = { cumulativeBytesScanned: 0, recordsIngested: 0, queryResultRows: 0 };
+  #records: TargetRecords | undefined;
 
   constructor(query: ScheduledQueryEntry, context: RunContext, deps: ScheduledRunDeps) {
     this.#query = query;
@@ -110,12 +111,23 @@ class RunWork {
   }
 
   async run(): Promise<void> {
+    const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
+    const writer = new BatchWriter({
+      database: target?.databaseName ?? '',
+      table: target?.tableName,
+      version: BigInt(this.#triggerMs),
+      write: (batch) => this.#write(batch),
+    });
+    await this.#copyRows(writer).finally(() => writer.close());
+    await writer.settled();
+  }
+
+  async #copyRows(writer: BatchWriter): Promise<void> {
     const { definition } = this.#query;
     const { invocationMs, signal } = this.#context;
     const caller = this.#caller();
     const runtime = `from_milliseconds(${invocationMs})`;
     const sql = bindParameter(definition.queryString, 'scheduled_runtime', runtime);
-    const records: TargetRecord[] = [];
     let nextToken: string | undefined;
     do {
       signal.throwIfAborted();
@@ -134,12 +146,12 @@ class RunWork {
       nextToken = result.nextToken;
       this.#stats.cumulativeBytesScanned = result.bytesScanned;
       this.#stats.queryResultRows += rows.length;
-      for (const record of this.#recordsOf(result.columns, rows)) records.push(record);
-      while (records.length >= RECORDS_PER_WRITE_MAX) {
-        await this.#write(records.splice(0, RECORDS_PER_WRITE_MAX));
+      for (const [at, record] of this.#recordsOf(result.columns, rows).entries()) {
+        const reason = addRecord(writer, record, at);
+        if (reason !== undefined) this.#fail({ reason, records: [record] });
+        if (writer.isBusy) await writer.waitForCapacity();
       }
     } while (nextToken !== undefined);
-    if (records.length > 0) await this.#write(records);
   }
 
   /** Returns the outcome, first writing an error report if records were rejected. */
@@ -166,13 +178,11 @@ class RunWork {
     return { invocationMs, triggerMs: this.#triggerMs, runStatus, executionStats, ...failure };
   }
 
-  #recordsOf(
-    columns: readonly ResultColumn[],
-    rows: readonly ResultRow[],
-  ): readonly TargetRecord[] {
+  #recordsOf(columns: readonly ResultColumn[], rows: readonly ResultRow[]): readonly TypedRecord[] {
     const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
     if (target === undefined) return [];
-    const records = new TargetRecords(target, columns);
+    this.#records ??= new TargetRecords(target, columns);
+    const records = this.#records;
     return rows.flatMap((row) => {
       try {
         return records.of(row);
@@ -191,52 +201,21 @@ class RunWork {
     return this.#deps.creatorOf(this.#context.accountId, creator, `scheduled query ${id}`);
   }
 
-  async #write(records: readonly TargetRecord[]): Promise<void> {
-    const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
-    let rejected: readonly RejectedRecord[] = [];
-    try {
-      const request = {
-        DatabaseName: target?.databaseName,
-        TableName: target?.tableName,
-        CommonAttributes: { TimeUnit: 'NANOSECONDS', Version: this.#triggerMs },
-        Records: records,
-      };
-      await this.#deps.write(request, this.#caller());
-    } catch (error) {
-      if (!(error instanceof ServiceError)) throw error;
-      if (error.name === 'ValidationException') {
-        await this.#bisect(records, error.message);
-        return;
-      }
-      if (error.name !== 'RejectedRecordsException') throw error;
-      rejected = error.detail['RejectedRecords'] as readonly RejectedRecord[];
+  async #write(batch: RecordBatch): Promise<void> {
+    const { ingest } = this.#deps;
+    const caller = this.#caller();
+    caller.require('timestream:WriteRecords', tableResource(batch));
+    const outcome = await ingest.write(batch, caller.accountId);
+    const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
+    for (const { recordIndex: row, reason } of rejected) {
+      const [series, shape, time] = [batch.series[row]!, batch.shapes[row]!, batch.time.i64[row]!];
+      this.#fail({ reason, records: [{ series, shape, time, values: batch.valuesOf(row) }] });
     }
-    for (const { RecordIndex, Reason } of rejected) {
-      this.#fail({ reason: Reason, records: records.slice(RecordIndex, RecordIndex + 1) });
-    }
-    this.#stats.recordsIngested += records.length - rejected.length;
-  }
-
-  /**
-   * The API rejects a whole request if one record is invalid. Bisecting the request isolates that
-   * record, so that the others are written.
-   */
-  async #bisect(records: readonly TargetRecord[], reason: string): Promise<void> {
-    if (records.length === 1) {
-      this.#fail({ reason, records });
-      return;
-    }
-    const middle = records.length >>> 1;
-    await this.#write(records.slice(0, middle));
-    await this.#write(records.slice(middle));
+    this.#stats.recordsIngested += batch.records - rejected.length;
+    await ingest.delayResponse(batch.bytes);
   }
 
   #fail(error: RunError): void {
     if (this.#errors.length < SCHEDULED_ERRORS_REPORTED_MAX) this.#errors.push(error);
   }
-}
-
-interface RejectedRecord {
-  readonly RecordIndex: number;
-  readonly Reason: string;
 }

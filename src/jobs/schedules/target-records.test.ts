@@ -7,7 +7,7 @@ import type { ScheduledTarget } from '../../catalog/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
 import type { ResultRow } from '../../query/execute/api.ts';
 import { type SourceColumn, targetError } from './check-target.ts';
-import { type TargetRecord, TargetRecords } from './target-records.ts';
+import { TargetRecords } from './target-records.ts';
 
 const COLUMNS: readonly SourceColumn[] = [
   { name: 'host', type: 'VARCHAR' },
@@ -36,25 +36,31 @@ const TABLE = { partitionKey: { kind: 'measure' } } as const;
 /** Returns the measure name and values of each record. */
 function measuresOf(target: Partial<ScheduledTarget>, row: ResultRow = ROW) {
   const records = new TargetRecords({ ...BASE, ...target }, RESULT).of(row);
-  const values = ({ MeasureValue, MeasureValues = [] }: TargetRecord) =>
-    MeasureValue ?? MeasureValues.map(({ Name, Value }) => `${Name}=${Value}`).join(' ');
-  return records.map((record) => `${record.MeasureName}: ${values(record)}`);
+  return records.map(({ series, shape: { names }, values }) => {
+    const texts = values.map((value, at) => (names[at] ? `${names[at]}=${value}` : value));
+    return `${series.form.measureName}: ${texts.join(' ')}`;
+  });
 }
 
 describe('TargetRecords', () => {
   test('has the time in nanoseconds, and dimensions that are not NULL', () => {
     const target = { ...BASE, mixedMeasureMappings: [CPU] };
     const [record] = new TargetRecords(target, RESULT).of(ROW);
-    const Dimensions = [{ Name: 'host', Value: 'a' }];
-    expect(record).toEqual({
-      Dimensions,
-      Time: NANOS,
-      MeasureName: 'cpu',
-      MeasureValueType: 'DOUBLE',
-      MeasureValue: '1.5',
-    });
+    expect(record).toMatchObject({ time: TIME, values: [1.5] });
+    expect(record?.series.dimensions()).toEqual([{ name: 'host', value: 'a' }]);
     const [without] = new TargetRecords(target, RESULT).of([null, ...ROW.slice(1)]);
-    expect(without?.Dimensions).toEqual([]);
+    expect(without?.series.dimensions()).toEqual([]);
+  });
+
+  test('converts the values of columns that have another type', () => {
+    const valuesOf = (sourceColumn: string, measureValueType: 'DOUBLE' | 'BIGINT' | 'VARCHAR') =>
+      new TargetRecords(
+        { ...BASE, mixedMeasureMappings: [{ sourceColumn, measureValueType }] },
+        RESULT,
+      ).of(ROW)[0]?.values;
+    expect(valuesOf('n', 'DOUBLE')).toEqual([7]);
+    expect(valuesOf('cpu', 'VARCHAR')).toEqual(['1.5']);
+    expect(() => valuesOf('cpu', 'BIGINT')).toThrow('The value 1.5 of cpu cannot be stored.');
   });
 
   test('makes one record with a name for all', () => {

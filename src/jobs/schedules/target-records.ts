@@ -10,23 +10,26 @@
  * else.
  */
 import type { MixedMapping, ScalarValueType, ScheduledTarget } from '../../catalog/api.ts';
+import { UNNAMED } from '../../formats/api.ts';
+import {
+  BIGINT,
+  BOOLEAN,
+  DOUBLE,
+  type MeasureValue,
+  readValue,
+  typeCode,
+} from '../../ingest/api.ts';
+import { Cells } from '../../memory/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
 import { type ResultRow, scalarText } from '../../query/execute/api.ts';
 import { parseTimestamp } from '../../query/functions/api.ts';
 import { attributeName, mappingsOf } from '../measure-mappings.ts';
+import { MeasureShapes } from '../measure-shapes.ts';
+import { RecentSeries, type TypedRecord } from '../typed-records.ts';
 
-/** A record as WriteRecords takes it. */
-export interface TargetRecord {
-  readonly Dimensions: readonly { readonly Name: string; readonly Value: string }[];
-  readonly MeasureName: string;
-  readonly MeasureValueType: string;
-  readonly MeasureValue?: string;
-  readonly MeasureValues?: readonly {
-    readonly Name: string;
-    readonly Value: string;
-    readonly Type: string;
-  }[];
-  readonly Time: string;
+interface BoundMapping extends MixedMapping {
+  readonly sources: readonly { readonly column: string; readonly type: ScalarValueType }[];
+  readonly shapes: MeasureShapes;
 }
 
 /** Thrown when a row cannot become a record; the message says why. */
@@ -38,80 +41,52 @@ export class TargetRecords {
   readonly #target: ScheduledTarget;
   readonly #columns: readonly ResultColumn[];
   readonly #columnIndexes: ReadonlyMap<string, number>;
+  readonly #mappings: readonly BoundMapping[];
+  readonly #series: RecentSeries;
 
   constructor(target: ScheduledTarget, columns: readonly ResultColumn[]) {
     this.#target = target;
     this.#columns = columns;
+    this.#mappings = mappingsOf(target).map(bound);
+    this.#series = new RecentSeries(target.dimensionMappings.map(({ name }) => name));
     this.#columnIndexes = new Map(columns.map(({ name }, at) => [name, at]));
   }
 
   /** Returns the records of a row, of which there is at least one. Throws InvalidRowError. */
-  of(row: ResultRow): readonly TargetRecord[] {
+  of(row: ResultRow): readonly TypedRecord[] {
     const { timeColumn, dimensionMappings, measureNameColumn } = this.#target;
-    const time = this.#nanos(row, timeColumn);
-    if (time === undefined) throw new InvalidRowError(`The time column ${timeColumn} is NULL.`);
+    const time = this.#value(row, timeColumn, 'TIMESTAMP');
+    if (typeof time !== 'bigint')
+      throw new InvalidRowError(`The time column ${timeColumn} is NULL.`);
     const rowMeasure = measureNameColumn && this.#text(row, measureNameColumn);
     if (measureNameColumn !== undefined && rowMeasure === undefined) {
       throw new InvalidRowError(`The measure name column ${measureNameColumn} is NULL.`);
     }
-    const common = {
-      Dimensions: dimensionMappings.flatMap(({ name }) => {
-        const value = this.#text(row, name);
-        return value === undefined ? [] : [{ Name: name, Value: value }];
-      }),
-      Time: time,
-    };
-    const records = mappingsOf(this.#target)
-      .filter(
-        ({ measureName }) => rowMeasure === undefined || (measureName ?? rowMeasure) === rowMeasure,
-      )
-      .flatMap((mapping) => this.#measure(row, mapping, rowMeasure))
-      .map((measure) => ({ ...common, ...measure }));
+    const dimensions = dimensionMappings.map(({ name }) => this.#text(row, name) ?? null);
+    const records = this.#mappings.flatMap((mapping) => {
+      const { targetMeasureName, measureName = rowMeasure, sourceColumn = '', sources } = mapping;
+      if (rowMeasure !== undefined && measureName !== rowMeasure) return [];
+      const { shape, values } = mapping.shapes.present(
+        sources.map(({ column, type }) => this.#value(row, column, type)),
+      );
+      if (values.length === 0) return [];
+      const series = this.#series.of(targetMeasureName ?? measureName ?? sourceColumn, dimensions);
+      return { series, shape, values, time };
+    });
     if (records.length === 0) throw new InvalidRowError('All measures of the row are NULL.');
     return records;
   }
 
-  #measure(
-    row: ResultRow,
-    mapping: MixedMapping,
-    rowMeasure: string | undefined,
-  ): readonly Omit<TargetRecord, 'Dimensions' | 'Time'>[] {
-    const { measureValueType: type, sourceColumn = '' } = mapping;
-    const MeasureName =
-      mapping.targetMeasureName ?? mapping.measureName ?? rowMeasure ?? sourceColumn;
-    if (type !== 'MULTI') {
-      const value = this.#measured(row, sourceColumn, type);
-      return value === undefined
-        ? []
-        : [{ MeasureName, MeasureValueType: type, MeasureValue: value }];
-    }
-    const values = (mapping.multiMeasureAttributeMappings ?? []).flatMap((attribute) => {
-      const { sourceColumn, measureValueType: Type } = attribute;
-      const Value = this.#measured(row, sourceColumn, Type);
-      return Value === undefined ? [] : [{ Name: attributeName(attribute), Value, Type }];
-    });
-    return values.length === 0
-      ? []
-      : [{ MeasureName, MeasureValueType: type, MeasureValues: values }];
-  }
-
-  #measured(row: ResultRow, column: string, type: ScalarValueType): string | undefined {
-    if (type === 'TIMESTAMP') return this.#nanos(row, column);
-    const value = this.#text(row, column);
-    if (value === undefined) return undefined;
-    if (type === 'DOUBLE' && !Number.isFinite(Number(value))) {
-      throw new InvalidRowError(`The value ${value} of ${column} cannot be stored.`);
-    }
-    return value;
-  }
-
-  /** Returns a timestamp as nanoseconds since the epoch. */
-  #nanos(row: ResultRow, column: string): string | undefined {
+  #value(row: ResultRow, column: string, type: ScalarValueType): MeasureValue | null {
     const at = this.#columnIndexes.get(column) ?? -1;
-    if (this.#columns[at]?.type.kind === 'timestamp') return row[at]?.toString();
-    // The column may have had another type when the scheduled query was created.
-    const text = this.#text(row, column);
-    return text === undefined ? undefined : String(parseTimestamp(text));
+    const own = row[at] ?? null;
+    if (typeof own === 'object') return null;
+    const isOfType = this.#columns[at]!.type.kind === type.toLowerCase();
+    const value = isOfType ? own : PARSERS[type](this.#text(row, column)!);
+    if (value !== undefined && (typeof value !== 'number' || Number.isFinite(value))) return value;
+    throw new InvalidRowError(
+      `The value ${this.#text(row, column)} of ${column} cannot be stored.`,
+    );
   }
 
   /** Returns undefined for NULL and for values that are not scalars. */
@@ -120,4 +95,35 @@ export class TargetRecords {
     const type = this.#columns[at]?.type;
     return type && scalarText(row[at] ?? null, type);
   }
+}
+
+/** Integers may become doubles, and a column may have got another type since the query was created. */
+const PARSERS: Readonly<Record<ScalarValueType, (text: string) => MeasureValue | undefined>> = {
+  VARCHAR: (text) => text,
+  TIMESTAMP: (text) => parseTimestamp(text),
+  DOUBLE: (text) => (isRead(text, DOUBLE) ? CELL.f64[0] : undefined),
+  BIGINT: (text) => (isRead(text, BIGINT) ? CELL.i64[0] : undefined),
+  BOOLEAN: (text) => (isRead(text, BOOLEAN) ? CELL.i32[0] === 1 : undefined),
+};
+const CELL = new Cells(1);
+
+function isRead(text: string, type: number): boolean {
+  const bytes = Buffer.from(text);
+  return readValue(bytes, 0, bytes.length, { cells: CELL, cell: 0, type });
+}
+
+function bound(mapping: MixedMapping): BoundMapping {
+  const { measureValueType, sourceColumn = '', multiMeasureAttributeMappings = [] } = mapping;
+  const sources =
+    measureValueType === 'MULTI'
+      ? multiMeasureAttributeMappings.map((each) => ({
+          name: attributeName(each),
+          column: each.sourceColumn,
+          type: each.measureValueType,
+        }))
+      : [{ name: UNNAMED, column: sourceColumn, type: measureValueType }];
+  const shapes = new MeasureShapes(
+    sources.map(({ name, type }) => ({ name, type: typeCode(type) })),
+  );
+  return { ...mapping, sources, shapes };
 }

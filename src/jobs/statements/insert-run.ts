@@ -1,7 +1,7 @@
 /**
  * Writes the rows of one INSERT or CREATE TABLE … AS:
  *
- *   page of the query ─► records (value-records.ts) ─► RecordWriter ─► ingest
+ *   page of the query ─► records (value-records.ts) ─► BatchWriter ─► ingest
  *
  * The next page is requested when the writer has taken the last one, and the writer waits while the
  * memory store is short of space. The first rejected row stops the run. Rows have version 1, so
@@ -15,10 +15,10 @@ import { isRunning, openInsert, type TableEntry } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import { nextTurn, type Timers } from '../../host/timers.ts';
-import type { DecodedWrite, Ingest } from '../../ingest/api.ts';
+import type { BatchWriter, Ingest, RecordBatch } from '../../ingest/api.ts';
 import type { InsertRequest } from '../../query/execute/api.ts';
 import { LoadStopped } from '../batch-load/load-stopped.ts';
-import { RecordWriter } from '../batch-load/record-writer.ts';
+import { loadWriter } from '../batch-load/load-writer.ts';
 import { InsertLog, interrupted } from './insert-log.ts';
 import { onRowsOf, runStep, type StepDeps } from './insert-steps.ts';
 import { ValueRecords } from './value-records.ts';
@@ -50,7 +50,7 @@ export class InsertRun {
   /** Ends the retries of writes when another process has aborted the run. */
   readonly #aborted = new AbortController();
   readonly #signal: AbortSignal;
-  readonly #writer: RecordWriter;
+  readonly #writer: BatchWriter;
   #times: { first: bigint; last: bigint } | undefined;
   #rejection: ServiceError | undefined;
 
@@ -59,25 +59,25 @@ export class InsertRun {
     this.#table = table;
     this.#request = request;
     this.#signal = AbortSignal.any([signal, this.#aborted.signal]);
-    this.#writer = new RecordWriter({
+    this.#writer = loadWriter({
       ...request.table,
       accountId: deps.catalog.forAccount(table.account).accountId,
-      ingest: { write: (decoded, accountId) => this.#write(decoded, accountId) },
+      ingest: { write: (batch, accountId) => this.#write(batch, accountId) },
       backoff: new Backoff(RETRY_POLICY, { ...deps, signal: this.#signal }),
       hasCapacity: deps.hasCapacity,
-      load: request.loadId,
-      isTask: false,
+      version: 1n,
+      settings: { load: request.loadId, isInsert: true },
       onStored: (records, repeated) => {
         this.#repeated += repeated;
         this.rows += records;
       },
-      onRefused: (reason, _, [row]) => this.#reject(reason, row),
+      onRefused: (reason, [row]) => this.#reject(reason, row),
     });
   }
 
   /** Settles when no write is in flight any more. */
   async run(fencingTokens = ''): Promise<void> {
-    this.#writer.fencingTokens = fencingTokens;
+    this.#writer.settings.fencingTokens = fencingTokens;
     try {
       await this.#copyRows();
       await this.#writer.settled();
@@ -119,46 +119,43 @@ export class InsertRun {
     for await (const rows of pages) {
       for (const row of rows) {
         number += 1;
-        const reason = records.decode(row, writer.batch.decoded);
-        if (reason !== undefined) this.#reject(reason, number);
         if (this.#rejection !== undefined) throw this.#rejection;
         this.#signal.throwIfAborted();
+        const reason = records.add(row, writer, number);
+        if (reason !== undefined) throw this.#reject(reason, number);
         this.#noteTime(row[timeAt] as bigint);
-        writer.add(number, number);
         if (number % rowsPerTurn === 0) await nextTurn();
-        if (writer.isBusy || writer.hasFailed) await writer.waitForCapacity();
+        if (writer.isBusy) await writer.waitForCapacity();
       }
     }
   }
 
   /** Ingest finds a table by its name, which another table may have taken by now. */
-  async #write(decoded: DecodedWrite, accountId: string): ReturnType<Ingest['write']> {
+  async #write(batch: RecordBatch, accountId: string): ReturnType<Ingest['write']> {
     const { catalog, ingest } = this.#deps;
     if (catalog.forAccount(accountId).findTable(this.#request.table)?.id !== this.#table.id) {
       throw tableGone();
     }
     if (!isRunning(catalog.state.inserts, this.#request.loadId)) this.#aborted.abort(interrupted());
     this.#signal.throwIfAborted();
-    const names = this.#unrecordedMeasures(decoded);
+    const names = this.#unrecordedMeasures(batch);
     if (names.length > 0) await new InsertLog(this.#deps).addMeasures(this.#request.loadId, names);
-    decoded.isInsert = true;
-    return await ingest.write(decoded, accountId);
+    return await ingest.write(batch, accountId);
   }
 
   /** Returns the measure names that the batch adds to the table, which a rollback has to know. */
-  #unrecordedMeasures({ measureName, records }: DecodedWrite): readonly string[] {
+  #unrecordedMeasures({ series, records }: RecordBatch): readonly string[] {
     const { inserts } = this.#deps.catalog.state;
     const recorded = openInsert(inserts, this.#request.loadId)?.newMeasures ?? [];
     if (recorded.length >= INSERT_UNDONE_MEASURES_MAX) return [];
     const { measures } = this.#table.schema;
-    return [...new Set(measureName.slice(0, records))].filter(
-      (name): name is string =>
-        name !== undefined && !measures.has(name) && !recorded.includes(name),
-    );
+    const names = new Set(series.slice(0, records).map((each) => each!.form.measureName));
+    return [...names].filter((name) => !measures.has(name) && !recorded.includes(name));
   }
 
-  #reject(reason: string, row: number): void {
+  #reject(reason: string, row: number): ServiceError {
     this.#rejection ??= validation(`Row ${row} was rejected: ${reason}`);
+    return this.#rejection;
   }
 }
 

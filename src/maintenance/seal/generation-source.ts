@@ -3,7 +3,13 @@ import { lowerBound } from '../../base/arithmetic.ts';
 import { assertNever } from '../../base/assert.ts';
 import { Validity, type VectorView } from '../../engine/api.ts';
 import type { ColumnContent, KeyColumn } from '../../magnetic/api.ts';
-import { type Slabs, type SnapshotDescriptor, TileCursor, TileReader } from '../../memory/api.ts';
+import {
+  type Slabs,
+  type SnapshotDescriptor,
+  snapshotOfSeries,
+  TileCursor,
+  TileReader,
+} from '../../memory/api.ts';
 import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
 
 const BLOCK_ROWS = 8192;
@@ -51,6 +57,18 @@ export class GenerationSource implements RowSource {
     this.#series = series.subarray(0, runs);
     this.#sparseRuns = sparseRunsOf(reader, this.#series);
     this.#measures = measuresOf(reader);
+  }
+
+  /**
+   * Returns a source of the runs that key-parts.ts has put in this part. They lie all over the
+   * generation, so reading them from this source would touch every block.
+   */
+  part(parts: Uint8Array, part: number): GenerationSource {
+    const { slabs, descriptor } = this.#reader;
+    return new GenerationSource(
+      slabs,
+      snapshotOfSeries(descriptor, (run) => parts[run] === part),
+    );
   }
 
   exclude(position: number): void {

@@ -96,6 +96,10 @@ export function rowsInPart(source: RowSource, parts: Uint8Array, part: number): 
   return flaggedRows(source, isInPart, rows);
 }
 
+export function allRows(source: RowSource): SpanRows {
+  return rowsInPart(source, new Uint8Array(source.runStarts.length - 1), 0);
+}
+
 function flaggedRows(source: RowSource, flags: Uint8Array, rows: number): SpanRows {
   const positions = new Int32Array(rows);
   const runs = new Int32Array(Math.min(rows, source.runStarts.length - 1));

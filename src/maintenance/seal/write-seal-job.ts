@@ -56,6 +56,7 @@ import { decodingSink } from './sealed-image.ts';
 import { sortSeries, sourceOrder } from './series-order.ts';
 import { gatherSlice, type SealContext } from './slices.ts';
 import {
+  allRows,
   rowAt,
   rowsInPart,
   rowsInSpan,
@@ -184,13 +185,14 @@ class SealRun {
   }
 
   async #writeByKey(slots: readonly Slot[]): Promise<void> {
-    const sources = [...this.#objects.values()];
+    const [generation] = this.#generations;
+    const sources = generation ? [generation] : [...this.#objects.values()];
     const parts = await keyParts(sources, this.#keys, slots.length);
     for (const [part, slot] of slots.entries()) {
-      await this.#merge(
-        sources.map((source, at) => rowsInPart(source, parts[at]!, part)),
-        slot,
-      );
+      const inputs = generation
+        ? [allRows(generation.part(parts[0]!, part))]
+        : sources.map((source, at) => rowsInPart(source, parts[at]!, part));
+      await this.#merge(inputs, slot);
     }
   }
 

@@ -3,6 +3,7 @@
  */
 
 import type { ChunkLayout } from './layout.ts';
+import { ChunkTimes, copyVersions } from './row-keys.ts';
 import { type Address, byteOf, type Slabs, slabOf } from './slabs.ts';
 
 export interface Block {
@@ -66,15 +67,32 @@ function nullCount(slabs: BlockMemory, block: Block, slot: number): number {
   return slabs.i32[slabOf(block.address)]![(byteOf(block.address) >>> 2) + slot]!;
 }
 
-/** Copies rows into a block that has all of their columns. Its additional columns become NULL. */
+const TIMES = new ChunkTimes();
+
+/** The result is valid until the next call. */
+export function timesOf(memory: BlockMemory, { address, layout }: Block): ChunkTimes {
+  const at = (byteOf(address) + layout.headBytes) >>> 2;
+  return TIMES.bind(memory.i32[slabOf(address)]!, at, layout.timeEncoding);
+}
+
+/** Locates the halves of a row's version. */
+export function versionOf(memory: BlockMemory, { address, capacity, layout }: Block, row: number) {
+  const at = (byteOf(address) + layout.versionByte(capacity, row)) >>> 2;
+  return { ints: memory.i32[slabOf(address)]!, at, layout };
+}
+
+/** Copies rows into a plain block that has all of their columns. Its other columns become NULL. */
 export function copyRows(memories: Memories, copy: RowCopy): void {
   const { from, to, row, at, rows } = copy;
-  moveCells(memories, copy, { from: from.layout.headBytes, to: to.layout.headBytes, bytes: 8 });
-  moveCells(memories, copy, {
-    from: from.layout.versionByte(from.capacity),
-    to: to.layout.versionByte(to.capacity),
-    bytes: 8,
-  });
+  const { ints, at: times } = timesOf(memories.to, to);
+  timesOf(memories.from, from).copy(row, row + rows, ints, times + 2 * at);
+  const versions = versionOf(memories.to, to, at).at;
+  copyVersions(versionOf(memories.from, from, row), ints, versions, versions + 2 * rows);
+  copyMeasures(memories, copy);
+}
+
+export function copyMeasures(memories: Memories, copy: RowCopy): void {
+  const { from, to, row, at, rows } = copy;
   for (let slot = 0; slot < to.layout.width; slot++) {
     const own = from.layout === to.layout ? slot : from.layout.slotOf(to.layout.idAt(slot));
     if (own < 0) {
@@ -93,11 +111,11 @@ export function copyRows(memories: Memories, copy: RowCopy): void {
   }
 }
 
-/** Moves the rows from `row` on up by one. None of the block's cells may be NULL. */
+/** Moves the rows from `row` on up by one. The block must be plain, and have no NULL cells. */
 export function makeGap(slabs: BlockMemory, block: Block, row: number, rows: number): void {
   const { layout, capacity, address } = block;
   moveUp(slabs, address, { from: layout.headBytes, bytes: 8, row, rows });
-  moveUp(slabs, address, { from: layout.versionByte(capacity), bytes: 8, row, rows });
+  moveUp(slabs, address, { from: layout.versionByte(capacity, 0), bytes: 8, row, rows });
   for (let slot = 0; slot < layout.width; slot++) {
     const bytes = layout.cellBytesAt(slot);
     moveUp(slabs, address, { from: layout.columnByte(capacity, slot), bytes, row, rows });

@@ -22,6 +22,7 @@ import { LATE_CHUNK_ROWS, LATE_ROWS_MOVED_MAX } from '../../base/limits/store.ts
 import { clearNulls, hasNulls, makeGap } from './block.ts';
 import { type Chunks, FIRST_HI, FIRST_LO, NEXT, ROWS, type RowSource, STRIDE } from './chunk.ts';
 import { compareHalves, isLess } from './halves.ts';
+import { PLAIN } from './layout.ts';
 import type { Shape } from './shape.ts';
 
 /** A late row of the entry that is being applied. */
@@ -45,6 +46,7 @@ export function writeInPlace(
   const hi = source.time[source.row * 2 + 1]!;
   const chunk = chunks.chunkFor(series, lo, hi);
   const rows = chunks.records[chunk * STRIDE + ROWS]!;
+  chunks.makePlain(chunk);
   const block = chunks.block(chunk);
   if (chunks.arena.isSeen(block.address)) return false;
   const mapping = shape.mapping(block.layout);
@@ -139,7 +141,10 @@ function mergeIntoChunk(chunks: Chunks, merge: ChunkMerge): void {
   const total = last.at + last.rows;
   const shapes = [...new Set(rows.map(({ shape }) => shape))];
   const added = shapes.flatMap(({ columns }) => columns);
-  const layout = chunks.layouts.including(chunks.layoutOf(chunk), added);
+  const layout = chunks.layouts.including(
+    chunks.layouts.encoded(chunks.layoutOf(chunk), PLAIN),
+    added,
+  );
 
   const old = chunks.block(chunk);
   const count = Math.ceil(total / layout.rowsMax);

@@ -11,16 +11,29 @@
  * and late rows and upserts are merged (chunk-merge.ts). The arena keeps replaced blocks for the
  * snapshots that can see them.
  *
+ * A chunk begins with the smallest encoding of times and versions (row-keys.ts). It is copied when
+ * a row does not fit that, and whenever it grows it gets the smallest one that its rows allow.
+ *
  * The writer keeps a record of ten integers for each chunk (below), so that neither traversing a
  * series nor taking a snapshot reads the chunks themselves.
  */
 
+import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import type { SeriesTable } from '../series/series-table.ts';
 import type { ChunkMemory } from './arena.ts';
-import { type Block, copyRows, type RowCopy, setNull } from './block.ts';
-import { compareHalves, isLess } from './halves.ts';
-import type { ChunkLayout } from './layout.ts';
+import {
+  type Block,
+  copyMeasures,
+  copyRows,
+  type RowCopy,
+  setNull,
+  timesOf,
+  versionOf,
+} from './block.ts';
+import { isLess } from './halves.ts';
+import { type ChunkLayout, PLAIN, REGULAR_TIMES, SMALLEST_ENCODING } from './layout.ts';
 import type { Layouts } from './layouts.ts';
+import { ChunkTimes, copyVersions, smallestEncoding, writeTimes } from './row-keys.ts';
 import type { ShapeMapping } from './shape.ts';
 import { byteOf, slabOf } from './slabs.ts';
 import { grownLength, resized, type TileMemory } from './tile-memory.ts';
@@ -42,8 +55,9 @@ export const PREVIOUS = 9;
  * a dimension holds a request id.
  */
 const CAPACITY_FIRST = 1;
-/** Chunks grow fourfold up to this capacity, and then double. */
-const CAPACITY_SMALL = 16;
+/** Chunks grow fourfold below the first capacity, double below the second, and then grow by half. */
+const CAPACITY_TINY = 8;
+const CAPACITY_SMALL = 64;
 /**
  * Capacity of later chunks. A series that filled a chunk is likely to fill more: half of
  * CHUNK_ROWS_MAX leaves a quarter of a chunk unused on average, and copies each row every other
@@ -63,6 +77,13 @@ export interface RowSource {
   row: number;
   cell: number;
 }
+
+const TIMES = new ChunkTimes();
+/** The times and versions of the chunk that is being encoded again, as halves. */
+const KEYS = {
+  times: new Int32Array(2 * CHUNK_ROWS_MAX),
+  versions: new Int32Array(2 * CHUNK_ROWS_MAX),
+};
 
 interface ChunksDeps {
   readonly memory: TileMemory;
@@ -101,30 +122,22 @@ export class Chunks {
     return this.layouts.get(this.records[chunk * STRIDE + LAYOUT]!);
   }
 
-  /** Returns a chunk with this layout and capacity for one more row at the end of the series. */
-  chunkForAppend(series: number, layout: ChunkLayout): number {
-    const last = this.#series.lastChunk[series]!;
-    if (last < 0) return this.append(series, this.allocate(layout, CAPACITY_FIRST));
-    const at = last * STRIDE;
-    if (this.records[at + LAYOUT] !== layout.id) {
-      return this.append(series, this.allocate(layout, CAPACITY_FIRST));
+  /** Appends a row that is newer than its series. A new chunk begins if the layout is another one. */
+  appendRow(series: number, layout: ChunkLayout, mapping: ShapeMapping, source: RowSource): void {
+    let chunk = this.#series.lastChunk[series]!;
+    if (chunk < 0 || this.records[chunk * STRIDE + LAYOUT] !== layout.id) {
+      chunk = this.#begin(series, layout, CAPACITY_FIRST);
+    } else if (this.records[chunk * STRIDE + ROWS]! >= layout.rowsMax) {
+      this.#finish(chunk);
+      chunk = this.#begin(series, layout, Math.min(CAPACITY_LATER, layout.rowsMax));
     }
-    const capacity = this.records[at + CAPACITY]!;
-    if (this.records[at + ROWS]! < capacity) return last;
-    if (capacity >= layout.rowsMax) {
-      const next = Math.min(CAPACITY_LATER, layout.rowsMax);
-      return this.append(series, this.allocate(layout, next));
-    }
-    this.#grow(last, Math.min(layout.rowsMax, capacity * (capacity * 4 <= CAPACITY_SMALL ? 4 : 2)));
-    return last;
-  }
-
-  /** Appends the row to the chunk, which must have spare capacity and only older rows. */
-  appendRow(chunk: number, mapping: ShapeMapping, source: RowSource): void {
     const at = chunk * STRIDE;
     const { records } = this;
     const rows = records[at + ROWS]!;
-    this.writeRow(chunk, rows, mapping, source);
+    if (rows === records[at + CAPACITY] || !this.writeRow(chunk, rows, mapping, source)) {
+      this.#makeRoom(chunk, source);
+      this.writeRow(chunk, rows, mapping, source);
+    }
     const lo = source.time[source.row * 2]!;
     const hi = source.time[source.row * 2 + 1]!;
     if (rows === 0) {
@@ -137,21 +150,30 @@ export class Chunks {
     this.rows += 1;
   }
 
-  writeRow(chunk: number, row: number, mapping: ShapeMapping, source: RowSource): void {
+  /**
+   * Returns false if the chunk's encoding cannot hold the time or the version. Unless that is plain,
+   * the row must be the next one.
+   */
+  writeRow(chunk: number, row: number, mapping: ShapeMapping, source: RowSource): boolean {
     const record = chunk * STRIDE;
     const layout = this.layouts.get(this.records[record + LAYOUT]!);
     const capacity = this.records[record + CAPACITY]!;
     const address = this.records[record + ADDRESS]!;
     const ints = this.arena.slabs.i32[slabOf(address)]!;
-    const body = byteOf(address) + layout.headBytes;
-    const time = (body >>> 2) + row * 2;
+    const base = byteOf(address);
     const from = source.row * 2;
-    ints[time] = source.time[from]!;
-    ints[time + 1] = source.time[from + 1]!;
-    ints[time + capacity * 2] = source.version[from]!;
-    ints[time + capacity * 2 + 1] = source.version[from + 1]!;
+    const times = TIMES.bind(ints, (base + layout.headBytes) >>> 2, layout.timeEncoding);
+    if (!times.write(row, source.time[from]!, source.time[from + 1]!)) return false;
+    const version = (base + layout.versionByte(capacity, row)) >>> 2;
+    const lo = source.version[from]!;
+    const hi = source.version[from + 1]!;
+    if (layout.versionBytes > 0 || row === 0) {
+      ints[version] = lo;
+      ints[version + 1] = hi;
+    } else if (ints[version] !== lo || ints[version + 1] !== hi) return false;
 
     if (mapping.wide) {
+      const body = base + layout.measuresByte(capacity);
       const { before } = mapping;
       const { cells } = source;
       let cell = source.cell * 2;
@@ -165,9 +187,10 @@ export class Chunks {
       this.#writeMixed(chunk, row, mapping, source);
     }
     const { absent } = mapping;
-    if (absent.length === 0) return;
+    if (absent.length === 0) return true;
     const block = this.block(chunk);
     for (let i = 0; i < absent.length; i++) setNull(this.arena.slabs, block, absent[i]!, row);
+    return true;
   }
 
   /** Allocates a block that is not in any list yet. Its NULL counts and bits are zero. */
@@ -177,8 +200,8 @@ export class Chunks {
     if (layout.width > 0) {
       const u8 = this.arena.slabs.u8[slabOf(address)]!;
       const base = byteOf(address);
-      u8.fill(0, base, base + layout.headBytes);
-      u8.fill(0, base + layout.nullsByte(capacity, 0), base + bytes);
+      clear(u8, base, base + layout.headBytes);
+      clear(u8, base + layout.nullsByte(capacity, 0), base + bytes);
     }
     return { address, capacity, layout };
   }
@@ -221,14 +244,17 @@ export class Chunks {
   /** Sets the number of rows and the time bounds of a chunk whose block has been filled. */
   publish(chunk: number, rows: number): void {
     const at = chunk * STRIDE;
-    const { address, layout } = this.block(chunk);
-    const ints = this.arena.slabs.i32[slabOf(address)]!;
-    const time = (byteOf(address) + layout.headBytes) >>> 2;
+    const times = this.timesOf(chunk);
     this.records[at + ROWS] = rows;
-    this.records[at + FIRST_LO] = ints[time]!;
-    this.records[at + FIRST_HI] = ints[time + 1]!;
-    this.records[at + LAST_LO] = ints[time + rows * 2 - 2]!;
-    this.records[at + LAST_HI] = ints[time + rows * 2 - 1]!;
+    this.records[at + FIRST_LO] = times.seek(0).lo;
+    this.records[at + FIRST_HI] = times.hi;
+    this.records[at + LAST_LO] = times.seek(rows - 1).lo;
+    this.records[at + LAST_HI] = times.hi;
+  }
+
+  /** The result is valid until the times of another block are read. */
+  timesOf(chunk: number): ChunkTimes {
+    return timesOf(this.arena.slabs, this.block(chunk));
   }
 
   /**
@@ -258,26 +284,20 @@ export class Chunks {
 
   /** The first row of the chunk whose time is not below the given one. */
   lowerBound(chunk: number, lo: number, hi: number): number {
-    const { address, layout } = this.block(chunk);
-    const ints = this.arena.slabs.i32[slabOf(address)]!;
-    const time = (byteOf(address) + layout.headBytes) >>> 2;
-    let from = 0;
-    let until = this.records[chunk * STRIDE + ROWS]!;
-    while (from < until) {
-      const middle = (from + until) >>> 1;
-      const at = time + middle * 2;
-      if (compareHalves(ints[at]!, ints[at + 1]!, lo, hi) < 0) from = middle + 1;
-      else until = middle;
-    }
-    return from;
+    return this.timesOf(chunk).lowerBound(0, this.records[chunk * STRIDE + ROWS]!, lo, hi);
   }
 
   isTime(chunk: number, row: number, lo: number, hi: number): boolean {
     if (row >= this.records[chunk * STRIDE + ROWS]!) return false;
-    const { address, layout } = this.block(chunk);
-    const at = ((byteOf(address) + layout.headBytes) >>> 2) + row * 2;
-    const ints = this.arena.slabs.i32[slabOf(address)]!;
-    return ints[at] === lo && ints[at + 1] === hi;
+    const time = this.timesOf(chunk).seek(row);
+    return time.lo === lo && time.hi === hi;
+  }
+
+  /** Gives the chunk the encoding in which rows can be inserted and overwritten. */
+  makePlain(chunk: number): void {
+    if (this.layoutOf(chunk).encoding === PLAIN) return;
+    this.#readKeys(chunk);
+    this.#copy(chunk, PLAIN, this.records[chunk * STRIDE + CAPACITY]!);
   }
 
   copyRows(copy: RowCopy): void {
@@ -304,7 +324,7 @@ export class Chunks {
     const slab = slabOf(address);
     const ints = this.arena.slabs.i32[slab]!;
     const u8 = this.arena.slabs.u8[slab]!;
-    const body = byteOf(address) + layout.headBytes;
+    const body = byteOf(address) + layout.measuresByte(capacity);
     const { before, cellBytes } = mapping;
     let cell = source.cell * 2;
     for (let i = 0; i < before.length; i++) {
@@ -322,11 +342,54 @@ export class Chunks {
     }
   }
 
-  #grow(chunk: number, capacity: number): void {
-    const from = this.block(chunk);
-    const to = this.allocate(from.layout, capacity);
+  #begin(series: number, columns: ChunkLayout, rows: number): number {
+    const layout = this.layouts.encoded(columns, SMALLEST_ENCODING);
+    return this.append(series, this.allocate(layout, layout.capacityFor(rows)));
+  }
+
+  /** Shrinks a full chunk if it is plain only because its rows have arrived out of order. */
+  #finish(chunk: number): void {
+    if (this.layoutOf(chunk).encoding !== PLAIN) return;
+    const rows = this.#readKeys(chunk);
+    const encoding = smallestEncoding(KEYS.times, KEYS.versions, rows);
+    if (encoding !== PLAIN) this.#copy(chunk, encoding, rows);
+  }
+
+  /** Copies the chunk to a block that has the capacity and the encoding for the source's row. */
+  #makeRoom(chunk: number, { time, version, row }: RowSource): void {
+    const rows = this.#readKeys(chunk);
+    for (let half = 0; half < 2; half++) {
+      KEYS.times[2 * rows + half] = time[2 * row + half]!;
+      KEYS.versions[2 * rows + half] = version[2 * row + half]!;
+    }
+    const capacity = this.records[chunk * STRIDE + CAPACITY]!;
+    const growth = rows < CAPACITY_TINY ? 4 : rows < CAPACITY_SMALL ? 2 : 1.5;
+    const encoding = smallestEncoding(KEYS.times, KEYS.versions, rows + 1);
+    this.#copy(chunk, encoding, rows < capacity ? capacity : Math.ceil(growth * rows));
+  }
+
+  /** Fills KEYS, and returns the number of rows. */
+  #readKeys(chunk: number): number {
     const rows = this.records[chunk * STRIDE + ROWS]!;
-    this.copyRows({ from, row: 0, to, at: 0, rows });
+    this.timesOf(chunk).copy(0, rows, KEYS.times, 0);
+    copyVersions(versionOf(this.arena.slabs, this.block(chunk), 0), KEYS.versions, 0, 2 * rows);
+    return rows;
+  }
+
+  /** Moves the chunk, whose keys have been read, to a new block. */
+  #copy(chunk: number, encoding: number, capacity: number): void {
+    const { slabs } = this.arena;
+    const from = this.block(chunk);
+    const layout = this.layouts.encoded(from.layout, encoding);
+    const to = this.allocate(layout, layout.capacityFor(capacity));
+    const rows = this.records[chunk * STRIDE + ROWS]!;
+    // Two rows determine all regular times.
+    const written = layout.timeEncoding === REGULAR_TIMES ? Math.min(2, rows) : rows;
+    writeTimes(timesOf(slabs, to), KEYS.times, written);
+    const { ints, at } = versionOf(slabs, to, 0);
+    const halves = layout.versionBytes > 0 ? 2 * rows : 2;
+    for (let half = 0; half < halves; half++) ints[at + half] = KEYS.versions[half]!;
+    copyMeasures({ from: slabs, to: slabs }, { from, row: 0, to, at: 0, rows });
     this.retire(from);
     this.#setBlock(chunk, to);
   }
@@ -360,4 +423,12 @@ export class Chunks {
     this.records[at + CAPACITY] = block.capacity;
     this.records[at + LAYOUT] = block.layout.id;
   }
+}
+
+/** Calling fill() takes as long as a loop over this many bytes. */
+const LOOP_BYTES_MAX = 64;
+
+function clear(bytes: Uint8Array, from: number, until: number): void {
+  if (until - from > LOOP_BYTES_MAX) bytes.fill(0, from, until);
+  else for (let at = from; at < until; at++) bytes[at] = 0;
 }

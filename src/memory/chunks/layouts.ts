@@ -12,11 +12,11 @@
  * In a very sparse table, every row therefore has its own layout. Their packed forms are interned
  * in shared memory, so that they are not objects in any heap and a snapshot need not copy them.
  */
-import { hash32Range } from '../../base/hash.ts';
+import { hashBytes } from '../../base/byte-ranges.ts';
 import { LAYOUT_SPARE_COLUMNS_MAX, TILE_EXACT_LAYOUTS_MAX } from '../../base/limits/store.ts';
-import { InternTable } from '../series/intern-table.ts';
+import { type InternKey, InternTable } from '../series/intern-table.ts';
 import type { IndexMemory } from './arena.ts';
-import { type ChunkLayout, packedLayoutOf } from './layout.ts';
+import { type ChunkLayout, ENCODING_SHIFT, packedLayoutOf, plainIdOf } from './layout.ts';
 import { LayoutReader, type LayoutsRoot } from './layout-reader.ts';
 import type { ColumnDefinition } from './packed-column.ts';
 import { grownLength, resized } from './tile-memory.ts';
@@ -24,12 +24,6 @@ import { grownLength, resized } from './tile-memory.ts';
 /** A row is too sparse for a layout with this many times its columns, plus the spare ones. */
 const SPARSE_FACTOR = 4;
 const MANY_LAYOUTS = 8192;
-
-/** A packed form as the intern table takes it. */
-interface LayoutKey {
-  readonly bytes: Uint8Array;
-  readonly hash: number;
-}
 
 export class Layouts {
   readonly #memory: IndexMemory;
@@ -61,9 +55,14 @@ export class Layouts {
     return this.#reader.get(id);
   }
 
+  /** The layout with the same columns, and this encoding of times and versions. */
+  encoded({ id }: ChunkLayout, encoding: number): ChunkLayout {
+    return this.get(plainIdOf(id) | (encoding << ENCODING_SHIFT));
+  }
+
   /** The same as `get(id).rowBytes`, without reading the layout. */
   rowBytesOf(id: number): number {
-    return this.#rowBytes[id]!;
+    return this.#rowBytes[plainIdOf(id)]!;
   }
 
   /** The layout with exactly these columns. */
@@ -111,13 +110,13 @@ export class Layouts {
     this.#packed.retireAll();
   }
 
-  #find({ bytes, hash }: LayoutKey): ChunkLayout | undefined {
-    const id = this.#packed.find(bytes, bytes.length, hash);
+  #find(key: InternKey): ChunkLayout | undefined {
+    const id = this.#packed.find(key);
     return id < 0 ? undefined : this.get(id);
   }
 
-  #add({ bytes, hash }: LayoutKey, columns: readonly ColumnDefinition[]): ChunkLayout {
-    const layout = this.get(this.#packed.add(bytes, bytes.length, hash));
+  #add(key: InternKey, columns: readonly ColumnDefinition[]): ChunkLayout {
+    const layout = this.get(this.#packed.add(key));
     if (layout.id === this.#rowBytes.length) {
       this.#rowBytes = resized(this.#memory, this.#rowBytes, grownLength(layout.id));
     }
@@ -132,7 +131,7 @@ function isSparse(columns: readonly ColumnDefinition[], width: number): boolean 
   return width > columns.length * SPARSE_FACTOR + LAYOUT_SPARE_COLUMNS_MAX;
 }
 
-function keyOf(columns: readonly ColumnDefinition[]): LayoutKey {
-  const bytes = new Uint8Array(packedLayoutOf(columns).buffer);
-  return { bytes, hash: hash32Range(bytes, 0, bytes.length) | 0 };
+function keyOf(columns: readonly ColumnDefinition[]): InternKey {
+  const view = new DataView(packedLayoutOf(columns).buffer);
+  return { view, from: 0, length: view.byteLength, hash: hashBytes(view, 0, view.byteLength) };
 }

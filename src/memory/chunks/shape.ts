@@ -10,7 +10,7 @@
 
 import { TILE_SHAPES_BYTES_MAX } from '../../base/limits/store.ts';
 import type { IndexMemory } from './arena.ts';
-import type { ChunkLayout } from './layout.ts';
+import { type ChunkLayout, plainIdOf } from './layout.ts';
 import { type ColumnDefinition, unpackColumn } from './packed-column.ts';
 
 /** Heap memory of a shape or a mapping, and of each number in their arrays. */
@@ -37,10 +37,10 @@ export class Shape {
   firstLayout: ChunkLayout | undefined = undefined;
   readonly #charge: (bytes: number) => void;
   /** The mapping that was used last. It is null when the layout lacks a column. */
-  #lastLayout: ChunkLayout | undefined;
+  #lastLayout = -1;
   #last: ShapeMapping | null = null;
-  /** All mappings, once there is more than one. */
-  #mappings: Map<ChunkLayout, ShapeMapping | null> | undefined;
+  /** All mappings by the ids of plain layouts, once there is more than one. */
+  #mappings: Map<number, ShapeMapping | null> | undefined;
 
   constructor(packed: readonly number[], charge: (bytes: number) => void) {
     this.packed = packed;
@@ -51,21 +51,21 @@ export class Shape {
   }
 
   mapping(layout: ChunkLayout): ShapeMapping | null {
-    if (layout !== this.#lastLayout) this.#switchTo(layout);
+    if (plainIdOf(layout.id) !== this.#lastLayout) this.#switchTo(layout);
     return this.#last;
   }
 
   #switchTo(layout: ChunkLayout): void {
-    if (this.#lastLayout !== undefined)
-      this.#mappings ??= new Map([[this.#lastLayout, this.#last]]);
-    let mapping = this.#mappings?.get(layout);
+    const id = plainIdOf(layout.id);
+    if (this.#lastLayout >= 0) this.#mappings ??= new Map([[this.#lastLayout, this.#last]]);
+    let mapping = this.#mappings?.get(id);
     if (mapping === undefined) {
       mapping = this.#map(layout);
-      this.#mappings?.set(layout, mapping);
+      this.#mappings?.set(id, mapping);
       const numbers = mapping === null ? 0 : 2 * layout.width;
       this.#charge(OBJECT_BYTES + NUMBER_BYTES * numbers);
     }
-    this.#lastLayout = layout;
+    this.#lastLayout = id;
     this.#last = mapping;
   }
 

@@ -52,6 +52,7 @@ export class Slabs {
   readonly u8: Uint8Array[] = [];
   /** The same bytes as Buffers, which can decode strings. */
   readonly utf8: Buffer[] = [];
+  readonly views: DataView[] = [];
   readonly buffers: SharedArrayBuffer[] = [];
 
   add(handle: SlabHandle): void {
@@ -61,6 +62,7 @@ export class Slabs {
     this.i32.push(new Int32Array(handle.buffer));
     this.f64.push(new Float64Array(handle.buffer));
     this.u8.push(new Uint8Array(handle.buffer));
+    this.views.push(new DataView(handle.buffer));
     this.utf8.push(Buffer.from(handle.buffer));
   }
 }

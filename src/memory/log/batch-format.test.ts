@@ -68,7 +68,7 @@ describe('a WAL entry', () => {
     expect(entry.counts).toMatchObject({ rows: 3, cells: 6, shapes: 3, columns: 6 });
     expect(entry.counts).toMatchObject({ definitions: 2, dimensions: 3 });
     expect([...new BigInt64Array(entry.time.slice().buffer)]).toEqual([1n, 2n ** 62n, 3n]);
-    expect(entry.texts.slice(0, 2)).toEqual(['grün', 'grün']);
+    expect([entry.texts.text(0), entry.texts.text(1)]).toEqual(['grün', 'grün']);
   });
 
   it('can be summarized for WAL inspection', async () => {
@@ -92,7 +92,9 @@ describe('a WAL entry', () => {
     const [bytes] = await entriesOf(ROWS);
     const shifted = new Uint8Array(bytes!.length + 3);
     shifted.set(bytes!, 3);
-    expect(decodeEntry(shifted.subarray(3)).texts).toEqual(decodeEntry(bytes!).texts);
+    expect(decodeEntry(shifted.subarray(3)).texts.text(0)).toEqual(
+      decodeEntry(bytes!).texts.text(0),
+    );
     expect(await recovered(shifted.subarray(3))).toEqual(ROWS.map(rowText).sort(byCodeUnits));
   });
 

@@ -39,6 +39,7 @@ import { assert } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { unpackColumn } from '../chunks/packed-column.ts';
+import { TextList } from './text-list.ts';
 
 export const ENTRY_MAGIC = 0x42525354;
 export const ENTRY_VERSION = 1;
@@ -84,7 +85,7 @@ export interface EntrySections {
 export interface Entry extends EntrySections {
   readonly generation: GenerationId;
   readonly table: TableId;
-  readonly texts: readonly string[];
+  readonly texts: TextList;
 }
 
 function padded(bytes: number): number {
@@ -321,17 +322,15 @@ function checkTextCells(entry: EntrySections, shape: number, firstCell: number):
   return end;
 }
 
-function readTexts(bytes: Uint8Array, entry: EntrySections): string[] {
+function readTexts(bytes: Uint8Array, entry: EntrySections): TextList {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const texts: string[] = [];
   let at = entry.textsAt;
   for (const length of entry.textLengths) {
     check(length >= 0 && at + length <= bytes.length, 'texts that are longer than the entry');
-    texts.push(buffer.toString('utf8', at, at + length));
     at += length;
   }
   check(at === bytes.length, 'bytes after the last text');
-  return texts;
+  return TextList.over(buffer, entry.textsAt, entry.textLengths);
 }
 
 function isBelow(value: number, limit: number): boolean {

@@ -18,6 +18,7 @@ import {
   sectionsOf,
   writeHeader,
 } from './batch-format.ts';
+import { TextList } from './text-list.ts';
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
 
 /** Number of buffers kept for reuse, which is more than a full pipeline of group commits needs. */
@@ -44,11 +45,12 @@ export interface EncodeRequest {
 }
 
 const NONE: readonly number[] = [];
+/** A row is compared with this many earlier shapes. An entry may have the same shape twice. */
+const COMPARED_SHAPES_MAX = 64;
 
 interface Definitions {
   readonly ints: readonly number[];
   readonly dimensions: readonly number[];
-  readonly texts: readonly string[];
 }
 
 interface Shapes {
@@ -73,8 +75,9 @@ export class EntryEncoder {
     const { batch, accepted } = request;
     const shapes = shapesOf(request);
     const defined = undefinedSeries(request);
+    const { texts } = batch;
+    const textsOfRows = texts.count;
     const definitions = definitionsOf(defined, request);
-    const texts = definitions.texts;
     const counts: EntryCounts = {
       rows: accepted.length,
       cells: cellsOf(batch, accepted),
@@ -82,12 +85,11 @@ export class EntryEncoder {
       columns: shapes.columns.length,
       definitions: defined.length,
       dimensions: definitions.dimensions.length / 2,
-      texts: texts.length,
+      texts: texts.count,
     };
     const fixed = sectionBytes(counts);
-    let textBytesMax = 0;
-    for (const text of texts) textBytesMax += text.length * 3;
-    const buffer = this.#take(fixed + textBytesMax);
+    const textBytes = texts.end;
+    const buffer = this.#take(fixed + textBytes);
     const sections = sectionsIn(buffer, counts);
     fillRows(sections, request);
     copyInto(sections.shape, shapes.ofRow);
@@ -98,10 +100,13 @@ export class EntryEncoder {
       sections.definitions.set(definitions.ints);
       sections.dimensions.set(definitions.dimensions);
     }
-    const textBytes = writeTexts(buffer.bytes, fixed, texts, sections.textLengths);
+    if (textBytes > 0) texts.bytes.copy(buffer.bytes, fixed, 0, textBytes);
+    for (let i = 0; i < texts.count; i++) sections.textLengths[i] = texts.lengthOf(i);
+    texts.count = textsOfRows;
     const { generation, table } = request;
     writeHeader(buffer.ints, { generation, table, counts, textBytes });
-    const entry = entryOf(sections, { generation, table, texts });
+    const written = TextList.over(buffer.bytes, fixed, sections.textLengths);
+    const entry = entryOf(sections, { generation, table, texts: written });
     const bytes = new Uint8Array(buffer.bytes.buffer, 0, fixed + textBytes);
     return { entry, bytes, defined, buffer };
   }
@@ -193,12 +198,11 @@ function shapesOf(request: EncodeRequest): Shapes {
   return { ofRow, starts, columns };
 }
 
-/**
- * Index of the example with the same columns, or -1. It is a function of its own because a closure
- * for each row is slow.
- */
+/** Index of a recent example with the same columns, or -1. */
 function exampleLike(batch: WriteBatch, row: number, examples: readonly number[]): number {
-  return examples.findIndex((example) => hasSameColumns(batch, row, example));
+  for (let at = Math.max(0, examples.length - COMPARED_SHAPES_MAX); at < examples.length; at++)
+    if (hasSameColumns(batch, row, examples[at]!)) return at;
+  return -1;
 }
 
 function hasSameColumns(batch: WriteBatch, row: number, other: number): boolean {
@@ -227,18 +231,17 @@ function undefinedSeries(request: EncodeRequest): readonly number[] {
 }
 
 /**
- * Encodes the definitions. Their strings come after the batch's, so that the string indexes in
+ * Encodes the definitions. Their strings are added to the batch's, so that the string indexes in
  * varchar cells stay valid.
  */
 function definitionsOf(defined: readonly number[], request: EncodeRequest): Definitions {
-  if (defined.length === 0) return { ints: NONE, dimensions: NONE, texts: request.batch.texts };
+  if (defined.length === 0) return { ints: NONE, dimensions: NONE };
   const { series, dictionary } = request;
-  const texts = [...request.batch.texts];
   const numbers = new Map<number, number>();
   const textOf = (code: number): number => {
     let number = numbers.get(code);
     if (number === undefined) {
-      number = texts.push(dictionary.text(code)) - 1;
+      number = dictionary.copyTo(request.batch.texts, code);
       numbers.set(code, number);
     }
     return number;
@@ -256,7 +259,7 @@ function definitionsOf(defined: readonly number[], request: EncodeRequest): Defi
     const count = (dimensions.length - before) / 2;
     ints.push(id, series.spaceHigh[id]! | 0, series.spaceLow[id]! | 0, measure, count);
   }
-  return { ints, dimensions, texts };
+  return { ints, dimensions };
 }
 
 function fillRows(sections: EntrySections, request: EncodeRequest): void {
@@ -279,19 +282,4 @@ function fillRows(sections: EntrySections, request: EncodeRequest): void {
     sections.cells.set(batch.cells.i32.subarray(from, until), at);
     at += until - from;
   });
-}
-
-function writeTexts(
-  buffer: Buffer,
-  from: number,
-  texts: readonly string[],
-  lengths: Int32Array,
-): number {
-  let at = from;
-  texts.forEach((text, i) => {
-    const length = buffer.write(text, at, 'utf8');
-    lengths[i] = length;
-    at += length;
-  });
-  return at - from;
 }

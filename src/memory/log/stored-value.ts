@@ -88,7 +88,7 @@ export function hasStoredCells(
       const isDouble = layout.columnAt(slot).type === 'double';
       if (!(isSealed && isDouble && isZero(storedLo, storedHi) && isZero(lo, hi))) return false;
     } else if (bytes === 4) {
-      if (dictionary.codeOf(batch.texts[lo]!) !== ints[byte >>> 2]) return false;
+      if (dictionary.codeOf(batch.texts.text(lo)) !== ints[byte >>> 2]) return false;
     } else if (u8[byte] !== lo) {
       return false;
     }
@@ -118,8 +118,8 @@ export function isSameInBatch(
     while (other < otherUntil && batch.cellColumn[other] !== column) other += 1;
     if (other === otherUntil) return false;
     if (columnTypes(column) === 'varchar') {
-      const text = batch.texts[batch.cells.i32[cell * 2]!];
-      if (text !== batch.texts[batch.cells.i32[other * 2]!]) return false;
+      const text = batch.texts.text(batch.cells.i32[cell * 2]!);
+      if (text !== batch.texts.text(batch.cells.i32[other * 2]!)) return false;
     } else if (
       batch.cells.i32[cell * 2] !== batch.cells.i32[other * 2] ||
       batch.cells.i32[cell * 2 + 1] !== batch.cells.i32[other * 2 + 1]

@@ -16,6 +16,7 @@
  * has validated the records, including that no column occurs twice in a row.
  */
 import type { StoredType } from '../../base/types.ts';
+import { TextList } from './text-list.ts';
 
 /**
  * The type of a table's column. Columns 0 … 3 are measure_value::double, ::bigint, ::varchar and
@@ -41,6 +42,15 @@ export class Cells {
     return this.f64.length;
   }
 
+  set(cell: number, lo: number, hi: number): void {
+    this.i32[cell * 2] = lo;
+    this.i32[cell * 2 + 1] = hi;
+  }
+
+  copy(cell: number, source: Cells, from: number): void {
+    this.set(cell, source.i32[from * 2]!, source.i32[from * 2 + 1]!);
+  }
+
   /** Doubles the capacity. The new buffer is shared between threads if the old one was. */
   grow(): void {
     const old = this.i32;
@@ -64,7 +74,7 @@ export class WriteBatch {
   cellStart: Int32Array;
   cellColumn: Int32Array;
   readonly cells: Cells;
-  readonly texts: string[] = [];
+  readonly texts = new TextList();
   /** The index in `texts` of the id of the load that the rows belong to. */
   loadText: number | undefined = undefined;
   /**
@@ -90,7 +100,7 @@ export class WriteBatch {
   clear(): void {
     this.rows = 0;
     this.cellCount = 0;
-    if (this.texts.length > 0) this.texts.length = 0;
+    this.texts.clear();
     this.loadText = undefined;
     this.lockedLoads = undefined;
     this.schema = undefined;
@@ -123,7 +133,7 @@ export class WriteBatch {
 
   /**
    * Adds a cell for each column to the last row. The values are the cells of `source` starting at
-   * cell `from`, as 32-bit halves. Strings cannot be added this way.
+   * cell `from`, as 32-bit halves. The caller replaces those of strings.
    */
   addCells(columnIds: Int32Array, source: Int32Array, from: number): void {
     const first = this.cellCount;
@@ -163,8 +173,7 @@ export class WriteBatch {
   }
 
   addText(columnId: number, value: string): void {
-    const index = this.texts.push(value) - 1;
-    this.addHalves(columnId, index, 0);
+    this.addHalves(columnId, this.texts.add(value), 0);
   }
 
   #growRows(): void {

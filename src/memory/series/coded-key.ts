@@ -8,6 +8,7 @@
  * dimensions after the first gap are sorted by id, and are found by binary search. Equal series
  * have equal keys.
  */
+import { hashBytes } from '../../base/byte-ranges.ts';
 import type { Address, Slabs } from '../chunks/slabs.ts';
 import { InternCursor } from './intern-table.ts';
 
@@ -22,17 +23,18 @@ export interface CodedSeries {
 
 /** Holds one encoded key at a time. */
 export class KeyEncoder {
-  bytes = new Uint8Array(256);
+  view = new DataView(new ArrayBuffer(256));
+  readonly from = 0;
   /** Length of the key in bytes. */
   length = 0;
   hash = 0;
-  #ints = new Int32Array(this.bytes.buffer);
+  #ints = new Int32Array(this.view.buffer);
 
   encode({ measureCode, dimensionIds, dimensionCodes }: CodedSeries): void {
     const end = HEAD_INTS + 2 * dimensionIds.length;
     if (end > this.#ints.length) {
       this.#ints = new Int32Array(end * 2);
-      this.bytes = new Uint8Array(this.#ints.buffer);
+      this.view = new DataView(this.#ints.buffer);
     }
     const ints = this.#ints;
     // An insertion sort of the (id, value) pairs, which usually arrive in order.
@@ -53,18 +55,8 @@ export class KeyEncoder {
     ints[0] = dense;
     ints[1] = measureCode;
     this.length = (end - dense) * 4;
-    this.hash = hashOf(ints, end - dense);
+    this.hash = hashBytes(this.view, 0, this.length);
   }
-}
-
-function hashOf(ints: Int32Array, count: number): number {
-  let hash = count;
-  for (let at = 0; at < count; at++) {
-    hash = Math.imul(hash ^ ints[at]!, 0x9e3779b1);
-    hash ^= hash >>> 15;
-  }
-  hash = Math.imul(hash, 0x85ebca6b);
-  return hash ^ (hash >>> 13);
 }
 
 /** Reads the keys of one tile, on any thread. `seek()` selects the series. */

@@ -9,88 +9,35 @@
  * Only the writer can look up the code of a string. Strings are never removed, so a tile with a
  * high-cardinality varchar measure grows until it is dropped.
  */
+
 import { assert } from '../../base/assert.ts';
+import { hashBytes } from '../../base/byte-ranges.ts';
 import { hash32Range } from '../../base/hash.ts';
 import type { Utf8Span } from '../../base/utf8-span.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import type { Address, Slabs } from '../chunks/slabs.ts';
 import type { SnapshotDescriptor } from '../contract.ts';
-import { InternCursor, InternTable, PAGE_SHIFT } from './intern-table.ts';
+import { TextList } from '../log/text-list.ts';
+import { InternCursor, type InternKey, InternTable, PAGE_SHIFT } from './intern-table.ts';
 
-/** Shorter ASCII strings are encoded faster by a loop than by a call into Node.js. */
-const LOOP_CHARS_MAX = 40;
+/** Shorter strings are copied faster by a loop than through a view. */
+const LOOP_BYTES_MAX = 40;
 
 /** A column gets its own pages once it has added this many strings. */
 const SHARED_STRINGS_MAX = 256;
 
-/** Holds the UTF-8 and the hash of one string at a time. */
-class StringEncoder {
-  bytes = new Uint8Array(8192);
-  length = 0;
-  hash = 0;
-  #buffer = Buffer.from(this.bytes.buffer);
+/** Holds a string that is being looked up, unless it is in a list already. */
+const SCRATCH = new TextList();
+const KEY = { view: SCRATCH.view, from: 0, length: 0, hash: 0 };
 
-  encode(text: string): void {
-    if (text.length <= LOOP_CHARS_MAX && this.#encodeAscii(text)) return;
-    this.#reserve(text.length * 3);
-    this.length = this.#buffer.write(text);
-    this.hash = hash32Range(this.bytes, 0, this.length) | 0;
-  }
-
-  /** Has the same effect as encode() for the string with these bytes. */
-  copy({ bytes, from, length }: Utf8Span): void {
-    this.#reserve(length);
-    const own = this.bytes;
-    this.length = length;
-    if (length > LOOP_CHARS_MAX) own.set(bytes.subarray(from, from + length));
-    else {
-      let hash = FNV_OFFSET;
-      let allBits = 0;
-      for (let i = 0; i < length; i++) {
-        const byte = bytes[from + i]!;
-        own[i] = byte;
-        allBits |= byte;
-        hash = Math.imul(hash ^ byte, FNV_PRIME);
-      }
-      this.hash = mixed(hash);
-      if (allBits < 0x80) return;
-    }
-    this.hash = hash32Range(own, 0, length) | 0;
-  }
-
-  /** Returns false if the string is not ASCII. */
-  #encodeAscii(text: string): boolean {
-    const { bytes } = this;
-    let hash = FNV_OFFSET;
-    for (let i = 0; i < text.length; i++) {
-      const char = text.charCodeAt(i);
-      if (char >= 0x80) return false;
-      bytes[i] = char;
-      hash = Math.imul(hash ^ char, FNV_PRIME);
-    }
-    this.hash = mixed(hash);
-    this.length = text.length;
-    return true;
-  }
-
-  #reserve(bytes: number): void {
-    if (bytes <= this.bytes.length) return;
-    this.bytes = new Uint8Array(bytes);
-    this.#buffer = Buffer.from(this.bytes.buffer);
-  }
+/** The result is valid until the next call. */
+function keyOf(list: TextList, text: number): InternKey {
+  KEY.view = list.view;
+  KEY.from = list.offsets[text]!;
+  KEY.length = list.lengthOf(text);
+  KEY.hash = hashBytes(list.view, KEY.from, KEY.length);
+  return KEY;
 }
-
-/** Short ASCII strings are hashed while they are copied, by FNV-1a with a final mix. */
-const FNV_OFFSET = 0x811c_9dc5 | 0;
-const FNV_PRIME = 0x0100_0193;
-
-function mixed(hash: number): number {
-  const product = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
-  return product ^ (product >>> 15);
-}
-
-/** The string that is being looked up. */
-const STRING = new StringEncoder();
 
 export class Dictionary {
   readonly #slabs: Slabs;
@@ -114,14 +61,21 @@ export class Dictionary {
   }
 
   codeOf(text: string): number | undefined {
-    STRING.encode(text);
-    const code = this.#strings.find(STRING.bytes, STRING.length, STRING.hash);
+    SCRATCH.clear();
+    const code = this.#strings.find(keyOf(SCRATCH, SCRATCH.add(text)));
     return code < 0 ? undefined : code;
   }
 
   text(code: number): string {
     this.#cursor.seek(this.directory, code);
     return textAt(this.#slabs, this.#cursor);
+  }
+
+  /** Adds the string of a code to the list, and returns its index there. */
+  copyTo(list: TextList, code: number): number {
+    this.#cursor.seek(this.directory, code);
+    const { slab, from, length } = this.#cursor;
+    return list.addBytes(this.#slabs.views[slab]!, from, length);
   }
 
   /** The current strings, for a snapshot. */
@@ -132,20 +86,24 @@ export class Dictionary {
   }
 
   intern(text: string, columnId?: number): number {
-    STRING.encode(text);
-    return this.#internEncoded(columnId);
+    SCRATCH.clear();
+    return this.internListed(SCRATCH, SCRATCH.add(text), columnId);
   }
 
   /** The bytes must be valid UTF-8. */
-  internUtf8(text: Utf8Span): number {
-    STRING.copy(text);
-    return this.#internEncoded(undefined);
+  internUtf8({ bytes, from, length }: Utf8Span): number {
+    SCRATCH.clear();
+    SCRATCH.reserve(length);
+    const own = SCRATCH.bytes;
+    if (length > LOOP_BYTES_MAX) own.set(bytes.subarray(from, from + length));
+    else for (let at = 0; at < length; at++) own[at] = bytes[from + at]!;
+    return this.internListed(SCRATCH, SCRATCH.commit(length));
   }
 
-  #internEncoded(columnId: number | undefined): number {
-    const { bytes, length, hash } = STRING;
-    const code = this.#strings.find(bytes, length, hash);
-    return code >= 0 ? code : this.#strings.add(bytes, length, hash, this.#groupOf(columnId));
+  internListed(list: TextList, text: number, columnId?: number): number {
+    const key = keyOf(list, text);
+    const code = this.#strings.find(key);
+    return code >= 0 ? code : this.#strings.add(key, this.#groupOf(columnId));
   }
 
   #groupOf(columnId: number | undefined): number | undefined {

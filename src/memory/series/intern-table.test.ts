@@ -3,6 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { SharedArena } from '../chunks/arena.ts';
 import { InternCursor, InternTable } from './intern-table.ts';
 
+function keyOf({ buffer }: ArrayBufferView, hash: number) {
+  return { view: new DataView(buffer), from: 0, length: buffer.byteLength, hash };
+}
+
 describe('an intern table', () => {
   const arena = new SharedArena();
 
@@ -18,8 +22,8 @@ describe('an intern table', () => {
         for (const bytes of strings) {
           const key = `${bytes.length} ${bytes.at(-1)}`;
           const hash = -(bytes.length % 3);
-          expect(table.find(bytes, bytes.length, hash)).toBe(ids.get(key) ?? -1);
-          if (!ids.has(key)) ids.set(key, table.add(bytes, bytes.length, hash));
+          expect(table.find(keyOf(bytes, hash))).toBe(ids.get(key) ?? -1);
+          if (!ids.has(key)) ids.set(key, table.add(keyOf(bytes, hash)));
         }
         for (const [key, id] of ids) {
           cursor.seek(table.directory, id);
@@ -40,9 +44,9 @@ describe('an intern table', () => {
     const table = new InternTable(arena);
     const bytesOf = (value: number) => new Uint8Array(Int32Array.of(value).buffer);
     for (let value = 0; value < 5000; value++) {
-      table.add(bytesOf(value), 4, value * 31);
+      table.add(keyOf(bytesOf(value), value * 31));
       for (const earlier of [0, value >> 1, value]) {
-        expect(table.find(bytesOf(earlier), 4, earlier * 31)).toBe(earlier);
+        expect(table.find(keyOf(bytesOf(earlier), earlier * 31))).toBe(earlier);
       }
     }
     table.retireAll();
@@ -51,7 +55,7 @@ describe('an intern table', () => {
 
   it('keeps an old directory valid for its readers while it grows', () => {
     const table = new InternTable(arena);
-    const add = (value: number) => table.add(new Uint8Array(Int32Array.of(value).buffer), 4, value);
+    const add = (value: number) => table.add(keyOf(Int32Array.of(value), value));
     add(70);
     const pin = arena.pin();
     const { directory } = table;

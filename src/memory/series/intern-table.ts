@@ -17,6 +17,7 @@
  * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 10 to
  * 16 bytes per string. It grows incrementally, so that no write has to rehash millions of strings.
  */
+import { copyBytes, isSameBytes } from '../../base/byte-ranges.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import { type Address, byteOf, type Slabs, slabOf, UNIT_BYTES } from '../chunks/slabs.ts';
 import { grownLength, resized } from '../chunks/tile-memory.ts';
@@ -61,8 +62,13 @@ export class InternCursor {
   }
 }
 
-/** Copying or comparing fewer bytes than this is faster in a loop than through a view. */
-const LOOP_BYTES_MAX = 96;
+/** A byte string that is looked up, with a signed 32-bit hash of it. */
+export interface InternKey {
+  readonly view: DataView;
+  readonly from: number;
+  readonly length: number;
+  readonly hash: number;
+}
 
 /** Where the next string of a group goes. */
 class Group {
@@ -103,33 +109,33 @@ export class InternTable {
     this.#cursor = new InternCursor(memory.slabs);
   }
 
-  /** The id of the first `length` bytes of `bytes`, or -1. `hash` is a signed 32-bit integer. */
-  find(bytes: Uint8Array, length: number, hash: number): number {
+  /** The id of the string, or -1. */
+  find(key: InternKey): number {
     if (this.size === 0) return -1;
     if (this.#unmoved > 0) this.#rehashSome();
-    const id = this.#probe(this.#slots, bytes, length, hash);
-    return id < 0 && this.#unmoved > 0 ? this.#probe(this.#oldSlots, bytes, length, hash) : id;
+    const id = this.#probe(this.#slots, key);
+    return id < 0 && this.#unmoved > 0 ? this.#probe(this.#oldSlots, key) : id;
   }
 
-  #probe(slots: Int32Array, bytes: Uint8Array, length: number, hash: number): number {
+  #probe(slots: Int32Array, key: InternKey): number {
+    const { hash } = key;
     const mask = slots.length - 1;
     for (let at = hash & mask; ; at = (at + 1) & mask) {
       const id = slots[at]! - 1;
-      if (id < 0 || (this.#hashes[id] === hash && this.#isSame(id, bytes, length))) return id;
+      if (id < 0 || (this.#hashes[id] === hash && this.#isSame(id, key))) return id;
     }
   }
 
   /** Adds a string that `find()` has not found, and returns its id. */
-  add(bytes: Uint8Array, length: number, hash: number, groupKey?: number): number {
+  add(key: InternKey, groupKey?: number): number {
+    const { length, hash } = key;
     const group = groupKey === undefined ? this.#shared : this.#groupOf(groupKey);
     if ((group.nextId & PAGE_MASK) === 0) this.#addPage(group);
     if (group.filledBytes + length >= group.blockBytes) this.#addStringBlock(group, length + 1);
     const id = group.nextId++;
-    const { i32, u8 } = this.#memory.slabs;
-    const slab = u8[slabOf(group.block)]!;
+    const { i32, views } = this.#memory.slabs;
     const from = byteOf(group.block) + group.filledBytes;
-    if (length > LOOP_BYTES_MAX) slab.set(bytes.subarray(0, length), from);
-    else for (let i = 0; i < length; i++) slab[from + i] = bytes[i]!;
+    copyBytes(key.view, key.from, views[slabOf(group.block)]!, from, length);
     const entries = i32[slabOf(group.page)]!;
     const at = (byteOf(group.page) >>> 2) + (id & PAGE_MASK) * 2;
     entries[at] = group.block + (group.filledBytes >>> OFFSET_BITS);
@@ -181,17 +187,11 @@ export class InternTable {
     this.size = 0;
   }
 
-  #isSame(id: number, bytes: Uint8Array, length: number): boolean {
+  #isSame(id: number, { view, from, length }: InternKey): boolean {
     const cursor = this.#cursor;
     cursor.seek(this.directory, id);
     if (cursor.length !== length) return false;
-    const { from } = cursor;
-    const slab = this.#memory.slabs.u8[cursor.slab]!;
-    if (length > LOOP_BYTES_MAX) {
-      return Buffer.compare(slab.subarray(from, from + length), bytes.subarray(0, length)) === 0;
-    }
-    for (let i = 0; i < length; i++) if (slab[from + i] !== bytes[i]) return false;
-    return true;
+    return isSameBytes(this.#memory.slabs.views[cursor.slab]!, cursor.from, view, from, length);
   }
 
   #occupy(id: number): void {

@@ -51,9 +51,11 @@ export class SeriesBinding {
       const end = dimension + entry.definitions[at + 4]!;
       for (; dimension < end; dimension++) {
         dimensionIds.push(entry.dimensions[dimension * 2]!);
-        dimensionCodes.push(dictionary.intern(entry.texts[entry.dimensions[dimension * 2 + 1]!]!));
+        dimensionCodes.push(
+          dictionary.internListed(entry.texts, entry.dimensions[dimension * 2 + 1]!),
+        );
       }
-      const measureCode = dictionary.intern(entry.texts[entry.definitions[at + 3]!]!);
+      const measureCode = dictionary.internListed(entry.texts, entry.definitions[at + 3]!);
       const space = {
         high: entry.definitions[at + 1]! >>> 0,
         low: entry.definitions[at + 2]! >>> 0,

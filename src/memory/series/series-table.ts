@@ -17,7 +17,7 @@
 import type { IndexMemory } from '../chunks/arena.ts';
 import { isLess, LOWEST_HI } from '../chunks/halves.ts';
 import { grownLength, resized } from '../chunks/tile-memory.ts';
-import type { SeriesDefinition, SpaceCoordinate } from '../contract.ts';
+import type { EncodedSeries, SeriesDefinition, SpaceCoordinate } from '../contract.ts';
 import { type CodedSeries, KeyEncoder, KeyReader } from './coded-key.ts';
 import type { Dictionary } from './dictionary.ts';
 import { InternTable } from './intern-table.ts';
@@ -91,6 +91,13 @@ export class SeriesTable {
     const coded = this.#coded(definition);
     const existing = this.#find(coded);
     return existing >= 0 ? existing : this.#add(coded, definition.space ?? spaceOf(definition));
+  }
+
+  resolveEncoded({ measureName, dimensionIds, values, space }: EncodedSeries): number {
+    const dictionary = this.#dictionary;
+    const measureCode = dictionary.intern(measureName);
+    const dimensionCodes = dimensionIds.map((_, at) => dictionary.internListed(values, at));
+    return this.resolveCoded({ measureCode, dimensionIds, dimensionCodes }, space);
   }
 
   /** The series with this measure name and these dimensions, or -1. */
@@ -177,12 +184,12 @@ export class SeriesTable {
 
   #find(coded: CodedSeries): number {
     KEY.encode(coded);
-    return this.#keys.find(KEY.bytes, KEY.length, KEY.hash);
+    return this.#keys.find(KEY);
   }
 
   /** Adds the series that `#find()` has just encoded and not found. */
   #add(coded: CodedSeries, space: SpaceCoordinate): number {
-    const series = this.#keys.add(KEY.bytes, KEY.length, KEY.hash);
+    const series = this.#keys.add(KEY);
     if (series === this.isLogged.length) this.#grow(grownLength(series));
     this.count = series + 1;
     this.spaceHigh[series] = space.high;

@@ -132,6 +132,23 @@ export function dividedSlices(
   return { ...descriptor, slices: divided, statistics: own };
 }
 
+/** Keeps some series. They are counted from 0 in the order of the slices. */
+export function snapshotOfSeries(
+  descriptor: SnapshotDescriptor,
+  isKept: (nth: number) => boolean,
+): SnapshotDescriptor {
+  const { slices } = descriptor;
+  const kept: number[] = [];
+  let rows = 0;
+  for (let at = 0, nth = 0; at < slices.length; at += SLICE_INTS) {
+    if (at > 0 && slices[at + SLICE.series] !== slices[at - SLICE_INTS + SLICE.series]) nth++;
+    if (!isKept(nth)) continue;
+    for (let field = 0; field < SLICE_INTS; field++) kept.push(slices[at + field]!);
+    rows += slices[at + SLICE.rowUntil]! - slices[at + SLICE.rowFrom]!;
+  }
+  return pieceOf(descriptor, new Int32Array(kept), rows);
+}
+
 /** The time range stays that of the whole snapshot: readers treat it only as an outer bound. */
 function pieceOf(
   descriptor: SnapshotDescriptor,

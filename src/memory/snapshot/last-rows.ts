@@ -46,11 +46,11 @@ export class LastRows {
     for (let slice = 0; slice < reader.sliceCount; slice++) {
       const series = this.#tile.series(reader, reader.seriesOf(slice));
       const row = reader.rowUntil(slice) - 1;
-      const ints = reader.slabs.i32[reader.slabOf(slice)]!;
-      const time = cellAt(ints, reader.timeByte(slice), row);
+      const time = reader.timesOf(slice).nanosAt(row);
       if (skips?.(time)) skipped.push({ series, time });
       else if (this.isNewest(series, time)) {
-        const version = cellAt(ints, reader.versionByte(slice), row);
+        const { ints, at } = reader.versionOf(slice, row);
+        const version = bigintOf(ints[at]!, ints[at + 1]!);
         this.#tile.add(series, time, [{ reader, block: reader.blockOf(slice), row }], version);
         this.#times.set(series, time);
       }
@@ -62,9 +62,4 @@ export class LastRows {
   image(): TileImage {
     return imageOf(this.#tile.reader('last'));
   }
-}
-
-function cellAt(ints: Int32Array, columnByte: number, row: number): bigint {
-  const at = (columnByte >>> 2) + row * 2;
-  return bigintOf(ints[at]!, ints[at + 1]!);
 }

@@ -15,9 +15,11 @@
  * the list of slices is copied, and only for tiles that lose a row. A series that occurs in only
  * one tile costs one key lookup.
  */
+
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { isNull } from '../chunks/block.ts';
-import { bigintOf, hiOf, isLess, loOf } from '../chunks/halves.ts';
+import { hiOf, isLess, loOf } from '../chunks/halves.ts';
+import { ChunkTimes } from '../chunks/row-keys.ts';
 import { type SeriesSlices, sharedSeries } from '../series/shared-series.ts';
 import { amends, type VersionHalves, versionToBeat } from '../tile/version-rule.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
@@ -135,9 +137,7 @@ class SeriesRows {
   #slice = 0;
   #row = 0;
   #until = 0;
-  #ints: Int32Array = new Int32Array(0);
-  #times = 0;
-  #versions = 0;
+  readonly #times = new ChunkTimes();
 
   constructor(replaced: ReplacedRows, slices: SeriesSlices) {
     this.#replaced = replaced;
@@ -146,13 +146,12 @@ class SeriesRows {
   }
 
   get time(): bigint {
-    const at = this.#times + this.#row * 2;
-    return bigintOf(this.#ints[at]!, this.#ints[at + 1]!);
+    return this.#times.nanosAt(this.#row);
   }
 
   get version(): VersionHalves {
-    const at = this.#versions + this.#row * 2;
-    return { lo: this.#ints[at]!, hi: this.#ints[at + 1]! };
+    const { ints, at } = this.#reader.versionOf(this.#slice, this.#row);
+    return { lo: ints[at]!, hi: ints[at + 1]! };
   }
 
   get row(): TileRow {
@@ -173,8 +172,8 @@ class SeriesRows {
    * Moves to the first row that is not before the other cursor's; returns false when there is none.
    */
   seek(other: SeriesRows): boolean {
-    const at = other.#times + other.#row * 2;
-    return this.#seek(other.#ints[at]!, other.#ints[at + 1]!);
+    const { lo, hi } = other.#times.seek(other.#row);
+    return this.#seek(lo, hi);
   }
 
   /** Moves to the first row that is not before the time; returns whether it has this time. */
@@ -183,29 +182,23 @@ class SeriesRows {
   }
 
   #seek(low: number, high: number): boolean {
-    while (this.#isBefore(this.#until - 1, low, high)) if (!this.#nextSlice()) return false;
-    if (!this.#isBefore(this.#row, low, high)) return true;
+    while (this.#times.isBefore(this.#until - 1, low, high)) if (!this.#nextSlice()) return false;
+    if (!this.#times.isBefore(this.#row, low, high)) return true;
     // Galloping search, because the target row is usually either the next one or far away.
     let before = this.#row;
     let step = 1;
-    while (before + step < this.#until && this.#isBefore(before + step, low, high)) {
+    while (before + step < this.#until && this.#times.isBefore(before + step, low, high)) {
       before += step;
       step *= 2;
     }
-    let found = Math.min(before + step, this.#until - 1);
-    while (before + 1 < found) {
-      const middle = (before + found) >>> 1;
-      if (this.#isBefore(middle, low, high)) before = middle;
-      else found = middle;
-    }
-    this.#row = found;
+    const end = Math.min(before + step, this.#until - 1);
+    this.#row = this.#times.lowerBound(before + 1, end, low, high);
     return true;
   }
 
   isAtTimeOf(other: SeriesRows): boolean {
-    const own = this.#times + this.#row * 2;
-    const at = other.#times + other.#row * 2;
-    return this.#ints[own] === other.#ints[at] && this.#ints[own + 1] === other.#ints[at + 1];
+    const { lo, hi } = other.#times.seek(other.#row);
+    return this.#times.seek(this.#row).lo === lo && this.#times.hi === hi;
   }
 
   /** Whether a row that was written later replaces this one instead of amending it. */
@@ -236,11 +229,6 @@ class SeriesRows {
     this.#replaced.set(this.#slice, this.#row, isReplaced);
   }
 
-  #isBefore(row: number, low: number, high: number): boolean {
-    const at = this.#times + row * 2;
-    return isLess(this.#ints[at]!, this.#ints[at + 1]!, low, high);
-  }
-
   #nextSlice(): boolean {
     if (this.#slice + 1 === this.#slices.until) return false;
     this.#startSlice(this.#slice + 1);
@@ -252,9 +240,7 @@ class SeriesRows {
     this.#slice = slice;
     this.#row = reader.rowFrom(slice);
     this.#until = reader.rowUntil(slice);
-    this.#ints = reader.slabs.i32[reader.slabOf(slice)]!;
-    this.#times = reader.timeByte(slice) >>> 2;
-    this.#versions = reader.versionByte(slice) >>> 2;
+    reader.timesOf(slice, this.#times);
   }
 }
 

@@ -27,7 +27,6 @@ import {
   STRIDE,
 } from '../chunks/chunk.ts';
 import { bigintOf, clampInt64, hiOf, isLess, loOf } from '../chunks/halves.ts';
-import { byteOf, slabOf } from '../chunks/slabs.ts';
 import type {
   SnapshotDescriptor,
   SnapshotRequest,
@@ -307,13 +306,11 @@ class SliceCollector {
     let lastHi = records[at + LAST_HI]!;
     const isWhole = firstRow === 0 && lastRow === records[at + ROWS]! - 1;
     if (!isWhole) {
-      const { address, layout } = this.#chunks.block(chunk);
-      const ints = this.#chunks.arena.slabs.i32[slabOf(address)]!;
-      const time = (byteOf(address) + layout.headBytes) >>> 2;
-      firstLo = ints[time + firstRow * 2]!;
-      firstHi = ints[time + firstRow * 2 + 1]!;
-      lastLo = ints[time + lastRow * 2]!;
-      lastHi = ints[time + lastRow * 2 + 1]!;
+      const times = this.#chunks.timesOf(chunk);
+      firstLo = times.seek(firstRow).lo;
+      firstHi = times.hi;
+      lastLo = times.seek(lastRow).lo;
+      lastHi = times.hi;
     }
     if (isLess(firstLo, firstHi, this.#min.lo, this.#min.hi)) {
       this.#min.lo = firstLo;

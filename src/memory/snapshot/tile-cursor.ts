@@ -9,6 +9,7 @@
  * ordinary or shared arrays of the caller; 8-byte columns of all types are copied as halves of 32
  * bits.
  */
+import { copyVersions } from '../chunks/row-keys.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
 import type { TileReader } from './tile-reader.ts';
 
@@ -126,14 +127,17 @@ export class TileCursor {
   readTime(out: Int32Array): void {
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      this.#copyHalves(run, this.#reader.timeByte(slice), out);
+      const from = this.#runRow[run]!;
+      const until = from + this.runUntil(run) - this.runFrom(run);
+      this.#reader.timesOf(slice).copy(from, until, out, 2 * this.runFrom(run));
     }
   }
 
   readVersion(out: Int32Array): void {
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      this.#copyHalves(run, this.#reader.versionByte(slice), out);
+      const first = this.#reader.versionOf(slice, this.#runRow[run]!);
+      copyVersions(first, out, 2 * this.runFrom(run), 2 * this.runUntil(run));
     }
   }
 

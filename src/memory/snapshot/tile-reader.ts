@@ -8,14 +8,17 @@
  * The reader copies nothing.
  */
 
-import type { Block } from '../chunks/block.ts';
+import { type Block, versionOf } from '../chunks/block.ts';
 import type { ChunkLayout } from '../chunks/layout.ts';
 import { LayoutReader } from '../chunks/layout-reader.ts';
+import { ChunkTimes } from '../chunks/row-keys.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type { SnapshotDescriptor } from '../contract.ts';
 import { KeyReader } from '../series/coded-key.ts';
 import { DictionaryReader } from '../series/dictionary.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
+
+const TIMES = new ChunkTimes();
 
 export class TileReader {
   readonly slabs: Slabs;
@@ -87,13 +90,16 @@ export class TileReader {
     return slabOf(this.addressOf(slice));
   }
 
-  /** Byte of the slab at which the chunk's times begin, 8 bytes for each row. */
-  timeByte(slice: number): number {
-    return byteOf(this.addressOf(slice)) + this.layoutOf(slice).headBytes;
+  /** Binds `times` to the slice's chunk. The default is valid until the next call on any reader. */
+  timesOf(slice: number, times = TIMES): ChunkTimes {
+    const address = this.addressOf(slice);
+    const { headBytes, timeEncoding } = this.layoutOf(slice);
+    const ints = this.slabs.i32[slabOf(address)]!;
+    return times.bind(ints, (byteOf(address) + headBytes) >>> 2, timeEncoding);
   }
 
-  versionByte(slice: number): number {
-    return byteOf(this.addressOf(slice)) + this.layoutOf(slice).versionByte(this.#capacity(slice));
+  versionOf(slice: number, row: number): ReturnType<typeof versionOf> {
+    return versionOf(this.slabs, this.blockOf(slice), row);
   }
 
   /** Byte of the slab at which the column begins. Each cell has `cellBytesAt(slot)` bytes. */

@@ -13,7 +13,7 @@
  * Readers of the WAL and of the tile therefore never need to know which row another one amended.
  */
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
-import { type Block, isNull } from '../chunks/block.ts';
+import { type Block, isNull, versionOf } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type { StoredRow } from '../log/stored-value.ts';
@@ -51,7 +51,8 @@ export class Amendments {
     readonly accepted: Int32Array;
   } {
     const whole = new WriteBatch(accepted.length, this.#batch.cellCount * 2);
-    for (const text of this.#batch.texts) whole.texts.push(text);
+    const { texts } = this.#batch;
+    for (let text = 0; text < texts.count; text++) whole.texts.addListed(texts, text);
     for (const row of accepted) if (!this.#replaced.has(row)) this.#addWhole(whole, row);
     return { batch: whole, accepted: Int32Array.from({ length: whole.rows }, (_, row) => row) };
   }
@@ -123,8 +124,6 @@ export function addStoredCells(
 }
 
 export function storedVersion(chunks: Chunks, { chunk, row }: StoredRow): VersionHalves {
-  const { address, capacity, layout } = chunks.block(chunk);
-  const ints = chunks.arena.slabs.i32[slabOf(address)]!;
-  const at = ((byteOf(address) + layout.versionByte(capacity)) >>> 2) + row * 2;
+  const { ints, at } = versionOf(chunks.arena.slabs, chunks.block(chunk), row);
   return { lo: ints[at]!, hi: ints[at + 1]! };
 }

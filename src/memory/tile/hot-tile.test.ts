@@ -182,7 +182,7 @@ function pointsOf(reader: TileReader): Map<string, string> {
     const block = reader.blockOf(slice);
     const slab = reader.slabOf(slice);
     for (let row = reader.rowFrom(slice); row < reader.rowUntil(slice); row++) {
-      const time = reader.slabs.i32[slab]![reader.timeByte(slice) / 4 + row * 2];
+      const time = reader.timesOf(slice).seek(row).lo;
       const cells = block.layout.columns().flatMap(({ id }, slot) => {
         if (isNull(reader.slabs, block, slot, row)) return [];
         return `${id}=${reader.slabs.f64[slab]![reader.columnByte(slice, slot) / 8 + row]}`;

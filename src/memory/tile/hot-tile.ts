@@ -12,18 +12,18 @@
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import type { ChunkMemory, SharedArena } from '../chunks/arena.ts';
 import type { RowSource } from '../chunks/chunk.ts';
-import { CAPACITY, Chunks, LAST_HI, LAST_LO, LAYOUT, ROWS, STRIDE } from '../chunks/chunk.ts';
+import { Chunks, LAST_HI, LAST_LO, LAYOUT, STRIDE } from '../chunks/chunk.ts';
 import { type LateRow, mergeLateRows, writeInPlace } from '../chunks/chunk-merge.ts';
 import { isLess } from '../chunks/halves.ts';
 import type { ChunkLayout } from '../chunks/layout.ts';
 import { Layouts } from '../chunks/layouts.ts';
-import { type Shape, type ShapeMapping, Shapes } from '../chunks/shape.ts';
+import { type Shape, Shapes } from '../chunks/shape.ts';
 import { TileMemory } from '../chunks/tile-memory.ts';
 import type { Entry } from '../log/batch-format.ts';
 import { Dictionary } from '../series/dictionary.ts';
 import { SeriesTable } from '../series/series-table.ts';
 
-const NO_CODES = new Int32Array(0);
+let codes = new Int32Array(0);
 
 let lastNumber = 0;
 
@@ -72,13 +72,13 @@ export class HotTile {
     for (let i = 0; i < entry.counts.shapes; i++) {
       shapes.push(this.#shapes.intern(entry.columns, shapeStart[i]!, shapeStart[i + 1]!));
     }
-    const textCodes = entry.texts.length === 0 ? NO_CODES : newCodes(entry.texts.length);
+    const textCodes = unresolvedCodes(entry.counts.texts);
     const source: RowSource = { time, version, cells, textCodes, row: 0, cell: 0 };
     let late: Map<number, LateRow[]> | undefined;
     let cell = 0;
     for (let row = 0; row < entry.counts.rows; row++) {
       const own = shapes[shape[row]!]!;
-      if (own.textCells.length > 0) this.#internTexts(entry, textCodes, own, cell);
+      if (own.textCells.length > 0) this.#internTexts(entry, own, cell);
       const id = series[row]!;
       source.row = row;
       source.cell = cell;
@@ -122,37 +122,27 @@ export class HotTile {
       const at = last * STRIDE;
       if (!isLess(records[at + LAST_LO]!, records[at + LAST_HI]!, lo, hi)) return false;
       layout = this.layouts.get(records[at + LAYOUT]!);
-      const mapping = shape.mapping(layout);
-      if (mapping !== null && records[at + ROWS]! < records[at + CAPACITY]!) {
-        this.#append(last, mapping, source);
-        this.series.raiseLastSeen(series, lo, hi);
-        return true;
-      }
-      if (mapping === null) layout = this.layouts.following(layout, shape.columns);
+      if (shape.mapping(layout) === null) layout = this.layouts.following(layout, shape.columns);
     } else {
       shape.firstLayout ??= this.layouts.covering(shape.columns);
       layout = shape.firstLayout;
     }
-    const chunk = chunks.chunkForAppend(series, layout);
-    this.#append(chunk, shape.mapping(layout)!, source);
+    chunks.appendRow(series, layout, shape.mapping(layout)!, source);
     this.series.raiseLastSeen(series, lo, hi);
     return true;
   }
 
-  #append(chunk: number, mapping: ShapeMapping, source: RowSource): void {
-    this.chunks.appendRow(chunk, mapping, source);
-  }
-
-  #internTexts(entry: Entry, codes: Int32Array, shape: Shape, firstCell: number): void {
+  #internTexts(entry: Entry, shape: Shape, firstCell: number): void {
     for (const offset of shape.textCells) {
       const text = entry.cells[(firstCell + offset) * 2]!;
       if (codes[text]! >= 0) continue;
-      codes[text] = this.dictionary.intern(entry.texts[text]!, shape.columns[offset]!.id);
+      codes[text] = this.dictionary.internListed(entry.texts, text, shape.columns[offset]!.id);
     }
   }
 }
 
 /** Dictionary codes for an entry's strings, all initially unresolved. */
-function newCodes(count: number): Int32Array {
-  return new Int32Array(count).fill(-1);
+function unresolvedCodes(count: number): Int32Array {
+  if (count > codes.length) codes = new Int32Array(2 * count);
+  return count === 0 ? codes : codes.fill(-1, 0, count);
 }

@@ -1,6 +1,6 @@
 /** The layouts of an image: only those of its rows, numbered in order of appearance. */
 import { sumOf } from '../../base/arithmetic.ts';
-import { ChunkLayout, packedLayoutOf } from '../chunks/layout.ts';
+import { ChunkLayout, packedLayoutOf, plainIdOf } from '../chunks/layout.ts';
 
 export class ImageLayouts {
   readonly all: ChunkLayout[] = [];
@@ -13,14 +13,14 @@ export class ImageLayouts {
     this.#columns = columns;
   }
 
-  /** Returns the image's layout for a layout of the tile. */
+  /** Returns the image's layout, which is plain, for a layout of the tile. */
   of(layout: ChunkLayout): ChunkLayout {
-    let own = this.#byId.get(layout.id);
+    let own = this.#byId.get(plainIdOf(layout.id));
     if (own === undefined) {
       const kept = layout.columns().filter(({ id }) => this.#columns?.has(id) !== false);
       own = ChunkLayout.of(this.all.length, kept);
       this.all.push(own);
-      this.#byId.set(layout.id, own);
+      this.#byId.set(plainIdOf(layout.id), own);
     }
     return own;
   }

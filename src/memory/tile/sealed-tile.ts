@@ -229,7 +229,7 @@ export class SealedTile {
 
   #columnByte(column: SealedColumn, { capacity }: Block): number {
     if (column === 'time') return this.#layout.headBytes;
-    if (column === 'version') return this.#layout.versionByte(capacity);
+    if (column === 'version') return this.#layout.versionByte(capacity, 0);
     return this.#layout.columnByte(capacity, this.#layout.slotOf(column));
   }
 

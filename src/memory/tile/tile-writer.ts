@@ -17,9 +17,13 @@
  * releases the WAL (shard.ts).
  */
 import type { GenerationId, LogIndex } from '../../base/brand.ts';
-import { ServiceError } from '../../base/errors.ts';
+import { ServiceError, validation } from '../../base/errors.ts';
 import { TILE_WAITING_WRITES_MAX } from '../../base/limits/store.ts';
-import { LOG_DEFINITIONS_BYTES, LOG_SERIES_BYTES } from '../../base/limits/substrate.ts';
+import {
+  LOG_DEFINITIONS_BYTES,
+  LOG_ENTRY_BYTES_MAX,
+  LOG_SERIES_BYTES,
+} from '../../base/limits/substrate.ts';
 import type { Log } from '../../substrate/wal/api.ts';
 import type { WriteOutcome } from '../contract.ts';
 import { type CheckedBatch, checkBatch, needsLookup } from '../log/batch-check.ts';
@@ -203,6 +207,8 @@ export class TileWriter {
       series: tile.series,
       dictionary: tile.dictionary,
     });
+    if (encoded.bytes.length > LOG_ENTRY_BYTES_MAX)
+      throw validation('The points that these records amend are too large. Send fewer at once.');
     await this.#append(encoded);
     this.#metrics?.rows.inc(accepted.length);
     return outcome;

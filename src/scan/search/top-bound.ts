@@ -123,9 +123,8 @@ export class TopBound implements Prefilter {
   /** Returns the n-th smallest rank among the times of a slice. */
   #nthRank({ tile: { reader }, slice, order, from, until }: SliceRows, nth: number): number {
     const row = order[this.#sign > 0 ? from + nth : until - 1 - nth]!;
-    const ints = reader.slabs.i32[reader.slabOf(slice)]!;
-    const at = (reader.timeByte(slice) >>> 2) + row * 2;
-    return this.#sign * (ints[at + 1]! * 2 ** 32 + (ints[at]! >>> 0));
+    const { lo, hi } = reader.timesOf(slice).seek(row);
+    return this.#sign * (hi * 2 ** 32 + (lo >>> 0));
   }
 
   #rank(rows: VectorRows): void {

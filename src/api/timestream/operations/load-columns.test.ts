@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { columnBatches } from '../../../../test/support/column-batches.ts';
 import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
-import { forwardedWrite } from '../../../cluster/forwarded-write.ts';
+import { batchToJson } from '../../../cluster/forwarded-json.ts';
+import { mergeRecords } from '../write-records/merge.ts';
 import type { BuiltRecord } from '../../../formats/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { WriteRecordsDecoder } from '../write-records/decoder.ts';
@@ -60,14 +61,14 @@ test('an empty string is a value, even if a row has no other', async () => {
   expect(await load(bytes)).toMatchObject({ Stored: 0, Repeated: 2 });
 });
 
-test('empty strings and negative zero survive forwarding to another member', async () => {
+test('empty strings and negative zero survive forwarding to an older member', async () => {
   const { world, record, load } = await newLoader();
   const owner = await newIngest();
   const decoder = new WriteRecordsDecoder({ allowsEmptyStrings: true });
-  vi.spyOn(world.ingest, 'write').mockImplementation((decoded, account) => {
-    const { body } = forwardedWrite(decoded, [0, 1]);
+  vi.spyOn(world.ingest, 'write').mockImplementation((batch, account) => {
+    const body = batchToJson(batch, [0, 1]);
     expect(() => new WriteRecordsDecoder().decode(body)).toThrow('validation error');
-    return owner.ingest.write(decoder.decode(body), account);
+    return owner.ingest.write(mergeRecords(decoder.decode(body)), account);
   });
   const multi = record([
     { Name: 'note', Value: '', Type: 'VARCHAR' },

@@ -1,7 +1,7 @@
 /**
  * WriteRecords: stores up to 100 records.
  *
- *   bytes of the request ──write-records/──► columns ──ingest.write()──► counts of stored records
+ *   bytes of the request ──write-records/──► batch ──ingest.write()──► counts of stored records
  *
  * Clients that send the header `X-Tessera-Outcomes` get per-record outcomes: late records that lose
  * under the version rule are listed as rejected, and a response header counts the duplicates of
@@ -11,51 +11,32 @@ import { assertNever } from '../../../base/assert.ts';
 import { type Caller, tableResource } from '../../../base/caller.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import type { JsonObject } from '../../../http/json.ts';
-import type { DecodedWrite, Ingest, IngestOutcome, RejectedRecord } from '../../../ingest/api.ts';
-import type { Handler, Needs, RequestContext } from '../operation.ts';
+import type { IngestOutcome, RejectedRecord } from '../../../ingest/api.ts';
+import type { Handler, Needs } from '../operation.ts';
+import type { DecodedWrite } from '../write-records/decoded-write.ts';
 import { WriteRecordsDecoder } from '../write-records/decoder.ts';
+import { mergeRecords } from '../write-records/merge.ts';
 
 const REJECTED_MESSAGE = 'One or more records have been rejected. See RejectedRecords for details.';
 
 export function writeRecords({ ingest }: Needs<'ingest'>): Handler {
   const decoder = new WriteRecordsDecoder();
   return async (body, context) => {
-    const { caller } = context;
-    if (context.decoded !== undefined) {
-      requireWrite(caller, context.decoded);
-      return await write(ingest, context.decoded, body.length, context);
-    }
-    const decoded = decoder.decode(body);
-    try {
-      requireWrite(caller, decoded);
-      return await write(ingest, decoded, body.length, context);
-    } finally {
-      decoder.recycle(decoded);
-    }
+    const { caller, accountId, reportRepeated } = context;
+    const decoded = context.decoded ?? decoder.decode(body);
+    requireWrite(caller, decoded);
+    const batch = mergeRecords(decoded);
+    const { settings } = batch;
+    settings.isReported = reportRepeated !== undefined;
+    settings.isSentAgain = context.isSentAgain ?? false;
+    settings.invocation = context.invocation ?? 0;
+    settings.fencingTokens = context.fencingTokens ?? '';
+    const outcome = await ingest.write(batch, accountId).finally(() => batch.release());
+    const delay = ingest.delayResponse(body.length);
+    if (delay !== undefined) await delay;
+    reportRepeated?.(outcome.repeated);
+    return responseOf(outcome);
   };
-}
-
-async function write(
-  ingest: Ingest,
-  decoded: DecodedWrite,
-  bodyBytes: number,
-  {
-    accountId,
-    reportRepeated,
-    isSentAgain = false,
-    invocation = 0,
-    fencingTokens = '',
-  }: RequestContext,
-): Promise<string> {
-  decoded.isReported = reportRepeated !== undefined;
-  decoded.isSentAgain = isSentAgain;
-  decoded.invocation = invocation;
-  decoded.fencingTokens = fencingTokens;
-  const outcome = await ingest.write(decoded, accountId);
-  const delay = ingest.delayResponse(bodyBytes);
-  if (delay !== undefined) await delay;
-  reportRepeated?.(outcome.repeated);
-  return responseOf(outcome);
 }
 
 function requireWrite(caller: Caller, { databaseName, tableName }: DecodedWrite): void {

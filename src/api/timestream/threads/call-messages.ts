@@ -9,7 +9,6 @@
 import type { SigningKey } from '../../../access/api.ts';
 import type { Origin } from '../../../base/caller.ts';
 import type { ServiceError } from '../../../base/errors.ts';
-import type { DecodedMemory } from '../../../ingest/api.ts';
 import type { SlabHandle } from '../../../memory/api.ts';
 import type {
   KeptResult,
@@ -17,6 +16,7 @@ import type {
   SnapshotLoan,
   TableCopy,
 } from '../../../query/execute/api.ts';
+import type { DecodedMemory } from '../write-records/decoded-write.ts';
 import type { NewWords } from './words.ts';
 
 /** The client of a request whose signature has been verified. */

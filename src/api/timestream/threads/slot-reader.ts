@@ -2,7 +2,7 @@
 import { assertDefined } from '../../../base/assert.ts';
 import type { CacheAccount } from '../../../base/cache-budget.ts';
 import { seriesCaches } from '../../../host/series-cache-limits.ts';
-import { DecodedWrite } from '../../../ingest/api.ts';
+import { DecodedWrite } from '../write-records/decoded-write.ts';
 import type { FilledSlot } from './call-messages.ts';
 import { WordReader } from './words.ts';
 
@@ -42,7 +42,6 @@ export class SlotReader {
     decoded.cellCount = filled.cellCount;
     for (const text of filled.texts) decoded.texts.push(text);
     decoded.source = body.subarray(0, filled.bodyBytes);
-    decoded.request = decoded.source;
     this.#words.read(decoded, numbers);
     return decoded;
   }

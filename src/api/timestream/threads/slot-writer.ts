@@ -4,7 +4,7 @@
  */
 import { THREAD_WRITE_BODIES_BYTES_MAX } from '../../../base/limits/requests.ts';
 import { seriesCaches } from '../../../host/series-cache-limits.ts';
-import { DecodedWrite, decodedMemory } from '../../../ingest/api.ts';
+import { DecodedWrite, decodedMemory } from '../write-records/decoded-write.ts';
 import { FastReader } from '../write-records/fast-reader.ts';
 import type { FilledSlot, SlotMemory } from './call-messages.ts';
 import { WORD_NUMBERS, WordWriter } from './words.ts';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { plainRequest, print, told } from '../../../../test/support/requests.ts';
 import { THREAD_WRITE_BODIES_BYTES_MAX } from '../../../base/limits/requests.ts';
-import { DecodedWrite } from '../../../ingest/api.ts';
+import { DecodedWrite } from '../write-records/decoded-write.ts';
 import { readGeneral } from '../write-records/general-reader.ts';
 import { SlotReader } from './slot-reader.ts';
 import { SlotWriter } from './slot-writer.ts';

@@ -102,7 +102,7 @@ export class ThreadCalls {
       const reportRepeated = (records: number): void => {
         repeated = records;
       };
-      const body = await this.#writeRecords.run(decoded.request, {
+      const body = await this.#writeRecords.run(decoded.source, {
         requestId: sender.requestId,
         caller,
         accountId: caller.accountId,

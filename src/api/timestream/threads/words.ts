@@ -11,13 +11,8 @@
 import { assertDefined } from '../../../base/assert.ts';
 import type { CacheAccount } from '../../../base/cache-budget.ts';
 import { RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
-import {
-  COMMON_ROW,
-  type DecodedWrite,
-  DimensionSet,
-  MeasureShape,
-  NO_MEASURES,
-} from '../../../ingest/api.ts';
+import { DimensionSet, MeasureShape, NO_MEASURES } from '../../../ingest/api.ts';
+import { COMMON_ROW, type DecodedWrite } from '../write-records/decoded-write.ts';
 
 const ROWS = RECORDS_PER_WRITE_MAX + 1;
 const NAMES = ROWS;
@@ -30,7 +25,7 @@ const WORD_BYTES = 100;
 
 /** New words as they arrive in the other thread, where they have lost their classes. */
 export interface NewWords {
-  readonly dimensions: readonly Pick<DimensionSet, 'names' | 'values'>[];
+  readonly dimensions: readonly (readonly [formKey: string, packedValues: string])[];
   readonly measureNames: readonly string[];
   readonly shapes: readonly Pick<MeasureShape, 'names' | 'types'>[];
 }
@@ -46,7 +41,9 @@ export class WordWriter {
     this.#writeRow(decoded, numbers, COMMON_ROW);
     if (this.#kinds.every((kind) => kind.news.length === 0)) return undefined;
     return {
-      dimensions: this.#dimensions.takeNews(),
+      dimensions: this.#dimensions
+        .takeNews()
+        .map(({ form, packedValues }) => [form.key, packedValues]),
       measureNames: this.#measureNames.takeNews(),
       shapes: this.#shapes.takeNews(),
     };
@@ -102,8 +99,8 @@ export class WordReader {
   /** Adds new words, in the order in which they were written, and charges them to the account. */
   learn({ dimensions, measureNames, shapes }: NewWords, account: CacheAccount): void {
     let bytes = WORD_BYTES * (dimensions.length + measureNames.length + shapes.length);
-    for (const { names, values } of dimensions) {
-      const set = new DimensionSet(names, values);
+    for (const [formKey, packedValues] of dimensions) {
+      const set = new DimensionSet(formKey, packedValues);
       this.#dimensions.push(set);
       set.chargeTo(account);
     }

@@ -80,7 +80,7 @@ describe('WriteRecordsDecoder, bodies of 100 records', () => {
       const decoder = new WriteRecordsDecoder();
       let next = 0;
       bench(`${order}, ${spelling.name}`, () => {
-        decoder.recycle(decoder.decode(requests[next++ % BODIES]!));
+        decoder.decode(requests[next++ % BODIES]!);
       });
     }
   }

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { plainRequest, print, request, told } from '../../../../test/support/requests.ts';
 import { ServiceError } from '../../../base/errors.ts';
-import { DecodedWrite } from '../../../ingest/api.ts';
+import { DecodedWrite } from './decoded-write.ts';
 import { WriteRecordsDecoder } from './decoder.ts';
 import { FastReader } from './fast-reader.ts';
 import { readGeneral } from './general-reader.ts';
@@ -27,7 +27,6 @@ describe('WriteRecordsDecoder', () => {
         for (const spelling of [plain, plain, plain, odd, odd, odd]) {
           const decoded = decoder.decode(Buffer.from(spelling));
           expect(told(decoded)).toEqual(expected);
-          decoder.recycle(decoded);
         }
       }),
       { numRuns: 1000 },

@@ -89,7 +89,7 @@ function decode(json: string): DimensionSet | undefined {
     names.push(Name);
     values.push(Value);
   }
-  return new DimensionSet(names, values);
+  return DimensionSet.of(names, values);
 }
 
 function parseArray(json: string): readonly unknown[] | undefined {

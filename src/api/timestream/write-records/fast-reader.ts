@@ -12,17 +12,10 @@
  * constraints of AWS's framework (api/timestream/constraints.ts).
  */
 import { isUtf8 } from 'node:buffer';
+import { isSameBytes } from '../../../base/byte-ranges.ts';
 import { parseInt64 } from '../../../base/int64.ts';
 import { MEASURE_NAME_BYTES_MAX, RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
-import { isSameBytes } from '../../../base/same-bytes.ts';
-import {
-  COMMON_ROW,
-  type DecodedWrite,
-  type DimensionSet,
-  TIME_READ,
-  typeCode,
-  unitCode,
-} from '../../../ingest/api.ts';
+import { type DimensionSet, typeCode, unitCode } from '../../../ingest/api.ts';
 import {
   byLength,
   LEFT_BRACE,
@@ -31,6 +24,7 @@ import {
   RIGHT_BRACE,
   RIGHT_BRACKET,
 } from './byte-cursor.ts';
+import { COMMON_ROW, type DecodedWrite, TIME_READ } from './decoded-write.ts';
 import { DimensionCache } from './dimension-cache.ts';
 import { MeasureReader } from './measure-reader.ts';
 import {
@@ -114,14 +108,6 @@ export class FastReader extends MeasureReader {
   }
 
   #record(row: number): boolean {
-    const { decoded, at } = this;
-    if (!this.#readRecord(row)) return false;
-    decoded.writtenFrom[row] = at;
-    decoded.writtenTo[row] = this.at;
-    return true;
-  }
-
-  #readRecord(row: number): boolean {
     const { recent } = this.templates;
     for (let i = 0; i < recent.length; i++) {
       const template = recent[i]!;
@@ -174,7 +160,7 @@ export class FastReader extends MeasureReader {
       case VERSION_GAP:
         return this.#version(row);
       default:
-        return this.measureValue(row, gap);
+        return this.measureValue(gap);
     }
   }
 

@@ -14,8 +14,6 @@ import { DIMENSIONS_PER_RECORD_MAX, RECORDS_PER_WRITE_MAX } from '../../../base/
 import { type JsonObject, type JsonValue, parseJson } from '../../../http/json.ts';
 import {
   ABSENT,
-  COMMON_ROW,
-  type DecodedWrite,
   DimensionSet,
   invalidValue,
   isValidVarcharSize,
@@ -23,19 +21,16 @@ import {
   MULTI,
   NO_MEASURES,
   readValue,
-  SCALAR_IN_CELL,
-  TIME_INVALID,
-  TIME_READ,
   typeCode,
   unitCode,
   VALUE_LENGTH,
   VARCHAR,
-  valueBytes,
   WIRE_TYPES,
   WIRE_UNITS,
 } from '../../../ingest/api.ts';
 import { type Bounds, Constraints } from '../constraints.ts';
 import { integerMember, listMember, objectMember, objectValue, textMember } from '../members.ts';
+import { COMMON_ROW, type DecodedWrite, TIME_INVALID, TIME_READ } from './decoded-write.ts';
 
 const TYPE_NAMES = WIRE_TYPES.slice(1);
 const UNIT_NAMES = WIRE_UNITS.slice(1);
@@ -115,10 +110,7 @@ class GeneralReader {
     const unit = this.#choice(location, 'TimeUnit', UNIT_NAMES);
     decoded.timeUnit[row] = unit === undefined ? ABSENT : unitCode(unit);
     const value = this.#text(location, 'MeasureValue', this.#valueLength);
-    if (value === '' && type === 'VARCHAR' && this.#allowsEmptyStrings) {
-      decoded.scalarStart[row] = SCALAR_IN_CELL;
-      this.#value(value, VARCHAR, row);
-    } else if (value !== undefined) this.#scalar(value, row);
+    if (value !== undefined) this.#scalar(value, row);
     this.#time(this.#text(location, 'Time', TIME), row);
     const version = integerMember(record, 'Version');
     if (version !== undefined) {
@@ -141,7 +133,7 @@ class GeneralReader {
       values.push(this.#required(location, 'Value', ANY));
       this.#choice(location, 'DimensionValueType', ['VARCHAR']);
     });
-    return new DimensionSet(names, values);
+    return DimensionSet.of(names, values);
   }
 
   #measures(list: readonly JsonValue[] | undefined, row: number, path: string): void {
@@ -174,10 +166,8 @@ class GeneralReader {
     if (type === VARCHAR) {
       decoded.cells.i32[cell * 2] = decoded.texts.push(text) - 1;
       decoded.cells.i32[cell * 2 + 1] = 0;
-      decoded.valueBytes[row]! += bytes.length;
       if (isValidVarcharSize(bytes.length) || (text === '' && this.#allowsEmptyStrings)) return;
     } else {
-      decoded.valueBytes[row]! += valueBytes(type);
       const target = { cells: decoded.cells, cell, type };
       if (readValue(bytes, 0, bytes.length, target)) return;
     }

@@ -7,15 +7,7 @@
  */
 import { readShortDouble } from '../../../base/double-text.ts';
 import { MEASURE_NAME_BYTES_MAX, MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
-import {
-  DecodedWrite,
-  DOUBLE,
-  MULTI,
-  readValue,
-  typeCode,
-  VARCHAR,
-  valueBytes,
-} from '../../../ingest/api.ts';
+import { DOUBLE, MULTI, readValue, typeCode, VARCHAR } from '../../../ingest/api.ts';
 import {
   ByteCursor,
   byLength,
@@ -27,6 +19,7 @@ import {
   RIGHT_BRACKET,
 } from './byte-cursor.ts';
 import { ByteTemplate } from './byte-template.ts';
+import { DecodedWrite } from './decoded-write.ts';
 import { type ElementTemplate, MeasureGraph, type MeasureNode } from './measure-graph.ts';
 import { NameCache } from './name-cache.ts';
 import { RecordTemplates } from './record-template.ts';
@@ -38,8 +31,6 @@ const TEMPLATE_BYTES_MAX = 512;
 const NAME_MEMBER = byLength(['Name']);
 const VALUE_AND_TYPE_MEMBERS = byLength(['Value', 'Type']);
 const LETTER_N = 0x4e;
-
-const DOUBLE_BYTES = valueBytes(DOUBLE);
 
 const NO_REQUEST = new DecodedWrite();
 
@@ -70,12 +61,12 @@ export class MeasureReader extends ByteCursor {
     const path = this.#path;
     let length = 0;
     for (let node = this.#graph.start; ; path[length++] = node) {
-      let next = this.#matched(node, row);
+      let next = this.#matched(node);
       if (next === undefined) {
         const from = this.at;
         this.skipSpace();
         if (this.bytes[this.at] === RIGHT_BRACKET) break;
-        next = this.#scanned(node, from, row);
+        next = this.#scanned(node, from);
         if (next === undefined) return false;
       }
       node = next;
@@ -86,7 +77,7 @@ export class MeasureReader extends ByteCursor {
   }
 
   /** The node after this element, if its spelling has followed `node` before. */
-  #matched(node: MeasureNode, row: number): MeasureNode | undefined {
+  #matched(node: MeasureNode): MeasureNode | undefined {
     const { successors: templates } = node;
     for (let i = 0; i < templates.length; i++) {
       const template = templates[i]!;
@@ -95,7 +86,7 @@ export class MeasureReader extends ByteCursor {
       const end = this.plainStringEnd(start);
       if (end < 0 || !template.after.matches(this.view, this.bytes.length, end)) continue;
       const { type } = template.node;
-      if (!this.#value(row, type, start, end)) return undefined;
+      if (!this.#value(type, start, end)) return undefined;
       this.at = end + template.after.length;
       if (i > 0) {
         templates[i] = templates[0]!;
@@ -107,14 +98,14 @@ export class MeasureReader extends ByteCursor {
   }
 
   /** The slow path, which scans. `from` is the position after the last element or the bracket. */
-  #scanned(node: MeasureNode, from: number, row: number): MeasureNode | undefined {
+  #scanned(node: MeasureNode, from: number): MeasureNode | undefined {
     if (node.id !== 0 && !this.take(COMMA)) return undefined;
     const element = this.#element;
     if (!this.#scanElement()) return undefined;
     const next = this.#graph.nodeOf(element.name, element.type);
-    if (element.escaped) return this.#escapedText(row, element.type) ? next : undefined;
+    if (element.escaped) return this.#escapedText(element.type) ? next : undefined;
     const { start, end } = element;
-    if (!this.#value(row, element.type, start, end)) return undefined;
+    if (!this.#value(element.type, start, end)) return undefined;
     if (this.at - from - (end - start) <= TEMPLATE_BYTES_MAX) {
       this.#graph.addSuccessor(node, this.#spelling(next, from));
     }
@@ -176,7 +167,7 @@ export class MeasureReader extends ByteCursor {
   }
 
   /** Reads the JSON string at the cursor, a value of this type, into the next cell. */
-  protected measureValue(row: number, type: number): boolean {
+  protected measureValue(type: number): boolean {
     const { bytes, decoded } = this;
     if (bytes[this.at] !== QUOTE) return false;
     const start = this.at + 1;
@@ -184,7 +175,6 @@ export class MeasureReader extends ByteCursor {
       const cell = decoded.addCell();
       const end = readShortDouble(bytes, start, decoded.cells.f64, cell);
       if (end > 0 && bytes[end] === QUOTE) {
-        decoded.valueBytes[row]! += DOUBLE_BYTES;
         this.at = end + 1;
         return true;
       }
@@ -192,15 +182,15 @@ export class MeasureReader extends ByteCursor {
     }
     const end = this.plainStringEnd(start);
     this.at = end + 1;
-    return end >= 0 && this.#value(row, type, start, end);
+    return end >= 0 && this.#value(type, start, end);
   }
 
-  #value(row: number, type: number, start: number, end: number): boolean {
+  #value(type: number, start: number, end: number): boolean {
     const { decoded } = this;
     if (!this.isValueLength(end - start)) return false;
     this.templates.note(type, start - 1, end + 1);
     if (type === VARCHAR) {
-      this.#text(row, this.bytes.toString('utf8', start, end), end - start);
+      this.#text(this.bytes.toString('utf8', start, end));
       return true;
     }
     if (type === MULTI) return false;
@@ -208,27 +198,25 @@ export class MeasureReader extends ByteCursor {
     target.cells = decoded.cells;
     target.cell = decoded.addCell();
     target.type = type;
-    decoded.valueBytes[row]! += valueBytes(type);
     return readValue(this.bytes, start, end, target);
   }
 
-  #text(row: number, text: string, bytes: number): void {
+  #text(text: string): void {
     const { decoded } = this;
     const cell = decoded.addCell();
     decoded.cells.i32[cell * 2] = decoded.texts.push(text) - 1;
     decoded.cells.i32[cell * 2 + 1] = 0;
-    decoded.valueBytes[row]! += bytes;
   }
 
   /** Reads a varchar value with escapes. Unusual ones are left to the general reader. */
-  #escapedText(row: number, type: number): boolean {
+  #escapedText(type: number): boolean {
     const { start, end } = this.#element;
     if (type !== VARCHAR) return false;
     this.templates.giveUp();
     const text = unescaped(this.bytes.toString('utf8', start - 1, end + 1));
     if (text === undefined || /\p{Surrogate}/u.test(text)) return false;
     const bytes = Buffer.byteLength(text);
-    this.#text(row, text, bytes);
+    this.#text(text);
     return this.isValueLength(bytes);
   }
 }

@@ -8,7 +8,8 @@
  * byte-template.ts explains why matching bytes can be trusted.
  */
 import { MEASURES_PER_RECORD_MAX, RECORD_TEMPLATES_MAX } from '../../../base/limits/write.ts';
-import type { DecodedWrite, MeasureShape } from '../../../ingest/api.ts';
+import type { MeasureShape } from '../../../ingest/api.ts';
+import type { DecodedWrite } from './decoded-write.ts';
 
 /** Gap kinds other than measure values, whose kind is their type code. */
 export const DIMENSIONS_GAP = 10;

@@ -7,8 +7,7 @@ import {
   decompressLz4Raw,
 } from 'hyparquet-compressors';
 import { joined } from '../../../base/bytes.ts';
-import { decodeSnappy } from '../../../base/snappy.ts';
-import { ZstandardDecoder } from '../../compression/api.ts';
+import { decodeSnappy, ZstandardDecoder } from '../../compression/api.ts';
 
 interface Codec {
   /** An upper bound of the compression ratio that the format can achieve. */

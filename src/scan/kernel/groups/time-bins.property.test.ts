@@ -2,14 +2,15 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { floorTo } from '../../../base/arithmetic.ts';
 import { toBigInt } from '../../../base/int64.ts';
+import type { ChunkTimes } from '../../../memory/api.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 import { BIN_NANOS_MAX, BIN_NANOS_MIN, TimeBins } from './time-bins.ts';
 
 const TIME_MAX = 2n ** 63n - 1n;
 
 function sliceOf(times: readonly bigint[]): SliceRows {
-  const i32 = [new Int32Array(BigInt64Array.from(times).buffer)];
-  const reader = { slabs: { i32 }, slabOf: () => 0, timeByte: () => 0 };
+  const ints = new Int32Array(BigInt64Array.from(times).buffer);
+  const reader = { timesOf: (_: number, into: ChunkTimes) => into.bind(ints, 0, 0) };
   const rows = { tile: { reader }, slice: 0, order: IN_PLACE, from: 0, until: times.length };
   return rows as unknown as SliceRows;
 }

@@ -8,8 +8,8 @@
  * Most runs are in the bin after that of the previous run, which is found by integers alone.
  */
 import { assert } from '../../../base/assert.ts';
+import { ChunkTimes } from '../../../memory/api.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
-import { NO_INTS } from '../rows/stored-cells.ts';
 
 export const BIN_NANOS_MIN = 1_000_000n;
 export const BIN_NANOS_MAX = 1n << 52n;
@@ -26,9 +26,8 @@ export class TimeBins {
   readonly #sizeLow: number;
   readonly #sizeHigh: number;
   readonly #group: Int32Array;
-  #ints: Int32Array = NO_INTS;
+  readonly #times = new ChunkTimes();
   #order: Int32Array = IN_PLACE;
-  #at = 0;
   #baseLow = 0;
   #baseHigh = 0;
   #hasBase = false;
@@ -54,8 +53,7 @@ export class TimeBins {
   cut({ tile, slice, order, from, until }: SliceRows, add: AddRun): void {
     const { reader } = tile;
     this.#order = order;
-    this.#ints = reader.slabs.i32[reader.slabOf(slice)]!;
-    this.#at = reader.timeByte(slice) >>> 2;
+    reader.timesOf(slice, this.#times);
     for (let row = from; row < until; ) {
       if (row > from) this.#nextBin();
       if (row === from || !this.#isInBin(row)) this.#findBin(row);
@@ -89,11 +87,7 @@ export class TimeBins {
 
   /** Whether the row is before the end of the current bin. */
   #isInBin(row: number): boolean {
-    const at = this.#at + this.#order[row]! * 2;
-    const high = this.#ints[at + 1]!;
-    return high === this.#endHigh
-      ? this.#ints[at]! >>> 0 < this.#endLow >>> 0
-      : high < this.#endHigh;
+    return this.#times.isBefore(this.#order[row]!, this.#endLow, this.#endHigh);
   }
 
   /**
@@ -101,15 +95,12 @@ export class TimeBins {
    * beyond.
    */
   #since(row: number): number {
-    const at = this.#at + this.#order[row]! * 2;
-    return (
-      (this.#ints[at + 1]! - this.#baseHigh) * LIMB + ((this.#ints[at]! >>> 0) - this.#baseLow)
-    );
+    const { lo, hi } = this.#times.seek(this.#order[row]!);
+    return (hi - this.#baseHigh) * LIMB + ((lo >>> 0) - this.#baseLow);
   }
 
   #rebase(row: number): void {
-    const at = this.#at + this.#order[row]! * 2;
-    const time = (BigInt(this.#ints[at + 1]!) << 32n) | BigInt(this.#ints[at]! >>> 0);
+    const time = this.#times.nanosAt(this.#order[row]!);
     const rest = time % this.#nanos;
     const start = time - (rest < 0n ? rest + this.#nanos : rest);
     this.#baseLow = Number(BigInt.asUintN(32, start));

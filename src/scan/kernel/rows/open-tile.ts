@@ -181,7 +181,5 @@ export class SliceRows extends VectorRows {
 }
 
 export function timeAt({ reader }: OpenTile, slice: number, row: number): bigint {
-  const ints = reader.slabs.i32[reader.slabOf(slice)]!;
-  const at = (reader.timeByte(slice) >>> 2) + row * 2;
-  return (BigInt(ints[at + 1]!) << 32n) | BigInt(ints[at]! >>> 0);
+  return reader.timesOf(slice).nanosAt(row);
 }

@@ -32,6 +32,8 @@ export class StoredCells {
 
   /** The code of a slice's series, repeated for all rows. */
   #repeated: Int32Array | undefined;
+  /** The times of a slice that does not store them plainly. */
+  #decoded: Int32Array | undefined;
 
   /** Returns false if the column is NULL in all rows. */
   locate(source: VectorSource, slice: number, column: KernelColumn): boolean {
@@ -62,15 +64,23 @@ export class StoredCells {
     return code >= 0;
   }
 
+  #inTimes(reader: TileReader, slice: number): true {
+    const times = reader.timesOf(slice);
+    this.base = times.isPlain ? times.at >>> 1 : 0;
+    if (times.isPlain) return true;
+    this.#decoded ??= new Int32Array(2 * CHUNK_ROWS_MAX);
+    this.ints = this.#decoded;
+    const from = reader.rowFrom(slice);
+    times.copy(from, reader.rowUntil(slice), this.ints, 2 * from);
+    return true;
+  }
+
   #inSlice(reader: TileReader, slice: number, column: KernelColumn): boolean {
     const { slabs } = reader;
     const slab = reader.slabOf(slice);
     this.ints = slabs.i32[slab]!;
     this.bits = undefined;
-    if (column.kind === 'time') {
-      this.base = reader.timeByte(slice) >>> 3;
-      return true;
-    }
+    if (column.kind === 'time') return this.#inTimes(reader, slice);
     if (column.kind !== 'measure') return this.#inSeries(reader, slice, column);
     const slot = reader.layoutOf(slice).slotOf(column.columnId);
     if (slot < 0) return false;

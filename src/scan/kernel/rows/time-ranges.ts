@@ -38,41 +38,18 @@ export class TimeClamp {
 
   clamp(rows: SliceRows): void {
     if (rows.from === rows.until) return;
-    const { reader } = rows.tile;
-    const ints = reader.slabs.i32[reader.slabOf(rows.slice)]!;
-    const base = reader.timeByte(rows.slice) >>> 2;
-    if (this.#from !== undefined && isBefore(ints, base + rows.from * 2, this.#from)) {
-      rows.from = firstNotBefore(ints, base, rows, this.#from);
-    }
-    if (rows.from === rows.until || this.#until === undefined) return;
-    if (isBefore(ints, base + (rows.until - 1) * 2, this.#until)) return;
-    rows.until = firstNotBefore(ints, base, rows, this.#until);
+    const times = rows.tile.reader.timesOf(rows.slice);
+    const from = this.#from;
+    const until = this.#until;
+    if (from !== undefined && times.isBefore(rows.from, from.low, from.high))
+      rows.from = times.lowerBound(rows.from, rows.until, from.low, from.high);
+    if (until !== undefined && !times.isBefore(rows.until - 1, until.low, until.high))
+      rows.until = times.lowerBound(rows.from, rows.until, until.low, until.high);
   }
 }
 
 function limitAt(time: bigint): Limit {
-  return { low: Number(BigInt.asUintN(32, time)), high: Number(time >> 32n) };
-}
-
-function isBefore(ints: Int32Array, at: number, { low, high }: Limit): boolean {
-  const own = ints[at + 1]!;
-  return own < high || (own === high && ints[at]! >>> 0 < low);
-}
-
-function firstNotBefore(
-  ints: Int32Array,
-  base: number,
-  { from, until }: SliceRows,
-  limit: Limit,
-): number {
-  let first = from;
-  let last = until;
-  while (first < last) {
-    const middle = (first + last) >>> 1;
-    if (isBefore(ints, base + middle * 2, limit)) first = middle + 1;
-    else last = middle;
-  }
-  return first;
+  return { low: Number(BigInt.asIntN(32, time)), high: Number(time >> 32n) };
 }
 
 /** Keeps the rows inside a range of times, or those outside it. */

@@ -4,6 +4,7 @@
  */
 
 import { grownInts } from '../../../base/group-table.ts';
+import { ChunkTimes } from '../../../memory/api.ts';
 import { SliceRows, type VectorRows, type VectorSource } from '../rows/open-tile.ts';
 import { StoredCells, TIME } from '../rows/stored-cells.ts';
 import type { Accumulator, Runs } from './accumulator.ts';
@@ -18,7 +19,8 @@ export class EdgeRows implements Accumulator {
   readonly sources: readonly VectorSource[];
   readonly #isLast: boolean;
   #rows: VectorRows | undefined;
-  readonly #times = new StoredCells();
+  readonly #cells = new StoredCells();
+  readonly #times = new ChunkTimes();
 
   constructor(sources: readonly VectorSource[], which: 'first' | 'last') {
     this.sources = sources;
@@ -39,7 +41,12 @@ export class EdgeRows implements Accumulator {
 
   bind(rows: VectorRows): void {
     this.#rows = rows;
-    this.#times.locate(rows.source, rows.slice, TIME);
+    const { source, slice } = rows;
+    if (source.reader !== undefined) source.reader.timesOf(slice, this.#times);
+    else {
+      this.#cells.locate(source, slice, TIME);
+      this.#times.bindPlain(this.#cells.ints, 2 * this.#cells.base);
+    }
   }
 
   add({ count, slots, from, until }: Runs): void {
@@ -55,7 +62,7 @@ export class EdgeRows implements Accumulator {
 
   #search(from: number, until: number): number {
     const { order } = this.#rows!;
-    const { ints, base } = this.#times;
+    const { ints, base } = this.#cells;
     const direction = this.#isLast ? 1 : -1;
     let best = (base + order[from]!) << 1;
     for (let at = from + 1; at < until; at++) {
@@ -68,9 +75,7 @@ export class EdgeRows implements Accumulator {
 
   #add(slot: number, row: number): void {
     const rows = this.#rows!;
-    const { ints, base } = this.#times;
-    const low = ints[(base + row) * 2]!;
-    const high = ints[(base + row) * 2 + 1]!;
+    const { lo: low, hi: high } = this.#times.seek(row);
     if (this.source[slot]! >= 0) {
       const sign = high - this.timeHigh[slot]! || (low >>> 0) - (this.timeLow[slot]! >>> 0);
       if (this.#isLast ? sign <= 0 : sign >= 0) return;

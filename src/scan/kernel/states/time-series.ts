@@ -11,14 +11,15 @@
 
 import { assertDefined } from '../../../base/assert.ts';
 import { grownInts } from '../../../base/group-table.ts';
+import { ChunkTimes } from '../../../memory/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
-/** A run consists of five integers, which have this order. */
-const RUN = { slot: 0, memory: 1, time: 2, value: 3, points: 4 } as const;
-const RUN_INTS = 5;
+/** The integers of a run. `times` and `encoding` describe its chunk, in which it starts at `row`. */
+const RUN = { slot: 0, memory: 1, times: 2, encoding: 3, row: 4, value: 5, points: 6 } as const;
+const RUN_INTS = 7;
 const RUNS_MIN = 256;
 
 type PointsState = {
@@ -37,12 +38,9 @@ export class TimeSeries implements MergingAccumulator {
   /** The runs of each slot, which are found when the first result is written. */
   #bySlot: readonly (readonly number[])[] | undefined;
   readonly #view: ColumnView;
-  /**
-   * The number of the array that holds the current slice, and where the times of the slice begin in
-   * it.
-   */
+  /** The number of the array that holds the current slice. */
   #memory = 0;
-  #times = 0;
+  readonly #times = new ChunkTimes();
   #order: Int32Array = IN_PLACE;
 
   constructor(view: ColumnView) {
@@ -62,7 +60,7 @@ export class TimeSeries implements MergingAccumulator {
     this.#order = order;
     const reader = assertDefined(source.reader, 'the tile of a time series');
     const slab = assertDefined(reader.slabs.i32[reader.slabOf(slice)], 'a slab');
-    this.#times = reader.timeByte(slice) >>> 2;
+    reader.timesOf(slice, this.#times);
     if (this.#memories[this.#memory] === slab) return;
     const at = this.#memories.indexOf(slab);
     this.#memory = at >= 0 ? at : this.#memories.push(slab) - 1;
@@ -92,19 +90,20 @@ export class TimeSeries implements MergingAccumulator {
   }
 
   #addRows(slot: number, from: number, until: number): void {
-    const time = this.#times + from * 2;
     const value = (this.#view.stored.base + from) * 2;
-    this.#push({ slot, memory: this.#memory, time, value, points: until - from });
+    this.#push({ slot, memory: this.#memory, row: from, value, points: until - from });
   }
 
-  #push(run: Readonly<Record<keyof typeof RUN, number>>): void {
+  #push(run: Readonly<Record<Exclude<keyof typeof RUN, 'times' | 'encoding'>, number>>): void {
     const at = this.#count * RUN_INTS;
     if (at === this.#runs.length) {
       this.#runs = grownInts(this.#runs, Math.max(RUNS_MIN * RUN_INTS, at * 2));
     }
     this.#runs[at + RUN.slot] = run.slot;
     this.#runs[at + RUN.memory] = run.memory;
-    this.#runs[at + RUN.time] = run.time;
+    this.#runs[at + RUN.times] = this.#times.at;
+    this.#runs[at + RUN.encoding] = this.#times.encoding;
+    this.#runs[at + RUN.row] = run.row;
     this.#runs[at + RUN.value] = run.value;
     this.#runs[at + RUN.points] = run.points;
     this.#count++;
@@ -130,7 +129,8 @@ export class TimeSeries implements MergingAccumulator {
     let time = 0;
     for (let run = 0; run < slots.length; run++) {
       const value = time + points[run]! * 2;
-      this.#push({ slot: slotOf[slots[run]!]!, memory, time, value, points: points[run]! });
+      this.#times.bindPlain(cells, time);
+      this.#push({ slot: slotOf[slots[run]!]!, memory, row: 0, value, points: points[run]! });
       time = value + points[run]! * 2;
     }
   }
@@ -193,9 +193,10 @@ export class TimeSeries implements MergingAccumulator {
     },
   ): void {
     const memory = this.#memories[this.#of(run, RUN.memory)]!;
-    const [time, value] = [this.#of(run, RUN.time), this.#of(run, RUN.value)];
+    const [row, value] = [this.#of(run, RUN.row), this.#of(run, RUN.value)];
     const length = this.#of(run, RUN.points) * 2;
-    for (let at = 0; at < length; at++) to.times[to.time + at] = memory[time + at]!;
+    this.#times.bind(memory, this.#of(run, RUN.times), this.#of(run, RUN.encoding));
+    this.#times.copy(row, row + length / 2, to.times, to.time);
     for (let at = 0; at < length; at++) to.values[to.value + at] = memory[value + at]!;
   }
 }

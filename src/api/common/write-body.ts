@@ -1,24 +1,24 @@
 /**
- * Sends a request's batches to ingest concurrently, so that one fsync covers several:
+ * Writes the records of a request in line protocol, remote write or OTLP:
  *
- *   reader ──► in flight, at most BATCHES_IN_FLIGHT_MAX ──► report
+ *   body ──► reader ──► BatchWriter ──► ingest ──► report
  *
- * Parsing yields to the event loop after a few batches, or after a slice of the body even if that
- * has no valid record. It pauses at the limit, which provides backpressure within a request. If
+ * Parsing yields to the event loop after each batch, or after a slice of the body even if that
+ * has no valid record. It pauses while the writer is busy, which is backpressure within a request. If
  * ingest is out of capacity, parsing stops and the client must retry the whole request. On the
  * retry, records that were already stored count as stored.
  */
 import { type Caller, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
-import {
-  BATCHES_IN_FLIGHT_MAX,
-  BATCHES_PER_TURN,
-  BODY_BYTES_PER_TURN,
-} from '../../base/limits/requests.ts';
+import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
 import { nextTurn } from '../../host/timers.ts';
-import type { Ingest } from '../../ingest/api.ts';
-import type { Batch, BatchPool } from './batch.ts';
+import {
+  BatchWriter,
+  type BatchWriterOptions,
+  type Ingest,
+  type RecordBatch,
+} from '../../ingest/api.ts';
 import type { Creates } from './destination.ts';
 import { recordText } from './record-text.ts';
 import type { TableMaker } from './table-maker.ts';
@@ -30,7 +30,6 @@ export interface BatchTarget {
   readonly ingest: Ingest;
   readonly catalog: Pick<AccountCatalog, 'accountId'>;
   readonly tables: TableMaker;
-  readonly pool: BatchPool;
   readonly queue: WriteQueue;
   /** Returns a signal that is aborted when the client disconnects. */
   readonly signal: () => AbortSignal;
@@ -39,23 +38,15 @@ export interface BatchTarget {
   readonly fencingTokens: string;
 }
 
-/** Parses a request's body into batches. */
-export interface BatchReader {
-  /** The offset up to which the body has been read. */
-  readonly position: number;
-  /**
-   * Returns the next batch. Returns undefined if none is left, or if the reader has passed the
-   * offset `until` before the end of the body.
-   */
-  next(until: number): Batch | undefined;
+/** Parses a request's body, and adds its records to a writer. */
+export interface BodyReader {
+  /** Reads about this many bytes, or until a batch has been sent. Returns whether more is left. */
+  read(bytes: number): boolean;
 }
 
-export interface WrittenRequest {
+export interface WrittenRequest extends Omit<BatchWriterOptions, 'write'> {
   /** The size of its body. */
   readonly bytes: number;
-  readonly database: string;
-  /** Undefined if each line names its table. */
-  readonly table: string | undefined;
   readonly creates: Creates;
   readonly report: WriteReport;
 }
@@ -68,40 +59,25 @@ const PASSING: readonly ServiceErrorName[] = [
 ];
 
 /** Throws errors from the reader, and errors that are not caused by the records. */
-export async function writeBatches(
-  reader: BatchReader,
+export async function writeBody<Reader extends BodyReader>(
   request: WrittenRequest,
   target: BatchTarget,
-): Promise<void> {
-  const inFlight = new Set<Promise<void>>();
-  const failures: unknown[] = [];
-  const start = (batch: Batch): void => {
-    const writing = writeBatch(batch, request, target).then(
-      () => void inFlight.delete(writing),
-      (failure: unknown) => {
-        failures.push(failure);
-        inFlight.delete(writing);
-      },
-    );
-    inFlight.add(writing);
-  };
+  readerOf: (writer: BatchWriter) => Reader,
+): Promise<Reader> {
+  const { database, table, version, report } = request;
+  const { isSentAgain, fencingTokens } = target;
+  const writer = new BatchWriter({
+    database,
+    table,
+    version,
+    settings: { ...request.settings, isSentAgain, fencingTokens },
+    write: (batch) => writeBatch(batch, request, target),
+  });
+  const reader = readerOf(writer);
   const read = async (): Promise<void> => {
-    let batches = 0;
-    let until = BODY_BYTES_PER_TURN;
-    while (failures.length === 0) {
-      const batch = reader.next(until);
-      if (batch !== undefined) {
-        start(batch);
-        if (inFlight.size >= BATCHES_IN_FLIGHT_MAX) {
-          await Promise.race(inFlight);
-          continue;
-        }
-        if (++batches < BATCHES_PER_TURN) continue;
-      } else if (reader.position >= request.bytes) return;
-      await nextTurn();
-      batches = 0;
-      until = reader.position + BODY_BYTES_PER_TURN;
-    }
+    while (reader.read(BODY_BYTES_PER_TURN))
+      await (writer.isBusy ? writer.waitForCapacity() : nextTurn());
+    await writer.flush();
   };
   const begun = await target.queue.enter({
     account: target.catalog.accountId,
@@ -111,17 +87,17 @@ export async function writeBatches(
   try {
     await read().finally(begun.next);
   } finally {
-    await Promise.all(inFlight);
+    await writer.close();
     begun.leave();
   }
-  if (failures.length > 0) throw failures[0];
-  const { database, table, report } = request;
+  await writer.settled();
   const { accountId } = target.catalog;
   const early = report.takeUnlogged();
   const { dropped } = report;
   const { rejections } = target.ingest;
   if (early) rejections.add({ accountId, database, table }, early.count, early.reason);
   if (dropped) rejections.add({ accountId, database, table }, dropped.count, dropped.reason, true);
+  return reader;
 }
 
 /**
@@ -137,23 +113,20 @@ export function requireTable(
 }
 
 async function writeBatch(
-  batch: Batch,
+  batch: RecordBatch,
   { creates, report }: WrittenRequest,
-  { ingest, catalog, tables, pool, caller, isSentAgain, fencingTokens }: BatchTarget,
+  { ingest, catalog, tables, caller }: BatchTarget,
 ): Promise<void> {
-  const { decoded, position } = batch;
-  const { records, databaseName: database, tableName: table } = decoded;
+  const { records, database, table, position } = batch;
   const reject = (row: number, reason: string): void =>
-    report.reject(position[row]!, () => `${recordText(decoded, row)}: ${reason}`, true);
+    report.reject(position[row]!, () => `${recordText(batch, row)}: ${reason}`, true);
   let isPassedOn = false;
   try {
     caller.require('timestream:WriteRecords', tableResource({ database, table }));
     const made = tables.needTable({ database, table }, creates, caller);
     if (made !== undefined) await made;
-    decoded.isSentAgain = isSentAgain;
-    decoded.fencingTokens = fencingTokens;
     isPassedOn = true;
-    const outcome = await ingest.write(decoded, catalog.accountId);
+    const outcome = await ingest.write(batch, catalog.accountId);
     const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
     for (const { recordIndex, reason } of rejected) reject(recordIndex, reason);
     report.stored += records - rejected.length;
@@ -167,7 +140,5 @@ async function writeBatch(
         error.message,
       );
     for (let row = 0; row < records; row++) reject(row, error.message);
-  } finally {
-    pool.giveBack(batch);
   }
 }

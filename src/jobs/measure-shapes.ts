@@ -2,8 +2,8 @@
  * A binary trie of the record shapes of one mapping, branching on whether each value is present.
  * Most rows follow the same path and share its shape.
  */
-import { MEASURE_TRIE_NODES_MAX } from '../../base/limits/write.ts';
-import { MeasureShape, NO_MEASURES, VARCHAR, valueBytes } from '../../ingest/api.ts';
+import { MEASURE_TRIE_NODES_MAX } from '../base/limits/write.ts';
+import { MeasureShape, NO_MEASURES } from '../ingest/api.ts';
 
 interface NamedValue {
   readonly name: string;
@@ -15,8 +15,6 @@ export class ShapeNode {
   with: ShapeNode | undefined = undefined;
   without: ShapeNode | undefined = undefined;
   readonly depth: number;
-  /** Size of all values but strings, as the service counts it. */
-  readonly fixedBytes: number;
   readonly #parent: ShapeNode | undefined;
   /** The value that this node adds to those of its parent; undefined if it is missing. */
   readonly #value: NamedValue | undefined;
@@ -26,8 +24,6 @@ export class ShapeNode {
     this.#parent = parent;
     this.#value = value;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
-    const bytes = value === undefined || value.type === VARCHAR ? 0 : valueBytes(value.type);
-    this.fixedBytes = (parent?.fixedBytes ?? 0) + bytes;
   }
 
   get shape(): MeasureShape {
@@ -65,6 +61,14 @@ export class MeasureShapes {
       this.#nodes = 0;
     }
     return this.#root;
+  }
+
+  /** Leaves out the values that are NULL. */
+  present<Value>(all: readonly (Value | null)[]): { shape: MeasureShape; values: Value[] } {
+    let node = this.root();
+    for (const value of all)
+      node = (value === null ? node.without : node.with) ?? this.extend(node, value !== null);
+    return { shape: node.shape, values: all.filter((value) => value !== null) };
   }
 
   extend(node: ShapeNode, isPresent: boolean): ShapeNode {

@@ -18,19 +18,34 @@ export const COMMA = 0x2c;
 export const EQUALS = 0x3d;
 export const BACKSLASH = 0x5c;
 
+/**
+ * The dimension given to lines without tags, because a record needs one. Its value is the
+ * measurement. InfluxDB uses this name in its own results, and reserves names with a leading
+ * underscore.
+ */
+export const MEASUREMENT_DIMENSION = '_measurement';
+
+/** Whether a value ends before this byte. */
+export function isEnd(byte: number | undefined): boolean {
+  return (
+    byte === COMMA || byte === SPACE || byte === NEWLINE || byte === RETURN || byte === undefined
+  );
+}
+
 /** The position of the next unescaped occurrence of either byte; `end` if there is none. */
 export function findUnescaped(
   bytes: Uint8Array,
-  range: { readonly from: number; readonly end: number },
+  from: number,
+  end: number,
   one: number,
-  other: number,
+  other = one,
 ): number {
-  for (let at = range.from; at < range.end; at++) {
+  for (let at = from; at < end; at++) {
     const byte = bytes[at];
     if (byte !== one && byte !== other) continue;
-    if (at === range.from || bytes[at - 1] !== BACKSLASH) return at;
+    if (at === from || bytes[at - 1] !== BACKSLASH) return at;
   }
-  return range.end;
+  return end;
 }
 
 /** Removes the escapes of a measurement or a field's name. */

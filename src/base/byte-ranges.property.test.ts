@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { isSameBytes } from './same-bytes.ts';
+import { isSameBytes } from './byte-ranges.ts';
 
 /**
  * Zeros of both signs and NaN, for which equality of doubles differs from equality of their bits.

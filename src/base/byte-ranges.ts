@@ -1,6 +1,6 @@
 /**
- * Compares stored bytes with bytes of a request, eight at a time and without copying. Decoding
- * writes spends most of its time here.
+ * Compares, copies and hashes short ranges of bytes, a word at a time and without creating views.
+ * Decoding writes spends most of its time here.
  */
 
 /** Whether the `length` bytes at `aAt` and at `bAt` are the same. Both ranges must exist. */
@@ -52,4 +52,46 @@ export interface KeptBytes {
 export function isSame(kept: KeptBytes, view: DataView, at: number): boolean {
   const { view: known, offset, length } = kept;
   return at + length <= view.byteLength && isSameBytes(known, offset, view, at, length);
+}
+
+/** Longer ranges are copied faster by the runtime, despite the views that it needs. */
+const LOOP_BYTES_MAX = 256;
+
+/** The ranges must not overlap. */
+export function copyBytes(
+  source: DataView,
+  from: number,
+  target: DataView,
+  to: number,
+  length: number,
+): void {
+  const last = length - 4;
+  if (length > LOOP_BYTES_MAX) {
+    const bytes = new Uint8Array(source.buffer, source.byteOffset + from, length);
+    new Uint8Array(target.buffer, target.byteOffset + to, length).set(bytes);
+  } else if (last < 0) {
+    for (let i = 0; i < length; i++) target.setUint8(to + i, source.getUint8(from + i));
+  } else {
+    for (let i = 0; i < last; i += 4)
+      target.setInt32(to + i, source.getInt32(from + i, true), true);
+    target.setInt32(to + last, source.getInt32(from + last, true), true);
+  }
+}
+
+/** Returns a signed 32-bit hash for tables in memory. It may change, so it must not be stored. */
+export function hashBytes(view: DataView, at: number, length: number): number {
+  const words = at + (length & ~3);
+  let hash = length;
+  let i = at;
+  for (; i < words; i += 4) {
+    hash = Math.imul(hash ^ view.getInt32(i, true), 0x9e37_79b1);
+    hash ^= hash >>> 15;
+  }
+  for (; i < at + length; i++) hash = Math.imul(hash ^ view.getUint8(i), 0x0100_0193);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+  return hash ^ (hash >>> 15);
+}
+
+export function dataViewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }

@@ -8,9 +8,10 @@
  *     11  copy      1 to 64 bytes, offset in 4 bytes
  *
  * hyparquet's decompressor is not safe for untrusted input: it reads a 4-byte literal length as a
- * signed number, so a malformed block of 7 bytes makes it loop forever. Using it would save only 2%
- * of the CPU time of a remote write (api/prometheus/snappy.bench.ts).
+ * signed number, so a malformed block of 7 bytes makes it loop forever.
  */
+
+import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
 
 const LENGTH_BYTES_MAX = 5;
 /** Tag values from 60 to 63 mean that the literal's length is in the next one to four bytes. */
@@ -36,6 +37,7 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
   const { input, output } = state;
   const { length } = output;
   const end = Math.min(until, input.length);
+  const [source, target] = [dataViewOf(input), dataViewOf(output)];
   let { at, written } = state;
   while (at < end) {
     const tag = input[at++]!;
@@ -50,7 +52,7 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
       }
       size++;
       if (at + size > input.length || written + size > length) return false;
-      output.set(input.subarray(at, at + size), written);
+      copyBytes(source, at, target, written, size);
       at += size;
       written += size;
       continue;
@@ -61,7 +63,7 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
     const offset = littleEndian(input, at, bytes) + (kind === 1 ? (tag >>> 5) << 8 : 0);
     at += bytes;
     if (offset === 0 || offset > written || written + size > length) return false;
-    copy(output, { written, offset, size });
+    copy(target, written, offset, size);
     written += size;
   }
   state.at = at;
@@ -70,15 +72,9 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
 }
 
 /** Copies earlier output. The range may reach into the copy itself, which then repeats it. */
-function copy(
-  output: Uint8Array,
-  {
-    written,
-    offset,
-    size,
-  }: { readonly written: number; readonly offset: number; readonly size: number },
-): void {
-  for (let i = 0; i < size; i++) output[written + i] = output[written - offset + i]!;
+function copy(output: DataView, to: number, offset: number, size: number): void {
+  if (offset >= size) copyBytes(output, to - offset, output, to, size);
+  else for (let at = to; at < to + size; at++) output.setUint8(at, output.getUint8(at - offset));
 }
 
 /** Returns the declared length and the offset after it, or undefined if it is malformed. */

@@ -1,0 +1,54 @@
+/**
+ * Creates the writer of a batch load, an import or an INSERT. Its batches are retried, and wait
+ * while the memory store is full. Clients have priority: a load leaves part of the memory to them.
+ */
+import { ServiceError } from '../../base/errors.ts';
+import type { Backoff } from '../../host/backoff.ts';
+import {
+  BatchWriter,
+  type BatchWriterOptions,
+  type Ingest,
+  type RecordBatch,
+} from '../../ingest/api.ts';
+import { LoadStopped } from './load-stopped.ts';
+
+interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
+  readonly ingest: Pick<Ingest, 'write'>;
+  readonly accountId: string;
+  readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
+  /** Whether the memory store has capacity beyond the share reserved for clients. */
+  readonly hasCapacity: () => boolean;
+  /** Called per batch with the number of stored records, and how many of them were duplicates. */
+  readonly onStored: (records: number, repeated: number) => void;
+  readonly onRefused: (reason: string, lines: readonly [number, number]) => void;
+}
+
+const TRANSIENT: ReadonlySet<string> = new Set([
+  'ThrottlingException',
+  'ServiceUnavailableException',
+  'InternalServerException',
+]);
+
+export function loadWriter(options: LoadWriterOptions): BatchWriter {
+  const settings = { ...options.settings, isReported: true };
+  return new BatchWriter({ ...options, settings, write: (batch) => write(batch, options) });
+}
+
+async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<void> {
+  const { ingest, accountId, hasCapacity, backoff, onStored, onRefused } = options;
+  for (;;) {
+    while (!hasCapacity()) await backoff.wait(new LoadStopped('The memory store is full.'));
+    try {
+      const outcome = await ingest.write(batch, accountId);
+      const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
+      for (const { recordIndex: row, reason } of rejected)
+        onRefused(reason, [batch.position[row]!, batch.lastPosition[row]!]);
+      onStored(batch.records - rejected.length, outcome.repeated);
+      backoff.reset();
+      return;
+    } catch (error) {
+      if (!(error instanceof ServiceError) || !TRANSIENT.has(error.name)) throw error;
+      await backoff.wait(new LoadStopped(error.message));
+    }
+  }
+}
