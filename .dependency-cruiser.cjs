@@ -8,7 +8,7 @@ const LAYERS = [
   ['host'],
   ['codecs'],
   ['substrate', 'engine'],
-  ['tiles', 'formats'],
+  ['tiles', 'import'],
   ['catalog'],
   ['memory', 'magnetic'],
   ['ingest', 'scan'],
@@ -48,7 +48,7 @@ const entryPoints = LAYERS.flat()
   }));
 
 const PURE =
-  '^src/(base|codecs/(compression|parquet/untrusted)|tiles|formats|query/(parse|analyse|plan|lower))/';
+  '^src/(base|codecs/(arrow|columns|compression|csv|line-protocol|parquet/untrusted|text|xlsx)|tiles|import|query/(parse|analyse|plan|lower))/';
 
 module.exports = {
   forbidden: [

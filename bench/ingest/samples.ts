@@ -4,7 +4,7 @@
  */
 
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
-import { ProtobufWriter } from '../../src/api/common/protobuf-writer.ts';
+import { ProtobufWriter } from '../../src/codecs/protobuf/api.ts';
 import { Random } from '../lib/random.ts';
 import { END_MS } from '../lib/tsbs/cpu-data.ts';
 

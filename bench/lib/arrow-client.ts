@@ -4,7 +4,7 @@
  */
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { type ArrowBatch, type ArrowField, ArrowReader } from '../../src/formats/arrow-reader.ts';
+import { type ArrowBatch, type ArrowField, ArrowReader } from '../../src/codecs/arrow/api.ts';
 import type { Target } from './signed-requests.ts';
 
 /** The values of one column in one record batch. NULL is decoded as 0 or as an empty string. */

@@ -1,5 +1,5 @@
 /** Lists the lines and files that an import neither stores nor rejects. */
-import { describeIgnored, type Survey } from '../../src/formats/import/api.ts';
+import { describeIgnored, type Survey } from '../../src/import/send/api.ts';
 
 export function Ignored({ survey }: { readonly survey: Survey }) {
   return (

@@ -11,7 +11,7 @@ import {
   type Mapping,
   type MappingHints,
   withFormerNames,
-} from '../../src/formats/api.ts';
+} from '../../src/import/api.ts';
 import {
   type DoneRows,
   findClash,
@@ -21,7 +21,7 @@ import {
   surveyMapping,
   withFileNames,
   writeBatches,
-} from '../../src/formats/import/api.ts';
+} from '../../src/import/send/api.ts';
 import { drawTable } from '../query/table-chart.ts';
 import { chosenTable } from '../query/tabs.ts';
 import { call } from '../server/request.ts';

@@ -1,6 +1,6 @@
 /** Tracks the time span of an import's rows, on which its first chart opens. */
-import { ColumnReader } from '../../src/formats/api.ts';
-import type { Batch } from '../../src/formats/import/api.ts';
+import { ColumnReader } from '../../src/codecs/columns/api.ts';
+import type { Batch } from '../../src/import/send/api.ts';
 import type { Span } from '../query/table-chart.ts';
 
 export class ImportedSpan {

@@ -5,8 +5,8 @@ import {
   describeSources,
   type ExplainedMapping,
   type MappingHints,
-} from '../../src/formats/api.ts';
-import type { Survey } from '../../src/formats/import/api.ts';
+} from '../../src/import/api.ts';
+import type { Survey } from '../../src/import/send/api.ts';
 
 const ROLES = ['time', 'dimension', 'measure', 'left out'] as const;
 export type Role = (typeof ROLES)[number];

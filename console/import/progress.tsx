@@ -1,5 +1,5 @@
 /** Counts and shows the row outcomes of a running import. */
-import type { DoneRows, RejectedRow } from '../../src/formats/import/api.ts';
+import type { DoneRows, RejectedRow } from '../../src/import/send/api.ts';
 import { countText, rowsText } from '../texts.ts';
 
 const ERRORS_LISTED_MAX = 20;

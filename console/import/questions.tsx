@@ -1,6 +1,6 @@
 /** Asks the questions that an ambiguous file raises, and turns the choices into hints. */
 import type { Signal } from '@preact/signals';
-import type { MappingHints, Question } from '../../src/formats/api.ts';
+import type { MappingHints, Question } from '../../src/import/api.ts';
 import { zoneName } from '../times.ts';
 import { type Role, withRole } from './preview.tsx';
 

@@ -2,7 +2,7 @@
  * Reads dropped files in two passes, as `tessera import` reads files on disk: one to infer their
  * columns, and one to send their rows.
  */
-import { type IgnoredInput, type InnerFile, isPacked, unpackFile } from '../../src/formats/api.ts';
+import { type IgnoredInput, type InnerFile, isPacked, unpackFile } from '../../src/import/api.ts';
 import {
   FileError,
   type FileStore,
@@ -11,7 +11,7 @@ import {
   type Survey,
   surveyFiles,
   whyNoTable,
-} from '../../src/formats/import/api.ts';
+} from '../../src/import/send/api.ts';
 import { zoneName } from '../times.ts';
 
 export interface DroppedFiles extends Survey {

@@ -1,5 +1,5 @@
 /** Sends the records of an import to the console's server. */
-import { type BatchOutcome, RowSender } from '../../src/formats/import/api.ts';
+import { type BatchOutcome, RowSender } from '../../src/import/send/api.ts';
 import { callWith } from '../server/request.ts';
 
 const WAIT_MS = 500;

@@ -8,7 +8,7 @@
  *
  * Several values of a line at the same time become their mean, with a band around it.
  */
-import { distinctNames } from '../../src/formats/api.ts';
+import { distinctNames } from '../../src/codecs/text/api.ts';
 import { zone } from '../times.ts';
 import type { ResultRows } from './rows.ts';
 import { segmentsOf, type Trace } from './trace.ts';

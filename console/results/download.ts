@@ -8,10 +8,10 @@ import {
   jsonObjects,
   markdownHead,
   markdownLine,
-  newWorkbook,
   spreadsheetLine,
   type TextRow,
-} from '../../src/formats/api.ts';
+} from '../../src/codecs/text/api.ts';
+import { newWorkbook } from '../../src/codecs/xlsx/api.ts';
 import { queryFile } from '../server/request.ts';
 import type { ResultRows } from './rows.ts';
 

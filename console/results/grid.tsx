@@ -4,7 +4,7 @@
  */
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';
-import { pastedValue } from '../../src/formats/api.ts';
+import { pastedValue } from '../../src/codecs/text/api.ts';
 import { copyText } from '../copy.tsx';
 import { doubleText } from '../texts.ts';
 import { fractionDigits, serverTimeText, withoutZeros, zone } from '../times.ts';

@@ -2,7 +2,7 @@
  * Columnar storage for the rows of a result. Values remain the strings that the server sent, so
  * that timestamps and numbers lose no precision. Nested values are formatted on display.
  */
-import { isNumberType } from '../../src/formats/api.ts';
+import { isNumberType } from '../../src/codecs/text/api.ts';
 import {
   type ColumnInfo,
   type Datum,

@@ -1,5 +1,5 @@
 /** The types of command flags as parsed by commander, which also validates choices. */
-import type { ClockFormat, FileKind, TimeFormat } from '../formats/api.ts';
+import type { ClockFormat, FileKind, TimeFormat } from '../import/api.ts';
 
 /** How rows are printed. */
 export const ROW_FORMATS = ['table', 'csv', 'tsv', 'json', 'jsonl', 'markdown'] as const;

@@ -14,7 +14,7 @@
  */
 import { styleText } from 'node:util';
 import widthOfAny from 'string-width';
-import { type ColumnHead, isNumberType, type TextRow } from '../formats/api.ts';
+import { type ColumnHead, isNumberType, type TextRow } from '../codecs/text/api.ts';
 
 /** Below this column width, vertical output is easier to read. */
 const TEXT_WIDTH_MIN = 16;

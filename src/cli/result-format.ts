@@ -13,7 +13,7 @@ import {
   markdownHead,
   markdownLine,
   type TextRow,
-} from '../formats/api.ts';
+} from '../codecs/text/api.ts';
 import type { RowFormat } from './flags.ts';
 import { TableText } from './render.ts';
 

@@ -4,14 +4,8 @@
  */
 
 import { sumOf } from '../base/arithmetic.ts';
-import {
-  type ColumnHead,
-  ExcelLimitError,
-  formulaCount,
-  newWorkbook,
-  type TextRow,
-  type WorkbookWriter,
-} from '../formats/api.ts';
+import { type ColumnHead, formulaCount, type TextRow } from '../codecs/text/api.ts';
+import { ExcelLimitError, newWorkbook, type WorkbookWriter } from '../codecs/xlsx/api.ts';
 import { CommandError, EXIT } from './exit.ts';
 import { SHELL_FORMATS, type ShellFormat } from './flags.ts';
 import { warnOfFormulas } from './formula-warning.ts';

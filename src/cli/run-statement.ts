@@ -8,7 +8,7 @@ import {
   type QueryCommandOutput,
   type TimestreamQueryClient,
 } from '@aws-sdk/client-timestream-query';
-import type { TextRow } from '../formats/api.ts';
+import type { TextRow } from '../codecs/text/api.ts';
 import { caretAt, caretUnder, locateError, type Mistake, mistakeIn } from '../query/edit/api.ts';
 import { queryClient, type ServerAddress } from './client.ts';
 import { datumText, typeName } from './datum.ts';

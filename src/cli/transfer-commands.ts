@@ -1,6 +1,6 @@
 /** Defines the import, export and compare commands, with their flags and help texts. */
 import type { Command } from 'commander';
-import { CLOCK_FORMATS, FILE_KINDS, TIME_FORMATS } from '../formats/api.ts';
+import { CLOCK_FORMATS, FILE_KINDS, TIME_FORMATS } from '../import/api.ts';
 import { withEndpoint } from './endpoint-flags.ts';
 import type { CompareFlags, ExportFlags, ImportFlags, TimestreamFlags } from './flags.ts';
 import { aliasedFlag, choice, examples } from './help.ts';

@@ -50,6 +50,8 @@ function objectOf(from: number, to: number, rows: number): TileObject {
 interface Hot {
   readonly layouts?: number;
   readonly rows?: number;
+  /** With this, the table may also be re-tiled. */
+  readonly series?: number;
   readonly bytes?: number;
   /** The times of the oldest and the newest hot row in hours. */
   readonly oldest?: number;
@@ -74,7 +76,7 @@ function needOf(tile: Tile, hot: Hot = {}): TileTask | undefined {
       rows,
       bytes,
       layouts,
-      series: 1,
+      series: hot.series ?? 1,
       firstEntry: 0 as LogIndex,
       logBytes: 0,
     }),
@@ -83,12 +85,25 @@ function needOf(tile: Tile, hot: Hot = {}): TileTask | undefined {
     rateOf: () => hot.rate ?? 0,
     neighbourOf: () => hot.above,
     neighbourBelow: () => undefined,
+    ...(hot.series !== undefined && { windows: { grownAt: () => hour(NOW) } }),
   };
   return nextTileTask(tile, facts);
 }
 
 const active = 7 as GenerationId;
 const frozen = [5 as GenerationId];
+
+test.each<[string, Hot, string | undefined]>([
+  ['few series', { series: 10, rows: 1000 }, 'cut'],
+  ['series that never recur', { series: 1000, rows: 1000 }, 'cut'],
+  ['many short series', { series: 200, rows: 3000 }, undefined],
+  ['many long series', { series: 200, rows: 6000 }, 'cut'],
+  ['too many rows of short series', { series: 10_000, rows: 20_000 }, 'cut'],
+  ['too many bytes of short series', { series: 200, rows: 3000, bytes: 2 ** 30 }, 'cut'],
+  ['short series that arrive too fast', { series: 200, rows: 1000, rate: 100 }, 'cut'],
+])('a full tile with %s', (_, hot, kind) => {
+  expect(needOf(tileOf({ from: 999, active }), hot)?.kind).toBe(kind);
+});
 
 test('retentions add up', () => {
   expect(horizons({ now: hour(NOW), expiryNow: hour(NOW), retention: RETENTION })).toEqual({

@@ -27,7 +27,7 @@ import { readSetOf } from '../catalog/api.ts';
 import { type Timers, within } from '../host/timers.ts';
 import type { Ingest } from '../ingest/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';
-import { generationsOf, storedIn } from '../tiles/api.ts';
+import { generationsOf, type Slot, storedIn } from '../tiles/api.ts';
 import { expiredTimes } from './expired-times.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
@@ -47,6 +47,13 @@ import { spanMax } from './tile-times.ts';
 export interface TileWorkOptions extends ObjectReplacerOptions, TileCommitOptions {
   readonly ingest: Ingest;
   readonly timers: Pick<Timers, 'after'>;
+}
+
+interface SealOptions {
+  /** Whether writes continue into a new generation. */
+  readonly roll?: boolean;
+  /** Divides the first rows of a tile by series, whatever their number. */
+  readonly slots?: readonly Slot[] | undefined;
 }
 
 /** Thrown after writes to a joining tile had to be let through. Nothing is wrong with the tile. */
@@ -109,8 +116,8 @@ export class TileWork {
     await this.seal(id, { roll: cutTimeOf(catalog.state.tiles.tile(id), memory) !== undefined });
   }
 
-  /** Writes a tile's hot rows as objects. With `roll`, writes continue into a new generation. */
-  async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
+  /** Writes a tile's hot rows as objects. */
+  async seal(id: TileId, options: SealOptions = {}): Promise<void> {
     let drained = await this.#freeze(id, options.roll ?? false);
     let found = this.#commits.read(id);
     // Another member may have frozen a further generation, whose writes are still in flight.
@@ -118,11 +125,11 @@ export class TileWork {
       drained = await this.#drain(id);
       found = this.#commits.read(id);
     }
-    if (found !== undefined) await this.#sealFrozen(found);
+    if (found !== undefined) await this.#sealFrozen(found, options);
   }
 
   /** Writes the frozen generations, which have no writes in flight, as objects. */
-  async #sealFrozen(found: TileRead): Promise<void> {
+  async #sealFrozen(found: TileRead, options: SealOptions = {}): Promise<void> {
     const { memory } = this.#options;
     const { id, frozen, rectangle } = found.tile;
     if (frozen.length === 0) return;
@@ -138,7 +145,8 @@ export class TileWork {
         : memory.snapshot(generation, ALL_TIMES),
     );
     try {
-      const slots = this.#slotsOf(found, snapshots);
+      const isFirst = frozen.length === 1 && found.tile.objects.length === 0;
+      const slots = isFirst && (options.slots ?? this.#slotsOf(found, snapshots[0]!));
       await this.objects.replace({ ...found, snapshots, ...(slots && { slots }) }, [
         'seal: written',
         'seal: put all',
@@ -152,10 +160,8 @@ export class TileWork {
   }
 
   /** Returns slots if the first rows of a tile are to be divided by series instead of by time. */
-  #slotsOf({ table, tile }: TileRead, [only, other]: readonly TileSnapshot[]) {
+  #slotsOf({ table }: TileRead, { statistics }: TileSnapshot) {
     const { settings, hasOlderMembers } = this.#options;
-    if (only === undefined || other !== undefined || tile.objects.length > 0) return undefined;
-    const { statistics } = only;
     if (hasOlderMembers?.() || !isWide(statistics, settings.objectRowsMax)) return undefined;
     const fitsWindow = statistics.maxTime! - statistics.minTime! <= spanMax(table.retention);
     return fitsWindow ? sealedSlots(statistics, settings.objectRowsMax) : undefined;

@@ -2,16 +2,17 @@
  * Clients that write and read continuously on any available member, and record the responses.
  * Acknowledged rows must be stored once, and rows that were never sent must not appear.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   QueryCommand,
   type Row,
   type TimestreamQueryClient,
 } from '@aws-sdk/client-timestream-query';
-import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { onTestFinished } from 'vitest';
 import { READ_BARRIER_MS_MAX } from '../../src/base/limits/cluster.ts';
 import type { Tessera } from '../support/tessera.ts';
+import { PROTOCOLS, type Protocol } from './protocols.ts';
 
 const RECORDS = 10;
 /** A partitioned member refuses a query after READ_BARRIER_MS_MAX, and later on a busy machine. */
@@ -27,6 +28,8 @@ export interface TrafficOptions {
   /** A table that no other clients write to, as all number their rows from 1. */
   readonly table: string;
   readonly writers: number;
+  /** WriteRecords by default. */
+  readonly protocol?: Protocol;
   /** The client timeout for a write. */
   readonly timeoutMs?: number;
   /** See PAUSE_MS. */
@@ -92,7 +95,7 @@ export class Traffic {
   /** Returns the violations on a member: each acknowledged row must be stored exactly once. */
   async faultsAt({ query }: Tessera): Promise<readonly string[]> {
     const { database, table } = this.#options;
-    const sql = `SELECT measure_value::bigint FROM ${database}.${table}`;
+    const sql = `SELECT ${this.#protocol.value} FROM ${database}.${table}`;
     const valuesOf = async () =>
       (await rowsOf(query, sql)).map(({ Data }) => Number(Data?.[0]?.ScalarValue));
     const stored = await valuesOf();
@@ -112,6 +115,10 @@ export class Traffic {
       ...missing.map((value) => `${value} is missing`),
       ...strange.map((value) => `${value} was never sent`),
     ];
+  }
+
+  get #protocol(): Protocol {
+    return this.#options.protocol ?? PROTOCOLS.records;
   }
 
   get #pauseMs(): number {
@@ -141,17 +148,16 @@ export class Traffic {
     const all = members();
     const member = all[turn % all.length];
     if (member === undefined) return false;
-    const Records = values.map((value) => ({
-      Dimensions: [{ Name: 'writer', Value: `w${writer}` }],
-      MeasureName: `m${value % 5}`,
-      MeasureValueType: 'BIGINT' as const,
-      MeasureValue: String(value),
-      Time: String(this.#startMs + value),
+    const points = values.map((value) => ({
+      writer: `w${writer}`,
+      name: `m${value % 5}`,
+      value,
+      timeMs: this.#startMs + value,
     }));
     const sentMs = performance.now();
-    const command = new WriteRecordsCommand({ DatabaseName: database, TableName: table, Records });
     try {
-      await member.write.send(command, { abortSignal: AbortSignal.timeout(timeoutMs) });
+      const signal = AbortSignal.timeout(timeoutMs);
+      await this.#protocol.send({ member, database, table, signal }, points);
       this.#latenciesMs.push(performance.now() - sentMs);
       return true;
     } catch (error) {

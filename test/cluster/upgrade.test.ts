@@ -1,7 +1,8 @@
 /**
  * Upgrades a cluster of the previous release as docs/guides/upgrade.md says, one member at a time,
- * while clients write and read on all of them.
+ * while clients write in every protocol and read on all of them.
  */
+
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
@@ -11,13 +12,14 @@ import type { Zone } from '../support/nats-servers.ts';
 import { PREVIOUS_RELEASE, previousProgram } from '../support/previous-release.ts';
 import { rowsOf } from '../support/rows.ts';
 import { PROGRAM, type Tessera } from '../support/tessera.ts';
+import { PROTOCOLS } from './protocols.ts';
 import { Traffic } from './traffic.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 /** With small tiles, both versions cut and seal tiles that the other one reads. */
 const FLAGS = ['--shards', '3', '--tile-rows', '500'];
 const TABLES = [
-  { table: 'recent', ageMs: 3_600_000 },
+  ...Object.entries(PROTOCOLS).map(([table, protocol]) => ({ table, protocol })),
   { table: 'late', ageMs: 7 * 3_600_000 },
 ];
 const ROWS_PER_STAGE = 600;
@@ -37,7 +39,7 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
   await createDatabase(first.server);
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
   for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });
-  const all = TABLES.map((one) => new Traffic({ members, database: 'life', writers: 2, ...one }));
+  const all = TABLES.map((one) => new Traffic({ members, database: 'life', writers: 1, ...one }));
 
   const expectServing = async (upgraded: number): Promise<void> => {
     const versions = async () =>

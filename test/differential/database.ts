@@ -162,13 +162,16 @@ export class Database {
   }
 
   /** Seals the hot rows of a table. With `cut`, newer rows go into a new tile. */
-  async seal(table: string, { cut }: { readonly cut: boolean }): Promise<void> {
+  async seal(
+    table: string,
+    { cut, slots }: { readonly cut: boolean; readonly slots?: readonly string[] },
+  ): Promise<void> {
     const { catalog } = this.world;
     const { id } = catalog.own.table({ database: 'iot', table });
     for (const tile of catalog.state.tiles.resident(id)) {
       if (tile.active === undefined) continue;
       await this.#maintenance.between((work) =>
-        cut ? work.flushHotRows(tile.id) : work.seal(tile.id, { roll: true }),
+        cut ? work.flushHotRows(tile.id) : work.seal(tile.id, { roll: true, slots }),
       );
     }
   }

@@ -32,7 +32,7 @@ class TableWriter {
     }
   }
 
-  seal(options = { cut: true }): Promise<void> {
+  seal(options: Parameters<Database['seal']>[1] = { cut: true }): Promise<void> {
     return this.#database.seal(this.#table, options);
   }
 
@@ -243,15 +243,14 @@ const HISTORIES = {
     await table.compact(['0', '1']);
   },
 
-  /** Only one host has late and newer rows, which are hot, and overlap all objects of a window. */
+  /** Only one host has late and newer rows, which are hot, and overlap all objects of a wide tile. */
   async corrected(table, { rows }) {
     const isReplaced = ({ host }: Row, at: number): boolean => host === 'b' && at % 23 === 0;
     const isLate = ({ host }: Row, at: number): boolean => host === 'b' && at % 29 === 1;
     await table.write(
       rows.flatMap((row, at) => (isReplaced(row, at) ? stale(row) : isLate(row, at) ? [] : row)),
     );
-    await table.seal({ cut: false });
-    await table.compact(['0', '1']);
+    await table.seal({ cut: false, slots: ['0', '1'] });
     await table.write(
       rows.filter((row, at) => isReplaced(row, at) || isLate(row, at)),
       { version: 2 },
@@ -276,8 +275,11 @@ export async function loadLayouts(database: Database, dataset: Dataset): Promise
     await HISTORIES[layout](new TableWriter(database, layout), dataset);
   }
   await database.settle();
-  const { id } = catalog.own.table({ database: 'iot', table: 'retiled' satisfies Layout });
   const isDivided = ({ objects }: Tile): boolean =>
     objects.filter(({ series }) => series && series.slot !== UNSPLIT).length > 1;
-  if (!catalog.state.tiles.resident(id).some(isDivided)) throw new Error('no tile is re-tiled');
+  for (const table of ['retiled', 'corrected'] satisfies Layout[]) {
+    const { id } = catalog.own.table({ database: 'iot', table });
+    if (!catalog.state.tiles.resident(id).some(isDivided))
+      throw new Error(`${table} is not divided by series`);
+  }
 }

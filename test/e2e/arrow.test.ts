@@ -17,7 +17,7 @@ import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { asyncBufferFromFile, parquetMetadata, parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { ArrowReader } from '../../src/formats/arrow-reader.ts';
+import { ArrowReader } from '../../src/codecs/arrow/arrow-reader.ts';
 import { awsSigner } from '../support/aws-signer.ts';
 import {
   FAILS_LATE,

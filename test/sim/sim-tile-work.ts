@@ -29,6 +29,7 @@ export async function sealBusiestTile(world: World, table: string): Promise<void
 async function workOn(world: World, { id, objects }: Tile, random: Random): Promise<void> {
   const { work } = world;
   const kind = random.integer(10);
+  if (kind < 2) return await work.seal(id, { roll: true, slots: ['0', '1', '2'] });
   if (kind < 4) return await work.seal(id, { roll: true });
   if (kind < 5) return await work.seal(id);
   if (kind < 8) return await work.run(id, { kind: 'cut', parts: 1 + random.integer(4) });

@@ -1,6 +1,6 @@
 /** Encodes records for LoadColumns. */
-import type { BuiltRecord, ColumnBatch } from '../../src/formats/api.ts';
-import { ColumnWriter } from '../../src/formats/columns/column-writer.ts';
+import type { BuiltRecord, ColumnBatch } from '../../src/codecs/columns/api.ts';
+import { ColumnWriter } from '../../src/codecs/columns/column-writer.ts';
 
 /** The id of a row is the index of its record. */
 export function columnBatches(records: readonly BuiltRecord[]): readonly ColumnBatch[] {

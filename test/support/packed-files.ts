@@ -6,7 +6,7 @@ import {
   openSources,
   type Survey,
   surveyFiles,
-} from '../../src/formats/import/api.ts';
+} from '../../src/import/send/api.ts';
 
 export function littleEndian(bytes: number, value: number): Buffer {
   const buffer = Buffer.alloc(bytes);

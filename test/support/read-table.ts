@@ -1,15 +1,19 @@
 /** Reads a whole in-memory file as an import does, for tests of the resulting rows. */
 
-import type { BuiltRecord } from '../../src/formats/built-record.ts';
-import { findCsvLayout } from '../../src/formats/csv-layout.ts';
-import { CsvRows } from '../../src/formats/csv-rows.ts';
-import { textKind } from '../../src/formats/file-kind.ts';
-import { type Guess, guessMapping, type MappingHints } from '../../src/formats/guess-mapping.ts';
-import { JsonRows } from '../../src/formats/json-rows.ts';
-import { RecordBuilder } from '../../src/formats/record-builder.ts';
-import type { SourceRow } from '../../src/formats/rows.ts';
-import { TableProfile } from '../../src/formats/table-profile.ts';
-import { TextDecoding } from '../../src/formats/text-encoding.ts';
+import type { BuiltRecord } from '../../src/codecs/columns/built-record.ts';
+import { TextDecoding } from '../../src/codecs/text/text-encoding.ts';
+import { findCsvLayout } from '../../src/import/detect/csv-layout.ts';
+import { textKind } from '../../src/import/detect/file-kind.ts';
+import {
+  type Guess,
+  guessMapping,
+  type MappingHints,
+} from '../../src/import/infer/guess-mapping.ts';
+import { TableProfile } from '../../src/import/infer/table-profile.ts';
+import { CsvRows } from '../../src/import/read/csv-rows.ts';
+import { JsonRows } from '../../src/import/read/json-rows.ts';
+import type { SourceRow } from '../../src/import/read/rows.ts';
+import { RecordBuilder } from '../../src/import/send/record-builder.ts';
 
 const NO_HINTS: MappingHints = { time: {}, dimensions: {}, measures: {}, skipped: [] };
 

@@ -9,9 +9,9 @@
  * in which a sender lists them does not change the series.
  */
 import { OTLP_ATTRIBUTE_DEPTH_MAX } from '../../base/limits/requests.ts';
+import { BYTES, FIXED64, VARINT } from '../../codecs/protobuf/api.ts';
 import { type JsonValue, stringifyExact } from '../../http/json.ts';
 import type { Label } from '../common/metric-series.ts';
-import { BYTES, FIXED64, VARINT } from '../common/protobuf-cursor.ts';
 import { EMPTY, type Field, fieldsOf, integerOf, PointError, stringOf } from './fields.ts';
 
 const KEY = 1 * 8 + BYTES;

@@ -9,7 +9,7 @@
  * integers and doubles. An integer that a double may round is also kept as name_exact.
  */
 import { OTLP_MESSAGE_BYTES_MAX } from '../../base/limits/requests.ts';
-import { BYTES, FIXED64, malformed, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
+import { BYTES, FIXED64, malformed, ProtobufCursor, VARINT } from '../../codecs/protobuf/api.ts';
 import type { PointCursor } from './export-request.ts';
 import { type Field, fieldsOf, PointError } from './fields.ts';
 

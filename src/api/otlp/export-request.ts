@@ -12,7 +12,7 @@
  * reads one field at a time, so that the caller can pause anywhere.
  */
 import { ServiceError } from '../../base/errors.ts';
-import { BYTES, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
+import { BYTES, ProtobufCursor, VARINT } from '../../codecs/protobuf/api.ts';
 import { EMPTY, integerOf } from './fields.ts';
 
 /** `unknown` is a metric without data, or with a type from a later version of the protocol. */

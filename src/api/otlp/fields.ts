@@ -3,7 +3,7 @@
  * and may come in any order, so each is returned as a view of the body.
  */
 import { isUtf8 } from 'node:buffer';
-import { malformed, ProtobufCursor, VARINT_BYTES_MAX } from '../common/protobuf-cursor.ts';
+import { malformed, ProtobufCursor, VARINT_BYTES_MAX } from '../../codecs/protobuf/api.ts';
 
 export interface Field {
   /** The field number × 8 + the wire type. */

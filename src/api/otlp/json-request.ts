@@ -9,9 +9,9 @@ import {
   OTLP_BODY_BYTES_MAX,
   OTLP_JSON_DEPTH_MAX,
 } from '../../base/limits/requests.ts';
+import { ProtobufWriter } from '../../codecs/protobuf/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { decodeUtf8, serializationError } from '../../http/json.ts';
-import { ProtobufWriter } from '../common/protobuf-writer.ts';
 import { EXPECTED, type Scalar, writeScalar } from './json-scalars.ts';
 import { isMessage, type JsonField, type JsonMessage, MESSAGES } from './json-schema.ts';
 

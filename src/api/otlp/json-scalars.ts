@@ -2,8 +2,9 @@
  * Encodes the scalar values of OTLP's JSON as protobuf fields. Numbers may be written as numbers or
  * as strings, and 64-bit integers keep all their digits either way.
  */
+
+import type { ProtobufWriter } from '../../codecs/protobuf/api.ts';
 import { exactInteger } from '../../http/json.ts';
-import type { ProtobufWriter } from '../common/protobuf-writer.ts';
 import type { ScalarType } from './json-schema.ts';
 
 /** A number is kept as it was written. */

@@ -8,8 +8,8 @@
 import { OTLP_MESSAGE_BYTES_MAX } from '../../base/limits/requests.ts';
 import { SERIES_BYTES_MAX } from '../../base/limits/write.ts';
 import { utf8Length } from '../../catalog/api.ts';
+import { BYTES } from '../../codecs/protobuf/api.ts';
 import { type Label, NAME_LABEL } from '../common/metric-series.ts';
-import { BYTES } from '../common/protobuf-cursor.ts';
 import { byName, labelOf, repeatedField } from './attributes.ts';
 import type { Metric, MetricType } from './export-request.ts';
 import { PointError, stringOf } from './fields.ts';

@@ -6,9 +6,10 @@
  *
  * Clients retry after 429, 502, 503 and 504, and drop the request after any other failure.
  */
+
+import { ProtobufWriter } from '../../codecs/protobuf/api.ts';
 import type { HttpPage } from '../../http/buffered-route.ts';
 import type { RequestHeaders } from '../../http/route.ts';
-import { ProtobufWriter } from '../common/protobuf-writer.ts';
 import type { Refusal } from '../common/protocol-endpoint.ts';
 
 export const PROTOBUF = 'application/x-protobuf';

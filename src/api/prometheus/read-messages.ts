@@ -7,8 +7,7 @@
  *
  * Responses contain samples, which every client accepts, rather than streamed chunks.
  */
-import { BYTES, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
-import { ProtobufWriter } from '../common/protobuf-writer.ts';
+import { BYTES, ProtobufCursor, ProtobufWriter, VARINT } from '../../codecs/protobuf/api.ts';
 import { MATCHES, type Matcher, type ReadQuery } from './read-statement.ts';
 
 const QUERY = 1 * 8 + BYTES;

@@ -10,9 +10,8 @@
  */
 import { ServiceError } from '../../base/errors.ts';
 import { BODY_BYTES_PER_TURN, REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { BYTES, ProtobufCursor, ProtobufWriter } from '../../codecs/protobuf/api.ts';
 import { nextTurn } from '../../host/timers.ts';
-import { BYTES, ProtobufCursor } from '../common/protobuf-cursor.ts';
-import { ProtobufWriter } from '../common/protobuf-writer.ts';
 
 const SYMBOL = 4 * 8 + BYTES;
 const TIME_SERIES = 5 * 8 + BYTES;

@@ -13,8 +13,8 @@
 import type { BytesCache } from '../../base/bytes-cache.ts';
 import { multiplyInt64 } from '../../base/int64.ts';
 import { ENCODED_SERIES_BYTES_MAX } from '../../base/limits/requests.ts';
+import { BYTES, FIXED64, ProtobufCursor, VARINT } from '../../codecs/protobuf/api.ts';
 import { type BatchWriter, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
-import { BYTES, FIXED64, ProtobufCursor, VARINT } from '../common/protobuf-cursor.ts';
 import type { BodyReader } from '../common/write-body.ts';
 import type { WriteReport } from '../common/write-report.ts';
 import { decodeMetricSeries } from './series-labels.ts';

@@ -10,7 +10,7 @@
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { distinctNames } from '../../formats/api.ts';
+import { distinctNames } from '../../codecs/text/api.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import { errorResponse } from '../../http/respond.ts';
 import type { SqlType } from '../../query/analyse/api.ts';

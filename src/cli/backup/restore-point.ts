@@ -2,7 +2,7 @@
 
 import type { Loss } from '../../backup/api.ts';
 import { BACKUP_CLOCK_TOLERANCE_MS } from '../../base/limits/backup.ts';
-import { readTime, UTC } from '../../formats/api.ts';
+import { readTime, UTC } from '../../import/api.ts';
 import {
   describeTimeline,
   isoTime,

@@ -1,7 +1,7 @@
 /**
  * A lazily loaded cache of databases, tables and columns, for completion and for name suggestions.
  */
-import type { TextRow } from '../../formats/api.ts';
+import type { TextRow } from '../../codecs/text/api.ts';
 import type { ColumnRef } from '../../query/analyse/api.ts';
 import {
   describedColumn,

@@ -1,11 +1,11 @@
 /** Reports how an import reads the structure of its files, and what it leaves out. */
-import { type IgnoredInput, lacksZone, type Mapping } from '../../formats/api.ts';
+import { type IgnoredInput, lacksZone, type Mapping } from '../../import/api.ts';
 import {
   describeIgnored,
   locationOf,
   type SourceFile,
   type Survey,
-} from '../../formats/import/api.ts';
+} from '../../import/send/api.ts';
 import { usage } from './import-flags.ts';
 
 export function printIgnored(ignored: readonly IgnoredInput[]): void {

@@ -20,8 +20,8 @@ import {
   type SourceColumn,
   type TimeFormat,
   timeNotes,
-} from '../../formats/api.ts';
-import type { SourceFile } from '../../formats/import/api.ts';
+} from '../../import/api.ts';
+import type { SourceFile } from '../../import/send/api.ts';
 import { aligned, printable } from '../inspect/text.ts';
 
 const SEPARATOR_NAMES: Readonly<Record<string, string>> = {

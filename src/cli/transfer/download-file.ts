@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { asyncBufferFromFile, parquetMetadataAsync, parquetSchema } from 'hyparquet';
-import { ArrowReader } from '../../formats/api.ts';
+import { ArrowReader } from '../../codecs/arrow/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { requestResult, ServerError, type StreamedQuery } from './result-stream.ts';
 

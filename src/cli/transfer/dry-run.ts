@@ -6,8 +6,8 @@
  */
 import { larger, smaller } from '../../base/arithmetic.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { ColumnReader, recordsOf } from '../../formats/api.ts';
-import { importBatches, type RejectedRow } from '../../formats/import/api.ts';
+import { ColumnReader, recordsOf } from '../../codecs/columns/api.ts';
+import { importBatches, type RejectedRow } from '../../import/send/api.ts';
 import { RecordChecker } from '../../ingest/api.ts';
 import { ColumnLoads } from '../../jobs/api.ts';
 import { EXIT } from '../exit.ts';

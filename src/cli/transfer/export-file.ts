@@ -10,14 +10,14 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { paginateQuery } from '@aws-sdk/client-timestream-query';
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
-import { readRows } from '../../engine/api.ts';
 import {
   type ColumnHead,
   distinctNames,
   formulaCount,
-  type Mapping,
   type TextRow,
-} from '../../formats/api.ts';
+} from '../../codecs/text/api.ts';
+import { readRows } from '../../engine/api.ts';
+import type { Mapping } from '../../import/api.ts';
 import { datumText, typeName } from '../datum.ts';
 import type { ExportKind } from '../flags.ts';
 import {

@@ -9,8 +9,8 @@ import type {
   RetentionProperties,
   Schema,
 } from '@aws-sdk/client-timestream-write';
-import type { FileKind, Mapping } from '../../formats/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
+import type { FileKind, Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ExportKind } from '../flags.ts';

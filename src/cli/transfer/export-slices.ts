@@ -4,7 +4,7 @@
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import type { Nanos } from '../../base/brand.ts';
-import { readNanos } from '../../formats/api.ts';
+import { readNanos } from '../../import/api.ts';
 import { nanosText } from '../inspect/text.ts';
 import { rowsOf } from './target-table.ts';
 

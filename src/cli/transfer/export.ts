@@ -14,13 +14,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { quotedName } from '../../base/sql-quotes.ts';
-import {
-  distinctNames,
-  type Mapping,
-  type MeasureColumn,
-  readTime,
-  UTC,
-} from '../../formats/api.ts';
+import { distinctNames } from '../../codecs/text/api.ts';
+import { type Mapping, type MeasureColumn, readTime, UTC } from '../../import/api.ts';
 import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { exitWith } from '../exit.ts';

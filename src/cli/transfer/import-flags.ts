@@ -1,15 +1,15 @@
 /** The flags of `tessera import`, checked and turned into hints for the guess. */
 import { readFileSync } from 'node:fs';
 import { STORED_TYPES, type StoredType } from '../../base/types.ts';
+import { encodingByName } from '../../codecs/text/api.ts';
 import {
-  encodingByName,
   type Mapping,
   type MappingHints,
   mappingError,
   type NamedOrFixed,
   zoneNamed,
-} from '../../formats/api.ts';
-import type { SourceHints } from '../../formats/import/api.ts';
+} from '../../import/api.ts';
+import type { SourceHints } from '../../import/send/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ImportFlags } from '../flags.ts';
 

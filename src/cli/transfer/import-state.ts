@@ -7,9 +7,9 @@
  * creation time, so its import starts over.
  */
 import { readFileSync, rmSync } from 'node:fs';
-import type { Mapping } from '../../formats/api.ts';
-import type { ImportPosition, SourceFile } from '../../formats/import/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
+import type { Mapping } from '../../import/api.ts';
+import type { ImportPosition, SourceFile } from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
 
 /** The properties that must match for an import to resume. */

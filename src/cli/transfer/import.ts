@@ -8,9 +8,9 @@
  */
 import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
-import { type IgnoredInput, withFormerNames } from '../../formats/api.ts';
-import { type SourceFile, type SourceHints, withFileNames } from '../../formats/import/api.ts';
 import { randomId } from '../../host/random-id.ts';
+import { type IgnoredInput, withFormerNames } from '../../import/api.ts';
+import { type SourceFile, type SourceHints, withFileNames } from '../../import/send/api.ts';
 import {
   findServer,
   printTarget,

@@ -4,7 +4,7 @@
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { quotedName } from '../../base/sql-quotes.ts';
-import type { Mapping } from '../../formats/api.ts';
+import type { Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { printable } from '../inspect/text.ts';
 import { rowsOf, SINGLE_MEASURE, type TableShape } from './target-table.ts';

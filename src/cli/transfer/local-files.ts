@@ -3,7 +3,7 @@ import { open, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import type { IgnoredInput } from '../../formats/api.ts';
+import type { IgnoredInput } from '../../import/api.ts';
 import {
   FileError,
   type FileStore,
@@ -11,7 +11,7 @@ import {
   openTable,
   type SourceFile,
   type SourceHints,
-} from '../../formats/import/api.ts';
+} from '../../import/send/api.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 

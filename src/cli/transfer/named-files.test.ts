@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import type { IgnoredInput } from '../../formats/api.ts';
+import type { IgnoredInput } from '../../import/api.ts';
 import { openDirectory } from './named-files.ts';
 
 test('every file in a directory is opened or listed as ignored', async () => {

@@ -3,8 +3,8 @@ import { createWriteStream, mkdtempSync, readdirSync, rmSync, statSync } from 'n
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { type IgnoredInput, whyIgnored } from '../../formats/api.ts';
-import { type SourceFile, type SourceHints, whyNoTable } from '../../formats/import/api.ts';
+import { type IgnoredInput, whyIgnored } from '../../import/api.ts';
+import { type SourceFile, type SourceHints, whyNoTable } from '../../import/send/api.ts';
 import { localFiles, openFile } from './local-files.ts';
 
 const INPUT = '-';

@@ -3,7 +3,7 @@
  * outcome per row. Amazon Timestream and older servers receive WriteRecords requests.
  */
 import { type TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
-import { type BatchOutcome, RowSender } from '../../formats/import/api.ts';
+import { type BatchOutcome, RowSender } from '../../import/send/api.ts';
 import { replaceBody } from '../replace-body.ts';
 import { RequestSender, type VersionedTable } from './request-sender.ts';
 import { transferBackoff, waitToRetry } from './retry-policy.ts';

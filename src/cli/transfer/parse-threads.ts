@@ -4,14 +4,14 @@
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
+import { post } from '../../host/thread-messages.ts';
 import {
   type Block,
   type BlockFormat,
   type BlockParsers,
   localParsers,
   type ParsedBlock,
-} from '../../formats/import/api.ts';
-import { post } from '../../host/thread-messages.ts';
+} from '../../import/send/api.ts';
 import type { ParseRequest } from './parse-thread.ts';
 
 /** The first bytes are parsed in the main thread, which takes less time than starting another. */

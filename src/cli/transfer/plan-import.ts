@@ -1,6 +1,6 @@
 /** Plans an import: how its files are parsed and how their columns are mapped. */
 import { writeFileSync } from 'node:fs';
-import { type Mapping, type MappingHints, mappedColumns } from '../../formats/api.ts';
+import { type Mapping, type MappingHints, mappedColumns } from '../../import/api.ts';
 import {
   columnsOf,
   fileNames,
@@ -10,7 +10,7 @@ import {
   scanMappedFiles,
   surveyFiles,
   surveyMapping,
-} from '../../formats/import/api.ts';
+} from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
 import type { ImportFlags } from '../flags.ts';
 import { checkStatedZones, printLayout } from './describe-layout.ts';

@@ -4,8 +4,8 @@
  * meaning, so that they can be imported again.
  */
 import { appendFileSync, existsSync, rmSync, truncateSync } from 'node:fs';
-import { csvLine, escapeFormula, startsLikeFormula } from '../../formats/api.ts';
-import type { RejectedRow } from '../../formats/import/api.ts';
+import { csvLine, escapeFormula, startsLikeFormula } from '../../codecs/text/api.ts';
+import type { RejectedRow } from '../../import/send/api.ts';
 import { printable } from '../inspect/text.ts';
 import { rowsText } from './progress.ts';
 

@@ -11,9 +11,9 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
-import { type BuiltRecord, type ColumnBatch, recordsOf } from '../../formats/api.ts';
-import type { Sent } from '../../formats/import/api.ts';
+import { type BuiltRecord, type ColumnBatch, recordsOf } from '../../codecs/columns/api.ts';
 import type { Backoff } from '../../host/backoff.ts';
+import type { Sent } from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { replaceBody } from '../replace-body.ts';
 import { waitToRetry } from './retry-policy.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Mapping } from '../../formats/api.ts';
+import type { Mapping } from '../../import/api.ts';
 import { pointWriter } from './row-writers.ts';
 
 test('line protocol export rejects a name that would make the line a comment', () => {

@@ -6,14 +6,8 @@
  *   json    one object a line, without the columns that have no value
  *   lines   line protocol; fields `measure_value::double` are records with a single measure
  */
-import {
-  type ColumnHead,
-  csvLine,
-  jsonObjects,
-  type Mapping,
-  readNanos,
-  type TextRow,
-} from '../../formats/api.ts';
+import { type ColumnHead, csvLine, jsonObjects, type TextRow } from '../../codecs/text/api.ts';
+import { type Mapping, readNanos } from '../../import/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 
 export interface RowWriter {

@@ -10,7 +10,7 @@ import {
   importBatches,
   type RejectedRow,
   writeBatches,
-} from '../../formats/import/api.ts';
+} from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { TableSettings } from './export-manifest.ts';

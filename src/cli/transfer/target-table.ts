@@ -12,7 +12,7 @@ import {
 import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import type { MeasureType, StoredType } from '../../base/types.ts';
-import type { Mapping, TableColumn } from '../../formats/api.ts';
+import type { Mapping, TableColumn } from '../../import/api.ts';
 import { callOperation } from '../call-operation.ts';
 import { datumText } from '../datum.ts';
 import { ensureDatabase, type TableName } from '../demo/write.ts';

@@ -10,8 +10,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import type { IgnoredInput } from '../../formats/api.ts';
-import { partitionsOf, type SourceFile } from '../../formats/import/api.ts';
+import type { IgnoredInput } from '../../import/api.ts';
+import { partitionsOf, type SourceFile } from '../../import/send/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { openPlain } from './local-files.ts';
 

@@ -16,7 +16,8 @@ export const TUNING_OPTIONS = [
     min: 16,
     max: 100_000_000,
     default: 2_000_000,
-    description: 'rows in a tile of the memory store before a new tile is started',
+    description:
+      'rows in a tile of the memory store before a new tile is started; up to 20 times as many with many short series',
   },
   {
     name: 'resident-tiles',

@@ -4,7 +4,7 @@
  */
 import type { StoredType } from '../../base/types.ts';
 import { type Attribute, attributeNameError } from '../../catalog/api.ts';
-import { UNNAMED } from '../../formats/api.ts';
+import { UNNAMED } from '../../codecs/columns/api.ts';
 import { valueCountError } from '../record-rules.ts';
 import { MULTI, TIMESTAMP, typeName, VARCHAR, valueBytes, WIRE_TYPES } from '../value-type.ts';
 

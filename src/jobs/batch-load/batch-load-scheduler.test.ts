@@ -318,6 +318,12 @@ test('the report has the lines of each reason, and good rows are stored', async 
   });
 });
 
+test('a rejected record is reported with its own file', async () => {
+  await put(`time,host,cpu\n${START_MS + 86_400_000},a,1\n`);
+  await put(`time,host,cpu\n${START_MS},b,1\n`, 'in/b.csv');
+  expect((await load(MULTI)).report.fileErrors).toMatchObject([{ fileName: 'in/a.csv' }]);
+});
+
 test('a task without files, and one whose table is gone, say so', async () => {
   const { report } = await load(MULTI);
   expect(report.taskErrors).toEqual([

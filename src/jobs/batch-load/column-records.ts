@@ -6,7 +6,7 @@
  */
 import type { BytesCache } from '../../base/bytes-cache.ts';
 import { MEASURE_VALUE_BYTES_MAX } from '../../base/limits/write.ts';
-import { type BatchColumn, type ColumnReader } from '../../formats/api.ts';
+import type { BatchColumn, ColumnReader } from '../../codecs/columns/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { type BatchWriter, type RecordBatch, Series, typeCode } from '../../ingest/api.ts';
 import { MeasureShapes, type ShapeNode } from '../measure-shapes.ts';

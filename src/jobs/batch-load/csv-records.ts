@@ -16,9 +16,10 @@ import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
 import { BATCH_LOAD_QUOTED_CHARS_MAX } from '../../base/limits/batch-load.ts';
 import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
 import { measureNameError } from '../../catalog/api.ts';
-import { type CsvReader, readTime, UTC } from '../../formats/api.ts';
+import type { CsvReader } from '../../codecs/csv/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
+import { readTime, UTC } from '../../import/api.ts';
 import {
   type BatchWriter,
   BIGINT,

@@ -10,13 +10,9 @@
  * Other common file formats are reported by name instead of being parsed as text.
  */
 import type { CsvConfiguration } from '../../catalog/api.ts';
-import {
-  type CsvFormat,
-  CsvReader,
-  isParquet,
-  otherFile,
-  TextDecoding,
-} from '../../formats/api.ts';
+import { type CsvFormat, CsvReader } from '../../codecs/csv/api.ts';
+import { TextDecoding } from '../../codecs/text/api.ts';
+import { isParquet, otherFile } from '../../import/api.ts';
 import type { ByteRange } from '../../substrate/buckets/api.ts';
 import { isGzip, unpacked } from './unpacked.ts';
 

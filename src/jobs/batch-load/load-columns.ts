@@ -3,7 +3,7 @@
  * rejected before any of its rows is stored. Timestamps follow the rules of WriteRecords.
  */
 import { BytesCache } from '../../base/bytes-cache.ts';
-import { ColumnReader } from '../../formats/api.ts';
+import { ColumnReader } from '../../codecs/columns/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { chargeSeries, type Ingest, type Series } from '../../ingest/api.ts';

@@ -4,7 +4,7 @@
  */
 import { validation } from '../../base/errors.ts';
 import type { CsvConfiguration, LoadModel } from '../../catalog/api.ts';
-import { CsvReader } from '../../formats/api.ts';
+import { CsvReader } from '../../codecs/csv/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import { mappingsOf } from '../measure-mappings.ts';

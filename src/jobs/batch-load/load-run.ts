@@ -32,7 +32,7 @@ import {
   mergeLoadErrors,
   type TableName,
 } from '../../catalog/api.ts';
-import { CsvReader } from '../../formats/api.ts';
+import { CsvReader } from '../../codecs/csv/api.ts';
 import { Backoff, type RetryPolicy } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';

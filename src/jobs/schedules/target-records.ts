@@ -10,7 +10,7 @@
  * else.
  */
 import type { MixedMapping, ScalarValueType, ScheduledTarget } from '../../catalog/api.ts';
-import { UNNAMED } from '../../formats/api.ts';
+import { UNNAMED } from '../../codecs/columns/api.ts';
 import {
   BIGINT,
   BOOLEAN,

@@ -2,7 +2,7 @@
  * Copies the typed rows of a query into the records of a writer. NULL means that the record lacks
  * the dimension or measure.
  */
-import { UNNAMED } from '../../formats/api.ts';
+import { UNNAMED } from '../../codecs/columns/api.ts';
 import { type BatchWriter, type MeasureValue, typeCode } from '../../ingest/api.ts';
 import type { TableColumn } from '../../query/analyse/api.ts';
 import type { ResultRow } from '../../query/execute/api.ts';

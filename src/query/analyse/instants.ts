@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../base/assert.ts';
-import { zoneNamed } from '../../formats/api.ts';
+import { zoneNamed } from '../../import/api.ts';
 import { coerce } from './build.ts';
 import { resolveFunction } from './functions/registry.ts';
 import { anyWithin, mapOperands } from './tree.ts';

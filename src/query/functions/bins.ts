@@ -12,7 +12,7 @@
  */
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
 import { FILL_BINS_MAX, FILL_ROWS_MAX } from '../../base/limits/query.ts';
-import type { TimeZone } from '../../formats/api.ts';
+import type { TimeZone } from '../../import/api.ts';
 import { addMonthsToDays, checkedNanos, civilFromDays, NANOS_PER_DAY } from './calendar.ts';
 import { defineFunctions } from './define-functions.ts';
 import { zoneOf } from './zones.ts';

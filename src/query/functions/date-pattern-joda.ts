@@ -8,7 +8,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { withPatternCache } from '../../base/text/pattern-cache.ts';
-import { timeZone } from '../../formats/api.ts';
+import { timeZone } from '../../import/api.ts';
 import {
   calendarName,
   clockHour12,

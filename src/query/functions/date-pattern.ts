@@ -7,7 +7,7 @@
  * has several kinds of date, an ISO week date takes precedence over a day of the year, and that
  * over month and day.
  */
-import type { TimeZone } from '../../formats/api.ts';
+import type { TimeZone } from '../../import/api.ts';
 import {
   civilFromDays,
   dayOfYear,

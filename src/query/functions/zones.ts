@@ -3,7 +3,7 @@
  */
 import { floorDiv } from '../../base/arithmetic.ts';
 import { withPatternCache } from '../../base/text/pattern-cache.ts';
-import { fixedZone, zoneNamed } from '../../formats/api.ts';
+import { fixedZone, zoneNamed } from '../../import/api.ts';
 import { checkedNanos } from './calendar.ts';
 
 const SECOND = 1_000_000_000n;

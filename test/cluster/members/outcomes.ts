@@ -1,7 +1,7 @@
 /** Any member reports the outcome of each record, regardless of which member owns its shard. */
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
-import { type BatchOutcome, RowSender } from '../../../src/formats/import/api.ts';
+import { type BatchOutcome, RowSender } from '../../../src/import/send/api.ts';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
 import { columnBatches } from '../../support/column-batches.ts';
 import { signedHeaders } from '../../support/sign.ts';

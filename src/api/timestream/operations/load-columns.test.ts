@@ -3,10 +3,10 @@ import { expect, test, vi } from 'vitest';
 import { columnBatches } from '../../../../test/support/column-batches.ts';
 import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
 import { batchToJson } from '../../../cluster/forwarded-json.ts';
-import { mergeRecords } from '../write-records/merge.ts';
-import type { BuiltRecord } from '../../../formats/api.ts';
+import type { BuiltRecord } from '../../../codecs/columns/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { WriteRecordsDecoder } from '../write-records/decoder.ts';
+import { mergeRecords } from '../write-records/merge.ts';
 import { loadColumns } from './load-columns.ts';
 
 type Values = NonNullable<BuiltRecord['MeasureValues']>;

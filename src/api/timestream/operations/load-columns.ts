@@ -1,6 +1,6 @@
 /**
  * LoadColumns: writes typed rows, which are sent as one or more binary column batches
- * (load-batches.ts, formats/columns/column-format.ts). Imports use it.
+ * (load-batches.ts, codecs/columns/column-format.ts). Imports use it.
  */
 import { ColumnLoads } from '../../../jobs/api.ts';
 import type { Handler, Needs } from '../operation.ts';

@@ -10,7 +10,7 @@ import { afterAll, expect, test } from 'vitest';
 import { damagedCopies, errorOf } from '../../../../test/support/damaged-files.ts';
 import { storeOf } from '../../../../test/support/packed-files.ts';
 import { withEngine } from '../../../cli/transfer/local-engine.ts';
-import { openParquet } from '../../../formats/parquet-reader.ts';
+import { openParquet } from '../../../import/read/parquet-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { checkRuns, readerOf } from './page-values.ts';
 

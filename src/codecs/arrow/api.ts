@@ -1,0 +1,2 @@
+/** Reads the Arrow streams of query results. */
+export { type ArrowBatch, type ArrowField, ArrowReader } from './arrow-reader.ts';

@@ -1,0 +1,214 @@
+/**
+ * Validates a column batch (column-format.ts) and locates its contents. Once a reader exists, every
+ * offset and index in the batch is in range. The rules for names and records are not checked here.
+ */
+import { type ServiceError, validation } from '../../base/errors.ts';
+import {
+  COLUMN_BATCH_COLUMNS_MAX,
+  COLUMN_BATCH_NAME_BYTES_MAX,
+  COLUMN_BATCH_ROWS_MAX,
+  COLUMN_BATCH_SERIES_BYTES_MAX,
+} from '../../base/limits/batch-load.ts';
+import type { BuiltRecord } from './built-record.ts';
+import {
+  COLUMN_FORMAT_VERSION,
+  COLUMN_TYPES,
+  UNNAMED,
+  VALUE_BYTES,
+  type ValueType,
+} from './column-format.ts';
+
+/** Bytes that are validated between two pauses, which is at most a few milliseconds of work. */
+const BYTES_PER_STEP = 64 * 1024;
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+export interface BatchColumn {
+  readonly name: string;
+  readonly type: ValueType;
+  /** The offset of the validity bitmap, or -1 if every row has a value. */
+  readonly bitmapAt: number;
+  readonly valuesAt: number;
+  readonly valueBytes: number;
+  readonly dictionary: readonly string[];
+  /** The UTF-8 length of each string in the dictionary. */
+  readonly dictionaryBytes: readonly number[];
+}
+
+export class ColumnReader {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  rows = 0;
+  /** The offset of each series, followed by that of the rows' series indexes. */
+  readonly seriesOffsets: number[] = [];
+  seriesIndexesAt = 0;
+  timesAt = 0;
+  readonly columns: BatchColumn[] = [];
+  #at = 0;
+  #pausedAt = 0;
+
+  private constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  /** Throws ValidationException for a malformed batch. A server yields its thread in `pause`. */
+  static async open(bytes: Uint8Array, pause?: () => Promise<void>): Promise<ColumnReader> {
+    const reader = new ColumnReader(bytes);
+    for (const _ of reader.#read()) await pause?.();
+    return reader;
+  }
+
+  hasValue({ bitmapAt }: Pick<BatchColumn, 'bitmapAt'>, row: number): boolean {
+    return bitmapAt < 0 || (this.bytes[bitmapAt + (row >> 3)]! & (1 << (row & 7))) !== 0;
+  }
+
+  seriesIndex(row: number): number {
+    return this.view.getUint16(this.seriesIndexesAt + 2 * row, true);
+  }
+
+  /** Decodes a series. Throws ValidationException if its strings are malformed. */
+  series(index: number): Pick<BuiltRecord, 'MeasureName' | 'Dimensions'> {
+    const end = this.seriesOffsets[index + 1]!;
+    this.#at = this.seriesOffsets[index]! + 2;
+    const MeasureName = this.#string();
+    const Dimensions: BuiltRecord['Dimensions'] = [];
+    while (this.#at < end) Dimensions.push({ Name: this.#string(), Value: this.#string() });
+    if (this.#at > end) throw malformed(`the strings of series ${index} exceed its length`);
+    return { Dimensions, MeasureName };
+  }
+
+  *#read(): Generator<void> {
+    const version = this.#u8();
+    if (version !== COLUMN_FORMAT_VERSION) throw malformed(`version ${version} is not supported`);
+    const rows = this.#count('rows', COLUMN_BATCH_ROWS_MAX);
+    const series = this.#count('series', rows);
+    const columns = this.#count('columns', COLUMN_BATCH_COLUMNS_MAX);
+    this.rows = rows;
+    for (let index = 0; index < series; index++) {
+      this.seriesOffsets.push(this.#at);
+      this.#skip(this.#count('bytes in a series', COLUMN_BATCH_SERIES_BYTES_MAX));
+    }
+    this.seriesOffsets.push(this.#at);
+    this.seriesIndexesAt = this.#skip(2 * rows);
+    for (let row = 0; row < rows; row++) {
+      if (this.seriesIndex(row) >= series) throw malformed(`row ${row} has an unknown series`);
+    }
+    this.timesAt = this.#skip(8 * rows);
+    for (let index = 0; index < columns; index++) {
+      this.columns.push(yield* this.#column(index));
+      if (this.#isPauseDue()) yield;
+    }
+    if (this.#at < this.bytes.length) throw malformed('there are bytes after the last column');
+  }
+
+  *#column(index: number): Generator<void, BatchColumn> {
+    const name = this.#string(COLUMN_BATCH_NAME_BYTES_MAX);
+    const type = COLUMN_TYPES[this.#u8() - 1];
+    if (type === undefined) throw malformed(`column ${index} has an unknown type`);
+    const hasBitmap = this.#u8();
+    if (hasBitmap > 1) throw malformed(`column ${index} has an unknown validity encoding`);
+    const bitmapAt = hasBitmap === 1 ? this.#skip(Math.ceil(this.rows / 8)) : -1;
+    const values = bitmapAt < 0 ? this.rows : this.#countValues(bitmapAt);
+    const dictionary: string[] = [];
+    const dictionaryBytes: number[] = [];
+    const strings = type === 'VARCHAR' ? this.#count('strings in a dictionary', values) : 0;
+    while (dictionary.length < strings) {
+      const start = this.#at + 2;
+      dictionary.push(this.#string());
+      dictionaryBytes.push(this.#at - start);
+      if (this.#isPauseDue()) yield;
+    }
+    const valueBytes = VALUE_BYTES[type];
+    const valuesAt = this.#skip(values * valueBytes);
+    const column = { name, type, bitmapAt, valuesAt, valueBytes, dictionary, dictionaryBytes };
+    if (!this.#hasValidValues(column)) throw malformed(`column ${index} has an invalid ${type}`);
+    return column;
+  }
+
+  #countValues(bitmapAt: number): number {
+    const column = { bitmapAt };
+    let values = 0;
+    for (let row = 0; row < this.rows; row++) if (this.hasValue(column, row)) values++;
+    return values;
+  }
+
+  #hasValidValues({ type, valuesAt, dictionary }: BatchColumn): boolean {
+    const { view } = this;
+    const end = this.#at;
+    let at = valuesAt;
+    if (type === 'DOUBLE') while (at < end && Number.isFinite(view.getFloat64(at, true))) at += 8;
+    else if (type === 'BOOLEAN') while (at < end && view.getUint8(at) <= 1) at++;
+    else if (type !== 'VARCHAR') return true;
+    else while (at < end && view.getUint16(at, true) < dictionary.length) at += 2;
+    return at === end;
+  }
+
+  #isPauseDue(): boolean {
+    if (this.#at - this.#pausedAt < BYTES_PER_STEP) return false;
+    this.#pausedAt = this.#at;
+    return true;
+  }
+
+  /** Advances past some bytes, and returns their offset. */
+  #skip(length: number): number {
+    const at = this.#at;
+    if (at + length > this.bytes.length) throw malformed('it ends too early');
+    this.#at += length;
+    return at;
+  }
+
+  #u8(): number {
+    return this.bytes[this.#skip(1)]!;
+  }
+
+  #count(what: string, max: number): number {
+    const count = this.view.getUint16(this.#skip(2), true);
+    if (count > max) throw malformed(`it has ${count} ${what}, but at most ${max} are allowed`);
+    return count;
+  }
+
+  #string(bytesMax = 0xffff): string {
+    const at = this.#skip(this.#count('bytes in a name', bytesMax));
+    try {
+      return decoder.decode(this.bytes.subarray(at, this.#at));
+    } catch {
+      throw malformed(`the string at offset ${at} is not UTF-8`);
+    }
+  }
+}
+
+function malformed(problem: string): ServiceError {
+  return validation(`The column batch is malformed: ${problem}.`);
+}
+
+/** Converts a batch of a ColumnWriter to WriteRecords records, with times in nanoseconds. */
+export async function recordsOf(bytes: Uint8Array): Promise<BuiltRecord[]> {
+  const reader = await ColumnReader.open(bytes);
+  const { view, columns } = reader;
+  const series = reader.seriesOffsets.slice(1).map((_, index) => reader.series(index));
+  const offsets = columns.map(({ valuesAt }) => valuesAt);
+  return Array.from({ length: reader.rows }, (_, row): BuiltRecord => {
+    const MeasureValues: NonNullable<BuiltRecord['MeasureValues']> = [];
+    for (const [at, column] of columns.entries()) {
+      if (!reader.hasValue(column, row)) continue;
+      const Value = valueText(view, offsets[at]!, column);
+      MeasureValues.push({ Name: column.name, Value, Type: column.type });
+      offsets[at]! += column.valueBytes;
+    }
+    const { Dimensions, MeasureName } = series[reader.seriesIndex(row)]!;
+    const Time = String(view.getBigInt64(reader.timesAt + 8 * row, true));
+    const [first] = MeasureValues;
+    return first?.Name === UNNAMED
+      ? { Dimensions, MeasureName, MeasureValue: first.Value, MeasureValueType: first.Type, Time }
+      : { Dimensions, MeasureName, MeasureValues, MeasureValueType: 'MULTI', Time };
+  });
+}
+
+function valueText(view: DataView, at: number, { type, dictionary }: BatchColumn): string {
+  if (type === 'VARCHAR') return dictionary[view.getUint16(at, true)]!;
+  if (type === 'BOOLEAN') return String(view.getUint8(at) === 1);
+  if (type !== 'DOUBLE') return String(view.getBigInt64(at, true));
+  const value = view.getFloat64(at, true);
+  return Object.is(value, -0) ? '-0' : String(value);
+}

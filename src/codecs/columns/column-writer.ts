@@ -1,0 +1,183 @@
+/**
+ * Encodes rows as column batches (column-format.ts), and starts a new batch before a limit of the
+ * format or of a request is reached.
+ *
+ *   writer.beginRow();
+ *   writer.time.set(nanos);
+ *   column.set(value); writer.include(column);      for each value
+ *   writer.endRow(series, id);                      unless the row is abandoned
+ */
+import {
+  COLUMN_BATCH_COLUMNS_MAX,
+  COLUMN_BATCH_NAME_BYTES_MAX,
+  COLUMN_BATCH_ROWS_MAX,
+  COLUMN_BATCH_SERIES_BYTES_MAX,
+} from '../../base/limits/batch-load.ts';
+import { MEASURES_PER_RECORD_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import type { BuiltRecord } from './built-record.ts';
+import {
+  COLUMN_FORMAT_VERSION,
+  type ColumnBatch,
+  UNNAMED,
+  type ValueType,
+} from './column-format.ts';
+import { ByteOutput, ValueColumn } from './value-column.ts';
+
+/** With one more row and all bitmaps, a batch of this size still fits in a request of 5 MB. */
+const BATCH_BYTES = 1024 * 1024;
+const HEADER_BYTES = 7;
+
+type Dimensions = BuiltRecord['Dimensions'];
+
+/** A measure name with dimensions. All rows of a series should share one object. */
+export class EncodedSeries {
+  /** Undefined if the series is too large to be sent. */
+  readonly bytes: Uint8Array | undefined;
+  /** The series dictionary that it was last added to, and its index there. */
+  dictionary: object | undefined = undefined;
+  index = 0;
+
+  constructor(measureName: string, dimensions: Dimensions) {
+    const strings = [measureName];
+    for (const { Name, Value } of dimensions) strings.push(Name, Value);
+    const chars = strings.reduce((sum, { length }) => sum + 2 + length, 0);
+    if (chars > COLUMN_BATCH_SERIES_BYTES_MAX) return;
+    const output = new ByteOutput(3 * chars);
+    for (const each of strings) output.string(each);
+    const { written } = output;
+    if (written.length <= COLUMN_BATCH_SERIES_BYTES_MAX) this.bytes = written;
+  }
+}
+
+export class ColumnWriter {
+  readonly time = new ValueColumn('time', 'TIMESTAMP');
+  /** All columns in the order of their creation, which is their order in a batch. */
+  readonly #columns: ValueColumn[] = [];
+  readonly #columnsByName = new Map<string, ValueColumn[]>();
+  readonly #seriesCache = new WeakMap<Dimensions, Map<string, EncodedSeries>>();
+  /** The columns of the current row. Only the first `#width` entries count. */
+  readonly #row: ValueColumn[] = [];
+  #width = 0;
+  #series: Uint8Array[] = [];
+  readonly #seriesIndexes: number[] = [];
+  readonly #ids: number[] = [];
+  #usedColumns = 0;
+  #bytes = HEADER_BYTES;
+  #batches: ColumnBatch[] = [];
+
+  /** Whether the current row has no value. */
+  get isRowEmpty(): boolean {
+    return this.#width === 0;
+  }
+
+  column(name: string, type: ValueType): ValueColumn {
+    const namesakes = this.#columnsByName.get(name) ?? [];
+    for (const column of namesakes) if (column.type === type) return column;
+    const column = new ValueColumn(name, type);
+    this.#columnsByName.set(name, [...namesakes, column]);
+    this.#columns.push(column);
+    return column;
+  }
+
+  /** Series are cached by the identity of `dimensions`. */
+  series(measureName: string, dimensions: Dimensions): EncodedSeries {
+    let byName = this.#seriesCache.get(dimensions);
+    if (byName === undefined) {
+      byName = new Map();
+      this.#seriesCache.set(dimensions, byName);
+    }
+    let series = byName.get(measureName);
+    if (series === undefined) {
+      series = new EncodedSeries(measureName, dimensions);
+      byName.set(measureName, series);
+    }
+    return series;
+  }
+
+  beginRow(): void {
+    this.#width = 0;
+  }
+
+  include(column: ValueColumn): void {
+    this.#row[this.#width++] = column;
+  }
+
+  /** Adds the current row. Returns an error message instead if it cannot be encoded. */
+  endRow(series: EncodedSeries, id: number): string | undefined {
+    const error = this.#rowError(series);
+    if (error !== undefined) return error;
+    if (series.dictionary !== this.#series) {
+      series.dictionary = this.#series;
+      series.index = this.#series.push(series.bytes!) - 1;
+      this.#bytes += 2 + series.bytes!.length;
+    }
+    const row = this.#ids.push(id) - 1;
+    this.#seriesIndexes.push(series.index);
+    let bytes = this.#bytes + 2 + this.time.commit(row);
+    for (let at = 0; at < this.#width; at++) {
+      const column = this.#row[at]!;
+      if (column.count === 0) this.#usedColumns++;
+      bytes += column.commit(row);
+    }
+    this.#bytes = bytes;
+    const isWide = this.#usedColumns > COLUMN_BATCH_COLUMNS_MAX - MEASURES_PER_RECORD_MAX;
+    if (isWide || bytes > BATCH_BYTES || row + 1 === COLUMN_BATCH_ROWS_MAX) this.#closeBatch();
+    return undefined;
+  }
+
+  /** Adds a record. Returns an error message instead if it cannot be encoded. */
+  addRecord(record: BuiltRecord, id: number): string | undefined {
+    const { MeasureValueType: Type, MeasureValue: Value = '', MeasureValues = [] } = record;
+    this.beginRow();
+    const timeError = this.time.set(record.Time);
+    if (timeError !== undefined) return `The time ${timeError}.`;
+    for (const value of Type === 'MULTI' ? MeasureValues : [{ Name: UNNAMED, Value, Type }]) {
+      const column = this.column(value.Name, value.Type);
+      const error = column.set(value.Value);
+      if (error !== undefined) return `The value of ${value.Name || record.MeasureName} ${error}.`;
+      this.include(column);
+    }
+    return this.endRow(this.series(record.MeasureName, record.Dimensions), id);
+  }
+
+  /** Returns the rows that were added since the last call. */
+  take(): ColumnBatch[] {
+    if (this.#ids.length > 0) this.#closeBatch();
+    const batches = this.#batches;
+    this.#batches = [];
+    return batches;
+  }
+
+  #rowError({ bytes }: EncodedSeries): string | undefined {
+    if (bytes === undefined) {
+      return `The dimensions and the measure name take more than ${SERIES_BYTES_MAX} bytes.`;
+    }
+    if (this.#width > MEASURES_PER_RECORD_MAX) {
+      return `A multi-measure record can have at most ${MEASURES_PER_RECORD_MAX} measure values.`;
+    }
+    for (let at = 0; at < this.#width; at++) {
+      if (!this.#row[at]!.hasLongName) continue;
+      return `The name of a measure is longer than ${COLUMN_BATCH_NAME_BYTES_MAX} bytes.`;
+    }
+    return undefined;
+  }
+
+  #closeBatch(): void {
+    const rows = this.#ids.length;
+    const output = new ByteOutput(this.#bytes + this.#usedColumns * Math.ceil(rows / 8));
+    output.u8(COLUMN_FORMAT_VERSION);
+    output.u16(rows);
+    output.u16(this.#series.length);
+    output.u16(this.#usedColumns);
+    for (const series of this.#series) output.sized(series);
+    for (const index of this.#seriesIndexes) output.u16(index);
+    this.time.writeValuesTo(output);
+    for (const column of this.#columns) if (column.count > 0) column.writeTo(output, rows);
+    this.#batches.push({ bytes: output.written, ids: new Int32Array(this.#ids) });
+    this.#series = [];
+    this.#seriesIndexes.length = 0;
+    this.#ids.length = 0;
+    this.#usedColumns = 0;
+    this.#bytes = HEADER_BYTES;
+  }
+}

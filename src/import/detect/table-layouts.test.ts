@@ -1,0 +1,248 @@
+/** Headers, annotations, wide tables and partitions, from the bytes of a file to its records. */
+import { describe, expect, test } from 'vitest';
+import { storeOf, zipOf } from '../../../test/support/packed-files.ts';
+import { TextDecoding } from '../../codecs/text/text-encoding.ts';
+import type { Mapping } from '../infer/mapping.ts';
+import { readRows } from '../read/read-file.ts';
+import type { IgnoredInput } from '../read/rows.ts';
+import {
+  columnsOf,
+  describeIgnored,
+  openSources,
+  type SourceHints,
+  scanMappedFiles,
+  surveyFiles,
+  surveyMapping,
+} from '../send/api.ts';
+
+/** Surveys a file and reads it again, as an import does. Rows are objects without their nulls. */
+async function read(content: string | Uint8Array, hints: SourceHints = {}, path = 'a.csv') {
+  const store = storeOf(Buffer.from(content));
+  const skipped: IgnoredInput[] = [];
+  const survey = await surveyFiles(store, await openSources(store, { path }, hints, skipped));
+  const rows: (Record<string, string | null> | string)[] = [];
+  let declared = {};
+  for (const file of survey.files) {
+    const found = await readRows(store, file, { decoding: new TextDecoding() });
+    for await (const some of found.rows) {
+      for (const { cells, fault } of some) {
+        const entries = cells.map((cell, at) => [found.columns[at], cell]);
+        rows.push(fault ?? Object.fromEntries(entries.filter(([name, cell]) => name && cell)));
+      }
+    }
+    declared = Object.fromEntries(found.facts.declared ?? []);
+  }
+  const ignored = describeIgnored([...skipped, ...survey.ignored], true);
+  return { rows, ignored, declared, survey, file: survey.files[0]! };
+}
+
+const [T1, T2, T3] = ['2026-12-18 08:00', '2026-12-18 09:00', '2026-12-18 10:00'];
+const FIRST = `time,a,b\n${T1},1,2\n${T2},3,4\n`;
+
+describe('a repeated header is matched by name', () => {
+  test.each([
+    ['time,b,a', `${T3},6,5`, { a: '5', b: '6' }],
+    ['B,A,Time', `6,5,${T3}`, { a: '5', b: '6' }],
+    ['time,b', `${T3},6`, { b: '6' }],
+    ['Restarted\ntime,co2,a,b\n,ppm,V,V', `${T3},7,5,6`, { a: '5', b: '6', co2: '7' }],
+  ])('%j', async (header, row, values) => {
+    const { rows, file } = await read(`${FIRST}${header}\n${`${row}\n`.repeat(9)}`);
+    expect(rows).toHaveLength(11);
+    expect(rows[0]).toEqual({ time: T1, a: '1', b: '2' });
+    expect(rows[10]).toEqual({ time: T3, ...values });
+    expect(columnsOf(file)).toEqual(expect.arrayContaining(Object.keys(values)));
+  });
+});
+
+describe('a different table is reported, and can be selected', () => {
+  test.each([
+    ['time,volts,amps', `${T3},230,2`],
+    ['Start,volts,amps', `${T3},230,2`],
+    ['alarm,since', `hot,${T3}`],
+  ])('%s', async (header, row) => {
+    const text = `${FIRST}\n${header}\n${`${row}\n`.repeat(9)}`;
+    const { rows, ignored } = await read(text);
+    expect(rows).toHaveLength(2);
+    expect(ignored).toEqual([
+      '10 lines from line 5 of a.csv: a different table (override with --header-line 5)',
+    ]);
+    const second = await read(text, { headerLines: [5, 5] });
+    expect(second.rows).toHaveLength(9);
+    expect(columnsOf(second.file)).toEqual(header.split(','));
+  });
+
+  test('beyond the sample', async () => {
+    const text = `${FIRST}${`${T3},5,6\n`.repeat(15_000)}\nat;n\n${T1};7\n`.replaceAll(
+      '\n',
+      '\r\n',
+    );
+    const { rows } = await read(text, { headerLines: [15_005, 15_005] });
+    expect(rows).toEqual([{ at: T1, n: '7' }]);
+  });
+
+  test('without an empty line above it', async () => {
+    expect((await read(`${FIRST}Start,volts,amps\n${T3},230,2\n`)).rows).toHaveLength(2);
+  });
+
+  test('but a message between two rows is no header', async () => {
+    const { rows, ignored } = await read(`${FIRST}ERROR,sensor,unplugged\n${T3},5,6\n`);
+    expect([rows.length, ignored]).toEqual([4, []]);
+  });
+});
+
+test.each([
+  [
+    'Price,Close,Close,Volume,Volume\nTicker,A,B,A,B\nDate,,,,',
+    'Date,Close_A,Close_B,Volume_A,Volume_B',
+  ],
+  ['Price,Open,High,Low,Close\nTicker,A,A,A,A\nDate,,,,', 'Date,Open_A,High_A,Low_A,Close_A'],
+  [',In,,Out,\ntime,temp,rh,temp,rh', 'time,In_temp,In_rh,Out_temp,Out_rh'],
+  ['time,In,,Out,\n,temp,rh,temp,rh', 'time,In_temp,In_rh,Out_temp,Out_rh'],
+  ['time,flow,flow,level,rain\n,l/s,m3/h,m,mm', 'time,flow_l/s,flow_m3/h,level,rain'],
+  ['Plant 7,,,,\ntime,a,b,c,d\n,V,V,A,A', 'time,a,b,c,d'],
+  ['# gauge\ndatetime,a,b,c,d\n20d,14n,10s,5s,15s', 'datetime,a,b,c,d'],
+])('the header %j has the names %s', async (header, names) => {
+  const body = `${T1},1,2,3,4\n${T2},5,6,7,8\n`;
+  const { rows } = await read(`${header}\n${body}${header}\n${body}`);
+  expect(rows.map((row) => Object.keys(row).join())).toEqual(new Array(4).fill(names));
+});
+
+test.each([
+  ['# All times are in CET', { zone: '+01:00' }],
+  ['UTC offset,-5', { zone: '-05:00' }],
+  ['Time zone: UTC+5.5', { zone: '+05:30' }],
+  ['Time zone: (UTC-03:30) Newfoundland', { zone: '-03:30' }],
+  [
+    'latitude,utc_offset_seconds,timezone,timezone_abbreviation\n52.5,3600,Europe/Berlin,CET\n',
+    { zone: 'Europe/Berlin' },
+  ],
+  ['Time zone: local', { unclearZone: 'local' }],
+  ['Export time: 2026-12-19 08:00 CET', {}],
+])('the preamble %j states %j', async (preamble, stated) => {
+  const { zone, unclearZone, columns } = (await read(`${preamble}\n${FIRST}`)).file.layout!;
+  expect({ zone, unclearZone, columns }).toEqual({ columns: ['time', 'a', 'b'], ...stated });
+});
+
+describe('a table with a column for each time of day', () => {
+  const wide = (names: readonly string[]) =>
+    `meter,date,${names}\n${[18, 19].map((day) => `a,2026-12-${day},${names.map((_, at) => `${at}.5`)}\n`).join('')}`;
+  const numbered = (prefix: string, length: number) =>
+    Array.from({ length }, (_, at) => `${prefix}${at + 1}`);
+  const guessOf = async (text: string) =>
+    surveyMapping((await read(text)).survey, {
+      table: [],
+      measureName: 'm',
+      hints: { time: { zone: 'UTC' }, dimensions: {}, measures: {}, skipped: [] },
+    });
+
+  test('is unpivoted, and a last column 00:00 ends the day', async () => {
+    const text = wide(['08:00', '16:00', '00:00']);
+    const { rows } = await read(text);
+    expect(rows).toHaveLength(6);
+    expect(rows[2]).toEqual({ meter: 'a', date: '2026-12-18', time_of_day: '24:00', value: '2.5' });
+    expect(await guessOf(text)).toMatchObject({
+      mapping: { time: { column: 'date', clock: 'time_of_day' } },
+    });
+    expect((await read(text, { unpivots: false })).rows).toHaveLength(2);
+  });
+
+  test('has half-hours if there are 48, and raises a question if there are 24', async () => {
+    for (const prefix of ['HH', '']) {
+      expect(await guessOf(wide(numbered(prefix, 48)))).toMatchObject({
+        mapping: { time: { clock: 'period' } },
+      });
+    }
+    expect(await guessOf(wide(numbered('H', 24)))).toHaveProperty('questions');
+  });
+
+  test('stays wide for a mapping that names those columns', async () => {
+    const text = wide(['00:00', '08:00', '16:00']);
+    const mapping: Mapping = {
+      time: { column: 'date', format: 'iso' },
+      dimensions: {},
+      measureName: 'meter',
+      measures: { morning: { column: '08:00', type: 'double' } },
+    };
+    const { files } = await scanMappedFiles(
+      storeOf(Buffer.from(text)),
+      [(await read(text)).file],
+      mapping,
+    );
+    expect(files.flatMap(columnsOf)).toContain('08:00');
+  });
+});
+
+describe('InfluxDB annotations are obeyed', () => {
+  const TIME = '2026-12-18T08:00:00Z';
+
+  test('in query results', async () => {
+    const table = (type: string, value: string) =>
+      `#group,false,false,false,false,true\n#datatype,string,long,dateTime:RFC3339,${type},string\n` +
+      `#default,_result,,,,007\n,result,table,_time,_value,host\n,,0,${TIME},${value},\n\n`;
+    const { rows, declared, ignored } = await read(
+      table('double', '1') + table('string', ' 1.10') + table('long', '3'),
+    );
+    expect(rows).toMatchObject([
+      { _value: '1', host: '007' },
+      { _value_string: ' 1.10' },
+      { _value_long: '3' },
+    ]);
+    expect(declared).toMatchObject({
+      _time: { type: 'timestamp', role: 'time' },
+      _value: { type: 'double', role: 'measure' },
+      _value_string: { type: 'varchar', role: 'measure' },
+      _value_long: { type: 'bigint', role: 'measure' },
+      host: { type: 'varchar', role: 'dimension' },
+    });
+    expect(ignored).toEqual([]);
+  });
+
+  test.each([
+    '#datatype tag,"double:,.",boolean,ignored,dateTime:02.01.2006\n#default 7\nid,v,ok,x,at',
+    'id|tag|7,"v|double:,.",ok|boolean,x|ignored,at|dateTime:02.01.2006',
+  ])('in the input of influx write: %j', async (header) => {
+    const { rows, declared, ignored } = await read(
+      `#constant measurement,cpu\n#constant tag,site,a\n${header}\n,"1.200,5",t,note,01.02.2026\n`,
+    );
+    expect(rows).toEqual([
+      {
+        _measurement: 'cpu',
+        site: 'a',
+        id: '7',
+        v: '1200.5',
+        ok: 'true',
+        at: '2026-02-01T00:00:00',
+      },
+    ]);
+    expect(declared).toMatchObject({
+      _measurement: { role: 'measure_name' },
+      id: { role: 'dimension' },
+      v: { role: 'measure', type: 'double' },
+      at: { role: 'time' },
+    });
+    expect(ignored).toHaveLength(1);
+  });
+});
+
+test('partition directories in an archive become columns, and other entries are listed', async () => {
+  const json = `{"time":"${T1}"}\n{"time":"${T2}","n":1}\n`;
+  const { rows, ignored, file } = await read(
+    zipOf({
+      'site=K%C3%B6ln%2F100%/part-0': json,
+      'site=__HIVE_DEFAULT_PARTITION__/part-0.json': json,
+      _SUCCESS: '',
+      README: 'Readings of plant 7.\n',
+    }),
+    {},
+    'all.zip',
+  );
+  expect(file.partitionColumns).toEqual(['site']);
+  expect([rows[1], rows[3]]).toEqual([
+    { site: 'Köln/100%', time: T2, n: '1' },
+    { time: T2, n: '1' },
+  ]);
+  expect(ignored).toEqual([
+    expect.stringMatching(/^all.zip\/_SUCCESS: /),
+    expect.stringMatching(/^all.zip\/README: /),
+  ]);
+});

@@ -1,0 +1,259 @@
+/**
+ * Follows the structure of a CSV file below its first header:
+ *
+ *   2026-12-18 08:00,21.5,60        a row
+ *   Total,21.5,60                   totals, rules and footers are ignored
+ *   time,humidity,celsius           a repeated header is matched by name
+ *   2026-12-18 09:00,61,22.5
+ *
+ *   alarm,count                     a different table is ignored, up to the next repeated header
+ *   overheated,2
+ *
+ * Lines without any value are held back until the next row shows whether they are a header. If they
+ * are not, they are passed on as rows, and so are rejected with their line numbers.
+ */
+
+import {
+  isTimeName,
+  isValue,
+  kindOf,
+  nameCount,
+  plainNames,
+  type SampleRow,
+} from '../detect/csv-cells.ts';
+import { type CsvLayout, columnNames, RULE, SEPARATOR_LINE } from '../detect/csv-layout.ts';
+import { headerNames } from '../detect/csv-names.ts';
+import { isAnnotation } from '../detect/influx-annotations.ts';
+import { isMissing } from '../infer/column-profile.ts';
+import type { Cells, CsvColumns } from './csv-columns.ts';
+import type { IgnoredLines, IgnoredReason } from './ignored-lines.ts';
+import type { SourceRow } from './rows.ts';
+
+/** Code fences around a table that was copied from a chat or from Markdown. */
+const FENCE = /^```/;
+/** Labels that replace the date in a totals row. FOOTER matches single-cell trailer lines. */
+const TOTAL =
+  /^(?:(?:grand |sub)?total|sum(?:me)?|(?:gesamt|zwischen)(?:summe)?|insgesamt|average|avg|mean|mittel(?:wert)?|durchschnitt|moyenne|somme|media|min(?:imum)?|max(?:imum)?|count|anzahl|std(?:ev)?)\W*$/i;
+const FOOTER = /^(?:\(?\d+ rows?(?: in set)?\b.*|(?:end|ende|eof|fin)\b[\w ]*[.]?|[*=_-]{3,}.*)$/i;
+/** Part of a timestamp that does not start with a digit, such as `Dec 18, 2026`. */
+const DATE_DIGITS = /\d\d\D{1,3}\d\d|\d{4}/;
+const MESSAGE =
+  /^\W*(?:err(?:or)?|warn(?:ing)?|info|fault|fehler|invalid|offline|re(?:start|set|boot))\b/i;
+const HELD_ROWS_MAX = 64;
+const PREAMBLE_KEYS_MAX = 500;
+
+const ABOVE = { reason: 'text above the header', flag: '--header-line' };
+const BELOW = { reason: 'units or other text below the header', flag: '--header-line' };
+const REPEATED = { reason: 'repeated header' };
+
+export class CsvSections {
+  readonly #layout: CsvLayout;
+  readonly #columns: CsvColumns;
+  readonly #ignored: IgnoredLines;
+  readonly #emit: (row: SourceRow) => void;
+  /** The first cells of the lines above the header, which recur in concatenated files. */
+  readonly #preamble = new Set<string>();
+  /** The index of the time column in the current header. */
+  #timeAt: number | undefined;
+  #held: SampleRow[] = [];
+  /** The line of the last row with values. */
+  #lastLine = 0;
+  /** The different table that is being skipped. If it looks alike, only a header can end it. */
+  #other: { readonly why: IgnoredReason; readonly looksAlike: boolean } | undefined;
+
+  constructor(
+    layout: CsvLayout,
+    deps: { columns: CsvColumns; ignored: IgnoredLines; emit: (row: SourceRow) => void },
+  ) {
+    this.#layout = layout;
+    this.#columns = deps.columns;
+    this.#ignored = deps.ignored;
+    this.#emit = deps.emit;
+    this.#timeAt = layout.timeAt;
+  }
+
+  /** Takes a line that precedes the first data row. */
+  addTop(line: number, cells: Cells): void {
+    const { headerLine, joined, separator } = this.#layout;
+    if (line === 1 && SEPARATOR_LINE.test(cells.join(separator))) return;
+    if (line === headerLine || joined?.lines.includes(line)) return;
+    if (line < headerLine && cells[0] && this.#preamble.size < PREAMBLE_KEYS_MAX) {
+      this.#preamble.add(cells[0]);
+    }
+    this.#ignored.add(decoration(cells) ?? (line < headerLine ? ABOVE : BELOW), line, cells);
+  }
+
+  /** The fast path: returns the row if the line is plainly data, and nothing is pending. */
+  plainRow(line: number, cells: Cells): SourceRow | undefined {
+    const first = cells[this.#timeAt ?? 0]?.charCodeAt(0) ?? 0;
+    const isPlain = first >= 0x30 && first <= 0x39 && cells.length === this.#columns.header.length;
+    if (!isPlain || this.#held.length > 0 || this.#other !== undefined) return undefined;
+    return this.#rowOf(line, cells);
+  }
+
+  add(line: number, cells: Cells): void {
+    const why = this.#whyIgnored(cells);
+    if (why !== undefined) {
+      this.#ignored.add(why, line, cells);
+    } else if (this.#layout.isExact || this.#hasValues(cells)) {
+      if (this.#held.length > 0) this.flush(cells);
+      this.#pass(line, cells);
+    } else {
+      if (this.#held.length === HELD_ROWS_MAX) this.flush();
+      this.#held.push({ line, cells: cells.map((cell) => cell ?? '') });
+    }
+  }
+
+  /** Takes a line that cannot be parsed. */
+  addMalformed(row: SourceRow): void {
+    this.flush();
+    this.#emit(row);
+  }
+
+  /** Decides what the held lines are. `next` is the row with values that follows them. */
+  flush(next?: Cells): void {
+    const held = this.#held;
+    this.#held = [];
+    if (this.#takeRepeatedHeader(held, next) || (next && this.#takeOtherTable(held, next))) return;
+    for (const { line, cells } of held)
+      this.#pass(
+        line,
+        cells.map((cell) => cell || null),
+      );
+  }
+
+  #pass(line: number, cells: Cells): void {
+    if (this.#other?.looksAlike === false && this.#fits(cells)) this.#other = undefined;
+    this.#lastLine = line;
+    if (this.#other !== undefined) this.#ignored.add(this.#other.why, line, cells);
+    else if (this.#isPreamble(cells)) this.#ignored.add(ABOVE, line, cells);
+    else this.#emit(this.#rowOf(line, cells));
+  }
+
+  #rowOf(line: number, cells: Cells): SourceRow {
+    const columns = this.#columns;
+    this.#lastLine = line;
+    // A column without a name gets one when its first value appears.
+    for (const at of columns.unnamed) {
+      const cell = cells[at];
+      if (cell && !isMissing(cell)) columns.setHeader(columns.header.with(at, `column_${at + 1}`));
+    }
+    return columns.rowOf(line, cells);
+  }
+
+  #isPreamble(cells: Cells): boolean {
+    const isShaped = cells.length === this.#columns.header.length && cells.at(-1) !== null;
+    return (
+      !isShaped &&
+      this.#preamble.has(cells[0] ?? '') &&
+      !this.#hasTime(cells) &&
+      !isValue(cells[0] ?? '')
+    );
+  }
+
+  #whyIgnored(cells: Cells): IgnoredReason | undefined {
+    const { header } = this.#columns;
+    if (this.#layout.isExact) {
+      return cells.every((cell, at) => cell === header[at]) ? REPEATED : undefined;
+    }
+    const first = cells.find((cell) => cell !== null) ?? '';
+    if (cells.length === 1 && header.length > 1 && FOOTER.test(first)) {
+      return decoration(cells) ?? { reason: 'footer' };
+    }
+    const date = this.#timeAt === undefined ? undefined : (cells[this.#timeAt] ?? first);
+    const isTotal = date === first && TOTAL.test(first) && !this.#isRepeated(cells);
+    return isTotal && this.#other === undefined ? { reason: 'totals' } : decoration(cells);
+  }
+
+  #hasTime(cells: Cells): boolean {
+    const cell = cells[this.#timeAt ?? -1];
+    return !!cell && DATE_DIGITS.test(cell) && !this.#columns.has(cell);
+  }
+
+  #hasValues(cells: Cells): boolean {
+    if (this.#hasTime(cells)) return true;
+    return cells.some((cell) => cell !== null && isValue(cell) && !this.#columns.has(cell));
+  }
+
+  /** Whether the row has the width of the current table, and a timestamp in its time column. */
+  #fits(cells: Cells): boolean {
+    if (cells.length !== this.#columns.header.length) return false;
+    if (this.#timeAt === undefined) return true;
+    const cell = cells[this.#timeAt] ?? '';
+    return kindOf(cell) === 'time' || /^\d{8}/.test(cell);
+  }
+
+  /** Whether the names include the time column and at least one other known column. */
+  #isRepeated(names: Cells): boolean {
+    const { columns, timeAt } = this.#layout;
+    const known = names.filter((name) => name && this.#columns.has(name));
+    const time = columns[timeAt ?? -1]?.toLowerCase();
+    // An unnamed time column cannot be recognised by its name.
+    const hasTime =
+      !time || /^column_\d+$/.test(time) || known.some((name) => name?.toLowerCase() === time);
+    return (
+      hasTime &&
+      known.length >=
+        Math.min(2, columns.filter((name) => !/^(?:column_\d+)?$/.test(name)).length || 1)
+    );
+  }
+
+  #takeRepeatedHeader(held: readonly SampleRow[], next: Cells | undefined): boolean {
+    const { columns, timeAt, joined } = this.#layout;
+    const body = [{ line: 0, cells: (next ?? []).map((cell) => cell ?? '') }];
+    const namesOf = (header: SampleRow) =>
+      columnNames(joined ? headerNames(held, header).names : plainNames(header.cells), body, 0);
+    const candidates = held.map(namesOf).filter((names) => this.#isRepeated(names));
+    // Any row of a joined header can yield names, but only the main one yields the known ones.
+    const known = (names: readonly string[]) =>
+      names.filter((name) => this.#columns.has(name)).length;
+    if (joined) candidates.sort((a, b) => known(a) - known(b));
+    // A logger that restarts twice writes two headers in a row, of which the last one counts.
+    const names = candidates.at(-1);
+    if (names === undefined) return false;
+    const time = columns[timeAt ?? -1]?.toLowerCase();
+    const at = names.findIndex((name) => name.toLowerCase() === time);
+    this.#timeAt = at < 0 ? timeAt : at;
+    this.#columns.setHeader(names);
+    this.#other = undefined;
+    for (const { line, cells } of held) this.#ignored.add(REPEATED, line, cells);
+    return true;
+  }
+
+  #takeOtherTable(held: readonly SampleRow[], next: Cells): boolean {
+    const filled = (cells: Cells) => cells.findLastIndex(Boolean) + 1;
+    const header = held.find(
+      ({ cells }) =>
+        (cells.length === next.length || filled(cells) === filled(next)) &&
+        nameCount(cells) >= Math.max(2, filled(cells) - 1) &&
+        !cells.some((cell) => cell !== '' && kindOf(cell) === 'empty'),
+    );
+    if (header === undefined) return false;
+    const looksAlike = this.#fits(next);
+    const isApart = header.line > this.#lastLine + 1;
+    const isNamed = header.cells.some((cell) => isTimeName(cell) || this.#columns.has(cell));
+    const isOtherWidth = filled(next) !== filled(this.#columns.header) && !looksAlike;
+    // Otherwise the line is more likely a message that a logger wrote between two rows.
+    if (!isApart && !isNamed && !isOtherWidth && !(looksAlike && namesNumbers(header, next)))
+      return false;
+    const why = { reason: 'a different table', flag: `--header-line ${header.line}` };
+    this.#other = { why, looksAlike };
+    for (const { line, cells } of held) this.#ignored.add(why, line, cells);
+    return true;
+  }
+}
+
+/** Whether each cell could be the name of the cell below it, and some of those are numbers. */
+function namesNumbers({ cells }: SampleRow, next: Cells): boolean {
+  const isNames = cells.every(
+    (cell, at) => cell !== '' && cell !== next[at] && !MESSAGE.test(cell),
+  );
+  return isNames && next.some((cell) => kindOf(cell ?? '') === 'number');
+}
+
+function decoration(cells: Cells): IgnoredReason | undefined {
+  const isFence = cells.length === 1 && FENCE.test(cells[0] ?? '');
+  if (isFence || cells.every((cell) => cell === null || RULE.test(cell)))
+    return { reason: 'rules' };
+  return isAnnotation(cells[0]) ? { reason: 'annotations' } : undefined;
+}

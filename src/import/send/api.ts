@@ -1,0 +1,21 @@
+/**
+ * File import, shared by the CLI and the console: detects formats, converts rows to records, and
+ * reports each row's outcome.
+ */
+
+export { openSources, openTable, type SourceHints, whyNoTable } from '../detect/open-source.ts';
+export { partitionsOf } from '../detect/partitions.ts';
+export { locationOf, type SourceFile } from '../detect/source-file.ts';
+export { type Survey, surveyFiles } from '../infer/survey.ts';
+export { surveyMapping } from '../infer/survey-mapping.ts';
+export { describeIgnored } from '../read/describe-ignored.ts';
+export { FileError, type FileStore, type OpenFile } from '../read/file-store.ts';
+export { columnsOf, scanMappedFiles } from '../read/mapped-files.ts';
+export { fileNames, withFileNames } from '../read/several-files.ts';
+export type { Batch, ImportPosition, RejectedRow } from './batch.ts';
+export { importBatches } from './batches.ts';
+export { type BlockParsers, localParsers } from './block-batches.ts';
+export { type Block, type BlockFormat, BlockParser, type ParsedBlock } from './block-parser.ts';
+export { findClash } from './find-clash.ts';
+export { type BatchOutcome, RowSender, type Sent } from './row-sender.ts';
+export { type DoneRows, writeBatches } from './write-batches.ts';

@@ -1,0 +1,150 @@
+/**
+ * Reads an import's files from a given position, as batches that are sent and acknowledged as a
+ * unit.
+ */
+import type { ColumnBatch } from '../../codecs/columns/api.ts';
+import { ColumnWriter } from '../../codecs/columns/api.ts';
+import { locationOf, type SourceFile } from '../detect/source-file.ts';
+import type { Mapping } from '../infer/mapping.ts';
+import type { FileStore } from '../read/file-store.ts';
+import type { Batch, ImportPosition, RejectedRow } from './batch.ts';
+import {
+  type BlockParsers,
+  blockBatches,
+  blockFormat,
+  type FileReading,
+  localParsers,
+} from './block-batches.ts';
+import { mappedRows, pointsOf, RowSource } from './found-rows.ts';
+
+export interface BatchSource {
+  readonly files: readonly SourceFile[];
+  /** Absent if all files are line protocol. */
+  readonly mapping: Mapping | undefined;
+  readonly from?: ImportPosition;
+  readonly onBytes?: (bytes: number) => void;
+  /** By default, blocks of CSV are parsed in the calling thread. */
+  readonly parsers?: BlockParsers;
+}
+
+/** Enough rows to amortise the per-request overhead. */
+const ROWS_MAX = 2500;
+const BEGIN: ImportPosition = { file: 0, rows: 0 };
+
+export async function* importBatches(
+  store: FileStore,
+  { files, mapping, from = BEGIN, onBytes, parsers = localParsers() }: BatchSource,
+): AsyncGenerator<Batch> {
+  for (let index = from.file; index < files.length; index++) {
+    const file = files[index]!;
+    const done = index === from.file ? from.rows : 0;
+    const reading = { store, file, index, mapping, done, onBytes, parsers };
+    yield* file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
+  }
+}
+
+/** Reads blocks for as long as that is possible, and any remaining rows one by one. */
+async function* tableBatches(reading: FileReading): AsyncGenerator<Batch> {
+  const format = blockFormat(reading.file, reading.mapping);
+  if (format === undefined) return yield* rowBatches(reading);
+  // The sequential reader starts over, but progress must count each byte once.
+  let reported = 0;
+  let read = 0;
+  const onBytes = (bytes: number): void => {
+    read += bytes;
+    if (read > reported) reading.onBytes?.(read - reported);
+    reported = Math.max(reported, read);
+  };
+  const done = yield* blockBatches({ ...reading, onBytes }, format);
+  read = 0;
+  if (done === undefined) yield new OpenBatch().close([], { file: reading.index + 1, rows: 0 });
+  else yield* rowBatches({ ...reading, done, onBytes });
+}
+
+async function* rowBatches(reading: FileReading): AsyncGenerator<Batch> {
+  const { store, file, index, mapping, done, onBytes } = reading;
+  const { builder, rows } = await mappedRows(store, file, { mapping, onBytes });
+  const path = locationOf(file);
+  const open = new OpenBatch();
+  let seen = 0;
+  for await (const some of rows) {
+    for (const { line, cells, fault } of some) {
+      if (seen++ < done) {
+        if (fault === undefined) builder.skip(cells);
+        continue;
+      }
+      open.add(new RowSource(path, line, cells), fault ?? builder.append(cells, open.nextId));
+      if (open.isFull) yield open.close(builder.writer.take(), { file: index, rows: seen });
+    }
+  }
+  yield open.close(builder.writer.take(), { file: index + 1, rows: 0 });
+}
+
+/** Each measurement has its own column batches, because their fields differ. */
+async function* pointBatches(reading: FileReading): AsyncGenerator<Batch> {
+  const { store, file, index, done, onBytes } = reading;
+  const path = locationOf(file);
+  const open = new OpenBatch();
+  const writers = new Map<string, ColumnWriter>();
+  const close = (position: ImportPosition): Batch => {
+    const columns = [...writers.values()].flatMap((writer) => writer.take());
+    writers.clear();
+    return open.close(columns, position);
+  };
+  const writerOf = (measureName: string): ColumnWriter => {
+    const writer = writers.get(measureName) ?? new ColumnWriter();
+    writers.set(measureName, writer);
+    return writer;
+  };
+  let seen = 0;
+  for await (const points of pointsOf(store, file, onBytes)) {
+    for (const { line, text, record } of points) {
+      if (seen++ < done) continue;
+      const isRecord = record !== null && typeof record !== 'string';
+      const result = isRecord
+        ? writerOf(record.MeasureName).addRecord(record, open.nextId)
+        : record;
+      open.add(new RowSource(path, line, text), result);
+      if (open.isFull) yield close({ file: index, rows: seen });
+    }
+  }
+  yield close({ file: index + 1, rows: 0 });
+}
+
+/** Tracks the rows of the batch that is being filled. */
+class OpenBatch {
+  #sources: RowSource[] = [];
+  #rejected: RejectedRow[] = [];
+  #empty = 0;
+
+  get nextId(): number {
+    return this.#sources.length;
+  }
+
+  get isFull(): boolean {
+    return this.#sources.length + this.#rejected.length >= ROWS_MAX;
+  }
+
+  /** `result` is undefined for an encoded row, null for an empty one, or an error message. */
+  add(source: RowSource, result: string | null | undefined): void {
+    if (result === undefined) this.#sources.push(source);
+    else if (result === null) this.#empty++;
+    else this.#rejected.push({ source, reason: result });
+  }
+
+  close(columns: readonly ColumnBatch[], position: ImportPosition): Batch {
+    const sources = this.#sources;
+    const batch = {
+      columns,
+      records: sources.length,
+      sourceOf: (id: number) => sources[id]!,
+      faults: this.#rejected,
+      empty: this.#empty,
+      place: position,
+    };
+    this.#sources = [];
+    this.#rejected = [];
+    this.#empty = 0;
+    return batch;
+  }
+}

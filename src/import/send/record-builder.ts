@@ -1,0 +1,312 @@
+/**
+ * Converts a file's rows according to a mapping: into typed columns for sending, or into
+ * WriteRecords records for comparing rows. Times are in nanoseconds.
+ *
+ * An invalid cell rejects its row, with a message that names the column and the text. Only empty
+ * cells are omitted.
+ */
+import { assert } from '../../base/assert.ts';
+import type { BuiltRecord, ValueColumn } from '../../codecs/columns/api.ts';
+import { ColumnWriter, EncodedSeries, UNNAMED, type ValueType } from '../../codecs/columns/api.ts';
+import { isMissing } from '../infer/column-profile.ts';
+import {
+  type Mapping,
+  mappedColumns,
+  type NamedOrFixed,
+  SINGLE_MEASURE,
+} from '../infer/mapping.ts';
+import { respelled } from '../read/column-spellings.ts';
+import { RepeatedHours, RowTimes, toUtc } from '../time/row-times.ts';
+import { type TimeZone, UTC } from '../time/time-zone.ts';
+import { zoneNamed } from '../time/zone-name.ts';
+import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
+
+const SERIES_KEPT_MAX = 100_000;
+
+export type Cells = readonly (string | null)[];
+/**
+ * The record, or an error message. Null means that the row has no measure values, as from an idle
+ * sensor: there is nothing to store, but it is not an error.
+ */
+export type BuildResult = BuiltRecord | string | null;
+
+interface Field {
+  readonly name: string;
+  readonly column: string;
+  /** The index of the column, or -1 until a row contains it. */
+  at: number;
+  readonly read: CellReader;
+  readonly type: ValueType;
+}
+
+export interface MeasureField extends Field {
+  readonly values: ValueColumn;
+  /** Whether `read` leaves numbers such as `-12.5` unchanged, so that a caller may bypass it. */
+  readonly hasPlainNumbers: boolean;
+}
+
+/** What identifies a row in its table. */
+type RowKey = Pick<BuiltRecord, 'Dimensions' | 'MeasureName' | 'Time'>;
+
+/**
+ * `columns` lists the rows' columns in order. A builder must read one file from its start, because
+ * the row order resolves ambiguous times when DST ends.
+ */
+export class RecordBuilder {
+  /** Receives the rows of `append()`. */
+  readonly writer = new ColumnWriter();
+  /** Set when a time is invalid, or ambiguous and therefore resolved by the preceding rows. */
+  hasUnusualTimes = false;
+  readonly #style: CellStyle;
+  readonly #time: { readonly column: string; readonly times: RowTimes };
+  readonly #hours: RepeatedHours;
+  readonly #mayRepeatHours: boolean;
+  readonly #dimensions: readonly Field[];
+  readonly #fixed: readonly { readonly Name: string; readonly Value: string }[];
+  readonly #measureName: Field | string;
+  readonly #series = new Map<string, BuiltRecord['Dimensions']>();
+  readonly measures: readonly MeasureField[];
+  readonly singles: readonly MeasureField[];
+  readonly #columns: readonly string[];
+  readonly #fields: Field[] = [];
+  /** The number of columns when the field indexes were last resolved. */
+  #width: number;
+  #error = '';
+
+  constructor(mapping: Mapping, columns: readonly string[]) {
+    const { time, dimensions, measureName, measures, decimal = '.', isExact = false } = mapping;
+    const { missing = [], notMissing } = mapping;
+    const style: CellStyle = {
+      decimal,
+      zone: existingZone(time.zone),
+      isExact,
+      missing,
+      notMissing,
+    };
+    this.#style = style;
+    this.#columns = columns;
+    this.#width = columns.length;
+    const spellings = respelled(columns, mappedColumns(mapping));
+    const field = (name: string, column: string, read: CellReader, type: ValueType): Field => {
+      const own = { name, column, read, type, at: spellings.indexOf(column) };
+      this.#fields.push(own);
+      return own;
+    };
+    const text = cellReader('varchar', 'iso', style);
+    this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
+    this.#hours = new RepeatedHours(time.repeated);
+    this.#mayRepeatHours = style.zone.isRepeated !== undefined || time.zoneColumn !== undefined;
+    const named = Object.entries(dimensions);
+    this.#dimensions = named.flatMap(([name, from]) => {
+      if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];
+      if (!('column' in from)) return [];
+      const number = cellReader('bigint', 'iso', { ...style, decimal: from.decimal ?? decimal });
+      return [field(name, from.column, numberOrText(number, text), 'VARCHAR')];
+    });
+    this.#fixed = named.flatMap(([Name, from]) =>
+      typeof from === 'string' || 'column' in from ? [] : [{ Name, Value: from.value }],
+    );
+    this.#measureName = nameField(measureName, (column) => field('', column, text, 'VARCHAR'));
+    const fields = Object.entries(measures).map(
+      ([name, { column, type, format = 'iso', ...own }]) => {
+        const ownStyle = {
+          ...style,
+          decimal: own.decimal ?? decimal,
+          unit: own.unit,
+          ...(own.zone !== undefined && { zone: existingZone(own.zone) }),
+          missing: [...missing, ...(own.missing ?? [])],
+        };
+        const read = cellReader(type, format, ownStyle);
+        const valueType = type.toUpperCase() as ValueType;
+        const target = name.startsWith(SINGLE_MEASURE) ? UNNAMED : name;
+        const values = this.writer.column(target, valueType);
+        const hasPlainNumbers = readsPlainNumbers(read, valueType, ownStyle.missing);
+        return Object.assign(field(name, column, read, valueType), { values, hasPlainNumbers });
+      },
+    );
+    this.singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
+    this.measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
+  }
+
+  get zone(): TimeZone {
+    return this.#style.zone;
+  }
+
+  /** The indexes of the columns that determine a row's series. */
+  get seriesColumns(): readonly number[] {
+    const name = typeof this.#measureName === 'string' ? [] : [this.#measureName];
+    return [...this.#dimensions, ...name].map(({ at }) => at).filter((at) => at >= 0);
+  }
+
+  /** Returns undefined if the row has no valid series. */
+  seriesOf(cells: Cells): EncodedSeries | undefined {
+    this.#error = '';
+    const dimensions = this.#dimensionsOf(cells);
+    const name = this.#measureNameOf(cells);
+    return name && this.#error === '' ? new EncodedSeries(name, dimensions) : undefined;
+  }
+
+  build(cells: Cells): BuildResult {
+    const key = this.#keyOf(cells);
+    if (typeof key === 'string') return key;
+    const measured = this.#single(cells) ?? this.#multi(cells);
+    if (this.#error !== '') return this.#error;
+    if (measured === undefined) return null;
+    const { Dimensions, MeasureName, Time } = key;
+    return { Dimensions, MeasureName, ...measured, Time };
+  }
+
+  /** Adds a row to the writer. Otherwise returns an error message, or null as `build()` does. */
+  append(cells: Cells, id: number): string | null | undefined {
+    const key = this.#keyOf(cells);
+    if (typeof key === 'string') return key;
+    const { writer } = this;
+    writer.beginRow();
+    const timeError = writer.time.set(key.Time);
+    if (timeError !== undefined) return this.#timeError(cells, timeError);
+    if (!this.singles.some((field) => this.#include(field, cells))) {
+      for (const field of this.measures) this.#include(field, cells);
+    }
+    if (this.#error !== '') return this.#error;
+    if (writer.isRowEmpty) return null;
+    return writer.endRow(writer.series(key.MeasureName, key.Dimensions), id);
+  }
+
+  /** Passes over a row that is already imported. Its time may decide what later times mean. */
+  skip(cells: Cells): void {
+    if (this.#mayRepeatHours) this.#keyOf(cells);
+  }
+
+  /** Adds the field's value to the writer's row, and returns whether there is one. */
+  #include(field: MeasureField, cells: Cells): boolean {
+    const value = this.#value(field, cells);
+    if (value === undefined) return false;
+    const error = field.values.set(value);
+    if (error !== undefined) this.#error ||= cellError(field.column, cells[field.at] ?? '', error);
+    this.writer.include(field.values);
+    return true;
+  }
+
+  #keyOf(cells: Cells): RowKey | string {
+    this.#error = '';
+    if (this.#columns.length !== this.#width) this.#findFields();
+    const time = this.#time.times.shown(cells);
+    if ('fault' in time) return this.#timeError(cells, time.fault);
+    const Dimensions = this.#dimensionsOf(cells);
+    const MeasureName = this.#measureNameOf(cells);
+    if (!MeasureName) return 'The row has no measure name.';
+    const utc = toUtc(time, this.#style, (wallClock) => {
+      this.hasUnusualTimes = true;
+      return this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), wallClock);
+    });
+    if ('fault' in utc) return this.#timeError(cells, utc.fault);
+    return { Dimensions, MeasureName, Time: utc.nanos };
+  }
+
+  #measureNameOf(cells: Cells): string | undefined {
+    const name = this.#measureName;
+    return typeof name === 'string' ? name : this.#value(name, cells);
+  }
+
+  /** All rows of a series share one array. */
+  #dimensionsOf(cells: Cells): BuiltRecord['Dimensions'] {
+    const key = this.#seriesKey(cells);
+    const known = this.#series.get(key);
+    if (known !== undefined) return known;
+    const dimensions = [...this.#fixed];
+    for (const field of this.#dimensions) {
+      const Value = this.#value(field, cells);
+      if (Value !== undefined) dimensions.push({ Name: field.name, Value });
+    }
+    if (this.#series.size >= SERIES_KEPT_MAX) this.#series.clear();
+    this.#series.set(key, dimensions);
+    return dimensions;
+  }
+
+  /**
+   * Builds the series cache key. Each cell has a prefix that distinguishes it from a missing cell.
+   */
+  #seriesKey(cells: Cells): string {
+    let key = '';
+    for (const { at } of this.#dimensions) {
+      const cell = cells[at];
+      key += cell === null || cell === undefined ? '\u0000' : `\u0001${cell}`;
+    }
+    return key;
+  }
+
+  /** Resolves missing field indexes, because readers append columns that appear in later rows. */
+  #findFields(): void {
+    this.#width = this.#columns.length;
+    for (const field of this.#fields) {
+      if (field.at < 0) field.at = this.#columns.indexOf(field.column);
+    }
+  }
+
+  #timeError(cells: Cells, problem: string): string {
+    this.hasUnusualTimes = true;
+    const { column, times } = this.#time;
+    const text = times.textOf(cells);
+    return isMissing(text) || text === ''
+      ? `The row has no time in column ${column}.`
+      : cellError(column, text, problem);
+  }
+
+  #single(cells: Cells): Pick<BuiltRecord, 'MeasureValue' | 'MeasureValueType'> | undefined {
+    for (const field of this.singles) {
+      const MeasureValue = this.#value(field, cells);
+      if (MeasureValue !== undefined) return { MeasureValue, MeasureValueType: field.type };
+    }
+    return undefined;
+  }
+
+  #multi(cells: Cells): Pick<BuiltRecord, 'MeasureValues' | 'MeasureValueType'> | undefined {
+    const MeasureValues: { Name: string; Value: string; Type: ValueType }[] = [];
+    for (const field of this.measures) {
+      const Value = this.#value(field, cells);
+      if (Value !== undefined) MeasureValues.push({ Name: field.name, Value, Type: field.type });
+    }
+    return MeasureValues.length === 0 ? undefined : { MeasureValues, MeasureValueType: 'MULTI' };
+  }
+
+  /**
+   * Returns undefined for a missing value, and also sets `#error` for an invalid one. An empty
+   * string is a value if the column's reader keeps it, as in exact files and typed formats.
+   */
+  #value({ at, column, read }: Field, cells: Cells): string | undefined {
+    const text = cells[at];
+    if (text === null || text === undefined) return undefined;
+    const value = read(text);
+    if (typeof value === 'string') return value;
+    if (value !== null) this.#error ||= cellError(column, text, value.fault);
+    return undefined;
+  }
+}
+
+function readsPlainNumbers(read: CellReader, type: ValueType, missing: readonly string[]): boolean {
+  if (missing.some((marker) => /\d/.test(marker))) return false;
+  return type === 'DOUBLE' ? read('-1.234') === '-1.234' : type === 'BIGINT';
+}
+
+function existingZone(name: string | undefined): TimeZone {
+  const zone = name === undefined ? UTC : zoneNamed(name);
+  assert(zone !== undefined, 'the zone of a mapping exists');
+  return zone;
+}
+
+/** Parses integers, and falls back to the string for other values such as `unknown`. */
+function numberOrText(readNumber: CellReader, readText: CellReader): CellReader {
+  return (text) => {
+    const value = readNumber(text);
+    return value === null || typeof value === 'string' ? value : readText(text);
+  };
+}
+
+function nameField(from: NamedOrFixed, field: (column: string) => Field): Field | string {
+  return typeof from === 'string' ? field(from) : from.value;
+}
+
+function cellError(column: string, text: string, problem: string): string {
+  const shown = text.length > 60 ? `${text.slice(0, 60)}…` : text;
+  return `Column ${column}: '${shown}' ${problem}.`;
+}
