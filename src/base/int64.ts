@@ -79,10 +79,10 @@ export function multiplyInt64(cells: Int32Array, cell: number, factor: number): 
   }
   const top = hi * factor;
   if (top > TWO_32) return false;
-  const low = (lo % TWO_16) * factor;
-  const middle = Math.floor(lo / TWO_16) * factor + Math.floor(low / TWO_16);
-  const product = (middle % TWO_16) * TWO_16 + (low % TWO_16);
-  return store(cells, cell, negative, product, top + Math.floor(middle / TWO_16));
+  const low = Math.imul(lo, factor) >>> 0;
+  // The product is rounded by far less than 2^31, so its carry is the nearest integer.
+  const carry = ((lo * factor - low) / TWO_32 + 0.5) | 0;
+  return store(cells, cell, negative, low, top + carry);
 }
 
 /** Writes a magnitude with its sign. Returns false when it is outside the signed 64-bit range. */

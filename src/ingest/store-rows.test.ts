@@ -184,7 +184,7 @@ describe('a generation that has been frozen since the rows were routed', () => {
     const world = await newWorld();
     const write = vi.spyOn(world.memory, 'write').mockRejectedValue(new TileChanged());
     expect(await world.write([record('a', 1)])).toMatchObject({ error: 'ThrottlingException' });
-    expect(write).toHaveBeenCalledTimes(ROUTING_ATTEMPTS_MAX);
+    expect(write).toHaveBeenCalledTimes(ROUTING_ATTEMPTS_MAX + 1);
     expect(world.rows()).toHaveLength(1);
   });
 

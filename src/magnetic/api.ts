@@ -138,4 +138,4 @@ export {
   type WritePlan,
   writeParquet,
 } from './write-object.ts';
-export { canWritePages, writePages } from './write-pages.ts';
+export { canWritePages, type PagedColumn, writePages } from './write-pages.ts';

@@ -2,6 +2,7 @@
  * Collects the statistics of a written object for the tile index: all of TileObject except the
  * file's key, size and checksum.
  */
+
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import {
@@ -14,6 +15,7 @@ import type { TileObject } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import type { ObjectColumns } from './object-columns.ts';
 import type { KeyColumn, ObjectLayout } from './object-layout.ts';
+import { runEnd } from './object-series.ts';
 
 export type ObjectContents = Omit<TileObject, 'key' | 'bytes' | 'crc32'>;
 
@@ -71,15 +73,11 @@ async function listedValues(
   key: KeyColumn,
 ): Promise<readonly string[] | undefined> {
   const distinct = new Set<string>();
-  let previous: string | undefined;
   for (const group of file.groupsWith(key)) {
     const values = viewOf(await file.read(group, key), 'varchar');
-    for (let row = 0; row < values.rows; row++) {
-      if (!values.allValid && values.isNull(row)) continue;
-      const text = values.text(row);
-      if (text === previous) continue;
-      previous = text;
-      if (distinct.add(text).size > OBJECT_VALUES_LISTED_MAX) return undefined;
+    for (let row = 0; row < values.rows; row = runEnd(values, row)) {
+      if (values.isNull(row)) continue;
+      if (distinct.add(values.text(row)).size > OBJECT_VALUES_LISTED_MAX) return undefined;
     }
   }
   const sorted = [...distinct].sort();

@@ -5,7 +5,7 @@
  * have been unknown when the object was written. Key columns are read one at a time, so the memory
  * that this takes does not depend on their number.
  */
-import { viewOf } from '../engine/api.ts';
+import { type VectorView, viewOf } from '../engine/api.ts';
 import type { ObjectColumns } from './object-columns.ts';
 import type { KeyColumn } from './object-layout.ts';
 
@@ -55,15 +55,25 @@ async function markChanges(
       continue;
     }
     const values = viewOf(await file.read(group, key), 'varchar');
-    const { rows, allValid } = values;
-    const indexes = allValid ? values.encoded?.indexes : undefined;
-    for (let row = 0; row < rows; row++) {
-      if (indexes !== undefined && row > 0 && indexes[row] === indexes[row - 1]) continue;
-      const text: string | null = !allValid && values.isNull(row) ? null : values.text(row);
+    for (let row = 0; row < values.rows; row = runEnd(values, row)) {
+      const text: string | null = values.isNull(row) ? null : values.text(row);
       if (text !== previous) isStart[group.from + row] = 1;
       previous = text;
     }
   }
+}
+
+/** Returns the next row that may have another value. */
+export function runEnd(values: Extract<VectorView, { kind: 'varchar' }>, row: number): number {
+  const { rows, allValid, encoded } = values;
+  let end = row + 1;
+  if (values.isNull(row)) while (end < rows && values.isNull(end)) end++;
+  else if (encoded !== undefined) {
+    const { indexes } = encoded;
+    const index = indexes[row];
+    while (end < rows && indexes[end] === index && (allValid || !values.isNull(end))) end++;
+  }
+  return end;
 }
 
 /**

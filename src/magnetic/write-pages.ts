@@ -1,14 +1,17 @@
 /**
- * Encodes numeric columns of an object in small pages (codecs/parquet/encode-chunk.ts), with the
- * types that DuckDB gives them. The output holds only column chunks, for assembleObject().
+ * Encodes columns of an object without DuckDB, but with the types that it gives them: numbers in
+ * small pages, and strings as runs. The output holds only column chunks, for assembleObject().
  */
 import type { SchemaElement } from 'hyparquet';
 import { assertDefined } from '../base/assert.ts';
 import {
   BloomFilter,
+  type Compress,
   encodeChunk,
+  encodeRuns,
   hasValues,
   movedBy,
+  type TextRuns,
   zstdEncoder,
 } from '../codecs/parquet/api.ts';
 import type { Disk } from '../host/disk.ts';
@@ -19,6 +22,8 @@ export interface PagedColumn {
   readonly column: NamedColumn;
   /** The rows of all groups: 1 for each that is not NULL, and the halves of its value. */
   readonly buffer: { readonly hasValue: Uint8Array; readonly cells: Int32Array };
+  /** The strings of each group, which are written instead. */
+  readonly runs?: readonly TextRuns[];
 }
 
 const ELEMENTS: Readonly<
@@ -32,6 +37,8 @@ const ELEMENTS: Readonly<
   },
 };
 
+const STRINGS = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
+
 const FOOTER: StoredChunk['footer'] = {
   version: 2,
   schema: [{ name: 'schema' }],
@@ -41,7 +48,7 @@ const FOOTER: StoredChunk['footer'] = {
 
 /** Whether writePages() can encode the column. On Node 20, which lacks the compressor, it cannot. */
 export function canWritePages({ type }: NamedColumn): boolean {
-  return type in ELEMENTS && zstdEncoder() !== undefined;
+  return (type in ELEMENTS || type === TYPES.varchar) && zstdEncoder() !== undefined;
 }
 
 /**
@@ -53,17 +60,21 @@ export async function writePages(
   { path, columns }: { readonly path: string; readonly columns: readonly PagedColumn[] },
   groups: readonly StoredGroup[],
 ): Promise<void> {
+  const compress = assertDefined(zstdEncoder(), 'a compressor');
   const file = await disk.open(path, 'create');
   try {
     let offset = 0;
-    for (const { column, buffer } of columns) {
+    for (const { column, buffer, runs } of columns) {
       const start = offset;
       const parts: Uint8Array[] = [];
       let from = 0;
-      for (const { rows, chunks } of groups) {
+      for (const [group, { rows, chunks }] of groups.entries()) {
         const hasValue = buffer.hasValue.subarray(from, from + rows);
         const cells = buffer.cells.subarray(from * 2, (from + rows) * 2);
-        const { bytes, chunk } = encodeAt(offset, { column, buffer: { hasValue, cells } });
+        const encoded = runs
+          ? encodeRuns(runs[group]!, compress)
+          : encodeNumbers({ column, buffer: { hasValue, cells } }, compress);
+        const { bytes, chunk } = placedAt(offset, column, encoded);
         chunks.set(column.fieldId, { ...chunk, path });
         parts.push(bytes);
         offset += bytes.length;
@@ -76,15 +87,22 @@ export async function writePages(
   }
 }
 
-/** Returns the bytes of a chunk and of its Bloom filter, which will be at `offset` in their file. */
-function encodeAt(offset: number, { column, buffer }: PagedColumn) {
-  const { holds, fieldId, nameInFile: name } = column;
-  const typed = assertDefined(ELEMENTS[column.type], 'a numeric type');
-  const compress = assertDefined(zstdEncoder(), 'a compressor');
-  const { bytes, metadata: own, distinct } = encodeChunk({ ...buffer, type: typed.type }, compress);
+function encodeNumbers({ column, buffer }: PagedColumn, compress: Compress) {
+  const { holds } = column;
+  const { type } = assertDefined(ELEMENTS[column.type], 'a numeric type');
+  const { bytes, metadata, distinct } = encodeChunk({ ...buffer, type }, compress);
   // Integers with few values are codes or identifiers, which users look up.
-  const filter =
-    holds.kind === 'measure' && holds.type === 'bigint' && distinct && filterOf(distinct);
+  const isLookedUp = holds.kind === 'measure' && holds.type === 'bigint';
+  return { bytes, metadata, filter: isLookedUp && distinct ? filterOf(distinct) : undefined };
+}
+
+/** Returns the bytes of a chunk and of its Bloom filter, which will be at `offset` in their file. */
+function placedAt(
+  offset: number,
+  { type, fieldId, nameInFile: name }: NamedColumn,
+  { bytes, metadata: own, filter }: ReturnType<typeof encodeNumbers>,
+) {
+  const typed = ELEMENTS[type] ?? STRINGS;
   if (filter) {
     own.bloom_filter_offset = BigInt(bytes.length);
     own.bloom_filter_length = filter.length;

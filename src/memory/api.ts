@@ -62,7 +62,7 @@ export {
   dividedSlices,
   sampledSnapshot,
   selectedSnapshot,
-  snapshotOfSeries,
+  snapshotOfSlices,
   trimmedSnapshot,
 } from './snapshot/cut-snapshot.ts';
 export { LastRows, type SkippedRow } from './snapshot/last-rows.ts';

@@ -143,6 +143,10 @@ describe('chunks', () => {
       log,
       range(0, 1000).map((time) => row(time)),
     );
+    // The first upsert gives the chunk a version for each row.
+    const first = store.snapshot(TILE, ALL_TIME);
+    await write(store, log, [row(499, 2)]);
+    first.release();
     const before = store.usage().usedBytes;
     const snapshot = store.snapshot(TILE, ALL_TIME);
     const texts = readRows(store.slabs, snapshot.descriptor).map(rowText);
@@ -194,7 +198,7 @@ describe('the store', () => {
   it('rejects writes when its memory is full, and accepts them again after a drop', async () => {
     const log = new HandLog();
     const store = await openStore(log, 100_000);
-    const rows = range(0, 5000).map((time) => row(time));
+    const rows = range(0, 12_000).map((time) => row(time));
     await write(store, log, rows);
     expect(store.isFull()).toBe(true);
     const refused = store.write(TILE, batchOf(store, rows), columnTypes);

@@ -16,6 +16,7 @@ import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
 const LENGTH_BYTES_MAX = 5;
 /** Tag values from 60 to 63 mean that the literal's length is in the next one to four bytes. */
 const LONG_LITERAL = 60;
+const STRIDE_BYTES = 8;
 
 export interface SnappyState {
   readonly input: Uint8Array;
@@ -38,20 +39,20 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
   const { length } = output;
   const end = Math.min(until, input.length);
   const [source, target] = [dataViewOf(input), dataViewOf(output)];
-  let { at, written } = state;
+  // This tells the compiler that both are integers.
+  let at = state.at | 0;
+  let written = state.written | 0;
   while (at < end) {
     const tag = input[at++]!;
     const kind = tag & 3;
     if (kind === 0) {
-      let size = tag >>> 2;
-      if (size >= LONG_LITERAL) {
-        const bytes = size - LONG_LITERAL + 1;
-        if (at + bytes > input.length) return false;
-        size = littleEndian(input, at, bytes);
+      let size = (tag >>> 2) + 1;
+      if (size > LONG_LITERAL) {
+        const bytes = size - LONG_LITERAL;
+        size = (littleEndian(input, at, bytes) + 1) | 0;
         at += bytes;
       }
-      size++;
-      if (at + size > input.length || written + size > length) return false;
+      if (size <= 0 || size > input.length - at || size > length - written) return false;
       copyBytes(source, at, target, written, size);
       at += size;
       written += size;
@@ -62,8 +63,10 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
     if (at + bytes > input.length) return false;
     const offset = littleEndian(input, at, bytes) + (kind === 1 ? (tag >>> 5) << 8 : 0);
     at += bytes;
-    if (offset === 0 || offset > written || written + size > length) return false;
-    copy(target, written, offset, size);
+    if (offset <= 0 || offset > written || written + size > length) return false;
+    if (offset >= 4 && written + size + STRIDE_BYTES <= length)
+      copyAhead(target, written, offset, size);
+    else for (let to = written; to < written + size; to++) output[to] = output[to - offset]!;
     written += size;
   }
   state.at = at;
@@ -71,10 +74,19 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
   return at < input.length || written === length;
 }
 
-/** Copies earlier output. The range may reach into the copy itself, which then repeats it. */
-function copy(output: DataView, to: number, offset: number, size: number): void {
-  if (offset >= size) copyBytes(output, to - offset, output, to, size);
-  else for (let at = to; at < to + size; at++) output.setUint8(at, output.getUint8(at - offset));
+/**
+ * Copies earlier output, and a few bytes more that later elements overwrite. The range may reach
+ * into the copy itself, which then repeats it.
+ */
+function copyAhead(output: DataView, first: number, offset: number, size: number): void {
+  for (
+    let to = first, from = first - offset;
+    to < first + size;
+    to += STRIDE_BYTES, from += STRIDE_BYTES
+  ) {
+    output.setInt32(to, output.getInt32(from, true), true);
+    output.setInt32(to + 4, output.getInt32(from + 4, true), true);
+  }
 }
 
 /** Returns the declared length and the offset after it, or undefined if it is malformed. */
@@ -91,8 +103,9 @@ export function readSnappyHeader(
   return undefined;
 }
 
+/** The result is signed. Bytes beyond the input count as zeros. */
 function littleEndian(input: Uint8Array, at: number, bytes: number): number {
-  let value = 0;
-  for (let i = bytes - 1; i >= 0; i--) value = value * 256 + input[at + i]!;
-  return value;
+  if (bytes === 1) return input[at]! | 0;
+  const low = input[at]! | (input[at + 1]! << 8);
+  return bytes === 2 ? low : low | (littleEndian(input, at + 2, bytes - 2) << 16);
 }

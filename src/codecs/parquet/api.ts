@@ -8,6 +8,7 @@
 export { BloomFilter, mayContain } from './bloom-filter.ts';
 export { type DecodedChunk, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
 export { encodeChunk } from './encode-chunk.ts';
+export { encodeRuns, type TextRuns } from './encode-runs.ts';
 export { readTail } from './file-tail.ts';
 export {
   type Footer,
@@ -30,4 +31,4 @@ export type {
   SchemaElement,
   SchemaNode,
 } from './streaming/schema.ts';
-export { type Decompress, zstdDecoder, zstdEncoder } from './zstd.ts';
+export { type Compress, type Decompress, zstdDecoder, zstdEncoder } from './zstd.ts';

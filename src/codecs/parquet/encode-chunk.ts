@@ -11,9 +11,9 @@
  */
 import type { ColumnMetaData } from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer';
-import { writePageHeader } from 'hyparquet-writer/src/datapage.js';
 import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
 import { sumOf } from '../../base/arithmetic.ts';
+import { type Encoding, joinPages, type Page } from './join-pages.ts';
 import { boundsOf, type Dictionary, dictionaryOf, type NumberType } from './number-values.ts';
 import { packDeltas, packPlain, packPlanes } from './pack-numbers.ts';
 import type { Compress } from './zstd.ts';
@@ -37,13 +37,10 @@ const ROWS_PER_SAMPLE = 65_536;
 /** Doubles take a tenth more space at level 3, and hardly less at higher levels than this. */
 const DOUBLES_LEVEL = 5;
 const LEVEL = 3;
-const HEADER_BYTES_MAX = 32;
 const SIGN_BIT = 1 << 31;
 
 /** Holds one page before compression. */
 const scratch = new ByteWriter();
-
-type Encoding = 'PLAIN' | 'RLE' | 'RLE_DICTIONARY' | 'DELTA_BINARY_PACKED' | 'BYTE_STREAM_SPLIT';
 
 export interface NumberColumn {
   readonly type: NumberType;
@@ -66,12 +63,6 @@ interface PageRows {
   readonly hasValue: Uint8Array;
   readonly from: number;
   readonly until: number;
-}
-
-interface Page {
-  readonly values: number;
-  readonly rawBytes: number;
-  readonly compressed: Uint8Array;
 }
 
 interface Candidate {
@@ -214,38 +205,4 @@ function encodePage({ pack, level }: Candidate, page: PageRows, compress: Compre
   const bytes = out.getBytes();
   const compressed = compress(bytes, level, breaks);
   return { values: hasValue.length, rawBytes: bytes.length, compressed };
-}
-
-function joinPages({ encoding, dictionary }: Candidate, data: readonly Page[]) {
-  const pages = dictionary ? [dictionary, ...data] : data;
-  const levels = { definition_level_encoding: 'RLE', repetition_level_encoding: 'RLE' } as const;
-  const out = new ByteWriter(sumOf(pages, (page) => page.compressed.length + HEADER_BYTES_MAX));
-  let savedBytes = 0;
-  let dataOffset = 0;
-  for (const page of pages) {
-    const { values, rawBytes, compressed: body } = page;
-    writePageHeader(out, {
-      uncompressed_page_size: rawBytes,
-      compressed_page_size: body.length,
-      ...(page === dictionary
-        ? {
-            type: 'DICTIONARY_PAGE',
-            dictionary_page_header: { num_values: values, encoding: 'PLAIN' },
-          }
-        : { type: 'DATA_PAGE', data_page_header: { num_values: values, encoding, ...levels } }),
-    });
-    out.appendBytes(body);
-    savedBytes += rawBytes - body.length;
-    if (page === dictionary) dataOffset = out.offset;
-  }
-  const encodings: Encoding[] = dictionary ? ['RLE', 'PLAIN', encoding] : ['RLE', encoding];
-  return {
-    bytes: out.getBytes(),
-    codec: 'ZSTD' as const,
-    encodings,
-    total_compressed_size: BigInt(out.offset),
-    total_uncompressed_size: BigInt(out.offset + savedBytes),
-    data_page_offset: BigInt(dataOffset),
-    ...(dictionary && { dictionary_page_offset: 0n }),
-  };
 }

@@ -349,10 +349,10 @@ test('a task that was stopped goes on where it was, and counts each row once', a
   const id = await create(MULTI);
   const processed: number[] = [];
   for (let stops = 0; stops < 4; stops++) {
-    const limit = 50 + 40 * stops;
+    const limit = 5 + 4 * stops;
     let writes = 0;
     const write: BatchLoadSchedulerOptions['ingest']['write'] = async (decoded, accountId) => {
-      // So the progress is recorded after every few hundred rows.
+      // So the progress is recorded after every few batches.
       elapsedMs += 1000;
       if (++writes === limit) void scheduler.stop();
       return await world.ingest.write(decoded, accountId);

@@ -1,5 +1,7 @@
 /** The values of one column for a range of output rows, and the reusable memory that holds them. */
+
 import { assert } from '../../base/assert.ts';
+import type { TextRuns } from '../../codecs/parquet/api.ts';
 import type {
   ColumnType,
   ScanColumn,
@@ -10,6 +12,11 @@ import type {
 import type { BloomFilter, ColumnContent } from '../../magnetic/api.ts';
 import { halvesOf } from '../../memory/api.ts';
 import { StringPool } from './string-pool.ts';
+
+/** The size of the direct-mapped table of the strings that have been copied; a power of two. */
+const COPIED_SLOTS = 1024;
+const COPIED_INDEXES = new Int32Array(COPIED_SLOTS);
+const COPIED_CELLS = new Int32Array(COPIED_SLOTS);
 
 /** Thrown when the strings of a column need too much memory. The caller retries with fewer rows. */
 export class SliceTooLarge extends Error {
@@ -106,9 +113,25 @@ export class ColumnBuffer {
 
   /** Returns the cell for a string. Throws SliceTooLarge. */
   codeOf(text: string): number {
-    const code = this.#strings.add(text) - this.#firstCode;
+    return this.#cellOf(this.#strings.add(text));
+  }
+
+  #cellOf(code: number): number {
     if (this.#strings.usedBytes > this.#poolBytesMax) throw new SliceTooLarge();
-    return code;
+    return code - this.#firstCode;
+  }
+
+  /** Returns the cell for a row of the vector that is being copied. */
+  #copyString(values: Extract<VectorView, { kind: 'varchar' }>, row: number): number {
+    const { encoded } = values;
+    if (encoded === undefined) return this.codeOf(values.text(row));
+    const index = encoded.indexes[row]!;
+    const slot = index & (COPIED_SLOTS - 1);
+    if (COPIED_INDEXES[slot] !== index) {
+      COPIED_INDEXES[slot] = index;
+      COPIED_CELLS[slot] = this.#cellOf(this.#strings.addUtf8(encoded.utf8(index)));
+    }
+    return COPIED_CELLS[slot]!;
   }
 
   /** Copies the values that are not NULL to their rows. Throws SliceTooLarge. */
@@ -118,6 +141,7 @@ export class ColumnBuffer {
     const { positions, firstPosition, targets, firstTarget } = moves;
     const { allValid } = values;
     const halves = this.isNumeric ? halvesOf(values) : undefined;
+    if (values.kind === 'varchar') COPIED_INDEXES.fill(-1);
     for (let move = 0; move < targets.length; move++) {
       const target = targets[move]! - firstTarget;
       const row = positions[move]! - firstPosition;
@@ -126,7 +150,7 @@ export class ColumnBuffer {
       if (halves !== undefined) {
         cells[2 * target] = halves[2 * row]!;
         cells[2 * target + 1] = halves[2 * row + 1]!;
-      } else if (values.kind === 'varchar') cells[target] = this.codeOf(values.text(row));
+      } else if (values.kind === 'varchar') cells[target] = this.#copyString(values, row);
       else if (values.kind === 'boolean') cells[target] = values.bytes[row]!;
     }
   }
@@ -186,6 +210,27 @@ export class ColumnBuffer {
     return runs;
   }
 
+  /** Returns these rows as runs of a string or of NULL, unless there are more than `runsMax`. */
+  textRuns(from: number, until: number, runsMax: number): TextRuns | undefined {
+    const lengths: number[] = [];
+    const codes: number[] = [];
+    for (let row = from, end = row; row < until; row = end) {
+      end = this.#runEnd(row, until);
+      if (lengths.push(end - row) > runsMax) return undefined;
+      codes.push(this.hasValue[row] === 1 ? this.cells[row]! : -1);
+    }
+    return { lengths, codes, text: this.#dictionary.text };
+  }
+
+  #runEnd(row: number, until: number): number {
+    const { cells, hasValue } = this;
+    const code = cells[row]!;
+    let end = row + 1;
+    if (hasValue[row] === 0) while (end < until && hasValue[end] === 0) end++;
+    else while (end < until && cells[end] === code && hasValue[end] === 1) end++;
+    return end;
+  }
+
   /** Adds the strings or numbers of these rows to a filter. */
   addTo(filter: BloomFilter, from: number, until: number): void {
     const { cells, hasValue, isNumeric } = this;
@@ -220,10 +265,13 @@ export class ColumnBuffer {
     const { cells, hasValue } = this;
     // Dimensions are long runs of one string, or of NULL.
     for (let row = from, end = row; row < until; row = end) {
-      const isSet = hasValue[row]!;
-      const code = cells[row]!;
-      while (end < until && hasValue[end] === isSet && (isSet === 0 || cells[end] === code)) end++;
-      out.fillText(this.#dictionary, isSet === 1 ? code : -1, row - from, end - from);
+      end = this.#runEnd(row, until);
+      out.fillText(
+        this.#dictionary,
+        hasValue[row] === 1 ? cells[row]! : -1,
+        row - from,
+        end - from,
+      );
     }
   }
 }

@@ -6,7 +6,7 @@ import type { ColumnContent, KeyColumn } from '../../magnetic/api.ts';
 import {
   type Slabs,
   type SnapshotDescriptor,
-  snapshotOfSeries,
+  snapshotOfSlices,
   TileCursor,
   TileReader,
 } from '../../memory/api.ts';
@@ -24,6 +24,8 @@ export class GenerationSource implements RowSource {
   readonly #reader: TileReader;
   /** The series of each run. */
   readonly #series: Int32Array;
+  /** The first slice of each run, followed by the number of slices. */
+  readonly #firstSlices: Int32Array;
   /** For each dimension that few series have, their runs in ascending order. */
   readonly #sparseRuns: readonly (Int32Array | undefined)[];
   /** The position of each slice's first row, followed by the number of rows. */
@@ -40,12 +42,14 @@ export class GenerationSource implements RowSource {
     const starts = new Int32Array(reader.sliceCount + 1);
     const series = new Int32Array(reader.sliceCount);
     this.#sliceStarts = new Int32Array(reader.sliceCount + 1);
+    this.#firstSlices = new Int32Array(reader.sliceCount + 1).fill(reader.sliceCount);
     let runs = 0;
     let rows = 0;
     // The slices of a series are adjacent and in time order.
     for (let slice = 0; slice < reader.sliceCount; slice++) {
       if (runs === 0 || series[runs - 1] !== reader.seriesOf(slice)) {
         series[runs] = reader.seriesOf(slice);
+        this.#firstSlices[runs] = slice;
         starts[runs++] = rows;
       }
       rows += reader.rowUntil(slice) - reader.rowFrom(slice);
@@ -59,16 +63,17 @@ export class GenerationSource implements RowSource {
     this.#measures = measuresOf(reader);
   }
 
-  /**
-   * Returns a source of the runs that key-parts.ts has put in this part. They lie all over the
-   * generation, so reading them from this source would touch every block.
-   */
-  part(parts: Uint8Array, part: number): GenerationSource {
+  /** Returns a source of these runs, in this order, without exclusions. */
+  withRuns(runs: Int32Array): GenerationSource {
     const { slabs, descriptor } = this.#reader;
-    return new GenerationSource(
-      slabs,
-      snapshotOfSeries(descriptor, (run) => parts[run] === part),
+    const first = this.#firstSlices;
+    const slices = new Int32Array(
+      runs.reduce((sum, run) => sum + first[run + 1]! - first[run]!, 0),
     );
+    let count = 0;
+    for (const run of runs)
+      for (let slice = first[run]!; slice < first[run + 1]!; slice++) slices[count++] = slice;
+    return new GenerationSource(slabs, snapshotOfSlices(descriptor, slices));
   }
 
   exclude(position: number): void {
@@ -148,7 +153,10 @@ export class GenerationSource implements RowSource {
       case 'varchar': {
         cursor.readCodes(column.columnId, cells32, nulls);
         const text = (row: number): string => (cells32[row]! < 0 ? '' : this.#text(cells32[row]!));
-        return Object.assign(nulls.validity(rows), { kind: 'varchar' as const, text });
+        const { dictionary } = this.#reader;
+        const utf8 = (code: number) => dictionary.utf8(code);
+        const encoded = { indexes: cells32, count: dictionary.size, utf8 };
+        return Object.assign(nulls.validity(rows), { kind: 'varchar' as const, text, encoded });
       }
       default:
         return assertNever(column.type, 'stored type');

@@ -5,7 +5,7 @@
  *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
  *     unchanged row group of an existing object ──────────────────┘
  *
- * The numbers of an object with many series are encoded by writePages() instead of the engine.
+ * Keys, and the numbers of an object with many series, are encoded by writePages() instead of the engine.
  *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.
@@ -21,6 +21,7 @@ import {
   type NamedColumn,
   OBJECT_ROW_GROUP_ROWS,
   type ObjectLayout,
+  type PagedColumn,
   type StoredGroup,
   storedGroupsOf,
   type WritePlan,
@@ -44,6 +45,9 @@ const PAGED_SERIES_MIN = 2048;
 /** When the engine looks up one series, it decompresses a whole row group. */
 const RETILED_GROUP_ROWS = OBJECT_ROW_GROUP_ROWS / 2;
 
+/** Shorter runs of keys take less space if the engine packs their bits. */
+const RUN_ROWS_MIN = 8;
+
 interface ObjectFile {
   readonly layout: ObjectLayout;
   readonly path: string;
@@ -60,6 +64,8 @@ export class ObjectWriter {
   readonly #groupRows: number;
   readonly #groups: StoredGroup[] = [];
   readonly #temporaryPaths: string[] = [];
+  /** Whether a temporary file has only pages, and no footer. */
+  #hasBarePages = false;
   readonly #filters = new ChunkFilters();
 
   private constructor(
@@ -139,13 +145,29 @@ export class ObjectWriter {
     piece: readonly GatheredColumn[],
     groups: readonly StoredGroup[],
   ): Promise<void> {
-    const paged = piece.filter(({ column }) => this.#hasSmallPages && canWritePages(column));
-    const others = piece.filter((column) => !paged.includes(column));
+    const paged = piece.flatMap((gathered) => this.#asPages(gathered, groups) ?? []);
+    const others = piece.filter(({ column }) => paged.every((each) => each.column !== column));
     if (others.length > 0) await this.#encodeInEngine(others, groups);
     if (paged.length > 0) {
+      this.#hasBarePages = true;
       await writePages(nodeDisk, { path: this.#newTemporaryPath(), columns: paged }, groups);
     }
     for (const column of piece) await this.#filters.add(column, groups);
+  }
+
+  /** Returns undefined if the engine is to encode the column. */
+  #asPages(gathered: GatheredColumn, groups: readonly StoredGroup[]): PagedColumn | undefined {
+    const { column, buffer } = gathered;
+    if (!canWritePages(column)) return undefined;
+    if (buffer.isNumeric) return this.#hasSmallPages ? gathered : undefined;
+    // The engine writes a small object in one piece, which need not be assembled.
+    const isSmall = !this.#hasSmallPages && buffer.rows < this.#groupRows;
+    if (isSmall || column.holds.kind === 'measure') return undefined;
+    const runs = groups.flatMap(({ rows }, at) => {
+      const from = at * this.#groupRows;
+      return buffer.textRuns(from, from + rows, this.#groupRows / RUN_ROWS_MIN) ?? [];
+    });
+    return runs.length === groups.length ? { ...gathered, runs } : undefined;
   }
 
   async #encodeInEngine(
@@ -193,6 +215,7 @@ export class ObjectWriter {
     const isOnePiece =
       only !== undefined &&
       others.length === 0 &&
+      !this.#hasBarePages &&
       !this.#filters.hasAdded &&
       groups.every(({ chunks }) => [...chunks.values()].every(({ path }) => path === only));
     if (isOnePiece) {

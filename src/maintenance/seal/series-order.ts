@@ -27,12 +27,14 @@ export interface SeriesOrder {
   readonly isFirst: Uint8Array;
 }
 
+export type SourceRuns = Pick<SpanRows, 'source' | 'runs'>;
+
 const WINDOW_BYTES_MIN = 16;
 /** A run number and a rank, each below this bound, fit in one double. */
 const RUNS_MAX = 2 ** 26;
 
 /** Returns the order in which the sources have their runs, each of which is a series. */
-export function sourceOrder(sources: readonly SpanRows[]): SeriesOrder {
+export function sourceOrder(sources: readonly SourceRuns[]): SeriesOrder {
   const count = sumOf(sources, ({ runs }) => runs.length);
   return {
     runs: new Int32Array(count).map((_, run) => run),
@@ -42,7 +44,7 @@ export function sourceOrder(sources: readonly SpanRows[]): SeriesOrder {
 
 /** `keys` has the most significant column first. The pool is cleared, and filled up to `bytesMax`. */
 export async function sortSeries(
-  sources: readonly SpanRows[],
+  sources: readonly SourceRuns[],
   keys: readonly KeyColumn[],
   { strings, bytesMax }: { readonly strings: StringPool; readonly bytesMax: number },
 ): Promise<SeriesOrder> {
@@ -84,7 +86,11 @@ class RunSorter {
   }
 
   /** Splits the groups by one digit. Returns whether a string may continue after the window. */
-  async split(sources: readonly SpanRows[], key: KeyColumn, window: ByteWindow): Promise<boolean> {
+  async split(
+    sources: readonly SourceRuns[],
+    key: KeyColumn,
+    window: ByteWindow,
+  ): Promise<boolean> {
     const strings = this.#strings;
     let hasMore = false;
     let first = 0;

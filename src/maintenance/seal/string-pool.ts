@@ -3,11 +3,16 @@
  * string that was added recently is not stored again, so a column with few distinct values stays
  * small.
  */
+import { dataViewOf, hashBytes, isSameBytes } from '../../base/byte-ranges.ts';
 import { grownInts } from '../../base/group-table.ts';
 import type { Utf8Span } from '../../base/utf8-span.ts';
 
 const RECENT_STRINGS_MAX = 4096;
 const RECENT_CHARACTERS_MAX = 1024 * 1024;
+/** The size of the direct-mapped table of strings that were added as bytes; a power of two. */
+const RECENT_SLOTS = 16_384;
+/** Shorter strings are copied faster by a loop than through a view. */
+const LOOP_BYTES_MAX = 48;
 
 /** A range of the bytes of a string. */
 export interface ByteWindow {
@@ -23,6 +28,9 @@ export class StringPool {
   #ends: Int32Array = new Int32Array(256);
   readonly #recent = new Map<string, number>();
   #recentCharacters = 0;
+  readonly #recentCodes = new Int32Array(RECENT_SLOTS);
+  #firstRecent = 0;
+  #view = dataViewOf(this.#bytes);
 
   /** The memory that the strings take. */
   get usedBytes(): number {
@@ -36,6 +44,7 @@ export class StringPool {
 
   /** Makes all further strings get new codes. */
   forgetRecent(): void {
+    this.#firstRecent = this.size;
     this.#recent.clear();
     this.#recentCharacters = 0;
   }
@@ -65,13 +74,32 @@ export class StringPool {
     return this.size - 1;
   }
 
+  /** Like add(), for a string that need not be decoded. */
+  addUtf8({ bytes, from, length }: Utf8Span): number {
+    const start = this.#ends[this.size]!;
+    this.#reserve(start + length);
+    const own = this.#bytes;
+    if (length > LOOP_BYTES_MAX)
+      own.set(new Uint8Array(bytes.buffer, bytes.byteOffset + from, length), start);
+    else for (let at = 0; at < length; at++) own[start + at] = bytes[from + at]!;
+    const view = this.#view;
+    const slot = hashBytes(view, start, length) & (RECENT_SLOTS - 1);
+    const code = this.#recentCodes[slot]!;
+    const mayBeSame =
+      code >= this.#firstRecent && code < this.size && this.byteLength(code) === length;
+    if (mayBeSame && isSameBytes(view, this.#ends[code]!, view, start, length)) return code;
+    this.#recentCodes[slot] = this.size;
+    this.#ends[++this.size] = start + length;
+    return this.size - 1;
+  }
+
   text(code: number): string {
     return this.#bytes.toString('utf8', this.#ends[code], this.#ends[code + 1]);
   }
 
   /** Returns the bytes of all strings. The view is valid until the next string is added. */
   view(): DataView {
-    return new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.length);
+    return this.#view;
   }
 
   /** Returns where a string starts in view(), which is also where the previous one ends. */
@@ -109,5 +137,6 @@ export class StringPool {
     const larger = Buffer.allocUnsafeSlow(Math.max(bytes, 2 * this.#bytes.length));
     this.#bytes.copy(larger, 0, 0, this.#ends[this.size]);
     this.#bytes = larger;
+    this.#view = dataViewOf(larger);
   }
 }

@@ -14,8 +14,8 @@
  * columns are copied there, a few at a time (object-writer.ts). Memory therefore depends neither on
  * the number of columns nor on the length of strings.
  */
-import { sumOf } from '../../base/arithmetic.ts';
-import { assertDefined } from '../../base/assert.ts';
+import { lowerBound, sumOf } from '../../base/arithmetic.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
 import { SEAL_PIECE_BYTES } from '../../base/limits/write.ts';
 import { REPLACED_COLUMN_ID } from '../../base/load-column.ts';
 import { ALL_TIMES } from '../../base/types.ts';
@@ -53,7 +53,7 @@ import { RowKeys } from './row-keys.ts';
 import type { RowMapping } from './row-mapping.ts';
 import type { RowSource } from './row-source.ts';
 import { decodingSink } from './sealed-image.ts';
-import { sortSeries, sourceOrder } from './series-order.ts';
+import { type SeriesOrder, type SourceRuns, sortSeries, sourceOrder } from './series-order.ts';
 import { gatherSlice, type SealContext } from './slices.ts';
 import {
   allRows,
@@ -123,7 +123,10 @@ class SealRun {
   async write(pinObject: PinObject | undefined): Promise<SealResult> {
     const { slots } = this.#job;
     await this.#openObjects(pinObject);
-    await (slots === undefined ? this.#writeByTime() : this.#writeByKey(slots));
+    const [only, other] = this.#generations;
+    if (only && !other && !only.isExcluded && this.#objects.size === 0)
+      await this.#writeAlone(only);
+    else await (slots === undefined ? this.#writeByTime() : this.#writeByKey(slots));
     return {
       replaced: [...this.#replaced, ...this.#objects.keys()],
       written: this.#written,
@@ -185,15 +188,48 @@ class SealRun {
   }
 
   async #writeByKey(slots: readonly Slot[]): Promise<void> {
-    const [generation] = this.#generations;
-    const sources = generation ? [generation] : [...this.#objects.values()];
+    assert(this.#generations.length === 0, 'only the first rows of a tile are sealed by key');
+    const sources = [...this.#objects.values()];
     const parts = await keyParts(sources, this.#keys, slots.length);
-    for (const [part, slot] of slots.entries()) {
-      const inputs = generation
-        ? [allRows(generation.part(parts[0]!, part))]
-        : sources.map((source, at) => rowsInPart(source, parts[at]!, part));
-      await this.#merge(inputs, slot);
+    for (const [part, slot] of slots.entries())
+      await this.#merge(
+        sources.map((source, at) => rowsInPart(source, parts[at]!, part)),
+        slot,
+      );
+  }
+
+  /**
+   * Writes a generation that needs no merge. Its series are sorted once for all objects, and each
+   * slice of the output then reads only its own rows.
+   */
+  async #writeAlone(generation: GenerationSource): Promise<void> {
+    const { slots, objectRowsMax } = this.#job;
+    const unsorted = generation.runStarts.subarray(1).map((_, run) => run);
+    const { runs } = await this.#sort([{ source: generation, runs: unsorted }]);
+    const sorted = generation.withRuns(runs);
+    const rows = sorted.runStarts.at(-1)!;
+    if (slots === undefined) {
+      for (const span of await timeSpans([sorted], objectsFor(rows, objectRowsMax)))
+        await this.#writeSorted(await rowsInSpan(sorted, span), UNSPLIT);
+      return;
     }
+    const startOf = (part: number) => lowerBound(sorted.runStarts, (part * rows) / slots.length);
+    for (const [part, slot] of slots.entries()) {
+      const source = generation.withRuns(runs.subarray(startOf(part), startOf(part + 1)));
+      await this.#writeSorted(allRows(source), slot);
+    }
+  }
+
+  async #writeSorted(rows: SpanRows, slot: Slot): Promise<void> {
+    const { mapping } = await mergeRows([rows], sourceOrder([rows]));
+    await this.#writeObject(this.#parts++, { slot, series: rows.runs.length }, (writer) =>
+      writer.addRows({ from: 0, until: mapping.rows }, this.#readerOf(mapping)),
+    );
+  }
+
+  #sort(inputs: readonly SourceRuns[]): Promise<SeriesOrder> {
+    const { workspace, pieceBytes } = this.#context;
+    return sortSeries(inputs, this.#keys, { strings: workspace.strings, bytesMax: pieceBytes });
   }
 
   /**
@@ -209,12 +245,8 @@ class SealRun {
 
   /** Writes one object. The inputs end with the generations. */
   async #merge(inputs: readonly SpanRows[], slot: Slot, onMatch?: OnMatch): Promise<void> {
-    const { workspace, pieceBytes } = this.#context;
     const part = this.#parts++;
-    const order = await sortSeries(inputs, this.#keys, {
-      strings: workspace.strings,
-      bytesMax: pieceBytes,
-    });
+    const order = await this.#sort(inputs);
     const { mapping, conflicts } = await mergeRows(inputs, order, onMatch);
     const series = order.isFirst.reduce((sum, isFirst) => sum + isFirst, 0);
     await this.#writeObject(part, { slot, series }, (writer) =>

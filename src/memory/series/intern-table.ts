@@ -14,13 +14,12 @@
  * Ids are 0, 1, 2 … unless strings are added in several groups. Each group fills its own pages and
  * blocks, so that a reader of one group touches little memory. The last page of a group has a gap.
  *
- * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 10 to
- * 16 bytes per string. It grows incrementally, so that no write has to rehash millions of strings.
+ * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 11 to
+ * 21 bytes per string. It grows incrementally, so that no write has to rehash millions of strings.
  */
 import { copyBytes, isSameBytes } from '../../base/byte-ranges.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import { type Address, byteOf, type Slabs, slabOf, UNIT_BYTES } from '../chunks/slabs.ts';
-import { grownLength, resized } from '../chunks/tile-memory.ts';
 
 const BLOCK_BYTES_MIN = 1024;
 const BLOCK_DOUBLINGS_MAX = 6;
@@ -30,7 +29,7 @@ export const PAGE_SHIFT = 8;
 const PAGE_MASK = (1 << PAGE_SHIFT) - 1;
 const PAGE_BYTES = 8 << PAGE_SHIFT;
 const DIRECTORY_PAGES_MIN = 16;
-const SLOTS_MIN = 32;
+const SLOTS_MIN = 16;
 /** Slots that each lookup and each addition move to the larger hash table while it grows. */
 const REHASH_STEP = 6;
 /** Heap memory for the address and the size of a block. */
@@ -96,12 +95,14 @@ export class InternTable {
   #directoryPages = 0;
   /** The address and the size of each page and each block of strings. */
   #blocks: number[] = [];
-  #hashes = NO_INTS;
-  /** Open addressing, at most three quarters full. A slot holds id + 1. */
+  /**
+   * Open addressing, at most three quarters full. A slot holds id + 1 and the hash, so that a new
+   * string costs one cache miss.
+   */
   #slots = NO_INTS;
   /** The previous hash table. It is needed until no id is left to rehash. */
   #oldSlots = NO_INTS;
-  /** The ids in the previous table's slots below this one are not yet in the current table. */
+  /** The ids in the previous table's integers below this one are not yet in the current table. */
   #unmoved = 0;
 
   constructor(memory: IndexMemory) {
@@ -120,9 +121,9 @@ export class InternTable {
   #probe(slots: Int32Array, key: InternKey): number {
     const { hash } = key;
     const mask = slots.length - 1;
-    for (let at = hash & mask; ; at = (at + 1) & mask) {
+    for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
       const id = slots[at]! - 1;
-      if (id < 0 || (this.#hashes[id] === hash && this.#isSame(id, key))) return id;
+      if (id < 0 || (slots[at + 1] === hash && this.#isSame(id, key))) return id;
     }
   }
 
@@ -142,13 +143,9 @@ export class InternTable {
     entries[at + 1] = (length << OFFSET_BITS) | (from & OFFSET_MASK);
     group.filledBytes += length;
 
-    if (id >= this.#hashes.length) {
-      this.#hashes = resized(this.#memory, this.#hashes, grownLength(id));
-    }
     if (this.#unmoved > 0) this.#rehashSome();
-    if (this.#count++ * 4 >= this.#slots.length * 3) this.#growSlots();
-    this.#hashes[id] = hash;
-    this.#occupy(id);
+    if (this.#count++ * 8 >= this.#slots.length * 3) this.#growSlots();
+    this.#occupy(id, hash);
     this.size = Math.max(this.size, id + 1);
     return id;
   }
@@ -177,9 +174,8 @@ export class InternTable {
     if (this.directory !== 0) this.#memory.retire(this.directory, this.#directoryPages * 4);
     const recordBytes = (blocks.length / 2) * BLOCK_RECORD_BYTES;
     const slotBytes = this.#slots.byteLength + this.#oldSlots.byteLength;
-    this.#memory.charge(-recordBytes - this.#hashes.byteLength - slotBytes);
+    this.#memory.charge(-recordBytes - slotBytes);
     this.#blocks = [];
-    this.#hashes = NO_INTS;
     this.#slots = NO_INTS;
     this.#oldSlots = NO_INTS;
     this.#unmoved = 0;
@@ -194,26 +190,28 @@ export class InternTable {
     return isSameBytes(this.#memory.slabs.views[cursor.slab]!, cursor.from, view, from, length);
   }
 
-  #occupy(id: number): void {
+  #occupy(id: number, hash: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let at = this.#hashes[id]! & mask;
-    while (slots[at] !== 0) at = (at + 1) & mask;
+    let at = (hash << 1) & mask;
+    while (slots[at] !== 0) at = (at + 2) & mask;
     slots[at] = id + 1;
+    slots[at + 1] = hash;
   }
 
   #growSlots(): void {
     this.#oldSlots = this.#slots;
     this.#unmoved = this.#oldSlots.length;
-    this.#slots = new Int32Array(Math.max(SLOTS_MIN, this.#slots.length * 2));
+    this.#slots = new Int32Array(2 * Math.max(SLOTS_MIN, this.#slots.length));
     this.#memory.charge(this.#slots.byteLength);
   }
 
   #rehashSome(): void {
-    const end = Math.max(0, this.#unmoved - REHASH_STEP);
+    const end = Math.max(0, this.#unmoved - 2 * REHASH_STEP);
     while (this.#unmoved > end) {
+      const hash = this.#oldSlots[--this.#unmoved]!;
       const id = this.#oldSlots[--this.#unmoved]! - 1;
-      if (id >= 0) this.#occupy(id);
+      if (id >= 0) this.#occupy(id, hash);
     }
     if (end > 0) return;
     this.#memory.charge(-this.#oldSlots.byteLength);

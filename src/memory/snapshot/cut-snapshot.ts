@@ -132,21 +132,20 @@ export function dividedSlices(
   return { ...descriptor, slices: divided, statistics: own };
 }
 
-/** Keeps some series. They are counted from 0 in the order of the slices. */
-export function snapshotOfSeries(
+/** Keeps these slices, in this order. Those of a series must stay together and in time order. */
+export function snapshotOfSlices(
   descriptor: SnapshotDescriptor,
-  isKept: (nth: number) => boolean,
+  order: Int32Array,
 ): SnapshotDescriptor {
   const { slices } = descriptor;
-  const kept: number[] = [];
+  const kept = new Int32Array(order.length * SLICE_INTS);
   let rows = 0;
-  for (let at = 0, nth = 0; at < slices.length; at += SLICE_INTS) {
-    if (at > 0 && slices[at + SLICE.series] !== slices[at - SLICE_INTS + SLICE.series]) nth++;
-    if (!isKept(nth)) continue;
-    for (let field = 0; field < SLICE_INTS; field++) kept.push(slices[at + field]!);
+  for (let nth = 0, to = 0; nth < order.length; nth++) {
+    const at = order[nth]! * SLICE_INTS;
+    for (let field = 0; field < SLICE_INTS; field++) kept[to++] = slices[at + field]!;
     rows += slices[at + SLICE.rowUntil]! - slices[at + SLICE.rowFrom]!;
   }
-  return pieceOf(descriptor, new Int32Array(kept), rows);
+  return pieceOf(descriptor, kept, rows);
 }
 
 /** The time range stays that of the whole snapshot: readers treat it only as an outer bound. */
