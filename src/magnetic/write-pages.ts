@@ -41,7 +41,8 @@ const STRINGS = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
 
 const FOOTER: StoredChunk['footer'] = {
   version: 2,
-  schema: [{ name: 'schema' }],
+  schema: [{ name: 'schema', repetition_type: 'REQUIRED' }],
+  created_by: 'Tessera',
   num_rows: 0n,
   metadata_length: 0,
 };

@@ -6,7 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../base/assert.ts';
 import { openEngine, readRows } from '../engine/api.ts';
 import { collectGarbageAfter } from '../host/garbage-collection.ts';
-import { joinMemoryBudget } from '../host/thread-memory.ts';
+import { joinMemoryBudget, processMemoryLimit } from '../host/thread-memory.ts';
 import { post } from '../host/thread-messages.ts';
 import { giveWay } from '../host/thread-priority.ts';
 import { PinClient } from '../magnetic/api.ts';
@@ -19,8 +19,10 @@ import {
   type ToSealThread,
 } from './seal-protocol.ts';
 
-/** Garbage that may accumulate during a job. */
+/** Garbage that may accumulate during a job, and its share of a larger memory limit. */
 const GARBAGE_BYTES = 24 * 1024 * 1024;
+const GARBAGE_BYTES_MAX = 96 * 1024 * 1024;
+const GARBAGE_SHARE = 1 / 48;
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
 const settings = workerData as SealThreadData;
@@ -42,7 +44,8 @@ function send(message: FromSealThread): void {
 
 function checkpoint(): void {
   if (Atomics.load(abandon, 0) === 1) throw new SealAbandoned();
-  collectGarbageAfter(GARBAGE_BYTES);
+  const share = Math.min(GARBAGE_BYTES_MAX, processMemoryLimit() * GARBAGE_SHARE);
+  collectGarbageAfter(Math.max(GARBAGE_BYTES, share));
 }
 
 async function handle(message: ToSealThread): Promise<void> {

@@ -37,7 +37,9 @@ export async function writeObjects(
   const { magnetic, reached, objectCache, sealer } = deps;
   const { table, objects, job } = work;
   const bytesMax = objectCache?.objectBytesMax ?? 0;
-  const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
+  // The objects of a large fleet are read through their series indexes, or by column.
+  const decoded =
+    bytesMax > 0 && job?.slots === undefined ? { table: table.id, bytesMax } : undefined;
   // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
   const verified = { forceVerify: true };
   const pin = magnetic.fits(objects) ? magnetic.pin(objects, verified) : undefined;

@@ -143,10 +143,12 @@ describe('chunks', () => {
       log,
       range(0, 1000).map((time) => row(time)),
     );
-    // The first upsert gives the chunk a version for each row.
-    const first = store.snapshot(TILE, ALL_TIME);
-    await write(store, log, [row(499, 2)]);
-    first.release();
+    // Upserts give the chunk a version for each row, and spare capacity.
+    for (const time of [498, 499]) {
+      const reading = store.snapshot(TILE, ALL_TIME);
+      await write(store, log, [row(time, 2)]);
+      reading.release();
+    }
     const before = store.usage().usedBytes;
     const snapshot = store.snapshot(TILE, ALL_TIME);
     const texts = readRows(store.slabs, snapshot.descriptor).map(rowText);

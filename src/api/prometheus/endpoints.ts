@@ -12,6 +12,7 @@ import { BytesCache } from '../../base/bytes-cache.ts';
 import { validation } from '../../base/errors.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { freeChunk } from '../../http/body-buffers.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';
 import { destinationOf } from '../common/destination.ts';
@@ -73,6 +74,7 @@ async function write(
     deps,
     (writer) => new RemoteWriteReader({ body: content, writer, report }, known),
   );
+  freeChunk(sent);
   return report;
 }
 

@@ -5,7 +5,7 @@
  * For each kind of evidence, the first matching cell is kept for decisions and messages.
  */
 
-import type { DeclaredColumn, SampleCell } from '../read/rows.ts';
+import { cellOf, type DeclaredColumn, type SampleCell } from '../read/rows.ts';
 import { ClockNumbers } from '../time/clock-numbers.ts';
 import { DateOrders, DigitDates } from '../time/date-order.ts';
 import { Intervals } from '../time/time-interval.ts';
@@ -13,7 +13,7 @@ import { CLOCK, MAYBE_TIME } from '../time/time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from '../time/time-text.ts';
 import { ZoneCells } from '../time/zone-cells.ts';
 import { DistinctCount } from './distinct-count.ts';
-import { mayLackDigits, readNumber, toInteger } from './number-text.ts';
+import { mayLackDigits, readNumber, shortDecimal, toInteger } from './number-text.ts';
 import { type Quantity, splitQuantity } from './quantity-text.ts';
 
 /** Strings that mean a missing value in any column. The import guide lists all such markers. */
@@ -28,7 +28,7 @@ const MISSING_MARK = /^-9{2,}(?:[.,][09]+)?$/;
 const BOOLEAN = /^(?:true|false|wahr|falsch)$/i;
 const NAN = /^nan$/i;
 const INFINITE = /^[-+]?inf(?:inity)?$/i;
-const DIGITS = /^[0-9]+$/;
+const SHORT_INTEGER = /^(?:0|[1-9][0-9]{0,14})$/;
 /** A number whose point can only be a decimal point. */
 const DECIMAL = /^-?(?:0\.[0-9]{1,15}|[1-9][0-9]*\.(?:[0-9]{1,2}|[0-9]{4,15}))$/;
 /** A number whose point would be a thousands separator if the decimal mark were a comma. */
@@ -42,6 +42,7 @@ const MAYBE_NUMBER = /^[-+(−–.,']?\s?[0-9０-９.,]/;
 
 /** Spreadsheets use scientific notation for numbers with 12 or more digits. */
 const LONG_NUMBER = 1e11;
+const SENTINEL_MAX = -99;
 
 /** The number of distinct strings, and of units, whose occurrences are counted. */
 export const TEXTS_MAX = 16;
@@ -156,6 +157,8 @@ export class ColumnProfile {
   /** A cache of values known to be strings, each with its number and unit if it has them. */
   readonly #plainTexts = new Map<string, Quantity | null>();
   #last = Number.NaN;
+  /** Whether a further fraction is no evidence for a decimal mark, and none against a type. */
+  #hasOnlyRange = false;
   /**
    * The last cell as a local time in seconds, if it has a date and no time zone; otherwise
    * undefined.
@@ -182,7 +185,24 @@ export class ColumnProfile {
     return this.#distinct.count > 0.9 * this.filled;
   }
 
-  add(text: string, line: number): void {
+  add(value: string | number, line: number): void {
+    const isText = typeof value === 'string';
+    if (!this.#hasOnlyRange || !this.#addFraction(isText ? shortDecimal(value) : value))
+      this.#addText(cellOf(value)!, line);
+    else if (isText && value.length > this.longest) this.longest = value.length;
+  }
+
+  /** Counts a number that can change only the range. Returns false for any other. */
+  #addFraction(value: number): boolean {
+    if (!(value > SENTINEL_MAX && value < LONG_NUMBER) || Number.isInteger(value)) return false;
+    this.filled++;
+    this.numbers['.']++;
+    this.shown = undefined;
+    this.#widenRange(value);
+    return true;
+  }
+
+  #addText(text: string, line: number): void {
     this.shown = undefined;
     if (isMissing(text)) {
       countIn(this.markers, text.toLowerCase(), text, line);
@@ -203,6 +223,10 @@ export class ColumnProfile {
       return;
     }
     this.#distinct.add(text);
+    if (SHORT_INTEGER.test(text)) {
+      this.#addInteger(text, line);
+      return;
+    }
     const time = readPlainTime(text);
     if (time !== undefined) {
       this.#takeTime(time, { line, text });
@@ -211,9 +235,7 @@ export class ColumnProfile {
     const cached = this.#plainTexts.get(text);
     if (cached !== undefined) this.#takeText(text, line, cached);
     else if (EITHER.test(text)) this.#addEither({ line, text });
-    else if (DIGITS.test(text) && text.length < 16 && (text.length === 1 || text[0] !== '0')) {
-      this.#addInteger(text, line);
-    } else if (!this.#addNumber(text, line) && !this.#addOther(text, line)) {
+    else if (!this.#addNumber(text, line) && !this.#addOther(text, line)) {
       this.text ??= { line, text };
       const quantity = splitQuantity(text) ?? null;
       if (this.#plainTexts.size < PLAIN_TEXTS_MAX) this.#plainTexts.set(text, quantity);
@@ -276,15 +298,21 @@ export class ColumnProfile {
   }
 
   #widen(value: number, text: string, line: number): void {
-    if (value <= -99 && MISSING_MARK.test(text)) {
+    if (value <= SENTINEL_MAX && MISSING_MARK.test(text)) {
       countIn(this.sentinels, value, text, line);
       return;
     }
     if (!Number.isInteger(value)) this.isWhole = false;
-    if (value < this.smallest) this.smallest = value;
-    if (value > this.largest) this.largest = value;
     this.clockNumbers.add(text, value);
     this.shown = this.digits.add(text);
+    const mayBeTime = this.clockNumbers.isOpen || this.digits.forms.length > 0;
+    this.#hasOnlyRange = !this.isWhole && !mayBeTime && this.marks['.'] !== undefined;
+    this.#widenRange(value);
+  }
+
+  #widenRange(value: number): void {
+    if (value < this.smallest) this.smallest = value;
+    if (value > this.largest) this.largest = value;
     if (value > SHEET_DAYS.from && value < SHEET_DAYS.until) {
       this.shown = Math.round((value - SHEET_DAYS.from) * DAY_SECONDS);
     }

@@ -58,6 +58,30 @@ export function readNumber(text: string, mark: DecimalMark = '.'): string | unde
   return `${sign}${plainInteger(whole)}${fraction === '' ? '' : `.${fraction}`}`;
 }
 
+/** A double holds this many digits exactly, so dividing them by a power of ten rounds only once. */
+const EXACT_DIGITS = 15;
+const [MINUS, POINT, ZERO] = [0x2d, 0x2e, 0x30];
+
+/** Returns the value of a short number whose point can only be a decimal point, and otherwise NaN. */
+export function shortDecimal(text: string): number {
+  const { length } = text;
+  const first = text.charCodeAt(0) === MINUS ? 1 : 0;
+  if (length - first > EXACT_DIGITS + 1) return Number.NaN;
+  let digits = 0;
+  let scale = 1;
+  let point = 0;
+  for (let at = first; at < length; at++) {
+    const code = text.charCodeAt(at);
+    if (code >= ZERO && code <= ZERO + 9) {
+      digits = 10 * digits + code - ZERO;
+      if (point > 0) scale *= 10;
+    } else if (code === POINT && point === 0 && at > first) point = at;
+    else return Number.NaN;
+  }
+  const isCertain = text.charCodeAt(first) === ZERO ? point === first + 1 : scale !== 1000;
+  return isCertain && scale > 1 ? (first === 0 ? digits : -digits) / scale : Number.NaN;
+}
+
 /** Whether a number has an exponent and so few digits that a spreadsheet may have truncated it. */
 export function mayLackDigits(text: string): boolean {
   const [mantissa = '', exponent] = text.split(/[eE]/);

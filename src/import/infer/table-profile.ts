@@ -60,7 +60,8 @@ export class TableProfile {
   add(columns: readonly string[], row: SourceRow): void {
     if (columns !== this.#names || columns.length > this.#own.length) this.#open(columns);
     if (row.fault !== undefined) return;
-    const { cells, line } = row;
+    const { line } = row;
+    const cells = row.values ?? row.cells;
     let isNear = this.#rows++ < FIRST_ROWS;
     for (let at = 0; at < cells.length; at++) {
       const text = cells[at];
@@ -71,7 +72,7 @@ export class TableProfile {
     }
     if (!isNear || this.#cells > CELLS_KEPT_MAX) return;
     this.#cells += cells.length;
-    this.kept.push({ line, cells, columns });
+    this.kept.push({ line, cells: row.cells, columns });
   }
 
   #open(columns: readonly string[]): void {

@@ -1,5 +1,5 @@
 /** Adds a file's constant columns, such as those of its partition, to each of its rows. */
-import type { SourceRow } from './rows.ts';
+import { type SourceRow, TypedRow } from './rows.ts';
 
 export class FixedColumns {
   /** The file's initial columns, the constant ones, and those that its reader finds later. */
@@ -38,13 +38,20 @@ export class FixedColumns {
     }
   }
 
-  #rowOf({ line, cells: own }: SourceRow): SourceRow {
-    const cells = this.#template.slice();
+  #rowOf(row: SourceRow): SourceRow {
+    const { line, values } = row;
+    return values
+      ? new TypedRow(line, this.#completed(values))
+      : { line, cells: this.#completed(row.cells) };
+  }
+
+  #completed<Cell>(own: readonly Cell[]): (Cell | string | null)[] {
+    const cells: (Cell | string | null)[] = this.#template.slice();
     const indexes = this.#indexes;
     for (let at = 0; at < indexes.length; at++) {
       const cell = own[at];
       if (cell !== null && cell !== undefined) cells[indexes[at]!] = cell;
     }
-    return { line, cells };
+    return cells;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Reads Parquet rows as strings in the same notation as the other readers, with full timestamp
+ * Reads Parquet rows as doubles and as strings in the notation of the other readers, with full timestamp
  * precision. It is a separate module so that the console loads it only for Parquet files.
  *
  * All columns of a row group are decoded at once. Files with millions of rows have several groups.
  */
-import { parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
+import { type DecodedArray, parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
 import { ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import type { StoredType } from '../../base/types.ts';
 import {
@@ -14,11 +14,19 @@ import {
   readRowGroup,
   reasonOf,
 } from '../../codecs/parquet/untrusted/api.ts';
-import type { DeclaredColumn, SourceRow, StoredFile } from './rows.ts';
+import {
+  type DeclaredColumn,
+  type RowValues,
+  type SourceRow,
+  type StoredFile,
+  TypedRow,
+} from './rows.ts';
 
-type TextOf = (value: unknown) => string;
+type TextOf = (value: unknown) => string | number;
 
-const ROWS_AT_ONCE = 10_000;
+/** So few rows stay in the processor's cache, and are garbage before they are collected. */
+const ROWS_AT_ONCE = 500;
+const DAY_SECONDS = 86_400;
 
 export interface ParquetRows {
   readonly columns: readonly string[];
@@ -60,6 +68,7 @@ async function* rowsOf(
 ): AsyncGenerator<readonly SourceRow[]> {
   const texts = schema.children.map(textOf);
   const batchRows = Math.min(ROWS_AT_ONCE, Math.ceil(ROW_BATCH_CELLS / texts.length));
+  const nulls = texts.map(() => null);
   let line = 0;
   try {
     for (const group of groups) {
@@ -67,17 +76,27 @@ async function* rowsOf(
       if (count === 0) continue;
       const columns = await readRowGroup(file, schema, group);
       for (let from = 0; from < count; from += batchRows) {
-        yield Array.from({ length: Math.min(batchRows, count - from) }, (_, at) => ({
-          line: ++line,
-          cells: columns.map((values, column) => {
-            const value = values[from + at] ?? null;
-            return value === null ? null : (texts[column]?.(value) ?? null);
-          }),
-        }));
+        const rows: RowValues[number][][] = [];
+        while (rows.length < Math.min(batchRows, count - from)) rows.push(nulls.slice());
+        for (const [column, values] of columns.entries())
+          fillColumn(rows, column, { values, from }, texts[column]!);
+        yield rows.map((values) => new TypedRow(++line, values));
       }
     }
   } catch (error) {
     throw unreadable(file, error);
+  }
+}
+
+function fillColumn(
+  rows: readonly RowValues[number][][],
+  column: number,
+  { values, from }: { readonly values: DecodedArray; readonly from: number },
+  text: TextOf,
+): void {
+  for (let row = 0; row < rows.length; row++) {
+    const value = values[from + row] ?? null;
+    if (value !== null) rows[row]![column] = text === doubleOf ? doubleOf(value) : text(value);
   }
 }
 
@@ -99,7 +118,7 @@ function typeOf({ element, children }: SchemaTree): StoredType {
   return type === 'BOOLEAN' ? 'boolean' : 'varchar';
 }
 
-/** Returns the function that formats a column's values as strings. */
+/** Returns the function that formats a column's values as strings, unless they are doubles. */
 function textOf({ element, children }: SchemaTree): TextOf {
   const { type, converted_type: converted = '', logical_type: logical } = element;
   if (children.length > 0 || element.repetition_type === 'REPEATED') return nestedText;
@@ -118,23 +137,45 @@ function textOf({ element, children }: SchemaTree): TextOf {
   if (scale !== undefined)
     return (value) => decimalText(value as number | bigint | Uint8Array, scale);
   if (converted === 'JSON') return nestedText;
-  if (type === 'FLOAT') return (value) => doubleText(shortest(value as number));
-  return type === 'DOUBLE' ? (value) => doubleText(value as number) : String;
+  if (type === 'FLOAT') return (value) => doubleOf(shortest(value as number));
+  return type === 'DOUBLE' ? doubleOf : String;
 }
 
+/** Neighbouring rows often have the same time, and nearly always the same date. */
+const last = { nanos: 0n, text: '1970-01-01 00:00:00', day: Number.NaN, date: '' };
+
 function timeText(nanos: bigint): string {
-  const fraction = ((nanos % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
-  const date = new Date(Number((nanos - fraction) / 1_000_000n));
-  if (Number.isNaN(date.getTime())) return String(nanos);
-  const whole = date.toISOString().slice(0, 19).replace('T', ' ');
-  return fraction === 0n
+  if (nanos !== last.nanos) last.text = newTimeText(nanos);
+  last.nanos = nanos;
+  return last.text;
+}
+
+function newTimeText(nanos: bigint): string {
+  const remainder = Number(nanos % 1_000_000_000n);
+  const fraction = remainder < 0 ? remainder + 1e9 : remainder;
+  const seconds = Number(nanos / 1_000_000_000n) - (remainder < 0 ? 1 : 0);
+  const day = Math.floor(seconds / DAY_SECONDS);
+  if (day !== last.day) {
+    const date = new Date(day * DAY_SECONDS * 1000);
+    if (Number.isNaN(date.getTime())) return String(nanos);
+    last.date = date.toISOString().split('T')[0]!;
+    last.day = day;
+  }
+  const clock = seconds - day * DAY_SECONDS;
+  const whole = `${last.date} ${pairOf(clock / 3600)}:${pairOf(clock / 60)}:${pairOf(clock)}`;
+  return fraction === 0
     ? whole
     : `${whole}.${String(fraction).padStart(9, '0').replace(/0+$/, '')}`;
 }
 
-/** Formats integer values with `.0`, as DuckDB does. */
-function doubleText(value: number): string {
-  return Number.isInteger(value) && Math.abs(value) < 1e21 ? value.toFixed(1) : String(value);
+const PAIRS = Array.from({ length: 60 }, (_, value) => String(value).padStart(2, '0'));
+
+function pairOf(units: number): string {
+  return PAIRS[Math.floor(units) % 60]!;
+}
+
+function doubleOf(value: unknown): string | number {
+  return Number.isFinite(value) ? (value as number) : String(value);
 }
 
 /** Returns the shortest decimal for a 32-bit float: 21.1 rather than 21.100000381469727. */

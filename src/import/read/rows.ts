@@ -15,8 +15,36 @@ export interface SourceRow {
   readonly line: number;
   /** Null is a missing value. Rows that cannot be parsed have no cells. */
   readonly cells: readonly (string | null)[];
+  /** The same with finite doubles as numbers, if the format has them. `cells` is then slow. */
+  readonly values?: RowValues;
   /** The error message if the row is malformed. */
   readonly fault?: string | undefined;
+}
+
+export type RowValues = readonly (string | number | null)[];
+
+/** Formats integer values with `.0`, as DuckDB does. */
+function doubleText(value: number): string {
+  return Number.isInteger(value) && Math.abs(value) < 1e21 ? value.toFixed(1) : String(value);
+}
+
+export function cellOf(value: RowValues[number] | undefined): string | null {
+  return typeof value === 'number' ? doubleText(value) : (value ?? null);
+}
+
+/** A row that formats its doubles only on demand. */
+export class TypedRow implements SourceRow {
+  readonly line: number;
+  readonly values: RowValues;
+
+  constructor(line: number, values: RowValues) {
+    this.line = line;
+    this.values = values;
+  }
+
+  get cells(): SourceRow['cells'] {
+    return this.values.map(cellOf);
+  }
 }
 
 /** A cell that is cited as evidence for a decision. */

@@ -68,12 +68,17 @@ async function* rowBatches(reading: FileReading): AsyncGenerator<Batch> {
   const open = new OpenBatch();
   let seen = 0;
   for await (const some of rows) {
-    for (const { line, cells, fault } of some) {
+    for (const row of some) {
+      const { line, fault } = row;
       if (seen++ < done) {
-        if (fault === undefined) builder.skip(cells);
+        if (fault === undefined) builder.skip(row.cells);
         continue;
       }
-      open.add(new RowSource(path, line, cells), fault ?? builder.append(cells, open.nextId));
+      const values = row.values ?? row.cells;
+      open.add(
+        new RowSource(path, line, values),
+        fault ?? builder.appendValues(values, open.nextId),
+      );
       if (open.isFull) yield open.close(builder.writer.take(), { file: index, rows: seen });
     }
   }

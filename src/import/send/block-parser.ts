@@ -19,7 +19,6 @@ import { CsvReader } from '../../codecs/csv/api.ts';
 import { type CsvLayout, plainCell } from '../detect/csv-layout.ts';
 import type { SourceFile } from '../detect/source-file.ts';
 import type { Mapping } from '../infer/mapping.ts';
-import { type PlainTimeReader, plainTimeReader } from '../time/plain-time.ts';
 import { type Cells, type MeasureField, RecordBuilder } from './record-builder.ts';
 
 /** What the blocks of one file share. It can be sent to another thread. */
@@ -109,7 +108,6 @@ export class BlockParser {
   readonly #format: BlockFormat;
   readonly #builder: RecordBuilder;
   readonly #timeAt: number;
-  readonly #readTime: PlainTimeReader | undefined;
   readonly #seriesColumns: readonly number[];
   readonly #series = new BytesCache<EncodedSeries>(
     new CacheBudget(SERIES_CACHE_BYTES),
@@ -124,7 +122,6 @@ export class BlockParser {
     this.#format = format;
     this.#builder = builder;
     this.#timeAt = layout.columns.indexOf(mapping.time.column);
-    this.#readTime = plainTimeReader(mapping.time, builder.zone, builder.writer.time);
     this.#seriesColumns = builder.seriesColumns.filter((at) => at < layout.columns.length);
   }
 
@@ -165,7 +162,7 @@ export class BlockParser {
     const { bytes, starts, ends } = source.reader;
     const { writer, singles, measures } = this.#builder;
     const at = this.#timeAt;
-    if (!this.#readTime?.(bytes, starts[at]!, ends[at]!)) return false;
+    if (!this.#builder.readPlainTime?.(bytes, starts[at]!, ends[at]!)) return false;
     writer.beginRow();
     for (let i = 0; i < singles.length && writer.isRowEmpty; i++) {
       if (!this.#readValue(source, singles[i]!)) return false;

@@ -6,22 +6,23 @@ import { type Mapping, mappedColumns } from '../infer/mapping.ts';
 import { FileError, type FileStore } from '../read/file-store.ts';
 import { LinePoints } from '../read/line-points.ts';
 import { allOf, type ReadRows, readRows, textOf } from '../read/read-file.ts';
+import { cellOf, type RowValues } from '../read/rows.ts';
 import { RecordBuilder } from './record-builder.ts';
 
 /** A row's location and original content, for reporting rejected rows. */
 export class RowSource {
   readonly path: string;
   readonly line: number;
-  readonly #row: string | readonly (string | null)[];
+  readonly #row: string | RowValues;
 
-  constructor(path: string, line: number, row: string | readonly (string | null)[]) {
+  constructor(path: string, line: number, row: string | RowValues) {
     this.path = path;
     this.line = line;
     this.#row = row;
   }
 
   get text(): string {
-    return reportedRow(this.#row);
+    return reportedRow(typeof this.#row === 'string' ? this.#row : this.#row.map(cellOf));
   }
 }
 

@@ -5,6 +5,7 @@
  * An invalid cell rejects its row, with a message that names the column and the text. Only empty
  * cells are omitted.
  */
+
 import { assert } from '../../base/assert.ts';
 import type { BuiltRecord, ValueColumn } from '../../codecs/columns/api.ts';
 import { ColumnWriter, EncodedSeries, UNNAMED, type ValueType } from '../../codecs/columns/api.ts';
@@ -16,12 +17,17 @@ import {
   SINGLE_MEASURE,
 } from '../infer/mapping.ts';
 import { respelled } from '../read/column-spellings.ts';
+import { cellOf, type RowValues } from '../read/rows.ts';
+import { type PlainTimeReader, plainTimeReader } from '../time/plain-time.ts';
 import { RepeatedHours, RowTimes, toUtc } from '../time/row-times.ts';
 import { type TimeZone, UTC } from '../time/time-zone.ts';
 import { zoneNamed } from '../time/zone-name.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 
 const SERIES_KEPT_MAX = 100_000;
+/** Holds a plain time. */
+const TIME_BYTES = new Uint8Array(40);
+const ASCII_MAX = 0x7f;
 
 export type Cells = readonly (string | null)[];
 /**
@@ -57,6 +63,9 @@ export class RecordBuilder {
   readonly writer = new ColumnWriter();
   /** Set when a time is invalid, or ambiguous and therefore resolved by the preceding rows. */
   hasUnusualTimes = false;
+  /** Sets the time of the writer's row. */
+  readonly readPlainTime: PlainTimeReader | undefined;
+  readonly #timeAt: number;
   readonly #style: CellStyle;
   readonly #time: { readonly column: string; readonly times: RowTimes };
   readonly #hours: RepeatedHours;
@@ -94,6 +103,8 @@ export class RecordBuilder {
     };
     const text = cellReader('varchar', 'iso', style);
     this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
+    this.#timeAt = columns.indexOf(time.column);
+    this.readPlainTime = plainTimeReader(time, style.zone, this.writer.time);
     this.#hours = new RepeatedHours(time.repeated);
     this.#mayRepeatHours = style.zone.isRepeated !== undefined || time.zoneColumn !== undefined;
     const named = Object.entries(dimensions);
@@ -128,10 +139,6 @@ export class RecordBuilder {
     this.measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
   }
 
-  get zone(): TimeZone {
-    return this.#style.zone;
-  }
-
   /** The indexes of the columns that determine a row's series. */
   get seriesColumns(): readonly number[] {
     const name = typeof this.#measureName === 'string' ? [] : [this.#measureName];
@@ -164,12 +171,35 @@ export class RecordBuilder {
     writer.beginRow();
     const timeError = writer.time.set(key.Time);
     if (timeError !== undefined) return this.#timeError(cells, timeError);
+    return this.#endRow(cells, writer.series(key.MeasureName, key.Dimensions), id);
+  }
+
+  /** Like append(), but faster for a plain time, and without formatting doubles. */
+  appendValues(values: RowValues, id: number): string | null | undefined {
+    this.#error = '';
+    const name =
+      this.#columns.length === this.#width &&
+      this.#setPlainTime(values) &&
+      this.#measureNameOf(values);
+    if (!name) return this.append(values.map(cellOf), id);
+    this.writer.beginRow();
+    return this.#endRow(values, this.writer.series(name, this.#dimensionsOf(values)), id);
+  }
+
+  #setPlainTime(values: RowValues): boolean {
+    const text = values[this.#timeAt];
+    if (typeof text !== 'string' || text.length > TIME_BYTES.length) return false;
+    for (let at = 0; at < text.length; at++)
+      TIME_BYTES[at] = Math.min(ASCII_MAX, text.charCodeAt(at));
+    return text !== '' && this.readPlainTime?.(TIME_BYTES, 0, text.length) === true;
+  }
+
+  #endRow(cells: RowValues, series: EncodedSeries, id: number): string | null | undefined {
     if (!this.singles.some((field) => this.#include(field, cells))) {
       for (const field of this.measures) this.#include(field, cells);
     }
     if (this.#error !== '') return this.#error;
-    if (writer.isRowEmpty) return null;
-    return writer.endRow(writer.series(key.MeasureName, key.Dimensions), id);
+    return this.writer.isRowEmpty ? null : this.writer.endRow(series, id);
   }
 
   /** Passes over a row that is already imported. Its time may decide what later times mean. */
@@ -178,11 +208,18 @@ export class RecordBuilder {
   }
 
   /** Adds the field's value to the writer's row, and returns whether there is one. */
-  #include(field: MeasureField, cells: Cells): boolean {
+  #include(field: MeasureField, cells: RowValues): boolean {
+    const cell = cells[field.at];
+    if (typeof cell === 'number' && field.hasPlainNumbers && field.type === 'DOUBLE') {
+      // The text of a negative zero has no sign either.
+      field.values.f64[field.values.count] = cell + 0;
+      this.writer.include(field.values);
+      return true;
+    }
     const value = this.#value(field, cells);
     if (value === undefined) return false;
     const error = field.values.set(value);
-    if (error !== undefined) this.#error ||= cellError(field.column, cells[field.at] ?? '', error);
+    if (error !== undefined) this.#error ||= cellError(field.column, cellOf(cell) ?? '', error);
     this.writer.include(field.values);
     return true;
   }
@@ -203,13 +240,13 @@ export class RecordBuilder {
     return { Dimensions, MeasureName, Time: utc.nanos };
   }
 
-  #measureNameOf(cells: Cells): string | undefined {
+  #measureNameOf(cells: RowValues): string | undefined {
     const name = this.#measureName;
     return typeof name === 'string' ? name : this.#value(name, cells);
   }
 
   /** All rows of a series share one array. */
-  #dimensionsOf(cells: Cells): BuiltRecord['Dimensions'] {
+  #dimensionsOf(cells: RowValues): BuiltRecord['Dimensions'] {
     const key = this.#seriesKey(cells);
     const known = this.#series.get(key);
     if (known !== undefined) return known;
@@ -226,11 +263,11 @@ export class RecordBuilder {
   /**
    * Builds the series cache key. Each cell has a prefix that distinguishes it from a missing cell.
    */
-  #seriesKey(cells: Cells): string {
+  #seriesKey(cells: RowValues): string {
     let key = '';
     for (const { at } of this.#dimensions) {
-      const cell = cells[at];
-      key += cell === null || cell === undefined ? '\u0000' : `\u0001${cell}`;
+      const cell = cellOf(cells[at]);
+      key += cell === null ? '\u0000' : `\u0001${cell}`;
     }
     return key;
   }
@@ -273,9 +310,9 @@ export class RecordBuilder {
    * Returns undefined for a missing value, and also sets `#error` for an invalid one. An empty
    * string is a value if the column's reader keeps it, as in exact files and typed formats.
    */
-  #value({ at, column, read }: Field, cells: Cells): string | undefined {
-    const text = cells[at];
-    if (text === null || text === undefined) return undefined;
+  #value({ at, column, read }: Field, cells: RowValues): string | undefined {
+    const text = cellOf(cells[at]);
+    if (text === null) return undefined;
     const value = read(text);
     if (typeof value === 'string') return value;
     if (value !== null) this.#error ||= cellError(column, text, value.fault);

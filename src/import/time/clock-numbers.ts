@@ -16,12 +16,12 @@ export class ClockNumbers {
   hasMinutes = false;
 
   /** False once a value has ruled out all formats. */
-  #isOpen = true;
+  isOpen = true;
 
   add(text: string, value: number): void {
-    if (!this.#isOpen) return;
+    if (!this.isOpen) return;
     if (!(value >= 0 && value <= 240_000) || (value > 24 && !Number.isInteger(value))) {
-      this.#isOpen = false;
+      this.isOpen = false;
       return;
     }
     const [whole = '', fraction] = text.split(/[.,]/);

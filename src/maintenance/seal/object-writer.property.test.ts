@@ -2,6 +2,7 @@
  * An object whose numbers are in small pages has the same rows, types and statistics as one that
  * DuckDB encodes, for every reader.
  */
+
 import { execFileSync } from 'node:child_process';
 import { readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,6 +21,7 @@ import { readPageHeader } from '../../codecs/parquet/page-header.ts';
 import { readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { ObjectColumns, objectColumn, objectLayout, writeMicroTimes } from '../../magnetic/api.ts';
+import { seriesStarts } from '../../magnetic/object-series.ts';
 import { ColumnBuffer, Workspace } from './column-buffer.ts';
 import { ObjectWriter } from './object-writer.ts';
 
@@ -167,7 +169,7 @@ async function describedBy(path: string) {
       return { column: chunk!.path_in_schema, min, max, nulls };
     }),
   );
-  return { schema, statistics };
+  return { columns: schema.slice(1), statistics };
 }
 
 async function expectSameForEngine(path: string, columns: Columns): Promise<void> {
@@ -208,6 +210,59 @@ test('the previous release decodes what was written', needs('zstd', 'history'), 
   });
   await fc.assert(property, { numRuns: 40 });
 });
+
+test(
+  'keys that are encoded as runs read like those that DuckDB encodes',
+  needs('zstd'),
+  async () => {
+    const layout = LAYOUT.filter(({ type }) => type === 'VARCHAR');
+    const writeRuns = async (
+      runs: readonly (readonly [string | null, number])[],
+      isRetiled: boolean,
+    ) => {
+      const path = `${bench.directory}/${files++}.parquet`;
+      const texts = runs.flatMap(([text, length]) => Array<string | null>(length).fill(text));
+      const workspace = new Workspace();
+      const context = { engine: bench.engine, workspace, pieceBytes: 2 ** 24, checkpoint() {} };
+      await ObjectWriter.write(context, { layout, path, isRetiled }, (writer) =>
+        writer.addRows({ from: 0, until: texts.length }, async (held, slice) => {
+          const buffer = new ColumnBuffer(workspace, held, { ...slice, rows: texts.length });
+          for (const [row, text] of texts.entries()) {
+            buffer.hasValue[row] = +(text !== null);
+            buffer.cells[row] = buffer.codeOf(text ?? '');
+          }
+          return buffer;
+        }),
+      );
+      return path;
+    };
+    const text = fc.option(fc.oneof(fc.constantFrom('', 'é', '😀', '\uffff'), fc.string()));
+    const runs = fc.array(fc.tuple(text, fc.integer({ min: 1, max: 40 })), {
+      maxLength: 900,
+      size: 'max',
+    });
+    // The longer run of NULLs fills the first row group.
+    const property = fc.asyncProperty(fc.constantFrom(0, 62_000), runs, async (nulls, others) => {
+      const all = [[null, nulls], ['cpu', 3], ...others] as const;
+      const [own, reference] = [await writeRuns(all, true), await writeRuns(all, false)];
+      for (const condition of ['true', "measure_name = 'cpu'", "measure_name > 'é'"]) {
+        const read = (path: string) =>
+          readRows(
+            bench.engine,
+            `SELECT md5(list(measure_name ORDER BY file_row_number)::varchar) FROM '${path}' WHERE ${condition}`,
+          );
+        expect(await read(own)).toEqual(await read(reference));
+      }
+      const startsOf = (path: string) =>
+        ObjectColumns.with(nodeDisk, path, (file) =>
+          seriesStarts(file, [{ kind: 'measure-name' }]),
+        );
+      expect(await startsOf(own)).toEqual(await startsOf(reference));
+      if (nulls === 0) expect(await describedBy(own)).toEqual(await describedBy(reference));
+    });
+    await fc.assert(property, { numRuns: 20 });
+  },
+);
 
 const METERS = { time: INTEGERS.times, ts_version: INTEGERS.constant, c4: DOUBLES.decimals };
 const ALL = { ...METERS, c5: INTEGERS.codes, c8: INTEGERS.counter };
