@@ -99,6 +99,16 @@ export class RecordBatch {
     return cell;
   }
 
+  /** Copies cells, and returns the index of the first copy. */
+  addCells({ i32: source }: Cells, from: number, count: number): number {
+    const first = this.cellCount;
+    this.cellCount += count;
+    while (this.cellCount > this.cells.capacity) this.cells.grow();
+    const { i32 } = this.cells;
+    for (let at = 0; at < 2 * count; at++) i32[2 * first + at] = source[2 * from + at]!;
+    return first;
+  }
+
   addDouble(value: number): void {
     const cell = this.addCell();
     this.cells.f64[cell] = value;

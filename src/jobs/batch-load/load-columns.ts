@@ -2,7 +2,9 @@
  * Loads a column batch from a request body, and reports each row's outcome. A malformed batch is
  * rejected before any of its rows is stored. Timestamps follow the rules of WriteRecords.
  */
+
 import { BytesCache } from '../../base/bytes-cache.ts';
+import { KeyedQueue } from '../../base/serial-queue.ts';
 import { ColumnReader } from '../../codecs/columns/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
@@ -25,6 +27,8 @@ const ROW_CELLS = 10;
 
 export class ColumnLoads {
   readonly #ingest: Pick<Ingest, 'write'>;
+  /** The batches of an import take turns, because interleaving them would put its rows out of order. */
+  readonly #turns = new KeyedQueue();
   readonly #series = new BytesCache<Series>(seriesCaches, chargeSeries);
 
   constructor(ingest: Pick<Ingest, 'write'>) {
@@ -46,13 +50,17 @@ export class ColumnLoads {
     const onError = (reason: string, row: number) => request.reject(reason, row);
     const records = new ColumnRecords(reader, { series, writer, onError });
     const rowsPerTurn = Math.ceil(CELLS_PER_TURN / (ROW_CELLS + reader.columns.length));
-    return await request.run(target, async () => {
+    const addRecords = async (): Promise<void> => {
       for (let row = 0; row < reader.rows; row++) {
         records.read(row);
         if (writer.isBusy) await writer.waitForCapacity();
         request.requireRejectedAtMost(rejectedMax);
         if ((row + 1) % rowsPerTurn === 0) await nextTurn();
       }
-    });
+      await writer.flush();
+    };
+    return await request.run(target, () =>
+      this.#turns.run(`${target.table.id} ${load}`, addRecords),
+    );
   }
 }

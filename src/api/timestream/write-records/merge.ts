@@ -131,11 +131,12 @@ function shapeOf({ measures }: DecodedWrite, row: number): MeasureShape {
 function addMeasures(decoded: DecodedWrite, row: number, batch: RecordBatch, factor: number): void {
   const { types } = decoded.measures[row]!;
   const { cells, texts } = decoded;
-  for (let at = 0, from = decoded.cellStart[row]!; at < types.length; at++, from++) {
-    const cell = batch.addCell();
+  const first = decoded.cellStart[row]!;
+  const count = types.length;
+  const added = batch.addCells(cells, first, count);
+  for (let at = 0, from = first, cell = added; at < count; at++, from++, cell++) {
     if (types[at] === VARCHAR)
       batch.cells.set(cell, batch.texts.add(texts[cells.i32[from * 2]!]!), 0);
-    else batch.cells.copy(cell, cells, from);
     if (types[at] === TIMESTAMP && !multiplyInt64(batch.cells.i32, cell, factor))
       throw validation(invalidValue(String(cells.i64[from]), TIMESTAMP));
   }
