@@ -1,6 +1,7 @@
 /** Measures DuckDB and ClickHouse. Both get their rows from the objects that Tessera wrote. */
-import { textFlag } from '../lib/flags.ts';
+
 import { dirname } from 'node:path';
+import { textFlag } from '../lib/flags.ts';
 import type { Harness } from '../lib/harness.ts';
 import { cpuMs } from '../lib/machine.ts';
 import { ObjectReader, objectFiles } from '../lib/object-reader.ts';

@@ -193,8 +193,7 @@ export function searchFragments(
   const { filters, top, sources, kind: _kind, scanId: _id, columns: _columns, ...others } = part;
   const { found: _found, foundBytesMax: _bytes, ...rest } = others;
   noOtherFields(rest);
-  const isSearched =
-    readsAllRows(part) || (filters && filters.rowFilters.length > 0 && !top);
+  const isSearched = readsAllRows(part) || (filters && filters.rowFilters.length > 0 && !top);
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
   return splitFragment(part, threads, cellsMin);
 }
