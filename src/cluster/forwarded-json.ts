@@ -1,6 +1,7 @@
 /**
- * Forwards records to a member of version 0.4.0 or older during a rolling upgrade. It takes the body
- * of a WriteRecords request, with at most 100 records, and responds with their outcomes as JSON.
+ * Forwards records to a member of version 0.4.0 or older during a rolling upgrade. It takes the
+ * body of a WriteRecords request, with at most 100 records, and responds with their outcomes as
+ * JSON.
  */
 import { MULTI, type RecordBatch, type RecordOutcome, WIRE_TYPES } from '../ingest/api.ts';
 

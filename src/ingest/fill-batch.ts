@@ -7,7 +7,7 @@ import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
-import { type MemoryStore, type SeriesDefinition, type WriteBatch } from '../memory/api.ts';
+import type { MemoryStore, SeriesDefinition, WriteBatch } from '../memory/api.ts';
 import type { Tile } from '../tiles/api.ts';
 import { unpackBytes } from './batch/packed-strings.ts';
 import type { RecordBatch } from './batch/record-batch.ts';

@@ -1,6 +1,6 @@
 /**
- * Per-table state that ingest caches between requests: the forms and shapes that the schema is known
- * to contain, column types and tile routes.
+ * Per-table state that ingest caches between requests: the forms and shapes that the schema is
+ * known to contain, column types and tile routes.
  */
 
 import { assertDefined } from '../base/assert.ts';

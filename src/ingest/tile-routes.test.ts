@@ -47,7 +47,10 @@ function corners(index: TileIndex): readonly (readonly [space: bigint, time: big
 
 function found(routes: TileRoutes, space: bigint, time: bigint): number {
   const halves = new Int32Array(new BigInt64Array([time]).buffer);
-  const coordinate = { spaceHigh: Number(space >> 32n) | 0, spaceLow: Number(space & 0xffff_ffffn) | 0 };
+  const coordinate = {
+    spaceHigh: Number(space >> 32n) | 0,
+    spaceLow: Number(space & 0xffff_ffffn) | 0,
+  };
   return routes.find(coordinate, halves[0]!, halves[1]!).id;
 }
 

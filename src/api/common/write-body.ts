@@ -4,8 +4,8 @@
  *   body ──► reader ──► BatchWriter ──► ingest ──► report
  *
  * Parsing yields to the event loop after each batch, or after a slice of the body even if that
- * has no valid record. It pauses while the writer is busy, which is backpressure within a request. If
- * ingest is out of capacity, parsing stops and the client must retry the whole request. On the
+ * has no valid record. It pauses while the writer is busy, which is backpressure within a request.
+ * If ingest is out of capacity, parsing stops and the client must retry the whole request. On the
  * retry, records that were already stored count as stored.
  */
 import { type Caller, tableResource } from '../../base/caller.ts';

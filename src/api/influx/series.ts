@@ -18,8 +18,8 @@ const NAMES = new StringPacker();
 const VALUES = new StringPacker();
 
 /**
- * Decodes the series that has just been read, which is valid UTF-8. Returns the reason instead if no
- * line of it can be stored. `view` has the bytes of the tokenizer.
+ * Decodes the series that has just been read, which is valid UTF-8. Returns the reason instead if
+ * no line of it can be stored. `view` has the bytes of the tokenizer.
  */
 export function decodeSeries(tokens: LineTokenizer, view: DataView): Series | string {
   const { from } = tokens;

@@ -1,3 +1,12 @@
+/**
+ * The OpenTelemetry protocol over HTTP (OTLP/HTTP):
+ *
+ *   POST /v1/metrics                                        protobuf or JSON, plain or gzip
+ *   POST /v1/traces, /v1/logs, /v1development/profiles      unsupported
+ *
+ * Exporters append these paths to a base URL, which therefore cannot have a query string. The
+ * parameters `db` and `create` can be sent as the headers X-Tessera-Db and X-Tessera-Create instead.
+ */
 import { OTLP_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders, Route, RouteHandler } from '../../http/route.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads Parquet rows as doubles and as strings in the notation of the other readers, with full timestamp
- * precision. It is a separate module so that the console loads it only for Parquet files.
+ * Reads Parquet rows as doubles and as strings in the notation of the other readers, with full
+ * timestamp precision. It is a separate module so that the console loads it only for Parquet files.
  *
  * All columns of a row group are decoded at once. Files with millions of rows have several groups.
  */

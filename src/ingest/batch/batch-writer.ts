@@ -1,6 +1,7 @@
 /**
  * Collects a stream of records into batches, and keeps several in flight so that one sync of the
- * WAL covers them. Protocols, imports, batch loads, INSERT and scheduled queries all write this way.
+ * WAL covers them. Protocols, imports, batch loads, INSERT and scheduled queries all write this
+ * way.
  *
  *   an open batch for each table ──► full ──► in flight, in order ──► written
  *

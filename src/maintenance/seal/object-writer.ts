@@ -5,7 +5,8 @@
  *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
  *     unchanged row group of an existing object ──────────────────┘
  *
- * Keys, and the numbers of an object with many series, are encoded by writePages() instead of the engine.
+ * Keys, and the numbers of an object with many series, are encoded by writePages() instead of the
+ * engine.
  *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.
