@@ -71,8 +71,9 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     magneticDays: 30,
     writers: 0,
     async lead(life, ledger) {
-      await ledger.write(life, { rows: 450, backMinutes: 50, hosts: 40 });
-      await life.advance('3h');
+      await ledger.write(life, { rows: 700, backMinutes: 50, hosts: 140 });
+      // The seal takes the first step. The next one follows when the window is complete.
+      for (const by of ['3h', '40h']) await life.advance(by);
     },
   },
   merge: { magneticDays: 30, writers: 0, lead: writeNeighbours },

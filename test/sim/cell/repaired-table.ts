@@ -85,6 +85,8 @@ export class RepairedTable {
       } catch (error) {
         // An earlier attempt has renamed the row, and a duplicated write has stored it again.
         if ((error as Error).message.includes('two rows the same')) return;
+        // An earlier attempt has converted the column meanwhile.
+        if ((error as Error).message.includes('Columns of the table changed')) continue;
         if (!INCONCLUSIVE.test((error as Error).message)) throw error;
       }
     }
