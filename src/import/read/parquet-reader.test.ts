@@ -92,6 +92,15 @@ test('rows are numbered across row groups', async () => {
   expect(rows.every(({ line, cells }) => cells[0] === String(line - 1))).toBe(true);
 });
 
+test.each(['V1', 'V2'])('doubles are read in every encoding of %s', async (version) => {
+  const sql = `SELECT i / 8, i % 300 / 8, 2.5::DOUBLE, nullif(i % 300, 7) / 8, nullif(i, 4500) / 8
+    FROM range(5000) t(i)`;
+  const path = await write(version, sql, `ROW_GROUP_SIZE 4096, PARQUET_VERSION ${version}`);
+  const rows = await all((await openParquet(await fileAt(path))).rows);
+  const expected = await withEngine(directory, (engine) => readRows(engine, sql));
+  expect(rows.map(({ values }) => values)).toEqual(expected);
+});
+
 test('a corrupt file is rejected with its name', async () => {
   const bytes = await readFile(await write('cut', VALUES, 'COMPRESSION ZSTD'));
   const file = new File([bytes.subarray(0, -40)], 'cut.parquet');

@@ -25,8 +25,9 @@ import { zoneNamed } from '../time/zone-name.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 
 const SERIES_KEPT_MAX = 100_000;
-/** Holds a plain time. */
+/** The latest time, as bytes and as text. */
 const TIME_BYTES = new Uint8Array(40);
+let timeText = '';
 const ASCII_MAX = 0x7f;
 
 export type Cells = readonly (string | null)[];
@@ -189,8 +190,9 @@ export class RecordBuilder {
   #setPlainTime(values: RowValues): boolean {
     const text = values[this.#timeAt];
     if (typeof text !== 'string' || text.length > TIME_BYTES.length) return false;
-    for (let at = 0; at < text.length; at++)
+    for (let at = text === timeText ? text.length : 0; at < text.length; at++)
       TIME_BYTES[at] = Math.min(ASCII_MAX, text.charCodeAt(at));
+    timeText = text;
     return text !== '' && this.readPlainTime?.(TIME_BYTES, 0, text.length) === true;
   }
 

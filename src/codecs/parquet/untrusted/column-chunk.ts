@@ -22,6 +22,7 @@ import { PARQUET_PAGE_BYTES_MAX } from '../../../base/limits/formats.ts';
 import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { decimalScale } from './decimals.ts';
+import { denseDoubles, type PageValues } from './dense-doubles.ts';
 import {
   bitWidth,
   checkLevels,
@@ -51,10 +52,12 @@ export async function readChunk(
   const length = Number(metadata.total_compressed_size);
   if (!(from >= 0 && from < file.size && length >= 0)) throw new Error('it is outside the file');
   const bytes = await readRange(file, from, Math.min(from + length, file.size));
-  const { decompressed, end } = new CheckedPages(bytes, chunk);
+  const { decompressed, end, pages, dictionary } = new CheckedPages(bytes, chunk);
   const { element } = schemaPath.at(-1)!;
-  // Top-level decimals are read unscaled, and formatted by decimals.ts.
   const isTopLevel = schemaPath.length === 2 && element.repetition_type !== 'REPEATED';
+  const doubles = isTopLevel && metadata.type === 'DOUBLE' && denseDoubles(pages, dictionary);
+  if (doubles && doubles.length >= rows) return doubles;
+  // Top-level decimals are read unscaled, and formatted by decimals.ts.
   const isDecimal = isTopLevel && decimalScale(element) !== undefined;
   const { converted_type: _, ...unscaled } = element;
   const { data } = readColumn(
@@ -80,6 +83,8 @@ export async function readChunk(
 class CheckedPages {
   /** The contents of the pages, by the offsets of their compressed bytes. */
   readonly decompressed = new Map<number, Uint8Array>();
+  readonly pages: PageValues[] = [];
+  dictionary: DataView = new DataView(new ArrayBuffer(0));
   /** The offset after the last page. */
   readonly end: number;
   readonly #metadata: ColumnMetaData;
@@ -112,7 +117,8 @@ class CheckedPages {
     const { data_page_header: version1, data_page_header_v2: version2 } = header;
     if (type === 'DICTIONARY_PAGE' && dictionary) {
       const bitsPerValue = this.#metadata.type === 'BOOLEAN' ? 1 : 8;
-      count(dictionary.num_values, (this.#decompress(body, length).length * 8) / bitsPerValue);
+      this.dictionary = readerOf(this.#decompress(body, length)).view;
+      count(dictionary.num_values, (this.dictionary.byteLength * 8) / bitsPerValue);
     } else if (type === 'DATA_PAGE' && version1) this.#checkVersion1(version1, body, length);
     else if (type === 'DATA_PAGE_V2' && version2) this.#checkVersion2(version2, body, length);
     else throw damagedHeader('has an unsupported type');
@@ -126,7 +132,7 @@ class CheckedPages {
     const values = this.#take(header.num_values);
     const page = this.#decompress(body, length);
     const definitions = readerOf(page, checkLevels(readerOf(page), this.#repetitionMax, values));
-    checkValues(readerOf(page, checkLevels(definitions, this.#definitionMax, values)), {
+    this.#addValues(values, readerOf(page, checkLevels(definitions, this.#definitionMax, values)), {
       encoding: header.encoding,
       isBoolean: this.#metadata.type === 'BOOLEAN',
       count: values,
@@ -151,12 +157,22 @@ class CheckedPages {
     }
     const rest = body.subarray(this.#definitionMax > 0 ? levelsEnd : definitionsAt);
     const isCompressed = header.is_compressed !== false && length !== levelsEnd;
-    checkValues(readerOf(isCompressed ? this.#decompress(rest, length - levelsEnd) : rest), {
-      encoding: header.encoding,
-      isBoolean: header.encoding === 'RLE',
-      count: defined,
-      defined: () => defined,
-    });
+    this.#addValues(
+      values,
+      readerOf(isCompressed ? this.#decompress(rest, length - levelsEnd) : rest),
+      {
+        encoding: header.encoding,
+        isBoolean: header.encoding === 'RLE',
+        count: defined,
+        defined: () => defined,
+      },
+    );
+  }
+
+  #addValues(count: number, ...[reader, values]: Parameters<typeof checkValues>): void {
+    checkValues(reader, values);
+    const { encoding, defined } = values;
+    this.pages.push({ ...reader, encoding, count, hasNulls: () => defined() < count });
   }
 
   #take(values: number): number {

@@ -53,6 +53,9 @@ export function countDefined(
   count: number,
 ): number {
   if (levelMax === 0) return count;
+  const run = { view, offset: offset + 4 };
+  if (count > 0 && readVarInt(run) === 2 * count && view.getUint8(run.offset) === levelMax)
+    return count;
   const levels = new Int32Array(count);
   readRleBitPackedHybrid({ view, offset }, bitWidth(levelMax), levels);
   return levels.reduce((sum, level) => sum + Number(level === levelMax), 0);
