@@ -101,7 +101,9 @@ test('decimals, random doubles and NULLs keep their values in either encoding', 
   const before = await read();
   await life.advance('2h');
   await life.advance('2d');
-  expect((await objectsRead('doubles', "host = 'host-77'"))[0]).toBeLessThanOrEqual(3);
+  // The rows fill two wide tiles, and each measure name has its own range of hosts in them.
+  const [some, all] = await objectsRead('doubles', "host = 'host-77'");
+  expect(some).toBeLessThanOrEqual(all! / 3);
   expect(await read()).toEqual(before);
 });
 
