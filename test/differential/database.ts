@@ -186,7 +186,11 @@ export class Database {
       const task = slots
         ? ({ kind: 'retile', keys, slots } as const)
         : ({ kind: 'compact', keys } as const);
-      await this.#maintenance.between((work) => work.run(tile.id, task));
+      await this.#maintenance.between(async (work) => {
+        await work.run(tile.id, task);
+        // The sealer abandons every fifth job. A task whose objects are gone does nothing.
+        await work.run(tile.id, task);
+      });
     }
   }
 

@@ -93,7 +93,8 @@ function sorted(rows: readonly (readonly Value[])[], { approximate }: Comparison
   const keyed = rows.map((row) => {
     const exact = row.filter((_, at) => !approximate[at]);
     const others = row.filter((_, at) => approximate[at]).map(rounded);
-    return { row, key: textOf([exact, others]) };
+    // Different values may be rounded to the same one.
+    return { row, key: textOf([exact, others, row]) };
   });
   return keyed.sort((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key))).map(({ row }) => row);
 }
