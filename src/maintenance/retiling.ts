@@ -80,10 +80,14 @@ export function nextRetiling(
   const waiting = objects.filter((object) => awaitsRetiling(object, target));
   // A slot sorts before its descendants, so it has passed its rows down before they are settled.
   const slots = [...new Set(waiting.map(slotOf))].sort();
+  const inSlot = (slot: Slot) => waiting.filter((object) => slotOf(object) === slot);
+  const full = slots.filter((slot) => batchOf(inSlot(slot), target).isFull);
+  // The last rows of a backfill join the step that all slots are about to take.
+  const joinsStep = full.filter((slot) => slot.length === 1).length === FAN_OUT;
   for (const [at, slot] of slots.entries()) {
-    const own = waiting.filter((object) => slotOf(object) === slot);
+    const own = inSlot(slot);
     const { inputs, isFull } = batchOf(own, target);
-    if (!(isFull || isComplete)) continue;
+    if (!(isFull || isComplete || (slot === UNSPLIT && joinsStep))) continue;
     if (slot === UNSPLIT && !haveRecurringSeries(own) && (isFull || slots.length === 1)) continue;
     const keys = inputs.map(({ key }) => key);
     const weight = totalWeight(inputs, target);
@@ -125,13 +129,16 @@ export function sealedSlots(
   return Array.from({ length: each * FAN_OUT }, (_, part) => `${Math.floor(part / each)}`);
 }
 
-/** Returns the oldest objects, up to the size of one step. */
+/** Returns the oldest objects, up to the size of one step. It leaves no small rest behind. */
 function batchOf(objects: readonly TileObject[], target: ObjectTarget) {
   let weight = 0;
   for (const [at, object] of objects.entries()) {
     weight += objectWeight(object, target);
     if (weight >= (FAN_OUT - 0.5) * target.objectRowsMax || at + 1 === INPUTS_MAX) {
-      return { inputs: objects.slice(0, at + 1), isFull: true };
+      const rest = objects.slice(at + 1);
+      const takesRest =
+        objects.length <= INPUTS_MAX && totalWeight(rest, target) < target.objectRowsMax / 2;
+      return { inputs: takesRest ? objects : objects.slice(0, at + 1), isFull: true };
     }
   }
   return { inputs: objects, isFull: false };
