@@ -8,6 +8,7 @@ import { type Heartbeat, NatsBus } from '../../src/substrate/bus/api.ts';
 import { openGuardedStream } from '../../src/substrate/metadata/api.ts';
 import { connectNats, type NatsConnection } from '../../src/substrate/nats/api.ts';
 import { durabilityWarnings } from '../../src/substrate/nats/durability-warnings.ts';
+import { fetchVarz } from '../../src/substrate/nats/monitoring.ts';
 import { type ServersState, watchNatsServers } from '../../src/substrate/nats/watch-servers.ts';
 import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
 import { describeBus } from '../support/bus-contract.ts';
@@ -210,6 +211,8 @@ it('servers report their storage usage, and which streams have their own limit',
 it('a hung server whose name was never seen is reported by its address', async () => {
   const connection = await servers.connect('a', 'c');
   servers.pause('b');
+  // On a busy machine, some threads of the server run on for a while after the signal.
+  while ((await fetchVarz(servers.monitors[1]!)) !== undefined);
   const { servers: reported } = await firstState(connection).finally(() => servers.resume('b'));
   const hanging = new URL(servers.monitors[1]!).host;
   expect([...reported.keys()].sort()).toEqual([hanging, 'a', 'c'].sort());
