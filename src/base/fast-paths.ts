@@ -16,6 +16,7 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['request_threads', 'runs a small query in the request thread that has received it'],
   ['constant_row', 'answers a SELECT of constants without a query worker'],
   ['pruning', 'skips tiles, objects and series by predicates on time, measure name and dimensions'],
+  ['join_pruning', 'prunes one side of a join by the keys of VALUES or of a filtered lookup table'],
   [
     'series_index',
     'finds series and distinct values in the indexes of objects, and reads only their pages',

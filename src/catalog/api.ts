@@ -59,6 +59,7 @@ export {
   attributeNameError,
   dimensionNameError,
   measureNameError,
+  type Rules,
   utf8Length,
 } from './column-names.ts';
 export { decideAlterTable } from './decide-alter-table.ts';
@@ -84,6 +85,7 @@ export {
   type Inserts,
   insertsInto,
   isRunning,
+  lastUpsertOf,
   type OpenInsert,
   openInsert,
 } from './inserts.ts';
@@ -136,18 +138,25 @@ export type {
 } from './scheduled-query.ts';
 export { checkAdditions, type ExtendOutcome, type SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
-export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
-export type { SchemaJson } from './table-schema.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,
   type Attribute,
-  type Measure,
   SCALAR_TYPES,
   type ScalarType,
-  type SchemaAdditions,
   type SchemaColumn,
-  TableSchema,
-} from './table-schema.ts';
+  type ShownColumn,
+  shownColumns,
+} from './schema-columns.ts';
+export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
+export type { SchemaJson } from './table-schema.ts';
+export { type Measure, type SchemaAdditions, TableSchema } from './table-schema.ts';
+export {
+  DEFAULT_MEASURE_NAME,
+  type KeyType,
+  keyTypeOf,
+  LOOKUP_TIME,
+  type TableTraits,
+} from './table-traits.ts';
 export { areEpochsCurrent, isWithinSchema, readSetOf } from './tile-commit.ts';
 export type { TypeChange } from './type-change.ts';
 export type {
@@ -166,4 +175,5 @@ export {
   VIEW_MEASURE_NAME,
   type ViewColumn,
 } from './view.ts';
+export { binAt, binCount, binsAround, longestBinMs, type ViewBins } from './view-bins.ts';
 export { dependencyError } from './view-dependencies.ts';

@@ -1,12 +1,12 @@
 /**
  * The catalog's MetadataModel: how records change the state, which record versions are supported,
- * and the snapshot format. Snapshots have version 11:
+ * and the snapshot format. Snapshots have version 12:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
  *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures,
- *       earlierShards: [{ belowTile, shards }], inserts: { open, committed } }
+ *       earlierShards: [{ belowTile, shards }], inserts: { open, committed, upserts } }
  *
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
@@ -14,6 +14,7 @@
  * A state is written as the oldest version from 9 on that can hold it, so that earlier releases can
  * read it. Older versions remain readable. Each also lacks what the ones listed above it lack:
  *
+ *  11   no table traits, calendar bins or retentions of databases
  *  10   no views
  *   9   no added shards and no manifests
  *   8   no deletion lists
@@ -50,6 +51,7 @@ import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { type Inserts, NO_INSERTS } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
+import { needsSnapshot12 } from './record-versions.ts';
 import type { CatalogRecord } from './records.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 import { type SchemaJson, TableSchema } from './table-schema.ts';
@@ -102,17 +104,17 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   initial: EMPTY_CATALOG,
   fold: foldCatalog,
   versions: {
-    'database-created': 1,
-    'database-updated': 1,
+    'database-created': 2,
+    'database-updated': 2,
     'database-deleted': 1,
     'table-created': 1,
-    'view-created': 1,
-    'table-updated': 1,
+    'view-created': 2,
+    'table-updated': 2,
     'table-altered': 1,
     'table-deleted': 1,
     'table-dropped': 1,
     'table-restored': 1,
-    'table-restore-started': 1,
+    'table-restore-started': 2,
     'schema-extended': 1,
     'tags-changed': 1,
     'account-changed': 1,
@@ -138,12 +140,12 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'batch-load-created': 1,
     'batch-load-moved': 1,
     'batch-load-forgotten': 1,
-    'of-account': 1,
+    'of-account': 2,
     'account-moved': 1,
     'database-given': 1,
   },
   snapshot: {
-    version: 11,
+    version: 12,
     versionOf,
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
@@ -156,7 +158,9 @@ export const namedFilesCodec = {
   fromJson: (json: unknown) => filesNamedIn((json as CatalogJson).tiles),
 };
 
-function versionOf({ tables, earlierShards, tiles }: CatalogState): number {
+function versionOf(state: CatalogState): number {
+  if (needsSnapshot12(state)) return 12;
+  const { tables, earlierShards, tiles } = state;
   for (const { view } of tables.values()) if (view !== undefined) return 11;
   return earlierShards.length + tiles.manifests.size > 0 ? 10 : 9;
 }
@@ -167,7 +171,7 @@ function toJson(
   const { [OWN_ACCOUNT]: own = accountToJson(EMPTY_ACCOUNT), ...others } = Object.fromEntries(
     [...state.accounts].map(([key, part]) => [key, accountToJson(part)]),
   );
-  const { open, committed } = state.inserts;
+  const { open, committed, upserts = [] } = state.inserts;
   return {
     ...own,
     tables: LazyArray.of(state.tables.values(), ({ schema, tags, ...table }) => ({
@@ -185,7 +189,7 @@ function toJson(
     epochs: [...state.epochs],
     erasures: state.erasures,
     ...(state.earlierShards.length > 0 && { earlierShards: state.earlierShards }),
-    ...(open.length + committed.length > 0 && { inserts: state.inserts }),
+    ...(open.length + committed.length + upserts.length > 0 && { inserts: state.inserts }),
   };
 }
 

@@ -82,6 +82,7 @@ export interface CompletedMutation {
 /** The catalog as one account sees it. */
 export interface AccountState extends SharedState, AccountEntry {
   readonly account: AccountKey;
+  readonly inserts: Inserts;
 }
 
 export const EMPTY_ACCOUNT: AccountEntry = {
@@ -109,9 +110,9 @@ export const EMPTY_CATALOG: CatalogState = {
 };
 
 export function accountState(state: CatalogState, account: AccountKey): AccountState {
-  const { tables, tiles, shards, earlierShards, owners, next } = state;
+  const { tables, tiles, shards, earlierShards, owners, next, inserts } = state;
   const entry = state.accounts.get(account) ?? EMPTY_ACCOUNT;
-  return { ...entry, account, tables, tiles, shards, earlierShards, owners, next };
+  return { ...entry, account, tables, tiles, shards, earlierShards, owners, next, inserts };
 }
 
 /** Returns a state that is just enough to plan statements on one table. */

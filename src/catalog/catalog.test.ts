@@ -61,12 +61,12 @@ describe('createDatabase()', () => {
     expect(catalog.own.database('IOT').id).not.toBe(catalog.own.database('iot').id);
   });
 
-  test.each(['ab', 'a'.repeat(257)])('rejects a name of invalid length', async (name) => {
+  test.each(['', 'a'.repeat(257)])('rejects a name of invalid length', async (name) => {
     const { catalog } = await newCatalog();
-    await expect(catalog.own.createDatabase(db(name))).rejects.toEqual(validation(/from 3 to 256/));
+    await expect(catalog.own.createDatabase(db(name))).rejects.toEqual(validation(/from 1 to 256/));
   });
 
-  test.each(['a b c', 'a/b', 'äöü', 'abc\n'])('rejects the name %j', async (name) => {
+  test.each(['a b c', 'a/b', 'a→b', 'abc\n'])('rejects the name %j', async (name) => {
     const { catalog } = await newCatalog();
     await expect(catalog.own.createDatabase(db(name))).rejects.toEqual(validation(/not allowed/));
   });
@@ -182,7 +182,7 @@ describe('createTable()', () => {
     await expect(catalog.own.createTable(inDb('sensors'))).rejects.toEqual(
       missing('The database iot does not exist.'),
     );
-    await expect(catalog.own.createTable(inDb('x'))).rejects.toEqual(validation(/table name/));
+    await expect(catalog.own.createTable(inDb('..'))).rejects.toEqual(validation(/table name/));
   });
 });
 

@@ -26,6 +26,7 @@ import type {
 } from './scheduled-query.ts';
 import type { ExtendOutcome } from './schema-additions.ts';
 import type { SchemaAdditions } from './table-schema.ts';
+import type { TableTraits } from './table-traits.ts';
 import type { SharedPolicy, UserEntry } from './user.ts';
 import type { CreateView, DropView } from './view.ts';
 
@@ -34,6 +35,8 @@ export interface CreateDatabase {
   /** A key id, key ARN, alias or alias ARN; without it, the service's own key is used. */
   readonly kmsKeyId?: string;
   readonly tags?: readonly Tag[];
+  /** The default for its tables. */
+  readonly retention?: Retention | undefined;
   /** The region that the caller addresses, which becomes part of the key's ARN. */
   readonly region: string;
 }
@@ -71,6 +74,7 @@ export interface StartTableRestore extends CreateTable {
 }
 
 export interface UpdateTable extends TableName {
+  readonly traits?: Pick<TableTraits, 'isAppendOnly' | 'futureHours'>;
   readonly retention?: Retention;
   readonly magneticWrites?: MagneticWrites;
   readonly partitionKey?: PartitionKeyRequest;
@@ -197,6 +201,8 @@ export interface AccountCatalog {
 
   createDatabase(request: CreateDatabase): Promise<DatabaseEntry>;
   updateDatabase(request: UpdateDatabase): Promise<DatabaseEntry>;
+  /** Existing tables keep their retention. */
+  setDefaultRetention(database: string, retention: Retention | undefined): Promise<void>;
   deleteDatabase(name: string): Promise<void>;
   listDatabases(page: PageRequest): Page<DatabaseEntry>;
   /** Transfers the database and its tables to another account. No data is moved. */

@@ -13,7 +13,7 @@ import type { TableEntry } from './entries.ts';
 import { changedAccount } from './fold-account.ts';
 import { missingDatabase } from './missing.ts';
 import type { TableChange } from './records.ts';
-import type { SchemaColumn } from './table-schema.ts';
+import { type SchemaColumn, shownColumns } from './schema-columns.ts';
 import { dependencyError } from './view-dependencies.ts';
 
 /** With `keepsTables`, a dropped view is soft-deleted. */
@@ -88,13 +88,15 @@ function checkedColumnName(
   const column = columnNamed(table, written);
   if (column instanceof ServiceError) return column;
   const { name, kind } = column;
+  if (kind === 'time' && schema.traits?.timeName)
+    return validation('The time column cannot be renamed');
   if (kind !== 'dimension' && kind !== 'multi') {
     return validation(`Column '${name}' has the same name in all tables, and cannot be renamed`);
   }
   if (to === name) return undefined;
-  const error = kind === 'dimension' ? dimensionNameError(to) : attributeNameError(to);
+  const error = (kind === 'dimension' ? dimensionNameError : attributeNameError)(to, 'store');
   if (error !== undefined) return validation(error);
-  if (schema.column(to) !== undefined) {
+  if (schema.column(to) !== undefined || to === schema.traits?.timeName) {
     const advice =
       kind === 'multi'
         ? `: to merge them, copy '${name}' into it with UPDATE, then drop '${name}'`
@@ -134,9 +136,11 @@ function tooManyFormer({ schema }: TableEntry): ServiceError | undefined {
 /** As in queries, an exact match takes precedence over a case-insensitive one. */
 function columnNamed({ schema }: TableEntry, name: string): SchemaColumn | ServiceError {
   const folded = name.toLowerCase();
+  const shown = shownColumns(schema);
   const column =
-    schema.column(name) ?? schema.columns.find((each) => each.name.toLowerCase() === folded);
-  if (column !== undefined) return column;
+    shown.find((each) => each.name === name) ??
+    shown.find((each) => each.name.toLowerCase() === folded);
+  if (column !== undefined) return column.stored;
   const text = `Column '${name}' does not exist`;
   const currentName = schema.formerNames.get(name);
   if (currentName !== undefined) return validation(`${text}: its name is '${currentName}'`);

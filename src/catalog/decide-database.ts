@@ -3,29 +3,20 @@
  * called again on the newer state if another process appends to the metadata log first.
  */
 import { ServiceError, validation } from '../base/errors.ts';
-import { DATABASES_MAX, NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../base/limits/catalog.ts';
+import { DATABASES_MAX } from '../base/limits/catalog.ts';
+import { tableNameError } from '../base/names.ts';
 import type { CreateDatabase } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
+import type { Retention } from './entries.ts';
 import { isMaterialized } from './materialized-views.ts';
 import { missingDatabase } from './missing.ts';
 import type { CatalogRecord } from './records.ts';
 import { checkTags } from './tags.ts';
 
-const NAME = /^[a-zA-Z0-9_.-]+$/;
-
 export function checkName(what: 'database' | 'table', name: string): ServiceError | undefined {
-  if (name.length < NAME_LENGTH_MIN || name.length > NAME_LENGTH_MAX) {
-    return validation(
-      `The ${what} name must have from ${NAME_LENGTH_MIN} to ${NAME_LENGTH_MAX} characters, ` +
-        `but ${JSON.stringify(name)} has ${name.length}.`,
-    );
-  }
-  if (NAME.test(name)) return undefined;
-  return validation(
-    `The ${what} name ${JSON.stringify(name)} contains characters that are not allowed: ` +
-      'use letters, digits and _ . -',
-  );
+  const error = tableNameError(what, name);
+  return error === undefined ? undefined : validation(error);
 }
 
 export function decideCreateDatabase(
@@ -33,13 +24,14 @@ export function decideCreateDatabase(
   request: CreateDatabase,
   generated: { readonly kmsKeyArn: string; readonly atMs: number },
 ): Decision {
-  const { name, tags = [] } = request;
+  const { name, tags = [], retention } = request;
   const error = checkName('database', name) ?? checkTags(new Map(), tags);
   if (error !== undefined) return error;
   const taken = conflictOrQuotaError(state, name);
   if (taken !== undefined) return taken;
   const id = state.next.database;
-  return { v: 1, kind: 'database-created', id, isSeparate: true, name, tags, ...generated };
+  const settings = { name, tags, ...generated, ...(retention && { retention }) };
+  return { v: 1, kind: 'database-created', id, isSeparate: true, ...settings };
 }
 
 /** Returns an error if the name is taken or the account's database quota is reached. */
@@ -64,6 +56,19 @@ export function decideUpdateDatabase(
   if (database === undefined) return missingDatabase(name);
   if (database.kmsKeyArn === generated.kmsKeyArn) return undefined;
   return { v: 1, kind: 'database-updated', id: database.id, ...generated };
+}
+
+export function decideDefaultRetention(
+  state: AccountState,
+  name: string,
+  retention: Retention | undefined,
+  atMs: number,
+): Decision {
+  const database = state.databases.get(name);
+  if (database === undefined) return missingDatabase(name);
+  if (JSON.stringify(database.retention) === JSON.stringify(retention)) return undefined;
+  const { id, kmsKeyArn } = database;
+  return { v: 1, kind: 'database-updated', id, kmsKeyArn, retention: retention ?? null, atMs };
 }
 
 export function decideDeleteDatabase(state: AccountState, name: string): Decision {

@@ -20,7 +20,8 @@ import type { TableEntry } from './entries.ts';
 import { changedAccount } from './fold-account.ts';
 import { missingDatabase } from './missing.ts';
 import type { RestoredDefinition, TableRestoreStarted } from './records.ts';
-import { SCALAR_TYPES } from './table-schema.ts';
+import { SCALAR_TYPES } from './schema-columns.ts';
+import { areTraits } from './table-traits.ts';
 
 export function decideStartRestore(
   state: AccountState,
@@ -110,6 +111,7 @@ function isDefinition(value: unknown): value is RestoredDefinition {
     isUnique([...dimensions, ...attributes.map(([name]: readonly string[]) => name)]) &&
     pairsOf(isString, isString)(comments) &&
     listOf(isString)(rest.declared ?? []) &&
+    areTraits(rest.traits) &&
     pairsOf(indexInto(attributes), indexInto(attributes))(rest.positions ?? []) &&
     pairsOf(indexInto(dimensions), isString)(seriesKeys) &&
     pairsOf(isString, indexInto(dimensions))(formerDimensions) &&

@@ -6,7 +6,7 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   TABLES_MAX,
 } from '../base/limits/catalog.ts';
-import { type MsRange, wholeBins, withoutAll } from '../base/ms-ranges.ts';
+import { type MsRange, withoutAll } from '../base/ms-ranges.ts';
 import type { CreateTable, PartitionKeyRequest, TableName, UpdateTable } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { checkName } from './decide-database.ts';
@@ -16,6 +16,7 @@ import { finalBins } from './materialized-views.ts';
 import { missingDatabase, missingTable } from './missing.ts';
 import { retentionHorizonMs } from './retention.ts';
 import { checkTags } from './tags.ts';
+import { binsAround } from './view-bins.ts';
 import { dependencyError, restoredViewError } from './view-dependencies.ts';
 
 export const DEFAULT_RETENTION: Retention = {
@@ -41,7 +42,7 @@ export function decideCreateTable(
     id: state.next.table,
     database: database.id,
     name,
-    retention: request.retention ?? DEFAULT_RETENTION,
+    retention: request.retention ?? database.retention ?? DEFAULT_RETENTION,
     magneticWrites: request.magneticWrites ?? { enabled: false },
     partitionKey: newPartitionKey(request.partitionKey),
     tags,
@@ -74,14 +75,15 @@ export function decideUpdateTable(
   request: UpdateTable,
   atMs: number,
 ): Decision {
-  const { retention, magneticWrites } = request;
+  const { retention, magneticWrites, traits } = request;
   const table = requireTable(state, request);
   if (table instanceof ServiceError) return table;
-  if (isPlainView(table)) return validation('A plain view has no rows, and so no settings.');
+  const refusal = updateRefusal(table, request);
+  if (refusal !== undefined) return validation(refusal);
   const partitionKey =
     request.partitionKey && changedPartitionKey(table.partitionKey, request.partitionKey);
   if (partitionKey instanceof ServiceError) return partitionKey;
-  if (!retention && !magneticWrites && !partitionKey) return undefined;
+  if (!retention && !magneticWrites && !partitionKey && !traits) return undefined;
   return {
     v: 1,
     kind: 'table-updated',
@@ -89,8 +91,22 @@ export function decideUpdateTable(
     ...(retention && retentionChange(table, retention, atMs)),
     ...(magneticWrites && { magneticWrites }),
     ...(partitionKey && { partitionKey }),
+    ...(traits && { traits }),
     atMs,
   };
+}
+
+function updateRefusal(table: TableEntry, { retention, traits }: UpdateTable): string | undefined {
+  const { isLookup, isAppendOnly, hasKey } = table.schema.traits ?? {};
+  if (isPlainView(table)) return 'A plain view has no rows, and so no settings.';
+  if (table.view && traits) return 'Rows are not written to a view.';
+  const isShorter = retention && retention.magneticDays < table.retention.magneticDays;
+  if (isLookup && (isShorter || traits?.futureHours))
+    return 'The rows of a lookup table have no time, and never expire.';
+  if (hasKey && traits?.isAppendOnly) return 'A table with a primary key cannot be append-only.';
+  if (isAppendOnly && traits?.isAppendOnly === false)
+    return 'A table stays append-only, because its rows may share keys. Copy them to a new table.';
+  return undefined;
 }
 
 /** With a longer retention, a materialized view gets back the bins whose source rows remain. */
@@ -100,7 +116,7 @@ export function retentionChange(
   atMs: number,
 ) {
   if (materialization === undefined) return { retention };
-  const bins = (range: MsRange) => wholeBins(range, materialization.binMs);
+  const bins = (range: MsRange) => binsAround(range, materialization);
   const hidden = bins([-Infinity, retentionHorizonMs(retention, atMs)]);
   return {
     retention,

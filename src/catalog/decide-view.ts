@@ -17,7 +17,6 @@ import {
   intersectionOf,
   type MsRange,
   unionOf,
-  wholeBins,
   without,
   withoutAll,
 } from '../base/ms-ranges.ts';
@@ -33,9 +32,16 @@ import {
 } from './decide-table.ts';
 import type { Decision } from './decision.ts';
 import type { Retention, TableEntry } from './entries.ts';
-import { finalityOf, isMaterialized, sealedSpans, viewsOf } from './materialized-views.ts';
+import {
+  finalBins,
+  finalityOf,
+  isMaterialized,
+  sealedSpans,
+  viewsOf,
+} from './materialized-views.ts';
 import { retentionHorizonMs } from './retention.ts';
 import type { CreateView, DropView, Materialization, ViewColumn, ViewDefinition } from './view.ts';
+import { binAt, binsAround } from './view-bins.ts';
 
 export function decideCreateView(
   state: AccountState,
@@ -50,10 +56,10 @@ export function decideCreateView(
   const existing = findTable(state, name);
   if (existing !== undefined && request.ifExists === 'keep') return undefined;
   if (existing !== undefined && request.ifExists === 'replace') {
-    return replaced(existing, request, { view, atMs });
+    return replaced(state, existing, request, { view, atMs });
   }
-  const retention = materialized?.retention;
-  const table = decideCreateTable(state, { ...name, ...(retention && { retention }) }, atMs);
+  const retention = materialized?.retention ?? DEFAULT_RETENTION;
+  const table = decideCreateTable(state, { ...name, retention }, atMs);
   if (table instanceof Error) return table;
   assert(table?.kind === 'table-created', 'a table is created');
   const record = { ...table, kind: 'view-created', view, comment } as const;
@@ -90,6 +96,7 @@ function limitError({ sql, columns, comment = '' }: CreateView): ServiceError | 
 }
 
 function replaced(
+  state: AccountState,
   existing: TableEntry,
   { materialized, comment }: CreateView,
   { view, atMs }: { readonly view: ViewDefinition; readonly atMs: number },
@@ -101,35 +108,53 @@ function replaced(
     return { v: 1, kind: 'table-altered', id: existing.id, change, atMs };
   }
   const { retention = DEFAULT_RETENTION } = materialized;
-  const isSame = existing.view?.sql === view.sql && existing.view.schema === view.schema;
-  if (isSame)
-    return {
-      v: 1,
-      kind: 'table-updated',
-      id: existing.id,
-      ...retentionChange(existing, retention, atMs),
-      comment: comment ?? '',
-      atMs,
-    };
-  return validation(
-    `Materialized view ${nameOf(existing)} has another query, and may have bins that cannot be ` +
-      'computed again. Drop it first, or use another name.',
-  );
+  const { id, view: before, materialization: bins } = existing;
+  assert(before !== undefined && bins !== undefined, 'a materialized view');
+  const kept = retentionChange(existing, retention, atMs);
+  const record = {
+    v: 1,
+    kind: 'table-updated',
+    id,
+    ...kept,
+    comment: comment ?? '',
+    atMs,
+  } as const;
+  if (before.sql === view.sql && before.schema === view.schema) return record;
+  const added = view.columns.slice(before.columns.length);
+  const isExtension =
+    materialized.extends === before.sql &&
+    findTable(state, materialized.source)?.id === bins.source &&
+    bins.sourceColumns.every((name) => materialized.sourceColumns.includes(name)) &&
+    added.every(({ stored }) => stored?.kind === 'multi' && !existing.schema.column(stored.name));
+  if (!isExtension) {
+    return validation(
+      `Materialized view ${nameOf(existing)} has another query, and may have bins that cannot be ` +
+        'computed again. Drop it first, or use another name. Only aggregates can be added, at the ' +
+        'end of the select list.',
+    );
+  }
+  const sealed = sealedSpans(state, bins.source).map(({ range }) => binsAround(range, bins));
+  const hidden = [-Infinity, binAt(retentionHorizonMs(retention, atMs), bins)] as const;
+  const stale = withoutAll(unionOf(sealed, 1), [hidden, ...finalBins(bins)]);
+  const { sourceColumns } = materialized;
+  const extended = { view: { ...view, columns: [...before.columns, ...added] }, sourceColumns };
+  return { ...record, extended: { ...extended, stale } };
 }
 
 function newMaterialization(
   state: AccountState,
-  { source: name, binMs, ...reads }: NonNullable<CreateView['materialized']>,
+  request: NonNullable<CreateView['materialized']>,
   retention: Retention,
   atMs: number,
 ):
   | { readonly materialization: Materialization; readonly expired: readonly MsRange[] }
   | ServiceError {
-  const source = requireTable(state, name);
+  const { sourceColumns, sourceMeasures, binMs, calendar } = request;
+  const source = requireTable(state, request.source);
   if (source instanceof ServiceError) return source;
   const error = sourceError(state, source);
   if (error !== undefined) return error;
-  const bins = (range: MsRange) => wholeBins(range, binMs);
+  const bins = (range: MsRange) => binsAround(range, request);
   // A bin that still receives rows must show them, even if it has lost others.
   const affected = expiredTimesOf(source, atMs).map(bins);
   const lost = without(affected, bins([atMs, Infinity]));
@@ -143,19 +168,19 @@ function newMaterialization(
     ...lost,
     bins([-Infinity, retentionHorizonMs(retention, atMs)]),
   ]);
-  const finality = finalityOf(lost, binMs);
+  const finality = finalityOf(lost, request);
   const backfilled = intersectionOf(
     sealedSpans(state, source.id).map(({ range }) => range),
     without(source.expired ?? [], [-Infinity, retentionHorizonMs(source.retention, atMs)]),
   );
   const ignored = unionOf(intersectionOf(backfilled.map(bins), lost), STALE_RANGES_MAX);
-  const { sourceColumns, sourceMeasures } = reads;
   return {
     materialization: {
       source: source.id,
       sourceColumns,
       sourceMeasures,
       binMs,
+      ...(calendar && { calendar }),
       sinceMs: finality.finalBeforeMs,
       ...finality,
       ...(partial.length > 0 && { partial }),
@@ -166,7 +191,7 @@ function newMaterialization(
     // A row of a view has the time at which its bin begins.
     expired: unionOf([...lost, ...withoutAll(sealed, stale)]).map(([from, until]) => [
       from,
-      until - binMs + 1,
+      binAt(until - 1, request) + 1,
     ]),
   };
 }
@@ -186,6 +211,10 @@ function expiredTimesOf(
 function sourceError(state: AccountState, source: TableEntry): ServiceError | undefined {
   if (source.view !== undefined && !isMaterialized(source)) {
     return validation(`A materialized view cannot read the plain view ${nameOf(source)}.`);
+  }
+  if (source.view?.columns.some(({ zone }) => zone !== undefined)) {
+    const advice = "Write that bin as in bin(time, 1d, 'Europe/Berlin'), or read the table";
+    return validation(`A materialized view cannot read a bin with AT TIME ZONE. ${advice}.`);
   }
   if (viewsOf(state, source).length >= MATERIALIZED_VIEWS_PER_TABLE_MAX) {
     return validation(

@@ -30,6 +30,8 @@ export interface DatabaseEntry {
   readonly createdMs: number;
   readonly updatedMs: number;
   readonly tags: Tags;
+  /** The retention of tables that are created without one. */
+  readonly retention?: Retention | undefined;
   /** Ids of the tables by name. */
   readonly tables: PersistentMap<string, TableId>;
 }

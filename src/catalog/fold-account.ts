@@ -9,6 +9,7 @@ import type { DatabaseEntry, TableEntry } from './entries.ts';
 import { foldBatchLoads } from './fold-batch-loads.ts';
 import { foldScheduledQueries, scheduledQueryOf } from './fold-scheduled-queries.ts';
 import { withStale } from './fold-views.ts';
+import { pendingBins } from './materialized-views.ts';
 import type {
   AccountRecord,
   DatabaseCreated,
@@ -29,8 +30,10 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
     case 'database-created':
       return createDatabase(state, record);
     case 'database-updated': {
-      const { kmsKeyArn, atMs } = record;
-      return withDatabase(state, { ...databaseOf(state, record.id), kmsKeyArn, updatedMs: atMs });
+      const { retention: before, ...database } = databaseOf(state, record.id);
+      const { kmsKeyArn, retention = before, atMs: updatedMs } = record;
+      const changes = { kmsKeyArn, updatedMs, ...(retention && { retention }) };
+      return withDatabase(state, { ...database, ...changes });
     }
     case 'database-deleted':
       return deleteDatabase(state, record.id);
@@ -41,7 +44,10 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
     case 'table-restore-started':
       return startRestore(state, record);
     case 'table-updated':
-      return withTable(state, updatedTable(tableOf(state, record.id), record));
+      return withTable(
+        state,
+        updatedTable(extendedView(tableOf(state, record.id), record), record),
+      );
     case 'table-altered':
       return alterTable(state, record);
     case 'table-deleted':
@@ -93,6 +99,7 @@ function createDatabase(state: AccountState, record: DatabaseCreated): AccountSt
     createdMs: atMs,
     updatedMs: atMs,
     tags: tagsOf(record.tags),
+    ...(record.retention && { retention: record.retention }),
     tables: PersistentMap.empty(),
   };
   return {
@@ -178,6 +185,17 @@ function withDependencies({ tables }: AccountState, table: TableEntry): TableEnt
   return { ...table, materialization: { ...view, droppedWith: dependenciesOf(view, source) } };
 }
 
+/** A refresh that is under way lacks the new columns, so it loses its claim. */
+function extendedView(table: TableEntry, { extended }: TableUpdated): TableEntry {
+  const { materialization: before } = table;
+  if (extended === undefined || before === undefined) return table;
+  const { view, sourceColumns, stale } = extended;
+  const schema = table.schema.extended({ measures: [], attributes: storedSchema(view).attributes });
+  const unclaimed = { ...before, sourceColumns, refreshing: undefined, isExtended: true } as const;
+  const materialization = withStale(unclaimed, [...stale, ...pendingBins(before)]);
+  return { ...table, view, schema, materialization };
+}
+
 function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {
   const { materialization, expired } = table;
   const { revived } = record;
@@ -189,6 +207,7 @@ function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {
         expired: expired && withoutAll(expired, revived),
       }),
     ...(record.comment !== undefined && { comment: record.comment || undefined }),
+    ...(record.traits && { schema: table.schema.withTraits(record.traits) }),
     retention: record.retention ?? table.retention,
     magneticWrites: record.magneticWrites ?? table.magneticWrites,
     partitionKey: record.partitionKey ?? table.partitionKey,

@@ -57,14 +57,14 @@ function finalized(
   isInUse: (gap: MsRange) => boolean,
 ): MaterializedView {
   const { materialization: before } = view;
-  const { binMs, refreshing } = before;
-  const all = finalBins(finalityOf([...finalBins(before), ...times], binMs));
+  const { refreshing } = before;
+  const all = finalBins(finalityOf([...finalBins(before), ...times], before));
   const final = bounded(all, isInUse);
   const isCutShort = refreshing !== undefined && overlaps(final, refreshing);
   const left = isCutShort
     ? { ...before, stale: pendingBins(before), refreshing: undefined }
     : before;
-  const { finalBeforeMs, open } = finalityOf(final, binMs);
+  const { finalBeforeMs, open } = finalityOf(final, before);
   // A view of 0.4.0 stays recognizable for its repair (reopened-bins.ts).
   const exceptions = (before.open !== undefined || open.length > 0) && { open };
   return { ...view, materialization: withStale({ ...left, finalBeforeMs, ...exceptions }, []) };

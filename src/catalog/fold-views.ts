@@ -9,7 +9,6 @@ import {
   type MsRange,
   overlaps,
   unionOf,
-  wholeBins,
   without,
   withoutAll,
 } from '../base/ms-ranges.ts';
@@ -24,6 +23,7 @@ import {
 import type { RowsChanged, TileSealedRecord } from './records.ts';
 import { CommitConflict } from './tile-commit.ts';
 import type { BinsReopened, Materialization, RefreshCommitted, RefreshStarted } from './view.ts';
+import { binsAround } from './view-bins.ts';
 
 type Change = (before: Materialization) => Materialization;
 
@@ -64,12 +64,12 @@ function ofView(
 }
 
 export function withStale(view: Materialization, changed: readonly MsRange[]): Materialization {
-  const all = [...view.stale, ...changed.map((range) => wholeBins(range, view.binMs))];
+  const all = [...view.stale, ...changed.map((range) => binsAround(range, view))];
   return { ...view, stale: withoutAll(unionOf(all, STALE_RANGES_MAX), finalBins(view)) };
 }
 
 function withIgnored(view: Materialization, written: readonly MsRange[]): Materialization {
-  const bins = written.map((range) => wholeBins(range, view.binMs));
+  const bins = written.map((range) => binsAround(range, view));
   const added = intersectionOf(bins, finalBins(view));
   if (added.length === 0) return view;
   return { ...view, ignored: unionOf([...(view.ignored ?? []), ...added], STALE_RANGES_MAX) };
@@ -77,12 +77,12 @@ function withIgnored(view: Materialization, written: readonly MsRange[]): Materi
 
 function withoutIgnored(view: Materialization, corrected: readonly MsRange[]): Materialization {
   if (view.ignored === undefined) return view;
-  const bins = corrected.map((range) => wholeBins(range, view.binMs));
+  const bins = corrected.map((range) => binsAround(range, view));
   return { ...view, ignored: withoutAll(view.ignored, bins) };
 }
 
 function withReopened(view: Materialization, { bins, partial }: BinsReopened): Materialization {
-  const finality = finalityOf(withoutAll(finalBins(view), bins), view.binMs);
+  const finality = finalityOf(withoutAll(finalBins(view), bins), view);
   const sinceMs = Math.min(view.sinceMs, finality.finalBeforeMs);
   return withStale({ ...withoutIgnored(view, bins), ...finality, sinceMs, partial }, bins);
 }

@@ -47,6 +47,7 @@ import {
 } from './decide-batch-load.ts';
 import {
   decideCreateDatabase,
+  decideDefaultRetention,
   decideDeleteDatabase,
   decideGiveDatabase,
   decideUpdateDatabase,
@@ -73,6 +74,7 @@ import {
   type AccountKey,
   type DatabaseEntry,
   OWN_ACCOUNT,
+  type Retention,
   type TableEntry,
   type Tag,
   type Tags,
@@ -87,6 +89,7 @@ import {
   listTags,
 } from './list.ts';
 import { missingDatabase, missingResource } from './missing.ts';
+import { needsVersion2 } from './record-versions.ts';
 import type { AccountRecord, CatalogRecord } from './records.ts';
 import { type SavedView, withoutView, withView } from './saved-view.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
@@ -98,6 +101,8 @@ export interface FoldedAccountOptions {
   readonly clock: Clock;
   /** Whether tables are soft-deleted, so that they can be restored for a while. */
   readonly keepsTables: () => boolean;
+  /** Returns the members that cannot read records of version 2. */
+  readonly olderMembers: () => readonly string[];
   readonly state: () => CatalogState;
   readonly change: (
     decide: (state: CatalogState) => Decision<CatalogRecord>,
@@ -156,6 +161,11 @@ export class FoldedAccount implements AccountCatalog {
       decideUpdateDatabase(state, request.name, generated),
     );
     return assertDefined(state.databases.get(request.name), 'the updated database');
+  }
+
+  async setDefaultRetention(name: string, retention: Retention | undefined): Promise<void> {
+    const atMs = this.#nowMs;
+    await this.#change((state) => decideDefaultRetention(state, name, retention, atMs));
   }
 
   async deleteDatabase(name: string): Promise<void> {
@@ -378,8 +388,12 @@ export class FoldedAccount implements AccountCatalog {
     const after = await this.#options.change((catalogState) => {
       const state = this.#accountStateIn(catalogState);
       const decision = decide(state);
-      const isRecord = decision !== undefined && !(decision instanceof Error);
-      return isRecord ? recordOf(state.account, decision) : decision;
+      if (decision === undefined || decision instanceof Error) return decision;
+      if (!needsVersion2(decision)) return recordOf(state.account, decision);
+      const older = this.#options.olderMembers().join(', ');
+      if (older === '') return recordOf(state.account, { ...decision, v: 2 });
+      const when = 'when all members run this version without --compatible-with';
+      return validation(`The statement can run ${when}. Older: ${older}.`);
     });
     return this.#accountStateIn(after);
   }
@@ -390,5 +404,5 @@ export class FoldedAccount implements AccountCatalog {
 }
 
 export function recordOf(account: AccountKey, record: AccountRecord): CatalogRecord {
-  return account === OWN_ACCOUNT ? record : { v: 1, kind: 'of-account', account, record };
+  return account === OWN_ACCOUNT ? record : { v: record.v, kind: 'of-account', account, record };
 }

@@ -32,6 +32,8 @@ export interface CatalogOptions {
   readonly accountId: string;
   /** Whether tables are soft-deleted, so that they can be restored for a while. Default: false. */
   readonly keepsTables?: () => boolean;
+  /** Returns the members that cannot read records of version 2; by default there are none. */
+  readonly olderMembers?: () => readonly string[];
 }
 
 export function createCatalog(options: CatalogOptions): Catalog {
@@ -43,6 +45,7 @@ class FoldedCatalog implements Catalog {
   readonly #metadata: Metadata<CatalogState, CatalogRecord>;
   readonly #clock: Clock;
   readonly #keepsTables: () => boolean;
+  readonly #olderMembers: () => readonly string[];
   readonly #extender: SchemaExtender;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /**
@@ -56,6 +59,7 @@ class FoldedCatalog implements Catalog {
     this.#metadata = options.metadata;
     this.#clock = options.clock;
     this.#keepsTables = options.keepsTables ?? (() => false);
+    this.#olderMembers = options.olderMembers ?? (() => []);
     this.own = this.#account(options.accountId);
     this.#accounts.set(options.accountId, this.own);
     this.#accounts.set(OWN_ACCOUNT, this.own);
@@ -191,6 +195,7 @@ class FoldedCatalog implements Catalog {
       keyOf: (state, id) => this.#keyOf(state, id),
       clock: this.#clock,
       keepsTables: this.#keepsTables,
+      olderMembers: this.#olderMembers,
       state: () => this.state,
       change: (decide) => this.#change(decide),
     });

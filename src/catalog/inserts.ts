@@ -22,6 +22,8 @@ export interface OpenInsert {
   readonly key?: string;
   /** Present if the statement has created the table. */
   readonly createsTable?: true;
+  /** Present for ON CONFLICT DO UPDATE, whose rollback restores the rows that it has replaced. */
+  readonly isUpsert?: true;
   /** The measure names that its rows add to the table. */
   readonly newMeasures?: readonly string[];
   /** Present once it can no longer write rows or be committed. */
@@ -39,6 +41,8 @@ export interface Inserts {
   readonly open: readonly OpenInsert[];
   /** The latest runs that had a key, used to deduplicate retries. */
   readonly committed: readonly CommittedInsert[];
+  /** The upsert that has ended last in each table. Another one may have read rows before that. */
+  readonly upserts?: readonly (readonly [table: TableId, id: string])[];
 }
 
 export type InsertStep =
@@ -50,11 +54,15 @@ export type InsertStep =
 export const NO_INSERTS: Inserts = { open: [], committed: [] };
 
 /** A step always applies, because a snapshot of 0.4.0 may have lost the run that it refers to. */
-export function withInsertStep({ open, committed }: Inserts, step: InsertStep): Inserts {
+export function withInsertStep(inserts: Inserts, step: InsertStep): Inserts {
+  const { open, committed, upserts } = inserts;
   if (step.kind === 'open') {
-    return { open: [...open.filter(({ id }) => id !== step.insert.id), step.insert], committed };
+    return { ...inserts, open: [...open.filter(({ id }) => id !== step.insert.id), step.insert] };
   }
+  const ended = openInsert(inserts, step.id);
   return {
+    ...inserts,
+    ...(ended?.isUpsert && { upserts: [...new Map(upserts).set(ended.table, ended.id)] }),
     open: open.filter(({ id }) => id !== step.id),
     committed: step.committed
       ? [...committed, step.committed].slice(-CHANGES_REMEMBERED_MAX)
@@ -63,7 +71,13 @@ export function withInsertStep({ open, committed }: Inserts, step: InsertStep): 
 }
 
 export function withoutInsertsInto(inserts: Inserts, table: TableId): Inserts {
-  return { ...inserts, open: inserts.open.filter((insert) => insert.table !== table) };
+  const open = inserts.open.filter((insert) => insert.table !== table);
+  const upserts = inserts.upserts?.filter(([each]) => each !== table);
+  return { ...inserts, open, ...(upserts && { upserts }) };
+}
+
+export function lastUpsertOf({ upserts }: Inserts, table: TableId): string | undefined {
+  return upserts?.find(([each]) => each === table)?.[1];
 }
 
 export function insertsInto({ open }: Inserts, table: TableId): readonly OpenInsert[] {

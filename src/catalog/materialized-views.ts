@@ -16,13 +16,13 @@ import {
   msRangeOf,
   overlaps,
   unionOf,
-  wholeBins,
   withoutAll,
 } from '../base/ms-ranges.ts';
 import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Retention, TableEntry } from './entries.ts';
 import type { Materialization } from './view.ts';
+import { binsAround, longestBinMs, type ViewBins } from './view-bins.ts';
 
 type State = Pick<CatalogState, 'tables' | 'tiles'>;
 
@@ -58,9 +58,9 @@ export function finalBins({
 }
 
 /** The inverse of finalBins(). Bins before any row count as final, so that all bounds are finite. */
-export function finalityOf(times: readonly MsRange[], binMs: number) {
+export function finalityOf(times: readonly MsRange[], view: ViewBins) {
   const bins = unionOf(
-    [[-Infinity, EARLIEST_MS] as const, ...times].map((range) => wholeBins(range, binMs)),
+    [[-Infinity, EARLIEST_MS] as const, ...times].map((range) => binsAround(range, view)),
   );
   const [, finalBeforeMs] = bins.at(-1)!;
   return { finalBeforeMs, open: withoutAll([[-Infinity, finalBeforeMs]], bins) };
@@ -83,11 +83,13 @@ export function pendingBins({ stale, refreshing }: Materialization): readonly Ms
 
 /** Returns the bins that a query has to compute from the source. The last may end at infinity. */
 export function liveBins(state: State, { materialization }: MaterializedView): readonly MsRange[] {
-  const { binMs } = materialization;
   const source = state.tables.get(materialization.source);
   if (source === undefined) return [];
   const unsealed = isMaterialized(source) ? liveBins(state, source) : hotRanges(state, source);
-  const all = [...pendingBins(materialization), ...unsealed.map((one) => wholeBins(one, binMs))];
+  const all = [
+    ...pendingBins(materialization),
+    ...unsealed.map((one) => binsAround(one, materialization)),
+  ];
   return withoutAll(all, finalBins(materialization));
 }
 
@@ -117,7 +119,7 @@ export function timesOf({ rectangle: { timeLo, timeHi } }: Tile): MsRange {
  */
 export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry): Retention {
   const { retention } = table;
-  const bins = allViewsOf(state, table).map(({ materialization }) => materialization.binMs);
+  const bins = allViewsOf(state, table).map(({ materialization }) => longestBinMs(materialization));
   if (bins.length === 0) return retention;
   const days = Math.ceil((Math.max(...bins) + PAST_SLACK_MS) / DAY_MS);
   return { ...retention, magneticDays: retention.magneticDays + days };
@@ -130,7 +132,7 @@ export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry)
 export function isNeededByView(state: State, table: TableEntry, times: MsRange): boolean {
   return allViewsOf(state, table).some((view) => {
     const unsettled = [...liveBins(state, view), ...restorableTimes(state, table)];
-    return overlaps(unsettled, wholeBins(times, view.materialization.binMs));
+    return overlaps(unsettled, binsAround(times, view.materialization));
   });
 }
 
@@ -141,7 +143,7 @@ function restorableTimes(state: State, { id, materialization }: TableEntry): rea
   if (materialization === undefined || source === undefined) return own;
   return [
     ...own,
-    ...restorableTimes(state, source).map((range) => wholeBins(range, materialization.binMs)),
+    ...restorableTimes(state, source).map((range) => binsAround(range, materialization)),
   ];
 }
 

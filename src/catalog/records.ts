@@ -23,6 +23,7 @@ import type { InsertStep } from './inserts.ts';
 import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
+import type { TableTraits } from './table-traits.ts';
 import type { TypeChange } from './type-change.ts';
 import type { UserEntry } from './user.ts';
 import type {
@@ -53,13 +54,14 @@ export const SNAPSHOT_10_FORMAT = 8;
  */
 export const VIEWS_FORMAT = 9;
 /**
- * The first format that supports `manifest-dropped`, records that list the expired times, and
- * re-tiling with its merges of tiles that have hot rows.
+ * The first format that supports `manifest-dropped`, records that list the expired times, re-tiling
+ * with its merges of tiles that have hot rows, and what record-versions.ts lists.
  */
 export const EXPIRY_FORMAT = 10;
 
 interface RecordOf<Kind extends string> {
-  readonly v: 1;
+  /** Release 0.4.0 refuses version 2, which has what it must not ignore. */
+  readonly v: 1 | 2;
   readonly kind: Kind;
 }
 
@@ -69,6 +71,7 @@ export interface DatabaseCreated extends RecordOf<'database-created'> {
   readonly isSeparate?: true;
   readonly name: string;
   readonly kmsKeyArn: string;
+  readonly retention?: Retention;
   readonly tags: readonly Tag[];
   readonly atMs: number;
 }
@@ -76,6 +79,8 @@ export interface DatabaseCreated extends RecordOf<'database-created'> {
 export interface DatabaseUpdated extends RecordOf<'database-updated'> {
   readonly id: DatabaseId;
   readonly kmsKeyArn: string;
+  /** Absent if it is unchanged, and null if it is removed. */
+  readonly retention?: Retention | null;
   readonly atMs: number;
 }
 
@@ -135,8 +140,13 @@ export interface TableUpdated extends RecordOf<'table-updated'> {
   readonly retention?: Retention;
   readonly magneticWrites?: MagneticWrites;
   readonly partitionKey?: PartitionKey;
+  readonly traits?: TableTraits;
   /** Expired bins that a materialized view computes again, because it keeps them longer now. */
   readonly revived?: readonly MsRange[];
+  /** Adds columns to a materialized view, which computes the `stale` bins again for them. */
+  readonly extended?: Pick<Materialization, 'sourceColumns' | 'stale'> & {
+    readonly view: ViewDefinition;
+  };
   /** The comment of a materialized view that is replaced; empty if it has none. */
   readonly comment?: string;
   readonly atMs: number;
@@ -299,7 +309,7 @@ export interface TileCutRecord extends TileCommit<'tile-cut'> {
 }
 
 /** Objects replace generations and other objects of the tile. */
-export interface TileSealedRecord extends Omit<TileCommit<'tile-sealed'>, 'v'> {
+export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
   /** Version 2 marks an expiry that makes bins final, which 0.4.0 would apply differently. */
   readonly v: 1 | 2;
   readonly tile: TileId;
@@ -324,7 +334,7 @@ export interface TileSealedRecord extends Omit<TileCommit<'tile-sealed'>, 'v'> {
  * Commits a mutation: replaces objects in any number of tiles. It is a single record, so queries
  * see the change atomically.
  */
-export interface RowsChanged extends Omit<TileCommit<'rows-changed'>, 'v'> {
+export interface RowsChanged extends TileCommit<'rows-changed'> {
   /** Version 2 has `reopened`, which 0.4.0 must not ignore. */
   readonly v: 1 | 2;
   /** The number of changed rows. */
@@ -375,7 +385,7 @@ export interface TileDividedRecord extends TileCommit<'tile-divided'> {
 }
 
 /** Tile `a` takes over the objects of `b` and its place in time and space. */
-export interface TilesMerged extends Omit<TileCommit<'tiles-merged'>, 'v'> {
+export interface TilesMerged extends TileCommit<'tiles-merged'> {
   /** In version 2, `a` has an active generation, which is frozen. Version 0.4.0 cannot apply that. */
   readonly v: 1 | 2;
   readonly a: TileId;

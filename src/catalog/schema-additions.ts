@@ -10,6 +10,7 @@ import {
   DIMENSIONS_PER_TABLE_MAX,
   MEASURE_NAMES_PER_TABLE_MAX,
 } from '../base/limits/write.ts';
+import { SLOT_DIMENSION } from '../base/names.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
 import type { SchemaAdditions, TableSchema } from './table-schema.ts';
 
@@ -28,6 +29,8 @@ export type SchemaError =
     }
   /** The name is used for both a dimension and an attribute. */
   | { readonly kind: 'name-conflict'; readonly name: string }
+  /** The name is that of the time column. */
+  | { readonly kind: 'time-name'; readonly name: string }
   /** A record references one column by both its current and a former name. */
   | { readonly kind: 'repeated-column'; readonly name: string; readonly former: string }
   | {
@@ -108,6 +111,9 @@ export function checkAdditions(
   for (const name of dimensions) {
     if (schema.attributeIndex(name) !== undefined) return { kind: 'name-conflict', name };
   }
+  const { timeName = '' } = schema.traits ?? {};
+  if (timeName && (dimensions.has(timeName) || attributes.has(timeName)))
+    return { kind: 'time-name', name: timeName };
   return checkCounts(schema, {
     dimensions,
     measures,
@@ -126,7 +132,7 @@ interface Names {
 function checkCounts(schema: TableSchema, names: Names): SchemaError | undefined {
   const dimensions = count(
     names.dimensions.keys(),
-    (name) => schema.dimensionId(name) === undefined,
+    (name) => schema.dimensionId(name) === undefined && name !== SLOT_DIMENSION,
   );
   if (dimensions > 0 && schema.dimensions.length + dimensions > names.dimensionsMax) {
     return { kind: 'too-many', what: 'dimensions', max: names.dimensionsMax };

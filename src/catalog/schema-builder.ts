@@ -11,7 +11,8 @@
  */
 import type { MeasureType } from '../base/types.ts';
 import { checkAdditions, lacksMeasure, missingFrom, type SchemaError } from './schema-additions.ts';
-import type { Attribute, SchemaAdditions, TableSchema } from './table-schema.ts';
+import type { Attribute } from './schema-columns.ts';
+import type { SchemaAdditions, TableSchema } from './table-schema.ts';
 
 /** The names and types of one record that the schema must contain. */
 export interface RecordShape {

@@ -21,47 +21,24 @@
 import { assertDefined } from '../base/assert.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
+import {
+  ATTRIBUTE_COLUMN_FIRST,
+  type Attribute,
+  columnsOf,
+  DROPPED,
+  isDropped,
+  SCALAR_TYPES,
+  type ScalarType,
+  type SchemaColumn,
+} from './schema-columns.ts';
+import { significantTraits, type TableTraits } from './table-traits.ts';
 import type { TypeChange } from './type-change.ts';
-
-/** Types of single-measure records. Their indexes are the column ids. */
-export const SCALAR_TYPES = ['double', 'bigint', 'varchar', 'boolean'] as const;
-export type ScalarType = (typeof SCALAR_TYPES)[number];
-export const ATTRIBUTE_COLUMN_FIRST = SCALAR_TYPES.length;
-
-export function scalarColumnId(type: ScalarType): number {
-  return SCALAR_TYPES.indexOf(type);
-}
 
 export interface Measure {
   readonly type: MeasureType;
   /** Ids of the dimensions seen with this measure name, in the order of their appearance. */
   readonly dimensionIds: readonly number[];
 }
-
-export interface Attribute {
-  readonly name: string;
-  readonly type: StoredType;
-}
-
-export type SchemaColumn = { readonly comment?: string } & (
-  | {
-      readonly kind: 'dimension';
-      readonly name: string;
-      readonly type: 'varchar';
-      readonly dimensionId: number;
-    }
-  | { readonly kind: 'measure_name'; readonly name: 'measure_name'; readonly type: 'varchar' }
-  | { readonly kind: 'time'; readonly name: 'time'; readonly type: 'timestamp' }
-  | {
-      readonly kind: 'measure_value' | 'multi';
-      readonly name: string;
-      readonly type: StoredType;
-      readonly columnId: number;
-    }
-);
-
-/** The reserved name prefix of dropped attributes (column-names.ts). */
-const DROPPED = 'ts_dropped_';
 
 /** Names that records add to a schema. The schema may already have some of them. */
 export interface SchemaAdditions {
@@ -97,6 +74,7 @@ interface SchemaFields {
   readonly comments: ReadonlyMap<string, string>;
   readonly declared?: SchemaJson['declared'];
   readonly positions?: SchemaJson['positions'];
+  readonly traits?: TableTraits | undefined;
 }
 
 /** A schema as stored in snapshots. A measure is [name, type, dimension ids]. */
@@ -116,6 +94,8 @@ export interface SchemaJson {
   readonly declared?: readonly string[] | undefined;
   /** The index of each converted attribute, and that of the attribute whose position it has. */
   readonly positions?: readonly (readonly [number, number])[] | undefined;
+  /** Present from version 12 of snapshots on. */
+  readonly traits?: TableTraits | undefined;
 }
 
 export class TableSchema {
@@ -125,6 +105,8 @@ export class TableSchema {
   readonly attributes: readonly Attribute[];
   /** The types for which the table has a measure_value::type column. */
   readonly scalarTypes: ReadonlySet<ScalarType>;
+  /** Undefined for a table as Timestream has them. */
+  readonly traits: TableTraits | undefined;
   readonly #fields: SchemaFields;
   #columns: readonly SchemaColumn[] | undefined;
   #columnsByName: ReadonlyMap<string, SchemaColumn> | undefined;
@@ -136,6 +118,7 @@ export class TableSchema {
     this.measures = fields.measures;
     this.attributes = fields.attributes;
     this.scalarTypes = fields.scalarTypes;
+    this.traits = fields.traits;
   }
 
   static readonly empty = new TableSchema({
@@ -178,7 +161,7 @@ export class TableSchema {
     return this.#fields.measures.sortedKeys;
   }
 
-  /** The columns in the order of DESCRIBE and `SELECT *`. */
+  /** The columns as they are stored. Users see shownColumns() of them. */
   get columns(): readonly SchemaColumn[] {
     this.#columns ??= columnsOf(this, new Map(this.#fields.positions));
     return this.#columns;
@@ -226,6 +209,12 @@ export class TableSchema {
       attributeIndexes,
       scalarTypes,
     });
+  }
+
+  /** Returns the schema with these traits changed. */
+  withTraits(changed: TableTraits): TableSchema {
+    const traits = significantTraits({ ...this.traits, ...changed });
+    return new TableSchema({ ...this.#fields, traits });
   }
 
   /** Returns the schema with a column's comment set, or removed if the string is empty. */
@@ -334,7 +323,7 @@ export class TableSchema {
   }
 
   toJson(): SchemaJson {
-    const { declared, positions } = this.#fields;
+    const { declared, positions, traits } = this.#fields;
     const used = new Set([...this.measures.values()].map(({ type }) => type));
     const unused = SCALAR_TYPES.filter((type) => this.scalarTypes.has(type) && !used.has(type));
     return {
@@ -352,6 +341,7 @@ export class TableSchema {
       ...(unused.length > 0 && { unusedScalarTypes: unused }),
       ...(declared && { declared }),
       ...(positions && { positions }),
+      ...(traits && { traits }),
     };
   }
 
@@ -373,15 +363,12 @@ export class TableSchema {
       comments: new Map(json.comments),
       declared: json.declared,
       positions: json.positions,
+      traits: json.traits,
       seriesKeys: new Map(json.seriesKeys),
       dimensionIds: new Map([...dimensionIds, ...(json.formerDimensions ?? [])]),
       attributeIndexes: new Map([...attributeIndexes, ...(json.formerAttributes ?? [])]),
     });
   }
-}
-
-function isDropped({ name }: Attribute): boolean {
-  return name.startsWith(DROPPED);
 }
 
 function nameOf({ name }: Attribute): string {
@@ -427,7 +414,7 @@ function extendDimensions(fields: SchemaFields, additions: SchemaAdditions) {
   if (fresh.length === 0) return fields;
   const first = fields.dimensions.length;
   const ids = fresh.map((name, i) => [name, first + i] as const);
-  // A renamed dimension may already use this name as its series key. Names cannot contain a colon.
+  // A renamed dimension may already use this name as its series key.
   const taken = new Set(fields.seriesKeys.values());
   const others = ids.flatMap(([name, id]) =>
     taken.has(name) ? [[id, `${name}:${id}`] as const] : [],
@@ -452,46 +439,4 @@ function extendAttributes(fields: SchemaFields, additions: SchemaAdditions) {
       ...fresh.map(({ name }, i) => [name, first + i] as const),
     ]),
   };
-}
-
-function columnsOf(
-  schema: TableSchema,
-  positions: ReadonlyMap<number, number>,
-): readonly SchemaColumn[] {
-  const dimensions = schema.dimensions.map(
-    (name, dimensionId): SchemaColumn => ({
-      kind: 'dimension',
-      name,
-      type: 'varchar',
-      dimensionId,
-    }),
-  );
-  const scalars = SCALAR_TYPES.filter((type) => schema.scalarTypes.has(type)).map(
-    (type): SchemaColumn => ({
-      kind: 'measure_value',
-      name: `measure_value::${type}`,
-      type,
-      columnId: scalarColumnId(type),
-    }),
-  );
-  const positionOf = (index: number) => positions.get(index) ?? index;
-  const ordered = [...schema.attributes.entries()].sort(
-    ([a], [b]) => positionOf(a) - positionOf(b),
-  );
-  const attributes = ordered.flatMap(([i, attribute]): readonly SchemaColumn[] => {
-    const { name, type } = attribute;
-    const columnId = ATTRIBUTE_COLUMN_FIRST + i;
-    return isDropped(attribute) ? [] : [{ kind: 'multi', name, type, columnId }];
-  });
-  const columns: readonly SchemaColumn[] = [
-    ...dimensions,
-    { kind: 'measure_name', name: 'measure_name', type: 'varchar' },
-    { kind: 'time', name: 'time', type: 'timestamp' },
-    ...scalars,
-    ...attributes,
-  ];
-  return columns.map((column) => {
-    const comment = schema.commentOn(column.name);
-    return comment === undefined ? column : { ...column, comment };
-  });
 }

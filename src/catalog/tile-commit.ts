@@ -16,7 +16,7 @@ import { type CatalogState, tableOf } from './catalog-state.ts';
 import { isSpanUnchanged } from './offloading.ts';
 import type { EpochKey, ReadSet } from './read-set.ts';
 import type { TileRecord } from './records.ts';
-import { ATTRIBUTE_COLUMN_FIRST } from './table-schema.ts';
+import { ATTRIBUTE_COLUMN_FIRST } from './schema-columns.ts';
 
 /** Thrown for a record whose read set is stale. The writer retries from the new state. */
 export class CommitConflict extends Error {

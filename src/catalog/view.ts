@@ -7,6 +7,7 @@ import type { TableId } from '../base/brand.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import type { StoredType } from '../base/types.ts';
 import { TableSchema } from './table-schema.ts';
+import type { ViewBins } from './view-bins.ts';
 
 export interface ViewDefinition {
   /** The text of the query. */
@@ -22,6 +23,8 @@ export interface ViewColumn {
   readonly type: string;
   /** The column of a materialized view's own schema that holds the values. */
   readonly stored?: StoredViewColumn;
+  /** Present for a bin that queries see as a time in this zone. */
+  readonly zone?: string;
 }
 
 /**
@@ -37,8 +40,8 @@ export interface StoredViewColumn {
 export const VIEW_MEASURE_NAME = 'view';
 
 /**
- * Stored doubles must be finite. Others are stored as NULL, and this column then has one character
- * for each column of the view: `n` for NaN, `+` or `-` for an infinity, and `.` for anything else.
+ * A view stores doubles that are not finite as NULL, and this column then has one character for
+ * each column of the view: `n` for NaN, `+` or `-` for an infinity, and `.` for anything else.
  */
 export const NON_FINITE_COLUMN = 'ts_non_finite';
 
@@ -54,8 +57,8 @@ export function storedSchema({ columns }: ViewDefinition): TableSchema {
   });
 }
 
-/** Which bins of a materialized view are stored. All times are multiples of `binMs`. */
-export interface Materialization {
+/** Which bins of a materialized view are stored. All times are bounds of bins. */
+export interface Materialization extends ViewBins {
   readonly source: TableId;
   /**
    * The only columns of the source that the query sees, so that new ones cannot change its meaning.
@@ -63,7 +66,6 @@ export interface Materialization {
   readonly sourceColumns: readonly string[];
   /** The only measure names that the query reads, if its condition says so. */
   readonly sourceMeasures?: readonly string[] | undefined;
-  readonly binMs: number;
   /** `finalBeforeMs` at the creation, which 0.4.0 needs to stack another view on this one. */
   readonly sinceMs: number;
   /** Earlier bins are never computed again, because rows of them have expired from the source. */
@@ -80,6 +82,8 @@ export interface Materialization {
   readonly refreshing?: MsRange | undefined;
   /** The number of the latest refresh. Only that one may commit. */
   readonly refreshes: number;
+  /** Present if columns have been added, which are NULL in the bins that were final by then. */
+  readonly isExtended?: true;
   /** Whether any stored row uses NON_FINITE_COLUMN. */
   readonly hasNonFinite?: true;
   /** The latest failure of a refresh, until none of its bins is pending. */
@@ -116,7 +120,12 @@ export interface CreateView extends ViewDefinition {
   readonly ifExists: 'fail' | 'keep' | 'replace';
   readonly comment: string | undefined;
   /** Present for a materialized view. Without a retention, it gets the default of a table. */
-  readonly materialized?: Pick<Materialization, 'sourceColumns' | 'sourceMeasures' | 'binMs'> & {
+  readonly materialized?: Pick<
+    Materialization,
+    'sourceColumns' | 'sourceMeasures' | keyof ViewBins
+  > & {
+    /** The query of an existing view, if this one is the same but for further columns. */
+    readonly extends?: string;
     readonly source: { readonly database: string; readonly table: string };
     readonly retention?: { readonly memoryHours: number; readonly magneticDays: number };
   };

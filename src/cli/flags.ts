@@ -99,6 +99,9 @@ export interface ImportFlags extends EndpointFlags {
   readonly database?: string;
   readonly table?: string;
   readonly create?: boolean;
+  readonly key?: string;
+  readonly appendOnly?: boolean;
+  readonly futureWindow?: string;
   readonly dryRun?: boolean;
   readonly format?: FileKind;
   readonly encoding?: string;

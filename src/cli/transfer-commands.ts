@@ -100,6 +100,9 @@ function addReading(files: Command): void {
 /** Adds the flags that control how rows are written and where rejected rows go. */
 function addStoring(files: Command): Command {
   return files
+    .option('--key <columns>', 'the key of rows without a time, which go into a lookup table')
+    .option('--append-only', 'keep all rows, also those with the same series and time')
+    .option('--future-window <period>', 'let the table accept times this far ahead, such as 7d')
     .option('--replace', 'overwrite existing rows with the same series and time')
     .option(
       '--record-version <number>',

@@ -180,7 +180,8 @@ export class Peers implements OtherOwners {
     const { settings } = batch;
     const origin = settings.isLoad ? '&load=1' : settings.isInsert ? '&insert=1' : '';
     const load = origin + (settings.load && `&id=${settings.load}`);
-    const reportFlag = settings.isReported ? '&told=1' : '';
+    const reportFlag =
+      (settings.isReported ? '&told=1' : '') + (settings.expectsConflicts ? '&conflicts=1' : '');
     const taken = settings.takenMs === undefined ? '' : `&taken=${settings.takenMs}`;
     const again = `${settings.isSentAgain ? '&again=1' : ''}&invocation=${settings.invocation}`;
     const target = `?table=${table}&shards=${shards.join(',')}${load}${reportFlag}${taken}${again}`;

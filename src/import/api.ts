@@ -4,6 +4,8 @@
  *   detect the kind and layout of a file ─► read its rows ─► infer columns and time ─► send batches
  */
 
+export { type TimeZone, timeZone, UTC } from '../base/time/time-zone.ts';
+export { zoneNamed } from '../base/time/zone-name.ts';
 export { FILE_KINDS, type FileKind, isParquet, otherFile } from './detect/file-kind.ts';
 export { whyIgnored } from './detect/file-names.ts';
 export {
@@ -23,9 +25,16 @@ export {
   type NamedOrFixed,
 } from './infer/mapping.ts';
 export { type MappingHints, type TableColumn, withFormerNames } from './infer/mapping-input.ts';
+export type { Survey } from './infer/survey.ts';
 export { isPacked, unpackFile } from './read/archives/packed-file.ts';
 export type { IgnoredInput, InnerFile, RowReader, SourceRow, StoredFile } from './read/rows.ts';
-export { lacksZone } from './time/guess-time.ts';
+export {
+  createTableStatement,
+  isApiName,
+  propertiesText,
+  type TableOptions,
+} from './send/new-table.ts';
+export { lacksZone, NO_TIMES } from './time/guess-time.ts';
 export {
   CLOCK_FORMATS,
   type ClockFormat,
@@ -35,5 +44,3 @@ export {
   timeNotes,
 } from './time/time-mapping.ts';
 export { readNanos, readTime } from './time/time-text.ts';
-export { type TimeZone, timeZone, UTC } from './time/time-zone.ts';
-export { fixedZone, zoneNamed } from './time/zone-name.ts';

@@ -10,7 +10,7 @@
  */
 
 import { validation } from '../base/errors.ts';
-import { SERIES_BYTES_MAX } from '../base/limits/write.ts';
+import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../base/limits/write.ts';
 import type { MeasureType } from '../base/types.ts';
 import {
   type RecordShape,
@@ -22,24 +22,28 @@ import type { MeasureShape } from './batch/measure-shape.ts';
 import type { RecordBatch } from './batch/record-batch.ts';
 import type { SeriesForm } from './batch/series.ts';
 import {
+  awaitsUpgrade,
   missingPartitionKey,
   type Rejection,
   SERIES_TOO_LARGE,
   schemaRejectionIn,
+  VALUES_TOO_LARGE,
 } from './reasons.ts';
-import { totalSizeRejection } from './record-rules.ts';
+import { sizeRejection } from './record-rules.ts';
 import type { RecordStates } from './record-states.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TimeWindow } from './time-window.ts';
-import { MULTI, typeName } from './value-type.ts';
+import { DOUBLE, typeName } from './value-type.ts';
 
-interface Rules {
+interface Target {
   readonly table: TableEntry;
   readonly writes: TableWrites;
   readonly window: TimeWindow;
+  /** Whether release 0.4.0 may have to read the rows, which knows only Timestream's rules. */
+  readonly isCompatible?: boolean;
 }
 
-interface Admission extends Rules {
+interface Admission extends Target {
   readonly builder: SchemaBuilder;
   readonly isLate: Uint8Array;
 }
@@ -48,11 +52,11 @@ interface Admission extends Rules {
 export function admitRecords(
   batch: RecordBatch,
   { rejection, isLate }: RecordStates,
-  { table, writes, window }: Rules,
+  { table, writes, window, isCompatible = false }: Target,
 ): SchemaAdditions | undefined {
   if (batch.error !== undefined) throw validation(batch.error.message);
   const builder = new SchemaBuilder(table.schema, batch.settings.dimensionsMax);
-  const admission = { table, writes, window, builder, isLate };
+  const admission = { table, writes, window, isCompatible, builder, isLate };
   for (let row = 0; row < batch.records; row++) rejection[row] = checkRecord(batch, row, admission);
   return builder.additions;
 }
@@ -64,9 +68,10 @@ function checkRecord(batch: RecordBatch, row: number, admission: Admission): Rej
   const admitted = writes.admitted(series);
   const invalid = admitted === undefined ? (series.form.error ?? shape.error) : shape.error;
   if (invalid !== undefined) throw validation(invalid);
-  if (series.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
+  // A series gets a slot after it has passed this check without one.
+  if (series.bytes > SERIES_BYTES_MAX && !series.form.hasSlot) return SERIES_TOO_LARGE;
   const unfit =
-    (shape.type === MULTI ? totalSizeRejection(batch.valueBytes[row]!) : undefined) ??
+    valuesRejection(batch, row, admission) ??
     (admitted?.hasKeyDimension ? undefined : keyRejection(series.form, table));
   if (unfit !== undefined) return unfit;
   const { i32 } = batch.time;
@@ -80,7 +85,30 @@ function checkRecord(batch: RecordBatch, row: number, admission: Admission): Rej
     const error = taker.take(recordShapeOf(series.form, shape, hasColumns));
     if (error !== undefined) return schemaRejectionIn(table, error);
   }
-  return placement === 'outside' ? window.rejection() : undefined;
+  return placement === 'outside' ? window.rejection(batch.time.i64[row]!) : undefined;
+}
+
+function valuesRejection(
+  batch: RecordBatch,
+  row: number,
+  { isCompatible }: Admission,
+): Rejection | undefined {
+  const bytes = batch.valueBytes[row]!;
+  if (bytes > MEASURE_VALUE_BYTES_MAX) {
+    if (batch.settings.rules === 'timestream') return VALUES_TOO_LARGE;
+    if (isCompatible) return awaitsUpgrade(VALUES_TOO_LARGE.reason);
+    return sizeRejection(bytes, batch.longestOf(row));
+  }
+  if (!isCompatible) return undefined;
+  const { apiError, types } = batch.shapes[row]!;
+  const first = batch.cellStart[row]!;
+  const areFinite = types.every(
+    (type, at) => type !== DOUBLE || Number.isFinite(batch.cells.f64[first + at]),
+  );
+  const rule = areFinite
+    ? (batch.series[row]!.form.apiError ?? apiError)
+    : 'A double must be finite.';
+  return rule === undefined ? undefined : awaitsUpgrade(rule);
 }
 
 function keyRejection(

@@ -11,6 +11,8 @@
  * stays deleted and counts as stored if an earlier attempt preceded the deletion, and is rejected
  * if that is unknown (write-attempts.ts).
  *
+ * An appended row also conflicts with a deleted one, whose slot UNDELETE may need again.
+ *
  * While an INSERT into the table is unfinished, the rows of all callers are checked for its locks.
  *
  * Without this check, conflicting rows are stored and then dropped when their tile is compacted. If
@@ -94,16 +96,18 @@ export class ConflictChecker {
         const sources = { table, tile: tile.id, objects: left, generations, active };
         return [{ batch, sources, order }];
       };
-      const deleted = (isSentAgain && tile.deleted) || [];
+      const appends = tile.deleted && batch.version.i64.subarray(0, batch.rows).some(isRowId);
+      const deleted = ((isSentAgain || appends) && tile.deleted) || [];
       return [
         ...(isReported || batch.lockedLoads
           ? opened(isReported ? tile.objects : tile.objects.filter(hasLoads), tile.frozen)
           : []),
         // A row may have been deleted in several versions, and one that is equal is enough.
         ...deleted.flatMap((deletion) => {
+          if (!isSentAgain) return opened([deletion.object], [], 'after');
           orderOf ??= this.#attempts.orderOf(this.#mode, table);
           const order = orderOf(deletion);
-          return order === 'after' ? [] : opened([deletion.object], [], order);
+          return order === 'after' && !appends ? [] : opened([deletion.object], [], order);
         }),
       ];
     });
@@ -126,10 +130,12 @@ export class ConflictChecker {
         const { row } = candidates[at]!;
         if (amends(batch, row) || (order === undefined && !this.#mode.isReported)) continue;
         const record = batch.recordIndex[row]!;
+        const version = batch.version.i64[row]!;
         if (outcome === 'repeat' && order === 'unknown') doubtful.push(record);
-        else if (outcome === 'repeat') rows.noteRepeat(record);
-        else if (outcome !== undefined && order === undefined) {
-          rows.rejection[record] = versionRejection(outcome);
+        else if (outcome === 'repeat' && order !== 'after') rows.noteRepeat(record);
+        else if (outcome !== undefined && (order === undefined || isRowId(version))) {
+          const conflict = outcome === 'repeat' ? { version, existingVersion: 1n } : outcome;
+          rows.rejection[record] = versionRejection(conflict);
         }
       }
       for (const { key } of sources.objects) this.#checked.add(key);
@@ -144,6 +150,10 @@ export class ConflictChecker {
 /** Rows that amend existing rows have version 0, and never lose a conflict. */
 function amends(batch: RowOfBatch['batch'], row: number): boolean {
   return batch.version.i64[row] === 0n;
+}
+
+function isRowId(version: bigint): boolean {
+  return version < 0n;
 }
 
 function hasLoads({ columns }: TileObject): boolean {

@@ -29,14 +29,21 @@ import {
   WRITES_IN_FLIGHT_MAX,
 } from '../base/limits/write.ts';
 import { Shares } from '../base/shares.ts';
-import { type Catalog, missingTable, openInsert, type TableEntry } from '../catalog/api.ts';
+import {
+  type Catalog,
+  EXPIRY_FORMAT,
+  MUTATIONS_FORMAT,
+  missingTable,
+  openInsert,
+  type TableEntry,
+} from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
 import { admitRecords } from './admit.ts';
-import type { RecordBatch } from './batch/record-batch.ts';
+import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import type { EarlierRows } from './conflict-checker.ts';
 import { type LateLosses, lateLossesOf } from './late-losses.ts';
 import { type IngestMetrics, ingestMetrics } from './metrics.ts';
@@ -51,6 +58,7 @@ import {
 } from './record-outcomes.ts';
 import { RecordStates } from './record-states.ts';
 import { RejectionLog } from './rejection-log.ts';
+import { ConflictingWrite, firstIdOf, isPlainWrite } from './row-conflicts.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
@@ -75,8 +83,10 @@ export interface IngestOptions {
   readonly inlineManifest?: RowStoreOptions['inlineManifest'];
   /** The disk that holds the WAL, or those of the NATS servers. If absent, space is not checked. */
   readonly disk?: LogDisk;
-  /** Whether there are members that do not know LOAD_COLUMN_ID; never by default. */
-  readonly hasOlderMembers?: () => boolean;
+  /** Whether there are members that do not support this RECORDS_FORMAT; never by default. */
+  readonly hasOlderMembers?: (format: number) => boolean;
+  /** Returns a name that tells the rows which this process appends from those of all others. */
+  readonly newOrigin?: () => string;
   /** Forwards the rows of shards that other processes own. */
   readonly others?: OtherOwners;
 }
@@ -110,7 +120,9 @@ export class Ingest {
   readonly #earlier: EarlierRows | undefined;
   readonly #inlineManifest: RowStoreOptions['inlineManifest'];
   readonly #disk: LogDisk | undefined;
-  readonly #hasOlderMembers: () => boolean;
+  readonly #hasOlderMembers: (format: number) => boolean;
+  readonly #newOrigin: () => string;
+  #nextRowId: bigint | undefined;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
   readonly #attempts: WriteAttempts;
@@ -130,6 +142,7 @@ export class Ingest {
     this.#inlineManifest = options.inlineManifest;
     this.#disk = options.disk;
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
+    this.#newOrigin = options.newOrigin ?? (() => '');
     this.#others = options.others;
     this.#attempts = new WriteAttempts(options.clock, options.others === undefined);
     options.catalog.onChange((change) => {
@@ -150,7 +163,7 @@ export class Ingest {
     return this.#withBackpressure(accountId, async () => {
       const destination = { accountId, database: batch.database, table: batch.table };
       try {
-        const outcome = await this.#route(batch, accountId);
+        const outcome = ingestOutcome(await this.#store(batch, accountId));
         const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
         if (rejected.length > 0)
           this.rejections.add(destination, rejected.length, rejected.at(-1)!.reason);
@@ -163,11 +176,27 @@ export class Ingest {
     });
   }
 
-  async #route(batch: RecordBatch, accountId: string): Promise<IngestOutcome> {
-    let outcomes = await this.#take(batch, this.#tableOf(batch, accountId), undefined);
+  #store(batch: RecordBatch, accountId: string): Promise<readonly RecordOutcome[]> {
+    const table = this.#tableOf(batch, accountId);
+    if (isPlainWrite(batch, table.schema)) return this.#route(batch, table, accountId);
+    const { origin, invocation } = batch.settings;
+    this.#nextRowId ??= firstIdOf(this.#newOrigin());
+    const firstId = origin || invocation ? firstIdOf(origin || `${invocation}`) : this.#nextRowId;
+    this.#nextRowId += BigInt(Math.max(0, ...batch.position.slice(0, batch.records)) + 1);
+    return new ConflictingWrite(batch, table.schema).run(firstId, (attempt) =>
+      this.#route(attempt, this.#refetchTable(table), accountId),
+    );
+  }
+
+  async #route(
+    batch: RecordBatch,
+    entry: TableEntry,
+    accountId: string,
+  ): Promise<readonly RecordOutcome[]> {
+    let outcomes = await this.#take(batch, entry, undefined);
     for (let attempt = 1; ; attempt++) {
       const records = recordsLeft(outcomes);
-      if (records.size === 0) return ingestOutcome(outcomes);
+      if (records.size === 0) return outcomes;
       if (this.#others === undefined || attempt > ROUTING_ATTEMPTS_MAX) throw ownersBusy();
       this.#others.checkFence(batch.settings);
       const { id: table } = this.#tableOf(batch, accountId);
@@ -289,7 +318,8 @@ export class Ingest {
     requested: TableEntry,
   ): Promise<readonly RecordOutcome[]> {
     let table = requested;
-    if (batch.settings.load !== '' && this.#hasOlderMembers()) batch.settings.load = '';
+    if (batch.settings.load !== '' && this.#hasOlderMembers(MUTATIONS_FORMAT))
+      batch.settings.load = '';
     const nowMs = batch.settings.takenMs ?? this.#clock.nowMs();
     const writes = this.#writesOf(table);
     rows.begin(batch.records);
@@ -299,6 +329,7 @@ export class Ingest {
         table,
         writes,
         window: new TimeWindow(table, nowMs, batch.settings),
+        isCompatible: batch.settings.rules === 'store' && this.#hasOlderMembers(EXPIRY_FORMAT),
       });
     let additions = admit();
     if (this.#others !== undefined && hasCatalogRejection(rows)) {
@@ -334,8 +365,7 @@ export class Ingest {
       for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
     const lost = losers.filter(({ recordIndex }) => rows.isLate[recordIndex] === 1);
     if (lost.length > 0) this.#losses?.add(lateLossesOf(batch, table, lost));
-    const reporting = { lateDropped: lost.length, isReported: batch.settings.isReported };
-    return this.#outcomes(rows, losers, reporting);
+    return this.#outcomes(rows, losers, lost.length, batch.settings);
   }
 
   #tableOf({ database, table }: RecordBatch, accountId: string): TableEntry {
@@ -362,7 +392,8 @@ export class Ingest {
   #outcomes(
     rows: RecordStates,
     losers: readonly RejectedRow[],
-    { lateDropped, isReported }: { readonly lateDropped: number; readonly isReported: boolean },
+    lateDropped: number,
+    { isReported, expectsConflicts }: WriteSettings,
   ): readonly RecordOutcome[] {
     for (const rejected of losers) {
       const row = rejected.recordIndex;
@@ -374,7 +405,7 @@ export class Ingest {
     for (let row = 0; row < rows.count; row++) {
       const rejection = rows.rejection[row];
       const shard = rows.remoteShard[row];
-      if (rejection !== undefined) outcomes.push(this.#rejected(rejection));
+      if (rejection !== undefined) outcomes.push(this.#rejected(rejection, expectsConflicts));
       else if (shard !== undefined) outcomes.push({ kind: 'elsewhere', shard });
       else if (rows.isLate[row] === 1) {
         outcomes.push(isReported && rows.isRepeat[row] === 1 ? REPEATED : IN_MAGNETIC);
@@ -391,9 +422,10 @@ export class Ingest {
     return outcomes;
   }
 
-  #rejected(rejection: Rejection): RecordOutcome {
+  #rejected(rejection: Rejection, expectsConflicts: boolean): RecordOutcome {
     const { kind, reason, existingVersion } = rejection;
-    this.#metrics?.records.inc({ outcome: `rejected_${kind.replace('-', '_')}` });
+    if (!expectsConflicts || existingVersion === undefined)
+      this.#metrics?.records.inc({ outcome: `rejected_${kind.replace('-', '_')}` });
     return { kind: 'rejected', reason, ...(existingVersion !== undefined && { existingVersion }) };
   }
 }

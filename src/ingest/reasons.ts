@@ -3,7 +3,12 @@
  * other records of the request are stored.
  */
 import { assertNever } from '../base/assert.ts';
-import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../base/limits/write.ts';
+import {
+  MEASURE_VALUE_BYTES_MAX,
+  ROW_BYTES_MAX,
+  SERIES_BYTES_MAX,
+  STRING_BYTES_MAX,
+} from '../base/limits/write.ts';
 import { quotedName } from '../base/sql-quotes.ts';
 import type { SchemaError, TableEntry } from '../catalog/api.ts';
 import { versionReason } from '../magnetic/api.ts';
@@ -32,6 +37,21 @@ export const VALUES_TOO_LARGE: Rejection = {
     `${MEASURE_VALUE_BYTES_MAX} bytes in total.`,
 };
 
+export const STRING_TOO_LONG: Rejection = {
+  kind: 'limit',
+  reason: `A varchar value must be at most ${STRING_BYTES_MAX} bytes of UTF-8.`,
+};
+
+export const ROW_TOO_LARGE: Rejection = {
+  kind: 'limit',
+  reason: `The measures of a row must not exceed ${ROW_BYTES_MAX} bytes in total.`,
+};
+
+export function awaitsUpgrade(rule: string): Rejection {
+  const until = 'until all members run this version without --compatible-with';
+  return { kind: 'limit', reason: `${rule} That applies ${until}.` };
+}
+
 export function missingPartitionKey(dimension: string): Rejection {
   return {
     kind: 'partition-key',
@@ -57,7 +77,10 @@ export const OUTSIDE_ANY_WINDOW: Rejection = {
   reason: 'The record timestamp is outside the time range of the data ingestion window.',
 };
 
-export function versionRejection({ version, existingVersion }: RejectedRow): Rejection {
+export function versionRejection({
+  version,
+  existingVersion,
+}: Pick<RejectedRow, 'version' | 'existingVersion'>): Rejection {
   return { kind: 'version', reason: versionReason(version, existingVersion), existingVersion };
 }
 
@@ -97,6 +120,8 @@ export function schemaRejection(error: SchemaError): Rejection {
           `The name ${error.name} cannot be used both for a dimension and for a ` +
           'multi-measure attribute of one table.',
       };
+    case 'time-name':
+      return { kind: 'type-conflict', reason: `${error.name} is the table's time column.` };
     case 'repeated-column':
       return {
         kind: 'type-conflict',

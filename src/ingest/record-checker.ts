@@ -4,6 +4,7 @@ import { admitRecords } from './admit.ts';
 import type { RecordBatch } from './batch/record-batch.ts';
 import { type IngestOutcome, ingestOutcome, type RecordOutcome } from './record-outcomes.ts';
 import { RecordStates } from './record-states.ts';
+import { ConflictingWrite, isPlainWrite } from './row-conflicts.ts';
 import { TableWrites } from './table-writes.ts';
 import { TimeWindow } from './time-window.ts';
 
@@ -17,20 +18,26 @@ export class RecordChecker {
   constructor(table: TableEntry, nowMs: number) {
     this.#table = table;
     this.#writes = new TableWrites(table.id);
-    this.#window = new TimeWindow(table, nowMs);
+    this.#window = new TimeWindow(table, nowMs, { rules: 'store' });
   }
 
   /** Like Ingest.write(), but without the version rule, which needs the stored rows. */
   async write(batch: RecordBatch): Promise<IngestOutcome> {
+    const { schema } = this.#table;
+    if (isPlainWrite(batch, schema)) return ingestOutcome(await this.#check(batch));
+    const write = new ConflictingWrite(batch, schema);
+    return ingestOutcome(await write.run(0n, (attempt) => this.#check(attempt)));
+  }
+
+  async #check(batch: RecordBatch): Promise<readonly RecordOutcome[]> {
     const rows = this.#rows;
     const rules = { table: this.#table, writes: this.#writes, window: this.#window };
     rows.begin(batch.records);
     const additions = admitRecords(batch, rows, rules);
     if (additions) this.#table = { ...this.#table, schema: this.#table.schema.extended(additions) };
-    const outcomes = Array.from({ length: rows.count }, (_, row): RecordOutcome => {
+    return Array.from({ length: rows.count }, (_, row): RecordOutcome => {
       const reason = rows.rejection[row]?.reason;
       return reason === undefined ? { kind: 'memory' } : { kind: 'rejected', reason };
     });
-    return ingestOutcome(outcomes);
   }
 }

@@ -15,12 +15,14 @@
  */
 import { compareInt64 } from '../base/int64.ts';
 import { FUTURE_WINDOW_MS, PAST_SLACK_MS } from '../base/limits/write.ts';
-import type { TableEntry } from '../catalog/api.ts';
+import type { Rules, TableEntry } from '../catalog/api.ts';
 import { OUTSIDE_ANY_WINDOW, outsideWindow, type Rejection } from './reasons.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 const NANOS_PER_MS = 1_000_000;
+/** Timestamps end in 2262, and bins need some room above a row. */
+const LATEST_MS = Date.UTC(2250, 0);
 const TWO_32 = 2 ** 32;
 
 interface Halves {
@@ -35,11 +37,16 @@ export class TimeWindow {
   readonly #endMs: number;
   readonly #hasMagneticWrites: boolean;
   readonly #isLoad: boolean;
+  readonly #rules: Rules;
   readonly #start: Halves;
   readonly #memoryStart: Halves;
   readonly #end: Halves;
 
-  constructor(table: TableEntry, now: number, { isLoad = false, isInsert = false } = {}) {
+  constructor(
+    table: TableEntry,
+    now: number,
+    { isLoad = false, isInsert = false, rules = 'timestream' as Rules } = {},
+  ) {
     const nowMs = Math.floor(now);
     const { retention, magneticWrites } = table;
     const memoryStartMs = nowMs - retention.memoryHours * HOUR_MS;
@@ -49,7 +56,10 @@ export class TimeWindow {
     this.#hasMagneticWrites = hasMagneticWrites;
     const slackMs = isInsert && hasMagneticWrites ? 0 : PAST_SLACK_MS;
     this.#startMs = memoryStartMs - magneticMs - slackMs;
-    this.#endMs = nowMs + FUTURE_WINDOW_MS;
+    const { futureHours = 0, isLookup } = table.schema.traits ?? {};
+    const aheadMs = Math.max(FUTURE_WINDOW_MS, futureHours * HOUR_MS);
+    this.#endMs = isLookup ? LATEST_MS : Math.min(nowMs + aheadMs, LATEST_MS);
+    this.#rules = rules;
     this.#start = halvesOf(this.#startMs);
     this.#memoryStart = hasMagneticWrites ? halvesOf(memoryStartMs) : this.#start;
     this.#end = halvesOf(this.#endMs);
@@ -66,10 +76,14 @@ export class TimeWindow {
    * The message names the store whose window is meant, which depends on the table's magnetic
    * writes.
    */
-  rejection(): Rejection {
+  rejection(time: bigint): Rejection {
     if (this.#isLoad) return OUTSIDE_ANY_WINDOW;
     const what = this.#hasMagneticWrites ? 'data ingestion window' : 'memory store';
-    return outsideWindow(this.#startMs, this.#endMs, what);
+    const rejection = outsideWindow(this.#startMs, this.#endMs, what);
+    const isPast = time / BigInt(NANOS_PER_MS) < this.#endMs;
+    if (isPast || this.#rules === 'timestream') return rejection;
+    const advice = 'The table property future_window allows later times.';
+    return { ...rejection, reason: `${rejection.reason} ${advice}` };
   }
 }
 

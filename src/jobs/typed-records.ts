@@ -62,7 +62,7 @@ export function addRecord(
   record: TypedRecord,
   position: number,
 ): string | undefined {
-  const error = recordError(record);
+  const error = recordError(record, writer.settings.rules === 'timestream');
   if (error !== undefined) return error;
   const { batch } = writer;
   batch.time.i64[batch.records] = record.time;
@@ -71,17 +71,21 @@ export function addRecord(
   return undefined;
 }
 
-function recordError({ series: { form }, shape, values }: TypedRecord): string | undefined {
+function recordError(
+  { series: { form }, shape, values }: TypedRecord,
+  isApi: boolean,
+): string | undefined {
   if (form.names.length > DIMENSIONS_PER_RECORD_MAX)
     return `A record can have at most ${DIMENSIONS_PER_RECORD_MAX} dimensions.`;
-  if (form.error !== undefined) return form.error;
+  if (!isApi) return form.error ?? shape.error;
+  if (form.apiError !== undefined) return form.apiError;
   for (const [at, value] of values.entries()) {
     const type = shape.types[at]!;
     const error = valueError(value, type);
     if (error)
       return `The value of '${shape.names[at] || `measure_value::${typeName(type)}`}' ${error}.`;
   }
-  return values.length === 0 ? 'All of its measures are NULL.' : shape.error;
+  return values.length === 0 ? 'All of its measures are NULL.' : shape.apiError;
 }
 
 function valueError(value: MeasureValue, type: number): string | undefined {

@@ -15,7 +15,7 @@
  * Some of them, including DuckDB, ignore ASCII case, so only the first of several names that differ
  * only in case is kept. The order of precedence is fixed columns, dimensions by id, attributes by
  * id. The other columns, and those whose names are invalid in a file, are named `ts_dimension_<id>`
- * and `ts_measure_<id>`. These cannot collide with user names, because names that start with `ts_`
+ * and `ts_measure_<id>`. These cannot collide with user names, because names that resemble them
  * are replaced too.
  *
  * A relation is a SQL query whose columns have the names above. This module returns relations to
@@ -169,9 +169,13 @@ function namesInFile(schema: TableSchema): Names {
 /** DuckDB takes no control characters in names, and UTF-8 has no lone surrogates. */
 const UNFIT = /[\p{Cc}\p{Cs}]/u;
 
+/** Names of the columns that Tessera adds to files. Other cases of `ts_` were always replaced. */
+const OWN_NAME =
+  /^(Ts|tS|TS)_|^ts_(.*[A-Z]|version|load|replaced|dropped|non_finite|dimension|measure|nanoseconds)/;
+
 function freeName(name: string, otherwise: string, taken: Set<string>): string {
   const folded = name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
-  const isFree = name !== '' && !UNFIT.test(name) && !folded.startsWith('ts_');
+  const isFree = name !== '' && !UNFIT.test(name) && !OWN_NAME.test(name);
   if (!isFree || taken.has(folded)) return otherwise;
   taken.add(folded);
   return name;

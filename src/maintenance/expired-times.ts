@@ -30,7 +30,9 @@ export async function expiredTimes(
   const views = allViewsOf(catalog.state, table);
   const gapMs = Math.min(
     object.rows <= SMALL_ROWS_MAX ? FUTURE_BIN_MS : Infinity,
-    ...views.map(({ materialization }) => materialization.binMs),
+    ...views.map(({ materialization: { binMs, calendar } }) =>
+      calendar ? Math.floor(binMs / 2) : binMs,
+    ),
   );
   const select = sealer.select?.bind(sealer);
   if (select === undefined || span[1] - span[0] <= gapMs) return [span];

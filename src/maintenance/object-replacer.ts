@@ -40,6 +40,7 @@ export type SealSources = TileRead & {
   /** Rows before `keptFrom` have expired, and are left out. They have these times. */
   readonly expiry?: { readonly keptFrom: Nanos; readonly times: readonly MsRange[] };
   readonly slots?: readonly Slot[];
+  readonly boundary?: Nanos | undefined;
 };
 
 export class ObjectReplacer {

@@ -26,6 +26,7 @@ export interface SealSources {
   readonly keepsReplaced?: boolean;
   /** Present if the objects, or a generation without any, are divided by series into these slots. */
   readonly slots?: readonly Slot[];
+  readonly boundary?: SealJob['boundary'];
 }
 
 export interface SealPlan {
@@ -35,7 +36,14 @@ export interface SealPlan {
   job(magnetic: MagneticStore, objectRowsMax: number, objectBytesMax?: number): SealJob | undefined;
 }
 
-export function planSeal({ table, tile, snapshots, keepsReplaced, slots }: SealSources): SealPlan {
+export function planSeal({
+  table,
+  tile,
+  snapshots,
+  keepsReplaced,
+  slots,
+  boundary,
+}: SealSources): SealPlan {
   const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots);
   const { dimensions } = table.schema;
   assert(
@@ -64,7 +72,9 @@ export function planSeal({ table, tile, snapshots, keepsReplaced, slots }: SealS
       const layout = layoutOf(table, columns);
       const files =
         slots?.length ??
-        objectsFor(weight, objectRowsMax) + inputs.filter(({ slot }) => slot).length;
+        objectsFor(weight, objectRowsMax) +
+          inputs.filter(({ slot }) => slot).length +
+          Number(boundary !== undefined);
       const newStagingPaths = () => Array.from({ length: files }, () => magnetic.newStagingPath());
       const displaced = keepsReplaced &&
         snapshots.some(hasLoads) && {
@@ -77,6 +87,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced, slots }: SealS
         generations: snapshots.map(({ descriptor }) => descriptor),
         sortFirst: sortKeyOf(table),
         slots,
+        boundary,
         objectRowsMax,
         staging: newStagingPaths(),
         ...(displaced && { displaced }),

@@ -30,6 +30,7 @@ import {
   COMMIT_PROTOCOL_FORMAT,
   insertsInto,
   missingTable,
+  openInsert,
   type ReadSet,
   readSetOf,
   type TileRecord,
@@ -203,7 +204,12 @@ class Mutation {
     const replacing = state.tables
       .get(table.id)
       ?.replacingLoads?.find(([load]) => load === this.#change.undoneLoad);
-    if (replacing && replacing[1] <= clock.nowMs() - keepDeletedMs)
+    // The rows that an unfinished upsert has replaced are kept for its rollback.
+    if (
+      replacing &&
+      !openInsert(state.inserts, replacing[0]) &&
+      replacing[1] <= clock.nowMs() - keepDeletedMs
+    )
       throw replacedRowsGone(replacing[0]);
     if (reverts === undefined) return;
     // Expired rows are removed tile by tile, so those that are left may be only a part.

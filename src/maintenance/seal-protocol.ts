@@ -41,6 +41,8 @@ export interface SealJob {
   readonly named?: RowSelector;
   /** Earlier rows of the objects have expired, and are left out. */
   readonly keptFrom?: bigint | undefined;
+  /** Rows before this time and the others go into different objects. */
+  readonly boundary?: bigint | undefined;
   /** Snapshots of the generations, the oldest first. */
   readonly generations: readonly SnapshotDescriptor[];
   readonly sortFirst: SortKey;

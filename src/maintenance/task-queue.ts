@@ -15,6 +15,7 @@ const URGENCY: readonly Kind[] = [
   'expire',
   'forget',
   'seal',
+  'detach',
   'cut',
   'trim',
   'divide',

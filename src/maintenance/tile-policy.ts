@@ -32,6 +32,7 @@ import {
   UNSPLIT,
   WHOLE_PLANE,
 } from '../tiles/api.ts';
+import { futureTask, isFuture } from './future-rows.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { isLargeObject, objectWeight, totalWeight } from './object-size.ts';
 import {
@@ -63,6 +64,8 @@ export type TileTask =
   | { readonly kind: 'forget'; readonly keys: readonly string[] }
   | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' | 'misplaced' }
   | { readonly kind: 'cut'; readonly parts: number }
+  /** Divide a tile that is being written, and that has rows on both sides of this time. */
+  | { readonly kind: 'detach'; readonly at: Nanos }
   | { readonly kind: 'divide'; readonly cuts: readonly Nanos[] }
   /** Rewrite these objects into objects with disjoint time ranges. */
   | { readonly kind: 'compact'; readonly keys: readonly string[] }
@@ -206,7 +209,9 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const times = extent === undefined && facts.views ? [rectangle.timeLo] : rowTimes;
   const ends = [rectangle.timeHi, ...times.map((time) => time + 1n)];
   const isOverdue = oldest.some((time) => time + overdueAge <= facts.expiryNow);
-  const waitsForAge = (isOverdue || ends.some((end) => end <= memory)) && !isOld(active, facts);
+  const isAhead = extent !== undefined && isFuture(extent.newest, facts);
+  const waitsForAge =
+    (isOverdue || isAhead || ends.some((end) => end <= memory)) && !isOld(active, facts);
   return {
     retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
     lateAge: waitsForAge ? nanosOf(settings.lateAgeMs) - facts.ageOf(active) : undefined,
@@ -276,6 +281,8 @@ function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask |
   const isLarge = fullness >= 1 || (parts > 1 && rows >= settings.hotRowsMax);
   // Sealed rows may be newer than the hot ones that came after them.
   const newest = newestOf(storedIn(tile), extent.newest);
+  if (isFuture(newest, facts))
+    return futureTask(tile, extent, { isLarge, isOld: isOld(active, facts) }, facts);
   const isCuttable = newest + 1n < tile.rectangle.timeHi;
   // A backfill is also outside the memory retention, but more of it is coming, so check the age.
   const isIdle = newest < memory && isOld(active, facts);
@@ -482,6 +489,7 @@ function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
   if (below.length === 0) return true;
   const oldest = below.map(({ minTime }): bigint => minTime).reduce(smaller);
   if (above.length === 0) return high.rectangle.timeHi - oldest <= spanMax(retention);
+  if (oldest < facts.now && isFuture(newestOf(above, oldest), facts)) return false;
   if (formWindow(low, high, facts)) return true;
   const objects = [...low.objects, ...high.objects];
   return (

@@ -9,6 +9,7 @@
  *   compact  staging files ─► objects ─► commit
  *   retile   like compact, but divides the rows by series key
  *   divide, merge   commit
+ *   detach   seal ─► split objects at a time ─► hold writes ─► seal ─► commit a division
  *   join     seal ─► hold writes ─► seal ─► commit a merge
  *
  * Each step is durable before the next begins. After a crash, the tile's next task resumes the work
@@ -27,7 +28,7 @@ import { readSetOf } from '../catalog/api.ts';
 import { type Timers, within } from '../host/timers.ts';
 import type { Ingest } from '../ingest/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';
-import { generationsOf, type Slot, storedIn } from '../tiles/api.ts';
+import { generationsOf, type Slot, storedIn, type Tile } from '../tiles/api.ts';
 import { expiredTimes } from './expired-times.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
@@ -54,9 +55,11 @@ interface SealOptions {
   readonly roll?: boolean;
   /** Divides the first rows of a tile by series, whatever their number. */
   readonly slots?: readonly Slot[] | undefined;
+  /** No new object has rows on both sides of this time. */
+  readonly boundary?: Nanos;
 }
 
-/** Thrown after writes to a joining tile had to be let through. Nothing is wrong with the tile. */
+/** Thrown after writes to a held tile had to be let through. Nothing is wrong with the tile. */
 export class JoinAbandoned extends Error {
   override readonly name = 'JoinAbandoned';
 }
@@ -89,9 +92,11 @@ export class TileWork {
       case 'retile':
         return await this.#compact(id, task.keys, { slots: task.slots });
       case 'divide':
-        return await this.#divide(id, task.cuts);
+        return void (await this.#divide(id, task.cuts));
       case 'merge':
         return void (await this.#merge(id, task.above));
+      case 'detach':
+        return await this.#detach(id, task.at);
       case 'join':
         return await this.#join(id, task.below);
     }
@@ -145,9 +150,11 @@ export class TileWork {
         : memory.snapshot(generation, ALL_TIMES),
     );
     try {
-      const isFirst = frozen.length === 1 && found.tile.objects.length === 0;
+      const { boundary } = options;
+      const isFirst =
+        frozen.length === 1 && found.tile.objects.length === 0 && boundary === undefined;
       const slots = isFirst && (options.slots ?? this.#slotsOf(found, snapshots[0]!));
-      await this.objects.replace({ ...found, snapshots, ...(slots && { slots }) }, [
+      await this.objects.replace({ ...found, snapshots, boundary, ...(slots && { slots }) }, [
         'seal: written',
         'seal: put all',
       ]);
@@ -295,7 +302,10 @@ export class TileWork {
   }
 
   async #forget(id: TileId, keys: readonly string[]): Promise<void> {
-    await this.#commits.commit(id, ({ tiles }) => {
+    await this.#commits.commit(id, ({ tiles, inserts }) => {
+      // The rollback of an upsert needs the rows that it has replaced.
+      if (inserts.open.some(({ isUpsert, table }) => isUpsert && table === tiles.tile(id)?.table))
+        return undefined;
       const stored = new Set(tiles.tile(id)?.deleted?.map(({ object }) => object.key));
       const removed = keys.filter((key) => stored.has(key));
       if (removed.length === 0) return undefined;
@@ -309,7 +319,7 @@ export class TileWork {
   async #compact(
     id: TileId,
     keys: readonly string[],
-    changes?: Pick<SealSources, 'expiry' | 'slots'>,
+    changes?: Pick<SealSources, 'expiry' | 'slots' | 'boundary'>,
   ): Promise<void> {
     const found = this.#commits.read(id);
     if (found === undefined) return;
@@ -330,15 +340,18 @@ export class TileWork {
     this.#options.reached(`${kind}: recorded`);
   }
 
-  async #divide(id: TileId, cuts: readonly Nanos[]): Promise<void> {
-    await this.#commits.commit(id, (state) => {
+  /** Resolves with whether the tile was divided. */
+  async #divide(id: TileId, cuts: readonly Nanos[]): Promise<boolean> {
+    const isDivided = await this.#commits.commit(id, (state) => {
       const tile = state.tiles.tile(id);
       const isWhole = tile !== undefined && tile.deleted === undefined;
       if (!isWhole || generationsOf(tile).length > 0) return undefined;
+      if (cuts.some((at) => objectsAcross(tile, at).length > 0)) return undefined;
       const above = cuts.map((_, at) => (state.next.tile + at) as TileId);
       return { v: 1, kind: 'tile-divided', tile: id, cuts: cuts.map(String), above };
     });
     this.#options.reached('divide: recorded');
+    return isDivided;
   }
 
   /** Resolves with whether the tiles were merged. This process must own `owned`. */
@@ -359,21 +372,36 @@ export class TileWork {
    * only for the second seal, which has few rows and finds the tile's objects in the cache.
    */
   async #join(id: TileId, below: TileId): Promise<void> {
-    const { ingest, timers } = this.#options;
     await this.seal(id);
-    let joining = Promise.resolve(false);
+    await this.#whileHeld(id, () => this.seal(id).then(() => this.#merge(below, id, id)));
+  }
+
+  async #detach(id: TileId, boundary: Nanos): Promise<void> {
+    const seal = () => this.seal(id, { boundary });
+    await seal();
+    for (const { key } of objectsAcross(this.#commits.read(id)?.tile, boundary))
+      await this.#compact(id, [key], { boundary });
+    await this.#whileHeld(id, () => seal().then(() => this.#divide(id, [boundary])));
+  }
+
+  /** Makes writes wait for a change, for a limited time. It resolves with whether it was made. */
+  async #whileHeld(id: TileId, change: () => Promise<boolean>): Promise<void> {
+    const { ingest, timers } = this.#options;
+    let changing = Promise.resolve(false);
     const isLate = await ingest.holding(id, () => {
-      joining = this.seal(id).then(() => this.#merge(below, id, id));
+      changing = change();
       const limit = { limitMs: JOIN_HOLD_MS_MAX, late: () => true };
       return within(
         timers,
         limit,
-        joining.then(() => false),
+        changing.then(() => false),
       );
     });
-    if (!(await joining) && isLate)
-      throw new JoinAbandoned(
-        'a tile with late rows took too long to join a window; retrying later',
-      );
+    if (!(await changing) && isLate)
+      throw new JoinAbandoned('writes could not wait for a change of their tile; retrying later');
   }
+}
+
+function objectsAcross(tile: Tile | undefined, at: Nanos): Tile['objects'] {
+  return tile?.objects.filter(({ minTime, maxTime }) => minTime < at && at <= maxTime) ?? [];
 }

@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Database } from '../../test/differential/database.ts';
+import { MeasureShape, RecordBatch, Series, typeCode } from '../ingest/api.ts';
+
+const MIB = 2 ** 20;
 
 type Type = 'DOUBLE' | 'BIGINT' | 'VARCHAR' | 'BOOLEAN' | 'TIMESTAMP';
 /** A value as an SQL expression, and as the text of a record. NULL has no text. */
@@ -22,9 +25,9 @@ const VALUES: Readonly<Record<Type, readonly Value[]>> = {
     ['7', '7'],
     ['9223372036854775807', '9223372036854775807'],
   ],
-  VARCHAR: [1, 0, 1024, 2039, 2040, 2041, 2047, 2048, 2049]
+  VARCHAR: [1, 0, 2049, MIB - 8, MIB, MIB + 1]
     .map((length) => string(length))
-    .concat([string(1024, 'é'), string(1025, 'é')]),
+    .concat([string(MIB / 2 + 1, 'é')]),
   BOOLEAN: [['true', 'true']],
   TIMESTAMP: [
     ['from_milliseconds(0)', '0'],
@@ -55,22 +58,28 @@ const validRow = (columns: readonly string[]): Row =>
 let database: Database;
 let hosts = 0;
 
-/** Resolves with whether WriteRecords accepts the row. The measure is named after its type. */
+const PARSERS = {
+  DOUBLE: Number,
+  BIGINT: BigInt,
+  VARCHAR: String,
+  BOOLEAN: Boolean,
+  TIMESTAMP: (ms: string) => BigInt(ms) * 1_000_000n,
+};
+
+/** Resolves with whether the store accepts the row. The measure is named after its type. */
 async function write(host: string, measure: string, row: Row): Promise<boolean> {
-  const values = [...row].map(([Name, Value]) => ({ Name, Value, Type: TYPES.get(Name) }));
-  const attributes = values.filter(({ Name }) => Name in ATTRIBUTES);
-  const [scalar, second] = values.filter(({ Name }) => !(Name in ATTRIBUTES));
-  // A record has no way to express two scalar values.
-  if (second !== undefined) return false;
-  const record = {
-    Dimensions: [{ Name: 'host', Value: host }],
-    Time: String(database.world.clock.nowMs()),
-    MeasureName: measure,
-    MeasureValueType: scalar?.Type ?? 'MULTI',
-    MeasureValue: scalar?.Value,
-    MeasureValues: attributes.length > 0 ? attributes : undefined,
-  };
-  return !('error' in ((await database.world.write([record])) as object));
+  const { ingest, catalog, clock } = database.world;
+  const shape = new MeasureShape(
+    [...row.keys()].map((name) => (name in ATTRIBUTES ? name : '')),
+    [...row.keys()].map((name) => typeCode(TYPES.get(name)!)),
+  );
+  if (shape.error !== undefined) return false;
+  const batch = RecordBatch.take('iot', 'sensors');
+  batch.time.i64[0] = BigInt(clock.nowMs()) * 1_000_000n;
+  batch.version.i64[0] = 1n;
+  for (const [name, text] of row) batch.addValue(PARSERS[TYPES.get(name)!](text));
+  batch.add(Series.of(measure, ['host'], [host]), shape, 0);
+  return (await ingest.write(batch, catalog.own.accountId)).kind === 'ingested';
 }
 
 beforeAll(async () => {
@@ -103,7 +112,7 @@ const updates = fc.constantFrom(...SCALARS, 'MULTI', 'MULTI', 'MULTI', 'MULTI').
   });
 });
 
-test('an UPDATE is accepted exactly if WriteRecords accepts the resulting row', async () => {
+test('an UPDATE is accepted exactly if a write of the resulting row is', async () => {
   const outcomes = new Set<boolean>();
   const property = fc.asyncProperty(updates, async ({ measure, columns, assignments }) => {
     const host = `h${++hosts}`;
@@ -134,20 +143,6 @@ test('an UPDATE is accepted exactly if WriteRecords accepts the resulting row', 
   await fc.assert(property, { numRuns: 100 });
   expect(outcomes.size).toBe(2);
 }, 120_000);
-
-test('an UPDATE cannot give a row more attributes than a record may have', async () => {
-  const names = Array.from({ length: 257 }, (_, at) => `flag${at}`);
-  const record = (host: string, flags: readonly string[]) => ({
-    Dimensions: [{ Name: 'host', Value: host }],
-    Time: String(database.world.clock.nowMs()),
-    MeasureName: 'flags',
-    MeasureValueType: 'MULTI',
-    MeasureValues: flags.map((Name) => ({ Name, Value: 'true', Type: 'BOOLEAN' })),
-  });
-  await database.world.write([record('wide', names.slice(1)), record('narrow', ['flag0'])]);
-  const result = await database.query("UPDATE iot.sensors SET flag0 = true WHERE host = 'wide'");
-  expect(result).toMatchObject({ error: expect.stringContaining('at most 256 measure values') });
-});
 
 test.each([
   ['n', "UPDATE iot.sensors SET n = 1 WHERE measure_name = 'MULTI'"],

@@ -28,7 +28,7 @@ interface Column {
   readonly type: StoredType;
 }
 
-/** Throws ValidationException if WriteRecords would reject one of the updated rows. */
+/** Throws ValidationException if an INSERT would reject one of the updated rows. */
 export async function validateUpdate(
   { changed, request }: SelectedRows,
   { schema, file, columns: stored, path }: UpdatedObject,
@@ -47,12 +47,10 @@ export async function validateUpdate(
     where: request,
     named: { path, selection: 'updated', changed },
   });
-  const assigned = columns.filter(({ id, type }) => changed.includes(id) && type !== 'boolean');
+  const assigned = columns.filter(({ id, type }) => changed.includes(id) && type === 'varchar');
   const sql = groupsQuery(assertDefined(relation, 'a relation'), columns, assigned);
-  const extremes = assigned.flatMap(({ type }) => [type, type]);
-  const types = extremes.map((type) => (type === 'double' ? 'double' : 'bigint'));
-  for (const row of await execute(sql, ['varchar', 'bigint', 'bigint', 'bigint', ...types])) {
-    const group = groupOf(row, extremes);
+  for (const row of await execute(sql, ['varchar', 'bigint', 'bigint', 'bigint', 'bigint'])) {
+    const group = groupOf(row);
     const error = storedRowsError(schema, group);
     if (error === undefined) continue;
     throw validation(
@@ -62,7 +60,6 @@ export async function validateUpdate(
   }
 }
 
-/** DuckDB orders NaN above all other doubles, so the maximum reveals it. */
 function groupsQuery(relation: string, columns: readonly Column[], assigned: readonly Column[]) {
   const scalars = columns.filter(({ id }) => id < ATTRIBUTE_COLUMN_FIRST);
   const attributes = columns.filter(({ id }) => id >= ATTRIBUTE_COLUMN_FIRST);
@@ -73,10 +70,7 @@ function groupsQuery(relation: string, columns: readonly Column[], assigned: rea
     sumOverPresent(scalars, ({ id }) => 1 << id),
     sumOverPresent(attributes, () => 1),
     `max(${sumOverPresent(attributes, size)})`,
-    ...assigned.flatMap((column) => {
-      const value = column.type === 'varchar' ? size(column) : column.name;
-      return [`min(${value})`, `max(${value})`];
-    }),
+    `CAST(max(greatest(${[0, ...assigned.map(size)].join(', ')})) AS BIGINT)`,
   ];
   return `SELECT ${items.join(', ')} FROM (${relation}) GROUP BY 1, 2, 3 ORDER BY 1, 2, 3`;
 }
@@ -99,15 +93,13 @@ function balancedSum(terms: readonly string[]): string {
   return `(${balancedSum(terms.slice(0, half))} + ${balancedSum(terms.slice(half))})`;
 }
 
-function groupOf(row: ResultRow, types: readonly StoredType[]): RowGroup {
-  const [measureName, scalarBits, attributes, bytesMax, ...values] = row;
+function groupOf(row: ResultRow): RowGroup {
+  const [measureName, scalarBits, attributes, bytesMax, longest] = row;
   return {
     measureName: String(measureName ?? ''),
     scalarTypes: SCALAR_TYPES.filter((_, id) => (Number(scalarBits) & (1 << id)) !== 0),
     attributes: Number(attributes),
     attributeBytesMax: Number(bytesMax),
-    extremes: values.flatMap((value, at) =>
-      value === null ? [] : { type: types[at]!, value: String(value) },
-    ),
+    stringBytesMax: Number(longest),
   };
 }

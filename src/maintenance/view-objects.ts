@@ -132,10 +132,12 @@ function* imageOf(view: TableEntry, rows: readonly ResultRow[]): Steps<TileImage
     ),
     all,
   );
+  let measure = 0;
   for (const [at, { name, type }] of attributes.entries()) {
     yield;
+    const position = name === NON_FINITE_COLUMN ? undefined : measures[measure++];
     const values = sorted.map((row) =>
-      name === NON_FINITE_COLUMN ? nonFiniteIn(row) : row[measures[at]!]!,
+      position === undefined ? nonFiniteIn(row) : row[position]!,
     );
     tile.fill(columns[at]!.id, vectorOf(type, values), all);
   }

@@ -129,6 +129,8 @@ export interface SnapshotDescriptor {
   readonly dictionary: {
     readonly directory: number;
     readonly size: number;
+    /** The length of the longest string. */
+    readonly longestBytes?: number;
     /** The first unused code of each page that is not full (intern-table.ts). */
     readonly gaps?: readonly number[];
     /** Results of TileSnapshot.codeOf(), which other threads cannot call. */

@@ -31,6 +31,7 @@ export function newTableStatements(
     ...deps,
     rollbacks,
     region: config.region,
+    keepsDeleted: config.keepDeletedMs > 0,
     olderMembers: rows.olderMembers,
     audit(change, { caller: { accountId, accessKeyId }, sentBy }, error) {
       const { address, requestId } = sentBy ?? {};

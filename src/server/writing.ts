@@ -8,6 +8,7 @@ import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
 import type { AlterTable } from '../catalog/api.ts';
 import { EXPIRY_FORMAT } from '../catalog/api.ts';
+import { randomHex } from '../host/random.ts';
 import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
 import {
@@ -224,7 +225,8 @@ function newIngest(
     losses,
     earlier,
     inlineManifest: (manifest) => inlineManifest(stores, manifest),
-    hasOlderMembers: () => olderMembers().length > 0,
+    hasOlderMembers: (format) => olderMembers(format).length > 0,
+    newOrigin: () => randomHex(platform.random, 8),
     ...(others && { others }),
     ...(logDisk && { disk: logDisk }),
   });

@@ -27,8 +27,11 @@ flags: {send_anonymous_usage_stats: false}`,
   'models/valid.sql': `{{ config(materialized='view') }}
 select time, host, celsius from {{ source('raw', 'sensors') }} where celsius > -100`,
   'models/daily.sql': `{{ config(materialized='table', properties={'retention': "'100y'"}) }}
-select date_trunc('day', time) as time, host, avg(celsius) as celsius
+select date_trunc('day', time) as day, host, avg(celsius) as celsius
 from {{ ref('valid') }} group by 1, 2`,
+  'seeds/hosts.csv': 'host,site,rack\na,North,1\nb,South,\n',
+  'models/by_site.sql': `{{ config(materialized='table') }}
+select site, max(celsius) as peak from {{ ref('valid') }} join {{ ref('hosts') }} using (host) group by 1`,
   'models/fahrenheit.sql': `{{ config(materialized='incremental') }}
 select time, host, celsius * 1.8 + 32 as degrees from {{ ref('valid') }}
 {% if is_incremental() %} where time > (select max(time) from {{ this }}) {% endif %}`,
@@ -43,7 +46,7 @@ test('models are built and updated', needs('python'), async () => {
   }
   const env = { ...process.env, ...pythonPackages(PACKAGES), DO_NOT_TRACK: '1' };
   const run = (): void => {
-    const args = ['-m', 'dbt.cli.main', 'run'];
+    const args = ['-m', 'dbt.cli.main', 'build'];
     const { status, stdout, stderr } = spawnSync('python3', args, { cwd: directory, env });
     expect(status, `${stdout}\n${stderr}`).toBe(0);
   };
@@ -58,6 +61,7 @@ test('models are built and updated', needs('python'), async () => {
   run();
   expect(await rows('SELECT host, celsius FROM marts.daily')).toEqual([['a', '15.0']]);
   expect(await rows('SELECT count(*) FROM marts.valid')).toEqual([['2']]);
+  expect(await rows('SELECT * FROM marts.by_site')).toEqual([['North', '20.0']]);
   const degrees = await rows('SELECT degrees FROM marts.fahrenheit ORDER BY time');
   expect(degrees).toEqual([['50.0'], ['68.0']]);
 });

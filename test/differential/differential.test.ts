@@ -25,9 +25,9 @@ test(
   async () => {
     const report = await runCampaign({ seed: testSeed + 2, queries: QUERIES });
     expectNoDifference(report);
-    // Other seeds may miss a path by chance.
+    // Other seeds may miss a path by chance. Lookup tables are in table-kinds.test.ts.
     if (testSeed === 1)
-      expect(FAST_PATHS.filter((path) => !report.fastPaths.has(path))).toEqual([]);
+      expect(FAST_PATHS.filter((path) => !report.fastPaths.has(path))).toEqual(['join_pruning']);
   },
   TIMEOUT_MS,
 );

@@ -237,7 +237,7 @@ test.each([
   ['ALTER TABLE life.sensors RENAME COLUMN rpm TO time', /reserved/],
   ['ALTER TABLE life.sensors RENAME COLUMN rpm TO machine', /'machine' already exists/],
   ['ALTER TABLE life.sensors DROP COLUMN machine', /can drop measures only/],
-  ['ALTER TABLE life.sensors RENAME TO x', /must have from 3 to 256 characters/],
+  ['ALTER TABLE life.sensors RENAME TO "x y"', /characters that are not allowed/],
   ['ALTER TABLE life.sensors RENAME TO nowhere.sensors', /nowhere/],
 ])('an invalid statement changes nothing: %.60s', async (sql, message) => {
   await expect(life.rows(sql)).rejects.toThrow(message);

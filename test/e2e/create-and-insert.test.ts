@@ -118,16 +118,16 @@ describe('CREATE TABLE', () => {
 
   const dimensions = Array.from({ length: 129 }, (_, at) => `d${at} varchar`).join(', ');
   test.each([
-    ['(host varchar, at timestamp)', "needs a column named time, of type timestamp: rename 'at'"],
+    ['(host varchar PRIMARY KEY, time timestamp)', 'must include the time column'],
     ['(time bigint)', 'must be timestamp'],
     ['(time timestamp, a double, a bigint)', 'more than once'],
     ['(time timestamp, a array(double))', 'a table can only store'],
-    ['(time timestamp, ts_a double)', "must not start with 'ts_'"],
+    ['(time timestamp, ts_load double)', 'The name is reserved'],
     ['(time timestamp, a double NOT NULL)', 'NOT NULL is not supported'],
-    ['(time timestamp, PRIMARY KEY (time))', 'PRIMARY KEY is not supported'],
+    ['(time timestamp, PRIMARY KEY (time)) WITH (append_only = true)', 'cannot be append-only'],
     [`(time timestamp, ${dimensions})`, 'at most 128 dimensions'],
     [`(time timestamp COMMENT '${'x'.repeat(1001)}')`, 'at most 1000 characters'],
-    ["(time timestamp, a double) WITH (dimensions = ARRAY['a'])", 'must be varchar'],
+    ["(time timestamp, a double) WITH (dimensions = ARRAY['a'])", 'a dimension or key cannot have'],
     ["(time timestamp) WITH (dimensions = ARRAY['a'])", 'is not a column'],
     ["(time timestamp, a double) WITH (partition_key = 'a')", 'must be a dimension'],
     ["(time timestamp) WITH (partition_key = '')", 'must not be empty'],
@@ -138,7 +138,6 @@ describe('CREATE TABLE', () => {
     ['(time timestamp) WITH (retention = 1d, memory_retention = 1d)', 'must be longer'],
     ['(time timestamp) WITH (retention = 2d, magnetic_retention = 1d)', 'Set either'],
     ['AS SELECT now() AS time, 1', 'Column 2 of the query needs a name'],
-    ['AS SELECT now() AS time, 1 AS v', 'Every row needs a dimension'],
   ])('rejects definition %#, and creates nothing', async (definition, message) => {
     const error = await errorOf(`CREATE TABLE plant.invalid ${definition}`);
     expect(error.name).toBe('ValidationException');
@@ -250,10 +249,7 @@ describe('INSERT', () => {
 
   test.each([
     ["NULL, 'a', 1, 'x'", 'Its time is NULL'],
-    [`${T1}, NULL, 1, 'x'`, 'At least one dimension'],
-    [`${T1}, 'a', NULL, NULL`, 'All of its measures are NULL'],
-    [`${T1}, 'a', nan(), 'x'`, "'v' is not a finite number"],
-    [`${T1}, 'a', 1, ''`, "'note' must have from 1 to 2048 bytes"],
+    [`${T1}, 'a', 1, rpad('', 600000, 'é')`, 'at most 1048576 bytes'],
     ["now() + 1d, 'a', 1, 'x'", 'outside the time range'],
   ])('rejects the row (%s)', async (values, reason) => {
     const name = await newTable(
@@ -354,9 +350,9 @@ describe('CREATE TABLE … AS', () => {
     const name = await newTable();
     await rows(`INSERT INTO ${name} VALUES (${T1}, 'earlier', 1)`);
     await rows(`DROP TABLE ${name}`);
-    for (const value of ['nullif(a, 900)', '1 / (a - 900)']) {
+    for (const value of ["rpad('', IF(a = 900, 3000, 1), 'x')", '1 / (a - 900)']) {
       const { message } = await errorOf(`CREATE TABLE ${name} AS ${generated(3, value)}`);
-      expect(message).toMatch(/(are NULL|by zero)\. The table was not created\.$/);
+      expect(message).toMatch(/(bytes in total|by zero)\. The table was not created\.$/);
       await expect(count(name)).rejects.toThrow('does not exist');
     }
     await rows(`UNDELETE TABLE ${name}`);

@@ -137,7 +137,7 @@ describe('SET DATA TYPE', () => {
     ['life.texts ALTER nothing TYPE bigint', "Column 'nothing' does not exist"],
     ['life.texts ALTER n TYPE array(bigint)', 'cannot have the type'],
     ['life.texts ALTER n TYPE double USING host', "types don't match"],
-    ['life.texts ALTER n TYPE double USING n / 0e0', 'invalid row'],
+    ["life.texts ALTER n TYPE varchar USING rpad('', 600000, 'é')", 'invalid row'],
     ['life.single ALTER measure_value::bigint TYPE double', 'shared by many measure names'],
     ['life.single_sums ALTER total TYPE double', 'is a view'],
   ])('refuses %s', async (rest, message) => {

@@ -187,8 +187,8 @@ describe('a materialized view', () => {
       'SELECT bin(time, 1h), array_agg(host) AS all_hosts FROM life.raw GROUP BY 1',
       'of type array',
     ],
-    ["SELECT bin(time, 1d, 'Asia/Kolkata') AS t FROM life.raw GROUP BY 1", 'no zone'],
-    ['SELECT bin(time, 1month) AS t FROM life.raw GROUP BY 1', 'days or less'],
+    ["SELECT bin(time, 1d, 'Asia/Nowhere') AS t FROM life.raw GROUP BY 1", 'constant arguments'],
+    ['SELECT bin(time, 13month) AS t FROM life.raw GROUP BY 1', '366 days'],
     ['SELECT bin(time, 1h) AS t, count(*) AS n FROM life.raw GROUP BY t FILL (0)', 'fill gaps'],
     ['SELECT bin(time, 1h), (SELECT 1) AS n FROM life.raw GROUP BY 1', 'sub-query'],
     [

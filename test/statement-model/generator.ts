@@ -22,6 +22,7 @@ import type { Context, Step } from './context.ts';
 import { crashDuring, crashDuringBulkInsert, REWRITING_KINDS, restart } from './crash-steps.ts';
 import { binOf, DAY_MS, MINUTE_MS } from './model.ts';
 import { deleteRows, insert, undelete, undeleteMutation, undoImport, update } from './row-steps.ts';
+import { alterDatabase } from './table-kinds.ts';
 import { jump, reveal, setProperties, setWriteProperties } from './time-steps.ts';
 import {
   changeSourceOfDroppedView,
@@ -59,6 +60,7 @@ type ReadOnlyKind =
 
 export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Step> = {
   'create-database': createDatabase,
+  'alter-database': alterDatabase,
   'drop-database': dropDatabase,
   'create-table': createTable,
   'create-table-as': createTableAs,
@@ -82,7 +84,9 @@ export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Ste
   'undo-import': undoImport,
 };
 
-const CRASHING_KINDS = Object.keys(STATEMENTS) as (keyof typeof STATEMENTS)[];
+const CRASHING_KINDS = Object.keys(STATEMENTS).filter(
+  (kind) => kind !== 'alter-database',
+) as (keyof typeof STATEMENTS)[];
 
 /** Not every step sends a statement that can be interrupted, so this tries until one does. */
 const crash: Step = async (context) => {

@@ -46,9 +46,9 @@ export function metricSeries(metric: string, labels: readonly Label[]): Series |
 }
 
 /** Whether metricSeries() would keep these names of a metric and of its other labels as they are. */
-export function isVerbatim({ error, names }: SeriesForm): boolean {
+export function isVerbatim({ apiError, names }: SeriesForm): boolean {
   return (
-    error === undefined &&
+    apiError === undefined &&
     names.length <= DIMENSIONS_PER_RECORD_MAX &&
     !names.includes(OTHER_LABELS) &&
     !names.includes(NAME_LABEL)

@@ -64,8 +64,8 @@ describe('line protocol', () => {
 
   test.each([
     ['m', ',a=b', 'a measurement and tags of more than 65536 bytes'],
-    ['m ', 'a=1,b=1,', 'fields of more than 262144 bytes'],
-    ['m a=', '1', 'fields of more than 262144 bytes'],
+    ['m ', 'a=1,b=1,', 'fields of more than 4194304 bytes'],
+    ['m a=', '1', 'fields of more than 4194304 bytes'],
   ])('a line of 20 MB that is %j and repeats %j is rejected', (start, unit, reason) => {
     const body = Buffer.concat([
       Buffer.from(start),

@@ -6,7 +6,7 @@
 import type { AuditLog } from '../../access/api.ts';
 import { type Action, type Caller, databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
-import type { AccountCatalog, TableName } from '../../catalog/api.ts';
+import type { AccountCatalog, Retention, TableName } from '../../catalog/api.ts';
 import type { Creates, Destination } from './destination.ts';
 
 function notFound(message: string): ServiceError {
@@ -55,10 +55,27 @@ export class TableMaker {
     });
   }
 
-  /** Creates a database that a caller has explicitly requested. */
-  async createDatabase(database: string, caller: Caller): Promise<void> {
+  /** Creates a database that a caller has explicitly requested, and returns whether it is new. */
+  async createDatabase(database: string, caller: Caller): Promise<boolean> {
     caller.require('timestream:CreateDatabase', databaseResource(database));
+    const isNew = this.#catalog.findDatabase(database) === undefined;
     await this.needDatabase({ database, table: undefined, creates: 'all' }, caller);
+    return isNew;
+  }
+
+  /** Sets the retention of future tables, and returns the number of tables that keep their own. */
+  async setRetention(
+    { database, isNew }: { readonly database: string; readonly isNew: boolean },
+    retention: Retention | undefined,
+    caller: Caller,
+  ): Promise<number> {
+    const { retention: before, tables } = this.#catalog.database(database);
+    if (before?.totalHours === retention?.totalHours) return 0;
+    const resource = databaseResource(database);
+    if (!isNew) caller.require('timestream:UpdateDatabase', resource);
+    await this.#catalog.setDefaultRetention(database, retention);
+    this.#auditLog.changed({ ...caller, operation: 'UpdateDatabase', resource });
+    return tables.size;
   }
 
   /** The names of all databases of the account. */

@@ -1,4 +1,6 @@
 /** The columns of a table as Iceberg describes them. */
+
+import { SLOT_DIMENSION } from '../../base/names.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import { type NamedColumn, objectLayout, restOfTime } from '../../magnetic/api.ts';
 
@@ -66,11 +68,23 @@ export function fieldsOf(
     doc: schema.commentOn(nameInFile),
   });
   return [
-    ...layout
-      .filter(({ holds }) => holds.kind !== 'version')
-      .map((column) => fieldOf(column, TYPES[column.type])),
+    ...layout.flatMap((column) => {
+      const name = nameOf(column, schema);
+      return name === undefined ? [] : { ...fieldOf(column, TYPES[column.type]), name };
+    }),
     ...rests.map((column) => fieldOf(column, 'int')),
   ];
+}
+
+/** Returns undefined for a column that queries do not see either. */
+function nameOf(
+  { holds, nameInFile }: NamedColumn,
+  schema: TableEntry['schema'],
+): string | undefined {
+  const { isLookup, timeName = 'time' } = schema.traits ?? {};
+  if (holds.kind === 'version' || nameInFile === SLOT_DIMENSION) return undefined;
+  if (holds.kind === 'time') return isLookup ? undefined : timeName;
+  return isLookup && holds.kind === 'measure-name' ? undefined : nameInFile;
 }
 
 /** All timestamp columns of the table. */

@@ -70,10 +70,12 @@ async function write(
   const now = fromBigInt(cutTo(precision, nowNanos(deps.clock)));
   const lines = await plainLines(body);
   const request = { ...LINE_RULES, bytes: lines.length, database, table, creates, report };
+  const findTable = (name: string) => deps.catalog.findTable({ database, table: name });
   await writeBody(
     request,
     deps,
-    (writer) => new LineReader({ body: lines, precision, table, now, writer, report }, memory),
+    (writer) =>
+      new LineReader({ body: lines, precision, table, findTable, now, writer, report }, memory),
   );
   return report;
 }

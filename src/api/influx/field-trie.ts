@@ -11,9 +11,9 @@
 import { isSame } from '../../base/byte-ranges.ts';
 import type { CacheAccount, CacheBudget } from '../../base/cache-budget.ts';
 import {
+  ATTRIBUTES_PER_TABLE_MAX,
   ELEMENT_TEMPLATES_MAX,
   MEASURE_TRIE_NODES_MAX,
-  MEASURES_PER_RECORD_MAX,
 } from '../../base/limits/write.ts';
 import { attributeNameError } from '../../catalog/api.ts';
 import { ABSENT, MeasureShape, NO_MEASURES, VARCHAR } from '../../ingest/api.ts';
@@ -105,12 +105,12 @@ export class FieldNode {
 }
 
 function errorOf(node: FieldNode): string | undefined {
-  if (node.depth > MEASURES_PER_RECORD_MAX) return `more than ${MEASURES_PER_RECORD_MAX} fields`;
+  if (node.depth > ATTRIBUTES_PER_TABLE_MAX) return `more than ${ATTRIBUTES_PER_TABLE_MAX} fields`;
   const other = namesake(node);
   if (other !== undefined && other.type !== node.type) {
     return `field '${node.name}' twice, with different types`;
   }
-  return attributeNameError(node.name);
+  return attributeNameError(node.name, 'store');
 }
 
 function namesake(node: FieldNode): FieldNode | undefined {

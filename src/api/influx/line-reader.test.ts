@@ -163,10 +163,7 @@ describe('a line', () => {
     ['m v=1 abc', 'bad timestamp'],
     ['m v=1 99999999999999999999', 'bad timestamp'],
     ['m v=1 1 2', 'something behind the timestamp'],
-    ['m,time=x v=1', 'The name is reserved.'],
-    ['m ts_a=1', "must not start with 'ts_'"],
-    [`m,${'t'.repeat(61)}=x v=1`, 'at most 60 bytes'],
-    [`m v="${'x'.repeat(2049)}"`, 'a text of more than 2048 bytes'],
+    [`m,${'t'.repeat(257)}=x v=1`, 'at most 256 bytes'],
   ])('that is %j is reported, and the lines around it are read', (line, fault) => {
     const { records, report } = readAll(`ok v=1 1\n${line}\nok v=2 2`);
     expect(records.map((record) => record.line)).toEqual([1, 3]);

@@ -17,6 +17,8 @@ import {
   LINE_QUOTED_BYTES_MAX,
 } from '../../base/limits/requests.ts';
 import { MEASURE_NAME_BYTES_MAX } from '../../base/limits/write.ts';
+import { escapedName } from '../../base/names.ts';
+import type { TableEntry } from '../../catalog/api.ts';
 import { unescapeName } from '../../codecs/line-protocol/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import {
@@ -46,7 +48,6 @@ const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
 export class LineMemory {
   readonly series = new BytesCache<Series | string>(seriesCaches, chargeSeries);
   readonly fields = new FieldTrie(seriesCaches);
-  readonly tables = new WeakMap<SeriesForm, string>();
 }
 
 export interface LineRequest {
@@ -54,6 +55,8 @@ export interface LineRequest {
   readonly precision: Precision;
   /** The table of all lines; undefined when each measurement has a table of its own. */
   readonly table: string | undefined;
+  /** Finds a table of the request's database. */
+  readonly findTable?: (name: string) => TableEntry | undefined;
   /** The time, in nanoseconds, of lines that have none. */
   readonly now: { readonly lo: number; readonly hi: number };
   readonly writer: BatchWriter;
@@ -63,6 +66,8 @@ export interface LineRequest {
 export class LineReader extends ValueReader implements BodyReader {
   readonly #request: LineRequest;
   readonly #memory: LineMemory;
+  /** The tables of the measurements so far. */
+  readonly #tables = new Map<string, string>();
   #line = 0;
   /** The form whose table is selected. */
   #form: SeriesForm | undefined;
@@ -124,9 +129,11 @@ export class LineReader extends ValueReader implements BodyReader {
   }
 
   #selectTable(form: SeriesForm): void {
-    const { tables } = this.#memory;
-    if (!tables.has(form)) tables.set(form, tableOf(form.measureName));
-    this.#request.writer.select(tables.get(form)!);
+    const { measureName } = form;
+    const { writer, findTable } = this.#request;
+    const tables = this.#tables;
+    if (!tables.has(measureName)) tables.set(measureName, tableOf(measureName, findTable));
+    writer.select(tables.get(measureName)!);
     this.#form = form;
   }
 
@@ -159,7 +166,7 @@ export class LineReader extends ValueReader implements BodyReader {
     if (!isName) return this.#fail(from === until ? 'missing fields' : 'missing field value');
     if (until - from > NAME_SPELLING_BYTES_MAX) return this.#fail('a field name that is too long');
     if (!this.isText()) return undefined;
-    const name = unescapeName(bytes.toString('utf8', from, until));
+    const name = escapedName(unescapeName(bytes.toString('utf8', from, until)));
     return this.#memory.fields.name(node, bytes.subarray(from, until + 1), name);
   }
 

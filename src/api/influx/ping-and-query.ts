@@ -11,6 +11,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { INFLUXQL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { parseForm } from '../../host/form.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import { retentionOf } from '../../query/analyse/api.ts';
 import {
   admissionError,
   type EndpointContext,
@@ -19,6 +20,7 @@ import {
   withRetryAfter,
 } from '../common/protocol-endpoint.ts';
 import type { TableMaker } from '../common/table-maker.ts';
+import { durationDays } from './duration.ts';
 import { json } from './endpoints.ts';
 
 /** The version reported to clients. Some of them parse it. */
@@ -65,13 +67,16 @@ export function pingAndQueryRoutes(deps: EndpointContext): readonly BufferedRout
   return [PING, query('GET'), query('POST')];
 }
 
-/** The database to create; undefined for SHOW DATABASES. */
-type Statement = { readonly creates: string | undefined };
+interface Statement {
+  /** The database to create; undefined for SHOW DATABASES. */
+  readonly creates: string | undefined;
+  readonly days?: number | undefined;
+}
 
 /** A quote that is never closed extends to the end, so that matching takes linear time. */
 const STATEMENT = /(?:"(?:[^"\\]|\\.)*"?|[^;"])+/gs;
 const CREATE =
-  /^create\s+database\s+(?:if\s+not\s+exists\s+)?(?:"((?:[^"\\]|\\.)+)"|([\w.-]+))(?:\s+with\s.*)?$/is;
+  /^create\s+database\s+(?:if\s+not\s+exists\s+)?(?:"((?:[^"\\]|\\.)+)"|([\w.-]+))(?:\s+with\s(.*))?$/is;
 
 /** Throws ValidationException for unsupported statements. */
 function statementsOf(body: Uint8Array, { query }: RequestHead): readonly Statement[] {
@@ -81,8 +86,9 @@ function statementsOf(body: Uint8Array, { query }: RequestHead): readonly Statem
     .map((statement) => statement.trim())
     .filter((statement) => statement !== '')
     .map((statement) => {
-      const [isCreate, quoted, plain] = CREATE.exec(statement) ?? [];
-      if (isCreate !== undefined) return { creates: quoted?.replace(/\\(.)/g, '$1') ?? plain };
+      const [isCreate, quoted, plain, options = ''] = CREATE.exec(statement) ?? [];
+      if (isCreate !== undefined)
+        return { creates: quoted?.replace(/\\(.)/g, '$1') ?? plain, days: durationDays(options) };
       if (/^show\s+databases$/i.test(statement)) return { creates: undefined };
       throw notServed(statement);
     });
@@ -97,7 +103,7 @@ function notServed(statement: string): ServiceError {
 }
 
 async function responseOf(
-  { creates: database }: Statement,
+  { creates: database, days }: Statement,
   tables: TableMaker,
   caller: Caller,
 ): Promise<object> {
@@ -106,8 +112,16 @@ async function responseOf(
     return { series: [{ name: 'databases', columns: ['name'], values }] };
   }
   try {
-    await tables.createDatabase(database, caller);
-    return {};
+    const isNew = await tables.createDatabase(database, caller);
+    if (days === undefined) return {};
+    const whole = Math.ceil(days);
+    const retention = days === Infinity ? undefined : retentionOf({ totalHours: 24 * whole });
+    const kept = await tables.setRetention({ database, isNew }, retention, caller);
+    const messages = [
+      ...(whole === days ? [] : [`the duration is rounded up to ${whole}d`]),
+      ...(kept === 0 ? [] : ['the duration applies to new tables; others keep their retention']),
+    ].map((text) => ({ level: 'warning', text }));
+    return messages.length === 0 ? {} : { messages };
   } catch (error) {
     // InfluxDB's response to a statement that it can parse but not execute.
     if (error instanceof ServiceError) return { error: error.message };

@@ -2,14 +2,15 @@
 
 import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
-import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
+import { escapedName, NOT_IN_TABLE_NAME } from '../../base/names.ts';
+import { measureNameError, type TableEntry } from '../../catalog/api.ts';
 import {
   type LineTokenizer,
   MEASUREMENT_DIMENSION,
   unescapeName,
   unescapeTag,
 } from '../../codecs/line-protocol/api.ts';
-import { Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
+import { dimensionsError, Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
 
 /** The usual reason is a backslash at the end of the value before, which escapes the comma. */
 const BARE_EQUALS = 'invalid tag format: an equals sign in a tag value has no backslash before it';
@@ -38,16 +39,16 @@ export function decodeSeries(tokens: LineTokenizer, view: DataView): Series | st
   }
   // Escapes are ASCII, so they can be removed from packed strings.
   const series = new Series(SeriesForm.of(NAMES.packed()), unescapeTag(VALUES.packed()));
-  const { key, error, names } = series.form;
+  const { key, apiError, names } = series.form;
   const isValid =
-    isComplete && !hasBareEquals && !error && names.length <= DIMENSIONS_PER_RECORD_MAX;
+    isComplete && !hasBareEquals && !apiError && names.length <= DIMENSIONS_PER_RECORD_MAX;
   return isValid && !key.includes('\\') ? series : unusualSeries(series, hasBareEquals);
 }
 
-/** Handles a series with escapes in its names, without tags, or with an error. */
+/** Handles a series with unusual names, without tags, or with an error. */
 function unusualSeries(series: Series, hasBareEquals: boolean): Series | string {
   const measurement = unescapeName(series.form.measureName);
-  const names = series.form.names.map(unescapeTag);
+  const names = series.form.names.map((name) => escapedName(unescapeTag(name)));
   const values = series.dimensions().map(({ value }) => value);
   const error =
     seriesError(measurement, names, values) ?? (hasBareEquals ? BARE_EQUALS : undefined);
@@ -58,14 +59,21 @@ function unusualSeries(series: Series, hasBareEquals: boolean): Series | string 
 }
 
 /**
- * Returns the table name for a measurement. Every character other than letters, digits, `.` and `-`
- * becomes `_`, and short names are padded with `_`. Rows keep the original as their measure name.
+ * Returns the table name for a measurement. Rows keep the original as their measure name. Up to
+ * release 0.4.0, table names had only ASCII characters, and at least three. Such a table keeps its
+ * measurements, and those in ASCII still get one unless there is a table with their own name.
  */
-export function tableOf(measurement: string): string {
-  return measurement
-    .replace(/[^a-zA-Z0-9_.-]/gu, '_')
-    .padEnd(NAME_LENGTH_MIN, '_')
-    .slice(0, NAME_LENGTH_MAX);
+export function tableOf(
+  measurement: string,
+  find: (table: string) => TableEntry | undefined = () => undefined,
+): string {
+  const own = measurement.replace(NOT_IN_TABLE_NAME, '_').slice(0, NAME_LENGTH_MAX);
+  const narrow = own.replace(/\P{ASCII}/gu, '_').padEnd(NAME_LENGTH_MIN, '_');
+  if (own === narrow) return own;
+  const measures = find(narrow)?.schema.measures;
+  if (measures?.has(measurement)) return narrow;
+  if (find(own) !== undefined) return own;
+  return narrow.startsWith(own) || measures?.size === 0 ? narrow : own;
 }
 
 function seriesError(
@@ -80,6 +88,5 @@ function seriesError(
   if (names.length > DIMENSIONS_PER_RECORD_MAX) {
     return `more than ${DIMENSIONS_PER_RECORD_MAX} tags`;
   }
-  const name = names.find((each) => dimensionNameError(each) !== undefined);
-  return measureNameError(measurement) ?? (name === undefined ? name : dimensionNameError(name));
+  return measureNameError(measurement, 'store') ?? dimensionsError(names, 'store');
 }

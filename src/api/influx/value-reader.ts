@@ -13,7 +13,7 @@ import { dataViewOf } from '../../base/byte-ranges.ts';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
 import { parseInt64 } from '../../base/int64.ts';
 import { LINE_FIELDS_BYTES_MAX } from '../../base/limits/requests.ts';
-import { MEASURE_VALUE_BYTES_MAX as TEXT_BYTES_MAX } from '../../base/limits/write.ts';
+import { STRING_BYTES_MAX } from '../../base/limits/write.ts';
 import { isEnd, LineTokenizer } from '../../codecs/line-protocol/api.ts';
 import { ABSENT, BIGINT, BOOLEAN, DOUBLE, type RecordBatch, VARCHAR } from '../../ingest/api.ts';
 import type { Cells, TextList } from '../../memory/api.ts';
@@ -29,7 +29,7 @@ const BOOLEANS: ReadonlyMap<string, number> = new Map([
 ]);
 const BOOLEAN_BYTES_MAX = 5;
 /** The maximum length of a fully escaped string, including its closing quote. */
-const TEXT_SPELLING_BYTES_MAX = 2 * TEXT_BYTES_MAX + 1;
+const TEXT_SPELLING_BYTES_MAX = 2 * STRING_BYTES_MAX + 1;
 
 export const FIELDS_TOO_LONG = `fields of more than ${LINE_FIELDS_BYTES_MAX} bytes`;
 
@@ -108,11 +108,11 @@ export class ValueReader {
     const { bytes, tokens } = this;
     // Without this limit a missing quote would have each line search the rest of the request.
     if (!tokens.string(TEXT_SPELLING_BYTES_MAX))
-      return this.#refuse(`unbalanced quotes, or a text of more than ${TEXT_BYTES_MAX} bytes`);
+      return this.#refuse(`unbalanced quotes, or a text of more than ${STRING_BYTES_MAX} bytes`);
     const { from, until, escapes, at } = tokens;
     if (!isEnd(bytes[at])) return this.#refuse('something behind a text');
-    if (until - from - escapes > TEXT_BYTES_MAX)
-      return this.#refuse(`a text of more than ${TEXT_BYTES_MAX} bytes`);
+    if (until - from - escapes > STRING_BYTES_MAX)
+      return this.#refuse(`a text of more than ${STRING_BYTES_MAX} bytes`);
     if (!this.isText()) return ABSENT;
     const text =
       escapes === 0 ? texts.addBytes(this.view, from, until - from) : addUnescaped(texts, tokens);

@@ -4,6 +4,8 @@
  *
  * As in Prometheus, a missing label counts as empty, even if no row of the table has it.
  */
+
+import { SLOT_DIMENSION } from '../../base/names.ts';
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import type { TableSchema } from '../../catalog/api.ts';
 import { measureNameOf, NAME_LABEL, OTHER_LABELS } from '../common/metric-series.ts';
@@ -44,7 +46,9 @@ export function readStatement(
   const measure = metric === undefined ? undefined : schema.measures.get(measureNameOf(metric));
   if (metric !== undefined && measure === undefined) return undefined;
   const ids = measure?.dimensionIds ?? schema.dimensions.keys();
-  const labels = [...ids].flatMap((id) => schema.dimensions[id] ?? []);
+  const labels = [...ids]
+    .flatMap((id) => schema.dimensions[id] ?? [])
+    .filter((name) => name !== SLOT_DIMENSION);
   const conditions = [
     `time BETWEEN ${timeOf(fromMs)} AND ${timeOf(toMs)}`,
     'measure_value::double IS NOT NULL',

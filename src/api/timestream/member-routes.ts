@@ -76,6 +76,7 @@ async function write({ ingest }: MemberHandlers, batch: RecordBatch, query: URLS
   settings.isLoad = query.has('load');
   settings.isInsert = query.has('insert');
   settings.isReported = query.has('told') || settings.isLoad;
+  settings.expectsConflicts = query.has('conflicts');
   settings.isSentAgain = query.has('again');
   settings.invocation = Number(query.get('invocation')) || 0;
   settings.fencingTokens = query.get('tokens') ?? '';

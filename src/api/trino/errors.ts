@@ -53,7 +53,7 @@ const BY_SERVICE_ERROR: Partial<Record<ServiceErrorName, TrinoErrorName>> = {
 /** Trino error names for ValidationExceptions, which differ only in their messages. */
 const BY_TEXT: readonly (readonly [RegExp, TrinoErrorName])[] = [
   [/^The query syntax is invalid at line \d+:\d+$/, 'SYNTAX_ERROR'],
-  [/Function .* not registered$/, 'FUNCTION_NOT_FOUND'],
+  [/Function .* not registered(;|$)/, 'FUNCTION_NOT_FOUND'],
   [/^The query syntax is invalid/, 'TYPE_MISMATCH'],
   [/^Requested database /, 'SCHEMA_NOT_FOUND'],
   [/: Table .* does not exist$/, 'TABLE_NOT_FOUND'],

@@ -2,7 +2,7 @@
 
 // --- databases, tables and tags ---
 
-/** Shortest name of a database or table, in characters. @public */
+/** Shortest name in CreateDatabase and CreateTable, in characters. @public */
 export const NAME_LENGTH_MIN = 3;
 /** Longest name of a database or table, in characters. @public */
 export const NAME_LENGTH_MAX = 256;

@@ -29,11 +29,8 @@ export const JSON_KEY_CHARS_MAX = 4096;
 // --- line protocol files ---
 
 /** A line of a line protocol file, in characters. @public */
-export const LINE_CHARS_MAX = 1024 * 1024;
-/**
- * Characters of a point in a line protocol file. This fits 2048 bytes of strings and 256 long
- * names.
- */
+export const LINE_CHARS_MAX = 4 * 1024 * 1024;
+/** Characters of a point in a line protocol file that has line breaks in its strings. @public */
 export const POINT_CHARS_MAX = 256 * 1024;
 /**
  * Points of one series that are buffered because their fields span several lines, at about 700

@@ -8,6 +8,8 @@ export const QUERY_STRING_BYTES_MAX = 262_144;
 export const QUERY_ROWS_PER_PAGE_MAX = 1000;
 /** JSON of one page of a result. A page may have fewer rows than MaxRows because of it. @public */
 export const QUERY_PAGE_BYTES_MAX = 1024 * 1024;
+/** A page with a single row that has long stored strings. JSON escapes take up to 6 bytes. @public */
+export const LONG_ROW_BYTES_MAX = 16 * 1024 * 1024;
 /** Uncompressed values in one row group of a Parquet result, which is built in memory. @public */
 export const PARQUET_PAGE_BYTES_MAX = 8 * 1024 * 1024;
 /**
@@ -367,3 +369,8 @@ export const ORDERED_SERIES_MAX = 20_000;
  * ranges with repetitions expanded. RE2 rejects more repetitions. Larger ones run in JavaScript.
  */
 export const RE2_PATTERN_SIZE_MAX = 1000;
+
+/** Keys of the small side of a join, up to which they prune the large side. @public */
+export const JOIN_KEYS_MAX = 10_000;
+/** Lookup tables whose keys one statement reads for that. */
+export const JOIN_PROBES_MAX = 8;

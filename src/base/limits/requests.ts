@@ -211,7 +211,7 @@ export const SMALL_WRITE_BYTES_MAX = 32 * 1024;
  * Fields of one line of line protocol, as they are sent. The widest record that can be stored takes
  * about half of this. @public
  */
-export const LINE_FIELDS_BYTES_MAX = 256 * 1024;
+export const LINE_FIELDS_BYTES_MAX = 4 * 1024 * 1024;
 /**
  * Measurement and tags of a line, or labels of a Prometheus series, as they are sent. A series that
  * can be stored is much shorter. @public

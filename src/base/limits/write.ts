@@ -1,4 +1,4 @@
-/** Limits of WriteRecords, and of the steps of a write. */
+/** Limits of WriteRecords, of stored rows, and of the steps of a write. */
 
 // --- WriteRecords ---
 
@@ -34,6 +34,17 @@ export const FUTURE_WINDOW_MS = 15 * 60_000;
  * the accepted window 40 minutes wider than the retention, as in Timestream's messages. @public
  */
 export const PAST_SLACK_MS = 25 * 60_000;
+
+// --- rows of SQL, imports and line protocol ---
+
+/** A varchar measure, in UTF-8. @public */
+export const STRING_BYTES_MAX = 1024 * 1024;
+/** All measures of one row together. @public */
+export const ROW_BYTES_MAX = 2 * 1024 * 1024;
+/** Name of a column, in UTF-8. @public */
+export const COLUMN_NAME_BYTES_MAX = 256;
+/** Longest `future_window` of a table. It is 200 years. @public */
+export const FUTURE_DAYS_MAX = 73_000;
 
 // --- statements that change rows ---
 

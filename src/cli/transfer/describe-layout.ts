@@ -24,6 +24,7 @@ export function printLayout(files: readonly SourceFile[], ignored: readonly Igno
 
 /** Throws a usage error if the timestamps need a zone, and the files state no single clear one. */
 export function checkStatedZones({ files, profile }: Survey, { time }: Mapping): void {
+  if (time === undefined) return;
   const times = profile.columns.find(({ name }) => name === time.column)?.profile;
   if (times === undefined || !lacksZone(time, times)) return;
   const unclear = files.find(({ layout }) => layout?.unclearZone !== undefined);

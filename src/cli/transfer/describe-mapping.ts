@@ -16,6 +16,7 @@ import {
   lacksZone,
   looksNumeric,
   type Mapping,
+  NO_TIMES,
   type Question,
   type SourceColumn,
   type TimeFormat,
@@ -69,7 +70,7 @@ export function describeMapping(
   const details = (...texts: readonly string[]) => texts.filter((text) => text !== '').join(', ');
   const timeNames = decisions.filter(({ role }) => role === 'time').map(({ column }) => column);
   const rows = [
-    ['time', timeNames.join(' and '), 'timestamp', sources(time.column)],
+    ...(time ? [['time', timeNames.join(' and '), 'timestamp', sources(time.column)]] : []),
     ...Object.entries(dimensions).map(([name, from]) => {
       if (typeof from === 'string') return ['dimension', name, renamed(name, from), sources(from)];
       if ('value' in from) return ['dimension', name, `'${from.value}' in all rows`, ''];
@@ -109,6 +110,7 @@ export function describeMapping(
 const LABEL_WIDTH = 'measure name  '.length;
 
 function timeText({ time }: Mapping, columns: readonly SourceColumn[]): string {
+  if (time === undefined) return 'none: the dimensions are the key of a lookup table';
   const format = FORMAT_NAMES[time.format] + timeNotes(time);
   if (time.zone !== undefined) return `${format}, in ${time.zone}`;
   const profile = columns.find(({ name }) => name === time.column)?.profile;
@@ -182,7 +184,8 @@ export function describeQuestion(question: Question): string {
     flags.length === 0
       ? 'Write them like 2026-12-18T08:00:00Z, or name another column with --time.'
       : `${about === 'place' && markers === undefined ? 'Or use' : 'Use'} ${flags.join(' or ')}.`;
-  return printable(`${where}${why} ${fix}`);
+  const lookup = ` For a lookup table without times, name its key, as in --key ${quoted(column)}.`;
+  return printable(`${where}${why} ${fix}${why === NO_TIMES ? lookup : ''}`);
 }
 
 const CHOICES_MAX = 4;

@@ -8,7 +8,12 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
 } from '../../base/limits/catalog.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
-import { type TableEntry, TableSchema } from '../../catalog/api.ts';
+import {
+  DEFAULT_MEASURE_NAME,
+  type TableEntry,
+  TableSchema,
+  type TableTraits,
+} from '../../catalog/api.ts';
 import type { TableName } from '../demo/write.ts';
 import type { ComparedRow } from './seen-rows.ts';
 import { SINGLE_MEASURE, type TableShape } from './target-table.ts';
@@ -18,13 +23,14 @@ export interface DryRunTarget extends TableName {
   readonly settings: Pick<Table, 'RetentionProperties' | 'MagneticStoreWriteProperties' | 'Schema'>;
   /** Undefined if the table does not exist, or cannot be read. */
   readonly shape: TableShape | undefined;
+  readonly traits: TableTraits;
   readonly client: TimestreamQueryClient;
   /** The version of the rows. Above 1, they are taken to replace stored ones. */
   readonly version: number;
   readonly nowMs: number;
 }
 
-export function entryOf({ database, table, settings, shape }: DryRunTarget): TableEntry {
+export function entryOf({ database, table, settings, shape, traits }: DryRunTarget): TableEntry {
   const { RetentionProperties: retention, MagneticStoreWriteProperties: late, Schema } = settings;
   const [key] = Schema?.CompositePartitionKey ?? [];
   const { columns = [], measures = [] } = shape ?? {};
@@ -40,7 +46,8 @@ export function entryOf({ database, table, settings, shape }: DryRunTarget): Tab
     account: '',
     database,
     name: table,
-    schema,
+    // The key of a table that does not exist yet has no columns to be checked against.
+    schema: schema.withTraits(shape ? traits : { ...traits, hasKey: false }),
     retention: {
       memoryHours: retention?.MemoryStoreRetentionPeriodInHours ?? MEMORY_RETENTION_HOURS_DEFAULT,
       magneticDays:
@@ -64,11 +71,14 @@ export async function readStoredRows(
 ): Promise<boolean> {
   const { database, table, client } = target;
   const { columns } = entryOf(target).schema;
+  const stored = `${quotedName(database)}.${quotedName(table)}`;
+  const constants = `from_nanoseconds(0) AS time, '${DEFAULT_MEASURE_NAME}' AS measure_name`;
+  const source = target.traits.isLookup ? `(SELECT *, ${constants} FROM ${stored})` : stored;
   const items = columns.map(({ name, type }) =>
     type === 'timestamp' ? `to_nanoseconds(${quotedName(name)})` : quotedName(name),
   );
   const QueryString =
-    `SELECT ${items.join(', ')} FROM ${quotedName(database)}.${quotedName(table)} ` +
+    `SELECT ${items.join(', ')} FROM ${source} ` +
     `WHERE time BETWEEN from_nanoseconds(${first}) AND from_nanoseconds(${last}) LIMIT ${DRY_RUN_STORED_ROWS_MAX}`;
   let count = 0;
   for await (const { Rows = [] } of paginateQuery({ client }, { QueryString })) {

@@ -31,7 +31,12 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
     stored.add(row);
     if (target.version === 1) seen.add(row);
   };
-  const times = target.shape?.measures.length && (await timeRangeOf(plan));
+  const { isAppendOnly } = target.traits;
+  const outcomeOf = (record: BuiltRecord, row: ComparedRow) =>
+    isAppendOnly || (record.Dimensions.length === 0 && !target.traits.hasKey)
+      ? 'new'
+      : seen.add(row);
+  const times = !isAppendOnly && target.shape?.measures.length && (await timeRangeOf(plan));
   const hasAllStored = !times || (await readStoredRows(target, times, addStored));
   const check = ruleCheckOf(target);
   const errors: RejectedRow[] = [];
@@ -45,7 +50,7 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
       for (const [row, record] of (await recordsOf(bytes)).entries()) {
         const reason = reasonOf(row);
         const compared = comparedRowOf(record);
-        const outcome = reason === undefined ? seen.add(compared) : 'invalid';
+        const outcome = reason === undefined ? outcomeOf(record, compared) : 'invalid';
         counts[outcome] += 1;
         if (outcome === 'new' || outcome === 'equal') {
           if (stored.hasKeyOf(compared)) counts.stored += 1;
@@ -60,6 +65,9 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
   const notes = [
     `${rowsText(counts.new + counts.equal)} would be sent; nothing was written.`,
     counts.equal > 0 && `${rowsText(counts.equal)} of them would repeat others, and add nothing.`,
+    counts.equal + counts.conflict > counts.stored &&
+      plan.mapping?.time !== undefined &&
+      'To keep all rows, use --append-only.',
     counts.stored > 0 && versionNote(counts.stored, target),
     counts.empty > 0 && `${rowsText(counts.empty)} without values left out.`,
     (seen.isIncomplete || !hasAllStored) &&

@@ -9,6 +9,7 @@ import type {
   RetentionProperties,
   Schema,
 } from '@aws-sdk/client-timestream-write';
+import type { TableTraits } from '../../catalog/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
 import type { FileKind, Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
@@ -32,6 +33,9 @@ export interface TableSettings {
   readonly retention: RetentionProperties | undefined;
   readonly magneticWrites: MagneticStoreWriteProperties | undefined;
   readonly schema: Schema | undefined;
+  /** For a table that only SQL can create: its traits, and what follows its name in CREATE TABLE. */
+  readonly traits?: TableTraits;
+  readonly definition?: string;
 }
 
 export interface ExportManifest {

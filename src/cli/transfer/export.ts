@@ -34,7 +34,15 @@ import {
 import { findSlices, timeLiteral } from './export-slices.ts';
 import { CONNECTIONS_MAX, usage, wholeNumber } from './import-flags.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
-import { findTable, tableShape, type ViewShape, viewShape } from './target-table.ts';
+import {
+  findTable,
+  qualified,
+  rowsOf,
+  tableHistory,
+  tableShape,
+  type ViewShape,
+  viewShape,
+} from './target-table.ts';
 
 const EXTENSIONS: Readonly<Record<ExportKind, string>> = {
   arrow: 'arrows',
@@ -148,8 +156,9 @@ async function tableManifest(
 ): Promise<ExportManifest> {
   const name = nameOf(flags);
   const { columns } = await tableShape(job.client, name);
-  const settings = await settingsOf(flags);
-  const slices = await findSlices(job.client, tableSource(flags));
+  const settings = await settingsOf(flags, job);
+  const { isLookup, timeName = 'time' } = settings.traits ?? {};
+  const slices = isLookup ? [] : await findSlices(job.client, tableSource(flags));
   const files = slices.map(({ from, until, rows }, at) => ({
     name: fileName(job, at),
     from: String(from),
@@ -159,9 +168,9 @@ async function tableManifest(
   const dimensions = columns.filter(({ isDimension }) => isDimension);
   const measures = columns.filter(({ isDimension }) => !isDimension);
   const mapping: Mapping = {
-    time: { column: 'time', format: 'iso' },
+    ...(!isLookup && { time: { column: timeName, format: 'iso' } }),
     dimensions: Object.fromEntries(dimensions.map(({ name: each }) => [each, each])),
-    measureName: 'measure_name',
+    measureName: isLookup ? { value: name.table } : 'measure_name',
     measures: Object.fromEntries(
       measures.map(({ name: each, type }): [string, MeasureColumn] => [
         each,
@@ -169,17 +178,33 @@ async function tableManifest(
       ]),
     ),
     isExact: true,
+    notMissing: ['NaN'],
+    keepsEmpty: true,
   };
   const { kind, isCompressed } = job;
   const table = { ...name, ...settings };
-  return { version: 1, query, kind, isCompressed, mapping, table, files };
+  return {
+    version: 1,
+    query,
+    kind,
+    isCompressed,
+    mapping,
+    table,
+    files: isLookup ? [{ name: fileName(job, 0) }] : files,
+  };
 }
 
 /** Absent when the key may not describe tables, or the write API is elsewhere. */
-async function settingsOf(flags: ExportFlags): Promise<TableSettings> {
+async function settingsOf(flags: ExportFlags, job: ExportJob): Promise<TableSettings> {
   const client = writeClient(findServer(flags, 'WRITE'));
   const table = await findTable(client, nameOf(flags));
+  const history = job.server.url === 'aws' ? {} : await tableHistory(client, nameOf(flags));
+  const traits = history.Traits;
+  const created =
+    traits && (await rowsOf(job.client, `SHOW CREATE TABLE ${qualified(nameOf(flags))}`));
+  const statement = created?.[0]?.[0] ?? '';
   return {
+    ...(traits && { traits, definition: statement.slice(statement.indexOf('(')) }),
     retention: table?.RetentionProperties,
     magneticWrites: table?.MagneticStoreWriteProperties,
     schema: table?.Schema,
@@ -238,8 +263,12 @@ function exportedRows({ files }: ExportManifest): number {
 }
 
 /** All files have the same columns, also if the table gets another one in the meantime. */
-function columnList({ dimensions, measures }: Mapping): string {
-  const names = [...Object.keys(dimensions), 'measure_name', 'time', ...Object.keys(measures)];
+function columnList({ time, dimensions, measures }: Mapping): string {
+  const names = [
+    ...Object.keys(dimensions),
+    ...(time ? ['measure_name', time.column] : []),
+    ...Object.keys(measures),
+  ];
   return names.map(quotedName).join(', ');
 }
 

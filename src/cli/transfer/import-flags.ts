@@ -49,10 +49,13 @@ export function mappingHints(flags: ImportFlags): MappingHints {
   if (zone !== undefined && zoneNamed(zone) === undefined) {
     throw usage(`--timezone is '${zone}'; expected a name like Europe/Berlin, or +01:00`);
   }
+  if (flags.key !== undefined && (flags.dimensions ?? time ?? flags.appendOnly) !== undefined)
+    throw usage('--key is for rows without a time; omit --time, --dimensions and --append-only');
   return {
     time: { column: time, format: timeFormat, clockFormat, zone, zoneColumn, repeated },
     decimal,
-    dimensions: Object.fromEntries(listOf(flags.dimensions).map(dimensionOf)),
+    dimensions: Object.fromEntries(listOf(flags.key ?? flags.dimensions).map(dimensionOf)),
+    ...(flags.key !== undefined && { isLookup: true }),
     measures: Object.fromEntries(listOf(flags.measures).map(measureOf)),
     skipped: listOf(flags.skip),
     measureName: flags.measureName,

@@ -38,6 +38,7 @@ import { openDirectory, withInput } from './named-files.ts';
 import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
 import {
+  adjustTable,
   checkNames,
   findTable,
   makeTable,
@@ -68,6 +69,7 @@ export async function storeFiles(
   server: ServerAddress,
 ): Promise<number> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
+  if (flags.futureWindow !== undefined) futureHoursOf(flags.futureWindow);
   const { paths: found, manifest } = findExported(paths);
   const target = targetOf(flags, manifest);
   const opened = await openAll(found, flags, manifest);
@@ -121,13 +123,18 @@ export async function storeFiles(
 
   async function begin(): Promise<ImportState> {
     const shape = existing && (await shapeOf(flags, target));
+    if ((flags.appendOnly || shape?.traits?.isAppendOnly) && versionOf(flags) !== undefined)
+      throw usage('an append-only table replaces no rows; omit --replace and --record-version');
     const plan = await planOf(opened, { flags, target, manifest, shape });
     // The real service knows no order of columns.
     const mapping = server.url === 'aws' ? undefined : plan.mapping;
     if (shape && mapping)
       await retypeLeftovers(queryClient(findServer(flags, 'QUERY')), target, shape, mapping);
     const settings = manifest?.table;
-    const created = existing ?? (await create(client, target, { settings, mapping }));
+    const run = (sql: string) => rowsOf(queryClient(findServer(flags, 'QUERY')), sql);
+    const made = { settings, mapping, options: flags, run };
+    if (shape) await adjustTable(target, shape, made);
+    const created = existing ?? (await create(client, target, made));
     return {
       version: 1,
       job: jobOf(created?.CreationTime),
@@ -194,6 +201,12 @@ function versionOf({ recordVersion, replace }: ImportFlags): number | undefined 
   return wholeNumber('--record-version', recordVersion, Number.MAX_SAFE_INTEGER);
 }
 
+function futureHoursOf(period: string): number {
+  const [, count, unit] = /^([1-9]\d{0,6})([hd])$/.exec(period) ?? [];
+  if (count !== undefined) return Number(count) * (unit === 'd' ? 24 : 1);
+  throw usage(`--future-window is '${period}'; expected hours or days, such as 36h or 7d`);
+}
+
 /** A dry run needs no server, and says what it could not check without one. */
 async function dryRunTarget(
   flags: ImportFlags,
@@ -224,6 +237,12 @@ async function dryRunTarget(
       RetentionProperties: manifest?.table?.retention,
       Schema: manifest?.table?.schema,
     },
+    traits: {
+      ...(shape ? shape.traits : manifest?.table?.traits),
+      ...(flags.key !== undefined && { isLookup: true }),
+      ...(flags.appendOnly && { isAppendOnly: true }),
+      ...(flags.futureWindow !== undefined && { futureHours: futureHoursOf(flags.futureWindow) }),
+    },
     version: versionOf(flags) ?? 1,
     nowMs: Number(now?.[0]?.[0] ?? Date.now()),
   };
@@ -242,7 +261,11 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
     if (!flags.dryRun) throw error;
     return undefined;
   });
-  const named = { ...shape, columns: withFormerNames(shape.columns, history?.FormerColumnNames) };
+  const named = {
+    ...shape,
+    traits: history?.Traits,
+    columns: withFormerNames(shape.columns, history?.FormerColumnNames),
+  };
   return history?.HasUndoneImport ? await withLeftovers(client, target, named) : named;
 }
 

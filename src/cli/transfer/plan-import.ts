@@ -1,6 +1,6 @@
 /** Plans an import: how its files are parsed and how their columns are mapped. */
 import { writeFileSync } from 'node:fs';
-import { type Mapping, type MappingHints, mappedColumns } from '../../import/api.ts';
+import { type Mapping, type MappingHints, mappedColumns, type Survey } from '../../import/api.ts';
 import {
   columnsOf,
   fileNames,
@@ -35,6 +35,35 @@ function hintsWithFiles(flags: ImportFlags): MappingHints {
     : { ...hints, dimensions: { ...hints.dimensions, [name]: name } };
 }
 
+function hintsOfTable(
+  shape: TableShape | undefined,
+  flags: ImportFlags,
+  { profile }: Survey,
+): Partial<MappingHints> {
+  if (shape === undefined) return {};
+  const { isLookup, hasKey, timeName } = shape.traits ?? {};
+  const column = flags.time ?? profile.columns.find(({ name }) => name === timeName)?.name;
+  const time = { ...mappingHints(flags).time, column };
+  return { time, isLookup, isDeclared: hasKey || shape.measures.length > 0 };
+}
+
+/** A table with a time needs one in each row, and a lookup table would drop it. */
+function checkTime(
+  hasTime: boolean,
+  { flags, target, manifest, shape }: Parameters<typeof planOf>[1],
+): void {
+  const isLookup = shape
+    ? shape.traits?.isLookup === true
+    : !hasTime && (flags.key ?? manifest) !== undefined;
+  if (hasTime !== isLookup) return;
+  const name = `${target.database}.${target.table}`;
+  throw usage(
+    isLookup
+      ? `${name} is a lookup table, so the mapping must have no time`
+      : `${name} is no lookup table, so the rows need a time: time.column has to name a column`,
+  );
+}
+
 /** A column that no file has would be taken for one without values. */
 function checkColumns(mapping: Mapping, files: readonly SourceFile[]): void {
   // The columns of other files than CSV are known when they are read.
@@ -60,6 +89,7 @@ export async function planOf(
 ): Promise<ImportPlan> {
   const { flags, target, manifest, shape } = context;
   const explicit = explicitMapping(flags, manifest);
+  if (flags.key !== undefined || explicit) checkTime(explicit?.time !== undefined, context);
   if (explicit !== undefined) {
     const { files, ignored } = await scanMappedFiles(localFiles, opened, explicit);
     printLayout(files, ignored);
@@ -85,7 +115,7 @@ export async function planOf(
   const guess = surveyMapping(survey, {
     table: shape?.columns ?? [],
     measureName: shape?.measureName ?? target.table,
-    hints: hintsWithFiles(flags),
+    hints: { ...hintsWithFiles(flags), ...hintsOfTable(shape, flags, survey) },
     isExact: manifest !== undefined,
   });
   if (guess === undefined) return { files, mapping: undefined };
@@ -94,7 +124,8 @@ export async function planOf(
   }
   const { mapping } = guess;
   if (zone === undefined) checkStatedZones(survey, mapping);
-  if (flags.dimensions === undefined && flags.fileDimension === undefined) {
+  const mayClash = mapping.time && !flags.appendOnly && !shape?.traits?.isAppendOnly;
+  if (mayClash && flags.dimensions === undefined && flags.fileDimension === undefined) {
     const clash = await findClash(localFiles, files, mapping);
     if (clash !== undefined) throw usage(clashQuestion(files, clash));
   }

@@ -9,6 +9,7 @@
 import { type ColumnHead, csvLine, jsonObjects, type TextRow } from '../../codecs/text/api.ts';
 import { type Mapping, readNanos } from '../../import/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
+import { usage } from './import-flags.ts';
 
 export interface RowWriter {
   readonly header: string;
@@ -38,6 +39,7 @@ export function jsonWriter(columns: readonly ColumnHead[]): RowWriter {
 /** Throws CommandError for a name that line protocol cannot hold. */
 export function pointWriter(columns: readonly ColumnHead[], mapping: Mapping): RowWriter {
   const at = (column: string) => columns.findIndex(({ name }) => name === column);
+  if (mapping.time === undefined) throw usage('line protocol needs times; export CSV or Parquet');
   const time = at(mapping.time.column);
   const measureName = at(String(mapping.measureName));
   const tags = Object.keys(mapping.dimensions)
@@ -62,6 +64,8 @@ export function pointWriter(columns: readonly ColumnHead[], mapping: Mapping): R
         if (value === null || value === undefined) continue;
         values.push(field.start + fieldText(value, field.type));
       }
+      if (values.length === 0 || values.some((field) => /=(NaN|-?Infinity)$/.test(field)))
+        throw usage('line protocol has no empty rows, NaN or infinities; export CSV or Parquet');
       return `${text} ${values.join(',')} ${readNanos(row[time] ?? '')}\n`;
     },
   };

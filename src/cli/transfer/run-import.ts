@@ -208,6 +208,14 @@ function summarise(
   const of = rejected === 0 ? '' : `Of ${numberText(all)}, `;
   const left = empty === 0 ? '' : `, ${rowsText(empty)} without values`;
   process.stderr.write(`${of}${rows}${left}: ${durationText(seconds)}, ${rate} rows/s\n`);
+  if (
+    begun.isNewTable &&
+    doneIn(begun) === 0 &&
+    repeated > 0 &&
+    rejected === 0 &&
+    begun.mapping?.time
+  )
+    process.stderr.write(EQUAL_ROWS);
 }
 
 /** A name keeps its type when its rows are deleted or undone, so this says how to free it. */
@@ -230,7 +238,11 @@ function explainTypeConflict(
 
 const LOST_ROWS =
   'A series has one row per timestamp, and some rows conflict with others. If they belong to\n' +
-  'different series, distinguish them with --dimensions or --file-dimension.\n';
+  'different series, distinguish them with --dimensions or --file-dimension.\n' +
+  'If they are separate events, undo this import and repeat it with --append-only.\n';
+
+const EQUAL_ROWS =
+  'Equal rows are stored once. To keep them all, undo this import and repeat it with --append-only.\n';
 
 const REPLACE_HINT =
   'If they correct rows that were stored before, use --replace to overwrite those as a whole.\n';

@@ -9,16 +9,26 @@ import {
   type TimestreamWriteClient,
   UpdateTableCommand,
 } from '@aws-sdk/client-timestream-write';
-import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
+import { NAME_LENGTH_MAX } from '../../base/limits/catalog.ts';
+import { tableNameError } from '../../base/names.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import type { MeasureType, StoredType } from '../../base/types.ts';
-import type { Mapping, TableColumn } from '../../import/api.ts';
+import type { TableTraits } from '../../catalog/api.ts';
+import {
+  createTableStatement,
+  isApiName,
+  type Mapping,
+  propertiesText,
+  type TableColumn,
+  type TableOptions,
+} from '../../import/api.ts';
 import { callOperation } from '../call-operation.ts';
 import { datumText } from '../datum.ts';
 import { ensureDatabase, type TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { replaceBody } from '../replace-body.ts';
 import type { TableSettings } from './export-manifest.ts';
+import { usage } from './import-flags.ts';
 
 /** Undefined when there is no such table. */
 export async function findTable(
@@ -37,15 +47,42 @@ export async function findTable(
 /** Rejects invalid names up front, before minutes are spent reading files. */
 export function checkNames(target: TableName): void {
   for (const [what, name] of Object.entries(target)) {
-    const { length } = name;
-    const isLong = length >= NAME_LENGTH_MIN && length <= NAME_LENGTH_MAX;
-    if (isLong && /^[\w.-]+$/.test(name)) continue;
+    if (tableNameError('table', name) === undefined) continue;
     throw new CommandError(
       EXIT.usage,
-      `a ${what} cannot be called '${name}'; expected ${NAME_LENGTH_MIN} to ${NAME_LENGTH_MAX} ` +
+      `a ${what} cannot be called '${name}'; expected 1 to ${NAME_LENGTH_MAX} ` +
         'letters, digits, dots, dashes and underscores',
     );
   }
+}
+
+interface NewTable {
+  readonly settings: TableSettings | undefined;
+  readonly mapping: Mapping | undefined;
+  readonly options: TableOptions;
+  readonly run: (sql: string) => ReturnType<typeof rowsOf>;
+}
+
+export function qualified({ database, table }: TableName): string {
+  return `${quotedName(database)}.${quotedName(table)}`;
+}
+
+/** Gives an existing table the properties that the flags ask for. */
+export async function adjustTable(
+  target: TableName,
+  { traits }: TableShape,
+  { options, run }: Pick<NewTable, 'options' | 'run'>,
+): Promise<void> {
+  const table = qualified(target);
+  const appendOnly = options.appendOnly && !traits?.isAppendOnly;
+  if (appendOnly && (await run(`SELECT 1 FROM ${table} LIMIT 1`)).length > 0) {
+    throw usage(
+      `${table} has rows and is not append-only, so those of an earlier import would be stored ` +
+        `again. Undo that import first, or run ALTER TABLE ${table} SET PROPERTIES append_only = true`,
+    );
+  }
+  const properties = propertiesText({ ...options, appendOnly });
+  if (properties !== '') await run(`ALTER TABLE ${table} SET PROPERTIES ${properties}`);
 }
 
 /**
@@ -55,13 +92,11 @@ export function checkNames(target: TableName): void {
 export async function makeTable(
   client: TimestreamWriteClient,
   { database, table }: TableName,
-  {
-    settings,
-    mapping,
-  }: { readonly settings: TableSettings | undefined; readonly mapping: Mapping | undefined },
+  { settings, mapping, options, run }: NewTable,
 ): Promise<void> {
-  const { retention, magneticWrites, schema } = settings ?? {};
-  await ensureDatabase(client, database);
+  const { retention, magneticWrites, schema, definition } = settings ?? {};
+  if (isApiName(database)) await ensureDatabase(client, database);
+  else await run(`CREATE SCHEMA IF NOT EXISTS ${quotedName(database)}`);
   const input = {
     DatabaseName: database,
     TableName: table,
@@ -69,6 +104,15 @@ export async function makeTable(
     MagneticStoreWriteProperties: { ...magneticWrites, EnableMagneticStoreWrites: true },
     Schema: schema,
   };
+  const statement = definition
+    ? `CREATE TABLE ${qualified({ database, table })} ${definition}`
+    : createTableStatement({ database, table }, mapping, options);
+  if (statement !== undefined) {
+    await run(statement);
+    const rest = { ...input, ...(definition && { RetentionProperties: undefined }) };
+    if (settings) await client.send(new UpdateTableCommand({ ...rest, Schema: undefined }));
+    return;
+  }
   const command = new CreateTableCommand(input);
   if (mapping !== undefined) {
     // A member that the SDK does not know: the columns in their order, which Tessera keeps.
@@ -112,6 +156,7 @@ export interface TableShape {
   readonly measures: readonly { readonly name: string; readonly type: MeasureType }[];
   /** The columns that an undone import has left without values. They are not in `columns`. */
   readonly leftovers?: readonly TableColumn[];
+  readonly traits?: TableTraits | undefined;
 }
 
 export async function tableShape(
@@ -144,14 +189,15 @@ export interface ViewShape {
   readonly time: string | undefined;
 }
 
-/** Resolves with undefined for a table. A view is known by its lack of a measure name. */
+/** Resolves with undefined for a table. A view lacks a measure name, and is no lookup table. */
 export async function viewShape(
   client: TimestreamQueryClient,
   { database, table }: TableName,
 ): Promise<ViewShape | undefined> {
   const columns = await rowsOf(client, `DESCRIBE ${quotedName(database)}.${quotedName(table)}`);
   const nameOf = (wanted: string) => columns.find(([, , kind]) => kind === wanted)?.[0];
-  const isView = columns.length > 0 && nameOf('MEASURE_NAME') === undefined;
+  const isLookup = nameOf('TIMESTAMP') === undefined && columns.some(([, , kind]) => kind);
+  const isView = columns.length > 0 && nameOf('MEASURE_NAME') === undefined && !isLookup;
   return isView ? { time: nameOf('TIMESTAMP') } : undefined;
 }
 
@@ -160,6 +206,7 @@ export interface TableHistory {
   /** The current name of each renamed column by its former name. */
   readonly FormerColumnNames?: Readonly<Record<string, string>>;
   readonly HasUndoneImport?: true;
+  readonly Traits?: TableTraits;
 }
 
 export async function tableHistory(

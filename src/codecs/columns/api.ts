@@ -1,6 +1,12 @@
 /** The column batches in which imports send their rows. */
 export type { BuiltRecord } from './built-record.ts';
-export { type ColumnBatch, UNNAMED, type ValueType } from './column-format.ts';
+export {
+  type ColumnBatch,
+  positionsText,
+  readPositions,
+  UNNAMED,
+  type ValueType,
+} from './column-format.ts';
 export { type BatchColumn, ColumnReader, recordsOf } from './column-reader.ts';
 export { ColumnWriter, EncodedSeries } from './column-writer.ts';
 export type { ValueColumn } from './value-column.ts';

@@ -2,7 +2,7 @@
  * The column batch, in which LoadColumns receives rows. Numbers are little-endian and unaligned. A
  * string is a u16 byte length followed by UTF-8, and may be empty.
  *
- *   u8              format version, 1
+ *   u8              format version, 1 or 2
  *   u16             number of rows
  *   u16             number of series, at most one per row
  *   u16             number of value columns
@@ -24,10 +24,13 @@
  * A row is one record. It has either values in named columns, or one value in an unnamed column.
  * Columns may share a name if no row has a value in more than one of them.
  *
+ * In version 2, a string of a dictionary has a u32 length, a double need not be finite, and a row
+ * without values is stored. A batch has version 1 if it can, for servers up to 0.4.0.
+ *
  * A series is self-contained, so that both sides can cache it by its bytes across batches.
  */
 
-export const COLUMN_FORMAT_VERSION = 1;
+export const COLUMN_FORMAT_VERSION = 2;
 
 /** The code of a type is its index plus one. */
 export const COLUMN_TYPES = ['DOUBLE', 'BIGINT', 'VARCHAR', 'BOOLEAN', 'TIMESTAMP'] as const;
@@ -49,4 +52,28 @@ export interface ColumnBatch {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** For each row, the number by which its producer identifies it. It is not transmitted. */
   readonly ids: Int32Array<ArrayBuffer>;
+  /** The file of the rows and their positions in it, by which an append-only table knows them. */
+  readonly origin?: { readonly Origin: string; readonly Positions: string };
+}
+
+/** Writes ascending positions as ranges, such as `2-40,42-42`. */
+export function positionsText(positions: readonly number[]): string {
+  const ranges: string[] = [];
+  for (let first = 0, at = 0; at < positions.length; at++) {
+    if (positions[at + 1] === positions[at]! + 1) continue;
+    ranges.push(`${positions[first]}-${positions[at]}`);
+    first = at + 1;
+  }
+  return ranges.join(',');
+}
+
+/** Returns undefined unless the text has exactly `rows` positions. */
+export function readPositions(text: string, rows: number): readonly number[] | undefined {
+  const positions: number[] = [];
+  for (const range of text.split(',', rows + 1)) {
+    const [, first = 1, last = 0] = /^(\d{1,15})-(\d{1,15})$/.exec(range)?.map(Number) ?? [];
+    if (last < first || positions.length + last - first >= rows) return undefined;
+    for (let position = first; position <= last; position++) positions.push(position);
+  }
+  return positions.length === rows ? positions : undefined;
 }

@@ -31,13 +31,12 @@ export interface BatchColumn {
   readonly valuesAt: number;
   readonly valueBytes: number;
   readonly dictionary: readonly string[];
-  /** The UTF-8 length of each string in the dictionary. */
-  readonly dictionaryBytes: readonly number[];
 }
 
 export class ColumnReader {
   readonly bytes: Uint8Array;
   readonly view: DataView;
+  version = 1;
   rows = 0;
   /** The offset of each series, followed by that of the rows' series indexes. */
   readonly seriesOffsets: number[] = [];
@@ -80,7 +79,9 @@ export class ColumnReader {
 
   *#read(): Generator<void> {
     const version = this.#u8();
-    if (version !== COLUMN_FORMAT_VERSION) throw malformed(`version ${version} is not supported`);
+    if (version < 1 || version > COLUMN_FORMAT_VERSION)
+      throw malformed(`version ${version} is not supported`);
+    this.version = version;
     const rows = this.#count('rows', COLUMN_BATCH_ROWS_MAX);
     const series = this.#count('series', rows);
     const columns = this.#count('columns', COLUMN_BATCH_COLUMNS_MAX);
@@ -111,17 +112,14 @@ export class ColumnReader {
     const bitmapAt = hasBitmap === 1 ? this.#skip(Math.ceil(this.rows / 8)) : -1;
     const values = bitmapAt < 0 ? this.rows : this.#countValues(bitmapAt);
     const dictionary: string[] = [];
-    const dictionaryBytes: number[] = [];
     const strings = type === 'VARCHAR' ? this.#count('strings in a dictionary', values) : 0;
     while (dictionary.length < strings) {
-      const start = this.#at + 2;
-      dictionary.push(this.#string());
-      dictionaryBytes.push(this.#at - start);
+      dictionary.push(this.version === 1 ? this.#string() : this.#longString());
       if (this.#isPauseDue()) yield;
     }
     const valueBytes = VALUE_BYTES[type];
     const valuesAt = this.#skip(values * valueBytes);
-    const column = { name, type, bitmapAt, valuesAt, valueBytes, dictionary, dictionaryBytes };
+    const column = { name, type, bitmapAt, valuesAt, valueBytes, dictionary };
     if (!this.#hasValidValues(column)) throw malformed(`column ${index} has an invalid ${type}`);
     return column;
   }
@@ -137,7 +135,8 @@ export class ColumnReader {
     const { view } = this;
     const end = this.#at;
     let at = valuesAt;
-    if (type === 'DOUBLE') while (at < end && Number.isFinite(view.getFloat64(at, true))) at += 8;
+    if (type === 'DOUBLE' && this.version === 1)
+      while (at < end && Number.isFinite(view.getFloat64(at, true))) at += 8;
     else if (type === 'BOOLEAN') while (at < end && view.getUint8(at) <= 1) at++;
     else if (type !== 'VARCHAR') return true;
     else while (at < end && view.getUint16(at, true) < dictionary.length) at += 2;
@@ -169,7 +168,15 @@ export class ColumnReader {
   }
 
   #string(bytesMax = 0xffff): string {
-    const at = this.#skip(this.#count('bytes in a name', bytesMax));
+    return this.#text(this.#count('bytes in a name', bytesMax));
+  }
+
+  #longString(): string {
+    return this.#text(this.view.getUint32(this.#skip(4), true));
+  }
+
+  #text(bytes: number): string {
+    const at = this.#skip(bytes);
     try {
       return decoder.decode(this.bytes.subarray(at, this.#at));
     } catch {

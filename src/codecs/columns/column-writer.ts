@@ -7,13 +7,19 @@
  *   column.set(value); writer.include(column);      for each value
  *   writer.endRow(series, id);                      unless the row is abandoned
  */
+
+import { sumOf } from '../../base/arithmetic.ts';
 import {
   COLUMN_BATCH_COLUMNS_MAX,
   COLUMN_BATCH_NAME_BYTES_MAX,
   COLUMN_BATCH_ROWS_MAX,
   COLUMN_BATCH_SERIES_BYTES_MAX,
 } from '../../base/limits/batch-load.ts';
-import { MEASURES_PER_RECORD_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import {
+  ATTRIBUTES_PER_TABLE_MAX,
+  ROW_BYTES_MAX,
+  SERIES_BYTES_MAX,
+} from '../../base/limits/write.ts';
 import type { BuiltRecord } from './built-record.ts';
 import {
   COLUMN_FORMAT_VERSION,
@@ -25,6 +31,7 @@ import { ByteOutput, ValueColumn } from './value-column.ts';
 
 /** With one more row and all bitmaps, a batch of this size still fits in a request of 5 MB. */
 const BATCH_BYTES = 1024 * 1024;
+const BATCHES_HELD_MAX = 8;
 const HEADER_BYTES = 7;
 
 type Dimensions = BuiltRecord['Dimensions'];
@@ -65,9 +72,18 @@ export class ColumnWriter {
   #bytes = HEADER_BYTES;
   #batches: ColumnBatch[] = [];
 
+  #hasEmptyRow = false;
+  /** Whether rows without values are stored too. */
+  keepsEmpty = false;
+
   /** Whether the current row has no value. */
   get isRowEmpty(): boolean {
     return this.#width === 0;
+  }
+
+  /** Whether so many bytes have collected that they should be taken, as happens with long rows. */
+  get isLarge(): boolean {
+    return this.#batches.length >= BATCHES_HELD_MAX;
   }
 
   column(name: string, type: ValueType): ValueColumn {
@@ -120,7 +136,8 @@ export class ColumnWriter {
       bytes += column.commit(row);
     }
     this.#bytes = bytes;
-    const isWide = this.#usedColumns > COLUMN_BATCH_COLUMNS_MAX - MEASURES_PER_RECORD_MAX;
+    this.#hasEmptyRow ||= this.keepsEmpty && this.#width === 0;
+    const isWide = this.#usedColumns > COLUMN_BATCH_COLUMNS_MAX - ATTRIBUTES_PER_TABLE_MAX;
     if (isWide || bytes > BATCH_BYTES || row + 1 === COLUMN_BATCH_ROWS_MAX) this.#closeBatch();
     return undefined;
   }
@@ -152,27 +169,34 @@ export class ColumnWriter {
     if (bytes === undefined) {
       return `The dimensions and the measure name take more than ${SERIES_BYTES_MAX} bytes.`;
     }
-    if (this.#width > MEASURES_PER_RECORD_MAX) {
-      return `A multi-measure record can have at most ${MEASURES_PER_RECORD_MAX} measure values.`;
+    if (this.#width > ATTRIBUTES_PER_TABLE_MAX) {
+      return `A multi-measure record can have at most ${ATTRIBUTES_PER_TABLE_MAX} measure values.`;
     }
+    let chars = 0;
     for (let at = 0; at < this.#width; at++) {
+      chars += this.#row[at]!.textLength;
       if (!this.#row[at]!.hasLongName) continue;
       return `The name of a measure is longer than ${COLUMN_BATCH_NAME_BYTES_MAX} bytes.`;
     }
-    return undefined;
+    if (3 * chars <= ROW_BYTES_MAX) return undefined;
+    const size = sumOf(this.#row.slice(0, this.#width), ({ textBytes }) => textBytes);
+    return size > ROW_BYTES_MAX ? `The measures take more than ${ROW_BYTES_MAX} bytes.` : undefined;
   }
 
   #closeBatch(): void {
     const rows = this.#ids.length;
     const output = new ByteOutput(this.#bytes + this.#usedColumns * Math.ceil(rows / 8));
-    output.u8(COLUMN_FORMAT_VERSION);
+    const isNewer = this.#hasEmptyRow || this.#columns.some((column) => column.version > 1);
+    const version = isNewer ? COLUMN_FORMAT_VERSION : 1;
+    this.#hasEmptyRow = false;
+    output.u8(version);
     output.u16(rows);
     output.u16(this.#series.length);
     output.u16(this.#usedColumns);
     for (const series of this.#series) output.sized(series);
     for (const index of this.#seriesIndexes) output.u16(index);
     this.time.writeValuesTo(output);
-    for (const column of this.#columns) if (column.count > 0) column.writeTo(output, rows);
+    for (const column of this.#columns) if (column.count > 0) column.writeTo(output, rows, version);
     this.#batches.push({ bytes: output.written, ids: new Int32Array(this.#ids) });
     this.#series = [];
     this.#seriesIndexes.length = 0;

@@ -4,7 +4,7 @@
  * to be invalid therefore needs no cleanup.
  */
 import { COLUMN_BATCH_NAME_BYTES_MAX } from '../../base/limits/batch-load.ts';
-import { MEASURE_VALUE_BYTES_MAX } from '../../base/limits/write.ts';
+import { STRING_BYTES_MAX } from '../../base/limits/write.ts';
 import { COLUMN_TYPES, VALUE_BYTES, type ValueType } from './column-format.ts';
 
 const CELLS_MIN = 64;
@@ -21,6 +21,8 @@ export class ValueColumn {
   readonly hasLongName: boolean;
   /** The number of committed values. */
   count = 0;
+  /** The oldest version of the format that can hold them. */
+  version = 1;
   /** Three views of the same 8-byte cells. */
   f64 = new Float64Array(CELLS_MIN);
   i32 = new Int32Array(this.f64.buffer);
@@ -45,14 +47,17 @@ export class ValueColumn {
     const { count, type } = this;
     if (type === 'DOUBLE') {
       this.f64[count] = Number(value);
-      return Number.isFinite(this.f64[count]) ? undefined : 'is too large a number';
+      if (Number.isFinite(this.f64[count])) return undefined;
+      if (value !== String(this.f64[count])) return 'is too large a number';
+      this.version = 2;
+      return undefined;
     }
     if (type === 'VARCHAR') {
       this.#text = value;
       const fits =
-        value.length * UNIT_BYTES_MAX <= MEASURE_VALUE_BYTES_MAX ||
-        encoder.encode(value).length <= MEASURE_VALUE_BYTES_MAX;
-      return fits ? undefined : `is longer than ${MEASURE_VALUE_BYTES_MAX} bytes`;
+        value.length * UNIT_BYTES_MAX <= STRING_BYTES_MAX ||
+        encoder.encode(value).length <= STRING_BYTES_MAX;
+      return fits ? undefined : `is longer than ${STRING_BYTES_MAX} bytes`;
     }
     if (type === 'BOOLEAN') {
       this.i32[count * 2] = value === 'true' ? 1 : 0;
@@ -66,6 +71,15 @@ export class ValueColumn {
       : 'is outside the range of timestamps, which is from 1677 to 2262';
   }
 
+  /** The size of the next value if it is a string, in UTF-8. */
+  get textBytes(): number {
+    return encoder.encode(this.#text).length;
+  }
+
+  get textLength(): number {
+    return this.#text.length;
+  }
+
   /** Adds the next value, and returns an upper bound of the bytes that it adds to the batch. */
   commit(row: number): number {
     const { count } = this;
@@ -76,6 +90,7 @@ export class ValueColumn {
         code = this.#dictionary.size;
         this.#dictionary.set(this.#text, code);
         bytes += this.#text.length * UNIT_BYTES_MAX;
+        if (bytes > 0xffff) this.version = 2;
       }
       this.i32[count * 2] = code;
     }
@@ -86,7 +101,7 @@ export class ValueColumn {
   }
 
   /** Writes the whole column, and empties it. */
-  writeTo(output: ByteOutput, rows: number): void {
+  writeTo(output: ByteOutput, rows: number, version: number): void {
     const { count } = this;
     output.sized(this.#nameBytes);
     output.u8(COLUMN_TYPES.indexOf(this.type) + 1);
@@ -98,7 +113,7 @@ export class ValueColumn {
     }
     if (this.#isText) {
       output.u16(this.#dictionary.size);
-      for (const text of this.#dictionary.keys()) output.string(text);
+      for (const text of this.#dictionary.keys()) output.string(text, version === 1 ? 2 : 4);
       this.#dictionary.clear();
     }
     this.writeValuesTo(output);
@@ -113,6 +128,7 @@ export class ValueColumn {
     else if (size === 2) for (let at = 0; at < count; at++) output.u16(i32[at * 2]!);
     else for (let at = 0; at < count; at++) output.u8(i32[at * 2]!);
     this.count = 0;
+    this.version = 1;
   }
 
   #grow(): void {
@@ -159,9 +175,10 @@ export class ByteOutput {
     this.raw(bytes);
   }
 
-  string(text: string): void {
-    const { written } = encoder.encodeInto(text, this.#bytes.subarray(this.#at + 2));
+  string(text: string, lengthBytes: 2 | 4 = 2): void {
+    const { written } = encoder.encodeInto(text, this.#bytes.subarray(this.#at + lengthBytes));
     this.u16(written);
+    if (lengthBytes === 4) this.u16(written >>> 16);
     this.#at += written;
   }
 }

@@ -48,11 +48,14 @@ export function findHeader(
   const position = rows.findIndex(
     (row) => row.cells.length >= Math.min(2, width) && fits(row, kinds, width),
   );
-  const above = position < 0 ? rows : rows.slice(0, position);
+  const isAllText = kinds.every((kind) => kind === 'text' || kind === 'empty');
+  // Nothing tells names from the strings below them, so they are the first row of full width.
+  const end = isAllText ? rows.findIndex(({ cells }) => cells.length === width) + 1 : rows.length;
+  const above = rows.slice(0, position < 0 ? end : position);
   const header = stated ?? namesIn(above, kinds, width);
   const below = rows.filter(({ line }) => line > (header?.line ?? 0));
-  const first = below.find((row) =>
-    row.cells.some((cell) => /^(?:number|time)$/.test(kindOf(cell))),
+  const first = below.find(
+    (row) => isAllText || row.cells.some((cell) => /^(?:number|time)$/.test(kindOf(cell))),
   );
   const timeAt = kinds.indexOf('time');
   const namedAt = (header?.cells ?? []).findIndex(

@@ -5,7 +5,7 @@
  *   UTC offset;-5                   52.5,Europe/Berlin          UTC,l/s
  */
 
-import { unclearZoneIn, zoneIn, zoneNamed } from '../time/zone-name.ts';
+import { unclearZoneIn, zoneIn, zoneNamed } from '../../base/time/zone-name.ts';
 import type { SampleRow } from './csv-cells.ts';
 
 export interface StatedZone {

@@ -228,7 +228,6 @@ describe('a rejection reason is reported for a row', () => {
       CLEAN.replace('21.5', 'about 21'),
       /celsius: 'about 21' is not a num/,
     ],
-    ['an infinite number', CLEAN.replace('21.5', 'inf'), /'inf' cannot be stored/],
     [
       'a day that is none',
       CLEAN.replace('12-18T08:00', '02-30T08:00'),
@@ -343,15 +342,13 @@ test('empty strings are omitted from measures, because WriteRecords would reject
   });
 });
 
-test('an infinite number is rejected instead of being read as a string', () => {
+test('an infinite number is a number, and not a string', () => {
   const { records } = readText(
     'time,site,t\n2026-12-18,a,inf\n2026-12-19,b,-inf\n2026-12-20,a,1\n',
   );
-  expect(records).toEqual([
-    "Column t: 'inf' cannot be stored: numbers have to be finite.",
-    "Column t: '-inf' cannot be stored: numbers have to be finite.",
-    expect.objectContaining({ MeasureValues: [{ Name: 't', Value: '1', Type: 'DOUBLE' }] }),
-  ]);
+  expect(records).toMatchObject(
+    ['Infinity', '-Infinity', '1'].map((Value) => ({ MeasureValues: [{ Value, Type: 'DOUBLE' }] })),
+  );
 });
 
 test('a list of states has their last text as the value', () => {

@@ -1,7 +1,8 @@
 /** Turns the decision about a column into its entry in a mapping, which says how to parse it. */
+
+import { zoneIn } from '../../base/time/zone-name.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { DateOrder } from '../time/time-text.ts';
-import { zoneIn } from '../time/zone-name.ts';
 import type { SourceColumn } from './column-profile.ts';
 import { isNumberedId } from './guess-role.ts';
 import { decimalMarkOf, guessTimeFormat } from './guess-types.ts';
@@ -36,7 +37,7 @@ export function measureEntry(
       column: name,
       type,
       ...(format !== undefined && format !== 'open' && { format }),
-      ...(zone !== undefined && zone !== (context.time.zone ?? 'UTC') && { zone }),
+      ...(zone !== undefined && zone !== (context.time?.zone ?? 'UTC') && { zone }),
     };
   }
   if (!isNumeric(type)) return { column: name, type };

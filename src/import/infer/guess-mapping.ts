@@ -51,19 +51,15 @@ export function guessMapping(from: MappingInput): Guess {
     (column) => stated('role', column, from)?.value !== 'ignored',
   );
   const order = hintedOrder(hints) ?? shownOrder(columns.map(({ profile }) => profile));
-  const time = findTime(columns, from, order);
-  const used = 'why' in time ? [] : timeColumns(time);
+  const { time, doubts } = timeOrDoubts(columns, from, order);
+  const used = time ? timeColumns(time) : [];
   const others = from.columns.filter(({ name }) => !used.includes(name));
   const { decimal, doubtful } = findDecimalMark(others, from);
-  const questions = [
-    ...unknownColumns(from),
-    ...('why' in time ? [listedRows(columns) ?? time] : []),
-    ...decimalQuestions(doubtful),
-  ];
-  if ('why' in time || decimal === undefined || questions.length > 0) return { questions };
-  const times = columns.find(({ name }) => name === time.column)?.profile;
+  const questions = [...unknownColumns(from), ...doubts, ...decimalQuestions(doubtful)];
+  if (decimal === undefined || questions.length > 0) return { questions };
+  const times = columns.find(({ name }) => name === time?.column)?.profile;
   const context = { ...from, count: times?.moments ?? 0, decimal, order, time };
-  const sharesTimes = time.clock === undefined && times?.differs === false;
+  const sharesTimes = time?.clock === undefined && times?.differs === false;
   const decisions = decideColumns(others, context, sharesTimes);
   const mapping = mappingOf(others, decisions, context);
   const problems = [
@@ -71,10 +67,10 @@ export function guessMapping(from: MappingInput): Guess {
     ...tooManyColumns(Object.keys(mapping.dimensions).length, Object.keys(mapping.measures).length),
   ];
   if (problems.length > 0) return { questions: problems };
-  const found = checkSeriesTimes(mapping, from.rows ?? []);
+  const found = time && checkSeriesTimes({ ...mapping, time }, from.rows ?? []);
   if (typeof found === 'object') return { questions: [found] };
   return {
-    mapping: found ? { ...mapping, time: { ...time, repeated: found } } : mapping,
+    mapping: time && found ? { ...mapping, time: { ...time, repeated: found } } : mapping,
     decisions: [...used.map((name) => timeDecision(name, from)), ...decisions],
     ignored: others.flatMap((column, at) => ignoredCellsOf(column, decisions[at]!, mapping)),
   };
@@ -83,6 +79,15 @@ export function guessMapping(from: MappingInput): Guess {
 /** Returns the date order that the user specified, which applies to all columns. */
 function hintedOrder({ time: { format } }: MappingHints): DateOrder | undefined {
   return format === 'dmy' || format === 'mdy' || format === 'ymd' ? format : undefined;
+}
+
+function timeOrDoubts(
+  columns: readonly SourceColumn[],
+  from: MappingInput,
+  order: DateOrder | undefined,
+) {
+  const time = from.hints.isLookup ? undefined : findTime(columns, from, order);
+  return time && 'why' in time ? { doubts: [listedRows(columns) ?? time] } : { time, doubts: [] };
 }
 
 /** Finds the time column. A column with another known role is used only if there is no other. */
@@ -206,10 +211,12 @@ function mappingOf(
     if (typeof value !== 'string') dimensions.set(name, value);
   }
   const fixed = { value: hints.measureName ?? context.measureName };
-  // A record needs a dimension. This is the one that line protocol points without tags get.
-  if (dimensions.size === 0) dimensions.set('_measurement', fixed);
+  // Points of line protocol without tags get this dimension too. A table may do without any.
+  const isKeyless = context.table.length > 0 && !context.table.some((each) => each.isDimension);
+  if (dimensions.size === 0 && time && !(isKeyless && hints.isDeclared))
+    dimensions.set('_measurement', fixed);
   return {
-    time,
+    ...(time && { time }),
     measureName: decisions.find(({ role }) => role === 'measure_name')?.column ?? fixed,
     dimensions: Object.fromEntries(dimensions),
     measures: Object.fromEntries(measures),

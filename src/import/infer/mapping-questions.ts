@@ -1,5 +1,5 @@
 /** Finds the ambiguities in a file's columns that the user must resolve before an import. */
-import { DIMENSIONS_PER_RECORD_MAX, MEASURES_PER_RECORD_MAX } from '../../base/limits/write.ts';
+import { ATTRIBUTES_PER_TABLE_MAX, DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import type { DateOrder } from '../time/time-text.ts';
 import type { ColumnDecision } from './column-decision.ts';
 import type { SourceColumn } from './column-profile.ts';
@@ -104,7 +104,7 @@ export function unknownColumns({ columns, hints }: MappingInput): readonly Quest
 /** Checks the per-record column limits, which would otherwise fail after the table is created. */
 export function tooManyColumns(dimensions: number, measures: number): readonly Question[] {
   const found = [
-    { what: 'measures', size: measures, most: MEASURES_PER_RECORD_MAX },
+    { what: 'measures', size: measures, most: ATTRIBUTES_PER_TABLE_MAX },
     { what: 'dimensions', size: dimensions, most: DIMENSIONS_PER_RECORD_MAX },
   ].find(({ size, most }) => size > most);
   if (found === undefined) return [];

@@ -45,7 +45,8 @@ export interface NumberColumn extends Pick<MeasureColumn, 'column' | 'decimal'> 
 export type DimensionColumn = NamedOrFixed | NumberColumn;
 
 export interface Mapping {
-  readonly time: TimeColumn;
+  /** Absent for a lookup table. */
+  readonly time?: TimeColumn;
   readonly dimensions: Readonly<Record<string, DimensionColumn>>;
   readonly measureName: NamedOrFixed;
   readonly measures: Readonly<Record<string, MeasureColumn>>;
@@ -58,7 +59,11 @@ export interface Mapping {
   readonly missing?: readonly string[];
   /** Built-in missing-value markers that are ordinary values. */
   readonly notMissing?: readonly string[];
+  /** Whether rows without measure values are stored. Those of a lookup table always are. */
+  readonly keepsEmpty?: boolean;
 }
+
+export type TimedMapping = Mapping & { readonly time: TimeColumn };
 
 export const SINGLE_MEASURE = 'measure_value::';
 
@@ -68,18 +73,18 @@ export function mappedColumns({ time, dimensions, measureName, measures }: Mappi
     if (typeof each === 'string') return [each];
     return 'column' in each ? [each.column] : [];
   });
-  named.push(...[time.zoneColumn, time.startClock].filter((name) => name !== undefined));
-  return [...timeColumns(time), ...named, ...Object.values(measures).map(({ column }) => column)];
+  named.push(...[time?.zoneColumn, time?.startClock].filter((name) => name !== undefined));
+  return [
+    ...(time ? timeColumns(time) : []),
+    ...named,
+    ...Object.values(measures).map(({ column }) => column),
+  ];
 }
 
 /** Validates a user-written mapping and returns an error message, or undefined. */
 export function mappingError(value: unknown): string | undefined {
   const { time, dimensions, measureName, measures, decimal } = (value ?? {}) as Partial<Mapping>;
-  if (typeof time?.column !== 'string') return 'time.column has to name a column.';
-  if (!TIME_FORMATS.includes(time.format)) {
-    return `time.format is '${time.format}'; expected one of ${TIME_FORMATS.join(', ')}.`;
-  }
-  const timeError = timeColumnError(time);
+  const timeError = time === undefined ? undefined : timeMappingError(time);
   if (timeError !== undefined) return timeError;
   const isDimension = (from: unknown) => isNamedOrFixed(from) || isNumberColumn(from);
   if (!isRecord(dimensions) || !Object.values(dimensions).every(isDimension)) {
@@ -98,6 +103,12 @@ export function mappingError(value: unknown): string | undefined {
     if (error !== undefined) return error;
   }
   return markError('decimal', decimal);
+}
+
+function timeMappingError(time: TimeColumn | null): string | undefined {
+  if (typeof time?.column !== 'string') return 'time.column has to name a column.';
+  if (TIME_FORMATS.includes(time.format)) return timeColumnError(time);
+  return `time.format is '${time.format}'; expected one of ${TIME_FORMATS.join(', ')}.`;
 }
 
 function markError(name: string, mark: unknown): string | undefined {

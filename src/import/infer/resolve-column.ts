@@ -4,10 +4,11 @@
  *
  *   flags ─► the existing table ─► what the file declares ─► the path ─► a guess
  */
+
+import { unclearZoneIn, zoneIn } from '../../base/time/zone-name.ts';
 import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import { isTimeDetail, lacksZone } from '../time/guess-time.ts';
 import type { TimeColumn } from '../time/time-mapping.ts';
-import { unclearZoneIn, zoneIn } from '../time/zone-name.ts';
 import { AUTHORITIES, type Authority, type ColumnDecision, flagValue } from './column-decision.ts';
 import type { SourceColumn } from './column-profile.ts';
 import { isLikelyDimension, isRowNumber, type RowCounts } from './guess-role.ts';
@@ -28,7 +29,7 @@ type Claims = Partial<Record<Authority, Claim>>;
 
 export interface ColumnContext extends MappingInput, RowCounts {
   readonly decimal: DecimalMark;
-  readonly time: TimeColumn;
+  readonly time: TimeColumn | undefined;
 }
 
 const MEASURE_NAME = 'measure_name';
@@ -156,7 +157,7 @@ function guessedType({ name, profile }: SourceColumn, context: ColumnContext): S
   if (!context.isExact && hasUnits(profile, missing)) return 'double';
   const type = guessType(profile, decimalMarkOf(profile, context.decimal), missing);
   // A timestamp in an unknown time zone could be off by hours, so it is stored as a string.
-  const { zone, zoneColumn } = context.time;
+  const { zone, zoneColumn } = context.time ?? {};
   const isPerRow = zoneColumn !== undefined && zoneIn(name) === undefined;
   const isUnclear = isPerRow || (zone === undefined && unclearZoneIn(name) !== undefined);
   return type === 'timestamp' && isUnclear && lacksZone({ format: 'iso' }, profile)
@@ -173,6 +174,7 @@ function guessedRole(
   if (isEmpty(column, context, isTyped && type === 'varchar')) {
     return ignoredClaim('the column has no values', measureFlag(`${name}:varchar`));
   }
+  if (context.time === undefined) return { role: 'measure' };
   if (isRowNumber(name, profile)) return ignoredClaim('row numbers', measureFlag(name));
   // A new dimension would split the table's existing series.
   const wouldSplit = context.table.length > 0 || isTimeDetail(name, profile, context.time);

@@ -3,9 +3,9 @@
  * series-times.ts: the first rows, and those near the repeated hour when DST ends.
  */
 
+import type { TimeZone } from '../../base/time/time-zone.ts';
+import { zoneIn, zoneNamed } from '../../base/time/zone-name.ts';
 import type { DeclaredColumn, SourceRow } from '../read/rows.ts';
-import type { TimeZone } from '../time/time-zone.ts';
-import { zoneIn, zoneNamed } from '../time/zone-name.ts';
 import { ColumnProfile, type SourceColumn } from './column-profile.ts';
 
 export interface KeptRow extends SourceRow {

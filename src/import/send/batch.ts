@@ -19,6 +19,8 @@ export interface Batch {
   readonly records: number;
   /** Returns the source of a row by its id in `columns`. */
   readonly sourceOf: (id: number) => RowSource;
+  /** Returns its line in a CSV file, and its number in any other. Every import finds the same. */
+  readonly positionOf: (id: number) => number;
   /** Rows that could not be converted to records. */
   readonly faults: readonly RejectedRow[];
   /** The number of rows without any measure value, which have nothing to store. */

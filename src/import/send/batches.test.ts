@@ -110,7 +110,11 @@ test('in any notation of times and numbers', async () => {
       decimal: fc.constantFrom('.', '.', ','),
       missing: fc.constantFrom([], [], ['-9999']),
     });
-    const mapping = style.map((own) => ({ ...MAPPING, ...own, time: { ...MAPPING.time, format } }));
+    const mapping = style.map((own) => ({
+      ...MAPPING,
+      ...own,
+      time: { ...MAPPING.time!, format },
+    }));
     return fc.tuple(fc.array(line, { minLength: 1, maxLength: 8 }), mapping);
   });
   await fc.assert(

@@ -2,8 +2,7 @@
  * Reads an import's files from a given position, as batches that are sent and acknowledged as a
  * unit.
  */
-import type { ColumnBatch } from '../../codecs/columns/api.ts';
-import { ColumnWriter } from '../../codecs/columns/api.ts';
+import { type ColumnBatch, ColumnWriter, positionsText } from '../../codecs/columns/api.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import type { Mapping } from '../infer/mapping.ts';
 import type { FileStore } from '../read/file-store.ts';
@@ -35,12 +34,32 @@ export async function* importBatches(
   store: FileStore,
   { files, mapping, from = BEGIN, onBytes, parsers = localParsers() }: BatchSource,
 ): AsyncGenerator<Batch> {
+  const origins = originsOf(files);
   for (let index = from.file; index < files.length; index++) {
     const file = files[index]!;
     const done = index === from.file ? from.rows : 0;
     const reading = { store, file, index, mapping, done, onBytes, parsers };
-    yield* file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
+    const batches = file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
+    for await (const batch of batches) yield withOrigin(batch, origins[index]!);
   }
+}
+
+/** A file is known by its name, so that it is the same in any directory and after it has grown. */
+function originsOf(files: readonly SourceFile[]): readonly string[] {
+  const counts = new Map<string, number>();
+  return files.map((file) => {
+    const name = locationOf(file).split(/[/\\]/).at(-1)!.replace(/\.gz$/, '');
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    return `${name} ${counts.get(name)}`;
+  });
+}
+
+function withOrigin(batch: Batch, Origin: string): Batch {
+  const columns = batch.columns.map((each) => {
+    const Positions = positionsText([...each.ids].map(batch.positionOf));
+    return { ...each, origin: { Origin, Positions } };
+  });
+  return { ...batch, columns };
 }
 
 /** Reads blocks for as long as that is possible, and any remaining rows one by one. */
@@ -78,8 +97,10 @@ async function* rowBatches(reading: FileReading): AsyncGenerator<Batch> {
       open.add(
         new RowSource(path, line, values),
         fault ?? builder.appendValues(values, open.nextId),
+        file.layout ? line : seen,
       );
-      if (open.isFull) yield open.close(builder.writer.take(), { file: index, rows: seen });
+      if (open.isFull || builder.writer.isLarge)
+        yield open.close(builder.writer.take(), { file: index, rows: seen });
     }
   }
   yield open.close(builder.writer.take(), { file: index + 1, rows: 0 });
@@ -109,7 +130,7 @@ async function* pointBatches(reading: FileReading): AsyncGenerator<Batch> {
       const result = isRecord
         ? writerOf(record.MeasureName).addRecord(record, open.nextId)
         : record;
-      open.add(new RowSource(path, line, text), result);
+      open.add(new RowSource(path, line, text), result, seen);
       if (open.isFull) yield close({ file: index, rows: seen });
     }
   }
@@ -119,6 +140,7 @@ async function* pointBatches(reading: FileReading): AsyncGenerator<Batch> {
 /** Tracks the rows of the batch that is being filled. */
 class OpenBatch {
   #sources: RowSource[] = [];
+  #positions: number[] = [];
   #rejected: RejectedRow[] = [];
   #empty = 0;
 
@@ -131,23 +153,26 @@ class OpenBatch {
   }
 
   /** `result` is undefined for an encoded row, null for an empty one, or an error message. */
-  add(source: RowSource, result: string | null | undefined): void {
+  add(source: RowSource, result: string | null | undefined, position: number): void {
+    this.#positions[this.nextId] = position;
     if (result === undefined) this.#sources.push(source);
     else if (result === null) this.#empty++;
     else this.#rejected.push({ source, reason: result });
   }
 
   close(columns: readonly ColumnBatch[], position: ImportPosition): Batch {
-    const sources = this.#sources;
+    const [sources, positions] = [this.#sources, this.#positions];
     const batch = {
       columns,
       records: sources.length,
       sourceOf: (id: number) => sources[id]!,
+      positionOf: (id: number) => positions[id]!,
       faults: this.#rejected,
       empty: this.#empty,
       place: position,
     };
     this.#sources = [];
+    this.#positions = [];
     this.#rejected = [];
     this.#empty = 0;
     return batch;

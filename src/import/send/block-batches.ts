@@ -72,7 +72,8 @@ export function blockFormat(
   { layout, fixed }: SourceFile,
   mapping: Mapping | undefined,
 ): BlockFormat | undefined {
-  if (layout === undefined || mapping === undefined || layout.separator === ' ') return undefined;
+  if (layout === undefined || mapping?.time === undefined || layout.separator === ' ')
+    return undefined;
   const { columns } = layout;
   const isSupported = Object.entries(layout).every(
     ([key, value]) => SUPPORTED.has(key) || !value || (Array.isArray(value) && value.length === 0),
@@ -100,12 +101,14 @@ export async function* blockBatches(
     const end = rows + parsed.rows;
     if (rows < done && done < end) return done;
     if (end > done) {
-      const sourceOf = sourcesOf(format, block, { path, linesBefore: lines });
+      const linesBefore = lines;
+      const sourceOf = sourcesOf(format, block, { path, linesBefore });
       const { columns, rejected, empty } = parsed;
       yield {
         columns,
         records: parsed.rows - rejected.length - empty,
         sourceOf,
+        positionOf: (line) => linesBefore + line,
         faults: rejected.map(({ line, reason }) => ({ source: sourceOf(line), reason })),
         empty,
         place: { file: index, rows: end },

@@ -121,7 +121,7 @@ export class BlockParser {
     const builder = new RecordBuilder(mapping, [...layout.columns, ...Object.keys(fixed)]);
     this.#format = format;
     this.#builder = builder;
-    this.#timeAt = layout.columns.indexOf(mapping.time.column);
+    this.#timeAt = layout.columns.indexOf(mapping.time?.column ?? '');
     this.#seriesColumns = builder.seriesColumns.filter((at) => at < layout.columns.length);
   }
 

@@ -3,13 +3,13 @@
  * become nanoseconds.
  */
 import { assertNever } from '../../base/assert.ts';
+import type { TimeZone } from '../../base/time/time-zone.ts';
 import type { StoredType } from '../../base/types.ts';
 import { isMissing, isMissingNumber } from '../infer/column-profile.ts';
 import { type DecimalMark, readNumber, toInteger } from '../infer/number-text.ts';
 import { splitQuantity } from '../infer/quantity-text.ts';
 import type { TimeFormat } from '../time/time-mapping.ts';
 import { timeReader } from '../time/time-value.ts';
-import type { TimeZone } from '../time/time-zone.ts';
 
 /**
  * The value, null for a missing value, or an error phrase that follows the quoted text in a
@@ -89,7 +89,7 @@ function valueReader(
     case 'double':
       return (text) => {
         const number = readNumber(text, decimal);
-        if (number === undefined) return { fault: notANumber(text, decimal) };
+        if (number === undefined) return nonFinite(text) ?? { fault: notANumber(text, decimal) };
         return Number.isFinite(Number(number)) ? number : { fault: 'is too large a number' };
       };
     case 'bigint':
@@ -116,9 +116,15 @@ function readText(written: string): CellValue {
   return text.normalize('NFC').replace(NO_BREAK_SPACES, ' ');
 }
 
+/** `NaN` gets here only if it is declared not to mean a missing value. */
+function nonFinite(text: string): string | undefined {
+  if (/^nan$/i.test(text)) return 'NaN';
+  if (!/^[-+]?(?:inf|infinity|∞)$/i.test(text)) return undefined;
+  return text.startsWith('-') ? '-Infinity' : 'Infinity';
+}
+
 function notANumber(text: string, decimal: DecimalMark): string {
   const other = decimal === '.' ? ',' : '.';
-  if (/^[-+]?inf(?:inity)?$|^∞$/i.test(text)) return 'cannot be stored: numbers have to be finite';
   if (readNumber(text, other) === undefined) return 'is not a number';
   return `is not a number with a decimal ${decimal === '.' ? 'point' : 'comma'}`;
 }

@@ -43,8 +43,8 @@ export async function mappedRows(
   const wanted = mappedColumns(mapping);
   const read = await readRows(store, file, { columns: wanted, decoding, onBytes });
   const { columns, rows } = read;
-  const { column, clock = column } = mapping.time;
-  const missing = [column, clock].find((name) => !columns.includes(name));
+  const { column, clock = column } = mapping.time ?? {};
+  const missing = [column, clock].find((name) => name !== undefined && !columns.includes(name));
   if (missing !== undefined) {
     throw new FileError(`${path} has no column ${missing}, which has the times.`);
   }

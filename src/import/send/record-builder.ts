@@ -7,6 +7,8 @@
  */
 
 import { assert } from '../../base/assert.ts';
+import { type TimeZone, UTC } from '../../base/time/time-zone.ts';
+import { zoneNamed } from '../../base/time/zone-name.ts';
 import type { BuiltRecord, ValueColumn } from '../../codecs/columns/api.ts';
 import { ColumnWriter, EncodedSeries, UNNAMED, type ValueType } from '../../codecs/columns/api.ts';
 import { isMissing } from '../infer/column-profile.ts';
@@ -20,8 +22,6 @@ import { respelled } from '../read/column-spellings.ts';
 import { cellOf, type RowValues } from '../read/rows.ts';
 import { type PlainTimeReader, plainTimeReader } from '../time/plain-time.ts';
 import { RepeatedHours, RowTimes, toUtc } from '../time/row-times.ts';
-import { type TimeZone, UTC } from '../time/time-zone.ts';
-import { zoneNamed } from '../time/zone-name.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 
 const SERIES_KEPT_MAX = 100_000;
@@ -68,7 +68,7 @@ export class RecordBuilder {
   readonly readPlainTime: PlainTimeReader | undefined;
   readonly #timeAt: number;
   readonly #style: CellStyle;
-  readonly #time: { readonly column: string; readonly times: RowTimes };
+  readonly #time: { readonly column: string; readonly times: RowTimes } | undefined;
   readonly #hours: RepeatedHours;
   readonly #mayRepeatHours: boolean;
   readonly #dimensions: readonly Field[];
@@ -88,7 +88,7 @@ export class RecordBuilder {
     const { missing = [], notMissing } = mapping;
     const style: CellStyle = {
       decimal,
-      zone: existingZone(time.zone),
+      zone: existingZone(time?.zone),
       isExact,
       missing,
       notMissing,
@@ -103,11 +103,12 @@ export class RecordBuilder {
       return own;
     };
     const text = cellReader('varchar', 'iso', style);
-    this.#time = { column: time.column, times: new RowTimes(time, columns, style) };
-    this.#timeAt = columns.indexOf(time.column);
-    this.readPlainTime = plainTimeReader(time, style.zone, this.writer.time);
-    this.#hours = new RepeatedHours(time.repeated);
-    this.#mayRepeatHours = style.zone.isRepeated !== undefined || time.zoneColumn !== undefined;
+    this.#time = time && { column: time.column, times: new RowTimes(time, columns, style) };
+    this.#timeAt = time ? columns.indexOf(time.column) : -1;
+    this.writer.keepsEmpty = mapping.keepsEmpty === true || time === undefined;
+    this.readPlainTime = time && plainTimeReader(time, style.zone, this.writer.time);
+    this.#hours = new RepeatedHours(time?.repeated);
+    this.#mayRepeatHours = style.zone.isRepeated !== undefined || time?.zoneColumn !== undefined;
     const named = Object.entries(dimensions);
     this.#dimensions = named.flatMap(([name, from]) => {
       if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];
@@ -201,7 +202,9 @@ export class RecordBuilder {
       for (const field of this.measures) this.#include(field, cells);
     }
     if (this.#error !== '') return this.#error;
-    return this.writer.isRowEmpty ? null : this.writer.endRow(series, id);
+    return this.writer.isRowEmpty && !this.writer.keepsEmpty
+      ? null
+      : this.writer.endRow(series, id);
   }
 
   /** Passes over a row that is already imported. Its time may decide what later times mean. */
@@ -229,11 +232,13 @@ export class RecordBuilder {
   #keyOf(cells: Cells): RowKey | string {
     this.#error = '';
     if (this.#columns.length !== this.#width) this.#findFields();
-    const time = this.#time.times.shown(cells);
-    if ('fault' in time) return this.#timeError(cells, time.fault);
+    const time = this.#time?.times.shown(cells);
+    if (time && 'fault' in time) return this.#timeError(cells, time.fault);
     const Dimensions = this.#dimensionsOf(cells);
     const MeasureName = this.#measureNameOf(cells);
     if (!MeasureName) return 'The row has no measure name.';
+    // A lookup table ignores the time.
+    if (time === undefined) return { Dimensions, MeasureName, Time: '0' };
     const utc = toUtc(time, this.#style, (wallClock) => {
       this.hasUnusualTimes = true;
       return this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), wallClock);
@@ -284,7 +289,7 @@ export class RecordBuilder {
 
   #timeError(cells: Cells, problem: string): string {
     this.hasUnusualTimes = true;
-    const { column, times } = this.#time;
+    const { column, times } = this.#time!;
     const text = times.textOf(cells);
     return isMissing(text) || text === ''
       ? `The row has no time in column ${column}.`

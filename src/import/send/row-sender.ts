@@ -46,13 +46,13 @@ const encoder = new TextEncoder();
 
 export class RowSender {
   readonly #options: SenderOptions;
-  readonly #target: string;
+  readonly #target: object;
 
   constructor(options: SenderOptions) {
     const { database, table, version: RecordVersion, load: LoadId } = options;
     const target = { TargetDatabaseName: database, TargetTableName: table, RecordVersion, LoadId };
     this.#options = options;
-    this.#target = JSON.stringify(target).slice(0, -1);
+    this.#target = target;
   }
 
   /** Resolves when every record is stored or rejected. */
@@ -96,8 +96,8 @@ export class RowSender {
   }
 
   async #post(batches: readonly ColumnBatch[]): Promise<readonly BatchOutcome[] | Error> {
-    const chunks = batches.flatMap(({ bytes }) => [
-      encoder.encode(`${this.#target},"Bytes":${bytes.length}}\n`),
+    const chunks = batches.flatMap(({ bytes, origin }) => [
+      encoder.encode(`${JSON.stringify({ ...this.#target, ...origin, Bytes: bytes.length })}\n`),
       bytes,
     ]);
     try {

@@ -10,6 +10,7 @@
  * column of its own (zone-column.ts), or from the lines above the header.
  */
 
+import { unclearZoneIn, zoneIn } from '../../base/time/zone-name.ts';
 import { type ColumnProfile, SHEET_DAYS, type SourceColumn } from '../infer/column-profile.ts';
 import { guessTimeFormat, type Question } from '../infer/guess-types.ts';
 import { clockFormats, hyphenMeaning, isClockName, isCounted } from './clock-column.ts';
@@ -18,7 +19,6 @@ import type { ClockFormat, RepeatedHour, TimeColumn, TimeFormat } from './time-m
 import { partnerOf, sideOf, startAmong } from './time-pairs.ts';
 import type { DateOrder } from './time-text.ts';
 import { guessZoneColumn, hasRegions, isZoneColumn, type ZoneColumn } from './zone-column.ts';
-import { unclearZoneIn, zoneIn } from './zone-name.ts';
 
 export interface TimeHints {
   readonly column?: string | undefined;
@@ -152,7 +152,7 @@ function best(
   const [first, second] = top;
   if (first === undefined) {
     const likely = columns.find(({ name }) => rankOf(name) < 2);
-    if (!likely?.profile.filled) return timeQuestion('No column has times.', columns);
+    if (!likely?.profile.filled) return timeQuestion(NO_TIMES, columns);
     const { format } = hints;
     const isStated = format !== undefined && likely.profile.numbers['.'] > 0;
     return isStated ? { column: likely, format, score: 0 } : unreadable(likely);
@@ -174,6 +174,8 @@ function rankOf(name: string): number {
   const rank = NAMES.findIndex((pattern) => pattern.test(plain));
   return rank < 0 ? NAMES.length : rank;
 }
+
+export const NO_TIMES = 'No column has times.';
 
 function timeQuestion(why: string, columns: readonly SourceColumn[]): Question {
   const choices = columns.map(({ name }) => name);

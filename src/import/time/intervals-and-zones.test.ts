@@ -1,10 +1,10 @@
 /** Rows whose time is an interval, has its zone in another column, or is before 1970. */
 import { describe, expect, test } from 'vitest';
 import { readTable } from '../../../test/support/read-table.ts';
+import { UTC } from '../../base/time/time-zone.ts';
 import { LinePoints } from '../read/line-points.ts';
 import type { TimeHints } from './guess-time.ts';
 import { readTime } from './time-text.ts';
-import { UTC } from './time-zone.ts';
 
 /** Adds a measure to the rows, which are separated by `|`. */
 function read(table: string, time: TimeHints = {}) {

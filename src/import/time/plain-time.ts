@@ -7,9 +7,9 @@
  * It declines anything else, including invalid and ambiguous times, which RowTimes then handles.
  */
 import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import type { TimeZone } from '../../base/time/time-zone.ts';
 import type { ValueColumn } from '../../codecs/columns/api.ts';
 import type { TimeColumn } from './time-mapping.ts';
-import type { TimeZone } from './time-zone.ts';
 
 /** Sets the column's next value to nanoseconds. Returns false if the bytes are no plain time. */
 export type PlainTimeReader = (bytes: Uint8Array, start: number, end: number) => boolean;

@@ -6,6 +6,8 @@
  * time is the first occurrence until the clock jumps back, and the second after that. Rows must
  * therefore be read in order.
  */
+
+import { type TimeZone, UTC } from '../../base/time/time-zone.ts';
 import type { CellStyle } from '../send/cell-value.ts';
 import { hyphenMeaning, isCounted, readClockCell } from './clock-column.ts';
 import type { DatePart, RepeatedHour, TimeColumn } from './time-mapping.ts';
@@ -17,7 +19,6 @@ import {
   type WallClockTime,
 } from './time-text.ts';
 import { wallClockReader } from './time-value.ts';
-import { type TimeZone, UTC } from './time-zone.ts';
 import { zoneReader } from './zone-column.ts';
 
 const DAY_SECONDS = 86_400;

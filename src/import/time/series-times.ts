@@ -11,14 +11,14 @@
  *   01:45  02:00  02:15  02:30  02:45  02:00  02:15  …      its times rise, and turn once
  */
 
+import { type TimeZone, UTC } from '../../base/time/time-zone.ts';
+import { zoneNamed } from '../../base/time/zone-name.ts';
 import type { Question } from '../infer/guess-types.ts';
-import type { Mapping } from '../infer/mapping.ts';
+import type { TimedMapping } from '../infer/mapping.ts';
 import type { KeptRow } from '../infer/table-profile.ts';
 import type { CellStyle } from '../send/cell-value.ts';
 import { RowTimes } from './row-times.ts';
 import type { RepeatedHour } from './time-mapping.ts';
-import { type TimeZone, UTC } from './time-zone.ts';
-import { zoneNamed } from './zone-name.ts';
 
 interface TimedRow {
   readonly line: number;
@@ -37,7 +37,7 @@ const HOUR_SECONDS = 3600;
 
 /** Returns a question for the user, or the row order that resolves ambiguous local times. */
 export function checkSeriesTimes(
-  mapping: Mapping,
+  mapping: TimedMapping,
   rows: readonly KeptRow[],
 ): Question | RepeatedHour | undefined {
   const { time } = mapping;
@@ -73,7 +73,7 @@ function isRepeated({ zone, local }: TimedRow): boolean {
 
 /** Groups the rows by series, skipping those whose timestamp is invalid or has a UTC offset. */
 function seriesOf(
-  { time, dimensions, measureName, decimal = '.' }: Mapping,
+  { time, dimensions, measureName, decimal = '.' }: TimedMapping,
   columns: readonly string[],
   rows: readonly KeptRow[],
 ): readonly Series[] {
@@ -98,7 +98,7 @@ function seriesOf(
   return [...series.values()];
 }
 
-function missingClock({ time }: Mapping, all: readonly Series[]): Question | undefined {
+function missingClock({ time }: TimedMapping, all: readonly Series[]): Question | undefined {
   if (!all.every((series) => series.every(({ local }) => local % DAY_SECONDS === 0))) {
     return undefined;
   }

@@ -1,5 +1,5 @@
 /** The part of a mapping that says how the timestamp of a row is read. */
-import { zoneNamed, zoneOfCell } from './zone-name.ts';
+import { zoneNamed, zoneOfCell } from '../../base/time/zone-name.ts';
 
 /**
  * Timestamp formats: dates with a four-digit year first or with month names (`iso`), numeric dates

@@ -1,8 +1,8 @@
 /** Times as people and programs write them. */
 import { describe, expect, test } from 'vitest';
+import { timeZone, UTC } from '../../base/time/time-zone.ts';
 import { DateOrders } from './date-order.ts';
 import { type DateOrder, readTime } from './time-text.ts';
-import { timeZone, UTC } from './time-zone.ts';
 
 const isoOf = (text: string, order?: DateOrder, zone = UTC) => {
   const read = readTime(text, { order, zone });

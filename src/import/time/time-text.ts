@@ -9,8 +9,8 @@
  * the day comes first. Times without a zone are interpreted in the given zone.
  */
 import { assert } from '../../base/assert.ts';
+import { type TimeZone, UTC } from '../../base/time/time-zone.ts';
 import { type HyphenMeaning, intervalStart } from './time-interval.ts';
-import { type TimeZone, UTC } from './time-zone.ts';
 
 /** The component order of dates that do not start with a four-digit year. */
 export type DateOrder = 'dmy' | 'mdy' | 'ymd';

@@ -1,5 +1,6 @@
 /** Converts a cell's text to a timestamp, given the format of its column. */
 
+import type { TimeZone } from '../../base/time/time-zone.ts';
 import { SHEET_DAYS } from '../infer/column-profile.ts';
 import { type DecimalMark, mayLackDigits, readNumber } from '../infer/number-text.ts';
 import { wholeTime } from './clock-column.ts';
@@ -13,7 +14,6 @@ import {
   type RowTime,
   readWallClockTime,
 } from './time-text.ts';
-import type { TimeZone } from './time-zone.ts';
 
 interface TimeStyle {
   readonly decimal: DecimalMark;

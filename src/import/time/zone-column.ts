@@ -6,12 +6,13 @@
  *   offsets         +01:00  UTC-5
  *   numbers         1  60  3600  +0100   in one of the OFFSET_UNITS
  */
+
+import type { TimeZone } from '../../base/time/time-zone.ts';
+import { fixedZone, zoneOfCell } from '../../base/time/zone-name.ts';
 import type { ColumnProfile, SourceColumn } from '../infer/column-profile.ts';
 import type { Question } from '../infer/guess-types.ts';
 import { OFFSET_UNITS, type OffsetUnit, type TimeColumn } from './time-mapping.ts';
 import { isSameEvent, partnerOf } from './time-pairs.ts';
-import type { TimeZone } from './time-zone.ts';
-import { fixedZone, zoneOfCell } from './zone-name.ts';
 
 export type ZoneColumn = Pick<TimeColumn, 'zoneColumn' | 'offsetUnit' | 'zoneAliases'>;
 

@@ -3,7 +3,7 @@
  * equal lists, so that it is validated, and its columns are looked up, once for all its records.
  */
 import type { StoredType } from '../../base/types.ts';
-import { type Attribute, attributeNameError } from '../../catalog/api.ts';
+import { type Attribute, attributeNameError, type Rules } from '../../catalog/api.ts';
 import { UNNAMED } from '../../codecs/columns/api.ts';
 import { valueCountError } from '../record-rules.ts';
 import { MULTI, TIMESTAMP, typeName, VARCHAR, valueBytes, WIRE_TYPES } from '../value-type.ts';
@@ -27,6 +27,8 @@ export class MeasureShape {
   readonly fixedBytes: number = 0;
   /** Why no record can have this shape, if there is a reason. */
   readonly error: string | undefined;
+  /** The same for a record of the Timestream API. */
+  readonly apiError: string | undefined;
 
   constructor(names: readonly string[], types: readonly number[]) {
     this.names = names;
@@ -38,10 +40,12 @@ export class MeasureShape {
     }
     const scalars = names.filter((name) => name === UNNAMED).length;
     this.type = scalars === names.length ? (types[0] ?? MULTI) : MULTI;
-    this.error =
+    const errorBy = (rules: Rules) =>
       (this.type === TIMESTAMP ? TIMESTAMP_IS_INVALID : undefined) ??
-      valueCountError(this.type, scalars, names.length - scalars) ??
-      (this.type === MULTI ? attributesError(names) : undefined);
+      valueCountError(this.type, scalars, names.length - scalars, rules) ??
+      (this.type === MULTI ? attributesError(names, rules) : undefined);
+    this.apiError = errorBy('timestream');
+    this.error = this.apiError && errorBy('store');
   }
 
   get length(): number {
@@ -60,16 +64,16 @@ export class MeasureShape {
   }
 }
 
-/** The shape of a record without measures, which is invalid. */
+/** The shape of a row whose measures are all NULL. */
 export const NO_MEASURES = new MeasureShape([], []);
 
 /** The shapes of single-measure records, by their type codes. */
 export const SCALAR_SHAPES = WIRE_TYPES.map((_, type) => new MeasureShape([UNNAMED], [type]));
 
-function attributesError(names: readonly string[]): string | undefined {
+function attributesError(names: readonly string[], rules: Rules): string | undefined {
   const seen = new Set<string>();
   for (const name of names) {
-    const error = attributeNameError(name);
+    const error = attributeNameError(name, rules);
     if (error !== undefined) return error;
     if (seen.has(name)) {
       return `The multi-measure attribute name '${name}' occurs more than once in a record.`;

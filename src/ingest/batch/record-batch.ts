@@ -13,6 +13,7 @@ import {
   BATCH_RECORDS_MAX,
   DIMENSIONS_PER_TABLE_MAX,
 } from '../../base/limits/write.ts';
+import type { Rules } from '../../catalog/api.ts';
 import { Cells, TextList } from '../../memory/api.ts';
 import { BOOLEAN, DOUBLE, VARCHAR } from '../value-type.ts';
 import { type MeasureShape, NO_MEASURES } from './measure-shape.ts';
@@ -20,6 +21,19 @@ import type { Series } from './series.ts';
 
 /** What applies to all records of a batch. */
 export class WriteSettings {
+  /** Producers check names and single values by these rules, and ingest the size of a record. */
+  rules: Rules = 'store';
+  /** What becomes of a record whose key is taken. By default, the version rule decides. */
+  onConflict: 'skip' | 'replace' | undefined = undefined;
+  /** The records are an attempt of row-conflicts.ts, for which a conflict is no error. */
+  expectsConflicts = false;
+  /**
+   * Names the statement, file or request in which the records have their positions. A row that is
+   * appended from the same place again is stored once. Empty if retries cannot be recognized.
+   */
+  origin = '';
+  /** Translates the positions of records to those in the origin, if they differ. */
+  places: readonly number[] | undefined = undefined;
   /** The number of dimensions up to which records may extend their table. */
   dimensionsMax = DIMENSIONS_PER_TABLE_MAX;
   /** The records come from a batch load. Late ones are accepted even if magnetic writes are off. */
@@ -64,6 +78,8 @@ export class RecordBatch {
   records = 0;
   /** The approximate size of the records, with all names and values of their series. */
   bytes = 0;
+  /** Whether a record has no dimension. */
+  hasKeyless = false;
   readonly series: (Series | undefined)[] = [];
   readonly shapes: MeasureShape[] = [];
   readonly time = new Cells(BATCH_RECORDS_MAX);
@@ -128,12 +144,34 @@ export class RecordBatch {
     const textBytes = texts.end - texts.offsets[this.#textCount]!;
     this.#textCount = texts.count;
     this.series[row] = series;
+    if (series.bytes === 0) this.hasKeyless = true;
     this.shapes[row] = shape;
     this.position[row] = position;
     this.lastPosition[row] = lastPosition;
     this.valueBytes[row] = shape.fixedBytes + textBytes;
     this.cellStart[row + 1] = this.cellCount;
     this.bytes += RECORD_BYTES + series.bytes + 8 * shape.length + textBytes;
+  }
+
+  /** Adds a record of another batch under this series, and returns its index. */
+  addCopy(source: RecordBatch, row: number, series: Series): number {
+    const shape = source.shapes[row]!;
+    const first = this.addCells(source.cells, source.cellStart[row]!, shape.length);
+    const { i32 } = this.cells;
+    for (const text of shape.texts) {
+      const at = 2 * (first + text);
+      i32[at] = this.texts.addListed(source.texts, i32[at]!);
+    }
+    this.time.copy(this.records, source.time, row);
+    this.version.copy(this.records, source.version, row);
+    this.add(series, shape, row);
+    return this.records - 1;
+  }
+
+  /** Returns the size of the record's longest string. */
+  longestOf(row: number): number {
+    const textAt = (at: number) => this.cells.i32[2 * (this.cellStart[row]! + at)]!;
+    return Math.max(0, ...this.shapes[row]!.texts.map((at) => this.texts.lengthOf(textAt(at))));
   }
 
   /** Removes the values of an incomplete record. */
@@ -155,7 +193,8 @@ export class RecordBatch {
 
   /** Makes the batch available for reuse. It must no longer be read. */
   release(): void {
-    if (SPARE.length === SPARE_MAX) return;
+    // A batch with long strings would keep their memory.
+    if (SPARE.length === SPARE_MAX || this.bytes > 2 * BATCH_BYTES_MAX) return;
     for (let row = 0; row < this.records; row++) {
       this.series[row] = undefined;
       this.shapes[row] = NO_MEASURES;
@@ -164,6 +203,7 @@ export class RecordBatch {
     this.error = undefined;
     this.records = 0;
     this.bytes = 0;
+    this.hasKeyless = false;
     this.cellCount = 0;
     this.#textCount = 0;
     this.texts.clear();

@@ -7,7 +7,8 @@
  */
 import type { GenerationId } from '../../base/brand.ts';
 import type { CacheAccount } from '../../base/cache-budget.ts';
-import { dimensionNameError, measureNameError, utf8Length } from '../../catalog/api.ts';
+import { SLOT_DIMENSION } from '../../base/names.ts';
+import { dimensionNameError, measureNameError, type Rules, utf8Length } from '../../catalog/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import type { SeriesHasher } from '../../memory/api.ts';
 import { packStrings, unpackStrings } from './packed-strings.ts';
@@ -31,6 +32,9 @@ export class SeriesForm {
   readonly nameBytes: number;
   /** Why no record can have these names, if there is a reason. */
   readonly error: string | undefined;
+  /** The same for a record of the Timestream API. */
+  readonly apiError: string | undefined;
+  readonly hasSlot: boolean;
 
   static of(key: string): SeriesForm {
     let form = FORMS.get(key);
@@ -48,7 +52,10 @@ export class SeriesForm {
     this.measureName = measureName;
     this.names = names;
     this.nameBytes = key.length - utf8Length(measureName) - names.length - 1;
-    this.error = dimensionsError(names) ?? measureNameError(measureName);
+    this.hasSlot = names.includes(SLOT_DIMENSION);
+    this.apiError = dimensionsError(names) ?? measureNameError(measureName);
+    this.error =
+      this.apiError && (dimensionsError(names, 'store') ?? measureNameError(measureName, 'store'));
   }
 
   /** Charges the form, or another AdmittedForm of it, to the budget of the caches. */
@@ -103,11 +110,16 @@ export function chargeSeries(series: Series | string, account: CacheAccount): vo
   account.charge(SERIES_BYTES + (typeof series === 'string' ? series : series.packedValues).length);
 }
 
-export function dimensionsError(names: readonly string[]): string | undefined {
-  if (names.length === 0) return 'At least one dimension is required for a record.';
+export function dimensionsError(
+  names: readonly string[],
+  rules: Rules = 'timestream',
+): string | undefined {
+  if (names.length === 0 && rules === 'timestream')
+    return 'At least one dimension is required for a record.';
   const seen = new Set<string>();
   for (const name of names) {
-    const error = dimensionNameError(name);
+    const isSlot = name === SLOT_DIMENSION && rules === 'store';
+    const error = isSlot ? undefined : dimensionNameError(name, rules);
     if (error !== undefined) return error;
     if (seen.has(name)) return `The dimension name '${name}' occurs more than once in a record.`;
     seen.add(name);

@@ -5,7 +5,6 @@
  * checked here, once per series and per set of present values, and reject only their rows.
  */
 import type { BytesCache } from '../../base/bytes-cache.ts';
-import { MEASURE_VALUE_BYTES_MAX } from '../../base/limits/write.ts';
 import type { BatchColumn, ColumnReader } from '../../codecs/columns/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { type BatchWriter, type RecordBatch, Series, typeCode } from '../../ingest/api.ts';
@@ -48,15 +47,12 @@ export interface ColumnRecordsOptions {
   readonly onError: (reason: string, row: number) => void;
 }
 
-const LONG_VALUE = `A varchar value must be at most ${MEASURE_VALUE_BYTES_MAX} bytes of UTF-8.`;
-
 export class ColumnRecords {
   readonly #reader: ColumnReader;
   readonly #options: ColumnRecordsOptions;
   readonly #shapes: MeasureShapes;
   /** The offset of each column's next value. */
   readonly #offsets: Int32Array;
-  #hasLongValue = false;
 
   constructor(reader: ColumnReader, options: ColumnRecordsOptions) {
     const { columns } = reader;
@@ -75,8 +71,9 @@ export class ColumnRecords {
     const { batch } = writer;
     const { shape } = this.#readValues(row, batch);
     const series = this.#options.series[this.#reader.seriesIndex(row)]!;
-    const shapeError = shape.length === 0 ? NOTHING_MEASURED : shape.error;
-    const error = shapeError ?? series.form.error ?? (this.#hasLongValue ? LONG_VALUE : undefined);
+    const shapeError =
+      shape.length === 0 && this.#reader.version === 1 ? NOTHING_MEASURED : shape.error;
+    const error = shapeError ?? series.form.error;
     if (error !== undefined) {
       batch.discard();
       this.#options.onError(error, row);
@@ -94,7 +91,6 @@ export class ColumnRecords {
     const shapes = this.#shapes;
     const offsets = this.#offsets;
     let node = shapes.root();
-    this.#hasLongValue = false;
     for (let index = 0; index < columns.length; index++) {
       const column = columns[index]!;
       if (!reader.hasValue(column, row)) {
@@ -118,8 +114,6 @@ export class ColumnRecords {
     const { view } = this.#reader;
     if (column.type === 'BOOLEAN') return view.getUint8(at);
     const code = view.getUint16(at, true);
-    const bytes = column.dictionaryBytes[code]!;
-    if (bytes > MEASURE_VALUE_BYTES_MAX) this.#hasLongValue = true;
     return texts.add(column.dictionary[code]!);
   }
 }

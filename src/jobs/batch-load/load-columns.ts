@@ -4,8 +4,9 @@
  */
 
 import { BytesCache } from '../../base/bytes-cache.ts';
+import { validation } from '../../base/errors.ts';
 import { KeyedQueue } from '../../base/serial-queue.ts';
-import { ColumnReader } from '../../codecs/columns/api.ts';
+import { type ColumnBatch, ColumnReader, readPositions } from '../../codecs/columns/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { chargeSeries, type Ingest, type Series } from '../../ingest/api.ts';
@@ -19,6 +20,7 @@ export interface GivenColumns {
   readonly load: string;
   /** The number of rejected rows beyond which the load fails. */
   readonly rejectedMax: number;
+  readonly origin?: ColumnBatch['origin'];
 }
 
 /** Cells to copy before yielding to the event loop, and the fixed cost of a row in cells. */
@@ -40,13 +42,18 @@ export class ColumnLoads {
    * malformed, or the error of a retryable write failure, after which some rows may be stored.
    */
   async load(
-    { bytes, version, load, rejectedMax }: GivenColumns,
+    { bytes, version, load, rejectedMax, origin }: GivenColumns,
     target: LoadTarget,
   ): Promise<LoadedRows> {
     const reader = await ColumnReader.open(bytes, nextTurn);
     const series = await seriesOf(reader, this.#series);
     const request = new RequestWriter(this.#ingest, target, load, version);
     const { writer } = request;
+    if (origin !== undefined) {
+      writer.settings.origin = origin.Origin;
+      writer.settings.places = readPositions(origin.Positions, reader.rows);
+      if (!writer.settings.places) throw validation('Positions must have one number for each row.');
+    }
     const onError = (reason: string, row: number) => request.reject(reason, row);
     const records = new ColumnRecords(reader, { series, writer, onError });
     const rowsPerTurn = Math.ceil(CELLS_PER_TURN / (ROW_CELLS + reader.columns.length));

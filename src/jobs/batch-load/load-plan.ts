@@ -63,7 +63,7 @@ export function modelError(model: LoadModel, table: Target): string | undefined 
     mappingsOf(model)
       .map((mapping) => mappingError(mapping, model))
       .find(Boolean) ??
-    names.map(dimensionNameError).find(Boolean) ??
+    names.map((each) => dimensionNameError(each)).find(Boolean) ??
     repeated(names, 'dimension') ??
     measures.map((measure) => measureError(measure, nameSet)).find(Boolean) ??
     partitionKeyError(table, names)
@@ -158,7 +158,7 @@ function measureError(
   if (error !== undefined || type !== MULTI) return error;
   const names = values.map((value) => value.name);
   return (
-    names.map(attributeNameError).find(Boolean) ??
+    names.map((each) => attributeNameError(each)).find(Boolean) ??
     repeated(names, 'multi-measure attribute') ??
     repeated(names, 'dimension and multi-measure attribute', dimensions)
   );

@@ -87,6 +87,7 @@ class RowLoader {
     target: LoadTarget & { readonly ingest: Pick<Ingest, 'write'> },
   ) {
     const request = new RequestWriter(target.ingest, target, load, version);
+    request.writer.settings.rules = 'timestream';
     this.#csv = csv;
     this.#request = request;
     this.#records = new CsvRecords({

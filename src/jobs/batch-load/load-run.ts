@@ -109,7 +109,7 @@ export class LoadRun {
       table: definition.targetTableName,
       backoff: this.#backoff,
       version: BigInt(definition.recordVersion),
-      settings: { isLoad: true, load: task.id },
+      settings: { rules: 'timestream', isLoad: true, load: task.id },
       onStored: (records) => {
         this.#counts.recordsIngested += records;
       },
@@ -177,6 +177,7 @@ export class LoadRun {
       if (before === undefined) this.#counts.bytesMetered += head.bytes;
       await this.#writer.settled();
       this.#file = key;
+      this.#writer.settings.origin = `${this.#task.id} ${key}`;
       const records = this.#recordsOf(key, plan, { head, unloaded });
       // After a bucket failure, reading resumes after the last row.
       const problem = await this.#readUnchanged(file, () => this.#readFrom(file, head, records));

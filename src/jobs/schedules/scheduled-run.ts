@@ -116,6 +116,7 @@ class RunWork {
       database: target?.databaseName ?? '',
       table: target?.tableName,
       version: BigInt(this.#triggerMs),
+      settings: { rules: 'timestream' },
       write: (batch) => this.#write(batch),
     });
     await this.#copyRows(writer).finally(() => writer.close());

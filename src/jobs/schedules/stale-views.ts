@@ -131,7 +131,7 @@ export class StaleViews {
     if (this.#repairOf(catalog.state, id)) return await this.#repair(id);
     const before = entry.materialization;
     const failing = this.#failing.get(id) ?? new FailingBins();
-    const wanted = failing.next(pendingBins(before), before.binMs);
+    const wanted = failing.next(pendingBins(before), before);
     if (wanted === undefined) {
       this.#failing.delete(id);
       this.#check(id);
@@ -152,7 +152,7 @@ export class StaleViews {
       if (name === 'ThrottlingException') return this.#postpone(id, true);
       if (name === 'ValidationException') {
         this.#failing.set(id, failing);
-        if (!failing.add(wanted, before.binMs)) return;
+        if (!failing.add(wanted, before)) return;
       } else this.#postpone(id, false);
       await this.#report(view, wanted, error);
     }

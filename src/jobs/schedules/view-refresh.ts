@@ -9,8 +9,10 @@
  * is overtaken at any step therefore changes nothing.
  */
 import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';
-import { type MsRange, wholeBins } from '../../base/ms-ranges.ts';
+import type { MsRange } from '../../base/ms-ranges.ts';
 import {
+  binCount,
+  binsAround,
   type CatalogState,
   isMaterialized,
   type MaterializedView,
@@ -55,7 +57,7 @@ export async function refreshView(
   const sql = `DELETE FROM ${qualifiedName(view)} WHERE ${inRange('time', started.bins)}`;
   const caller = callerOf(deps, view);
   for await (const _ of pagesOf(deps.queries, { sql, caller, serverStep, signal }));
-  return (started.bins[1] - started.bins[0]) / view.materialization.binMs;
+  return binCount(started.bins, view.materialization);
 }
 
 interface Claim {
@@ -106,7 +108,7 @@ function nextBins(
   for (const span of spans.toSorted((a, b) => a.range[1] - b.range[1])) {
     rows += span.rows;
     if (rows < REFRESH_ROWS_MAX) continue;
-    return [first[0], Math.min(first[1], wholeBins(span.range, materialization.binMs)[1])];
+    return [first[0], Math.min(first[1], binsAround(span.range, materialization)[1])];
   }
   return first;
 }

@@ -22,13 +22,19 @@ import type { NewTable, TableColumn } from '../../query/analyse/api.ts';
 const SETTINGS_BYTES = 2048;
 
 /** Returns the definition of an empty table with one tile. Throws ValidationException. */
-export function definitionOf({ columns, comment }: NewTable, nowMs: number): RestoredDefinition {
+export function definitionOf(
+  { columns, comment, traits }: NewTable,
+  nowMs: number,
+): RestoredDefinition {
   checkComment(comment);
   const additions = checkedAdditions(TableSchema.empty, columns);
+  const timeError = traits.timeName && attributeNameError(traits.timeName, 'store');
+  if (timeError) throw validation(timeError);
+  const stored = columns.map((each) => (each.kind === 'time' ? { ...each, name: 'time' } : each));
   const schema = {
-    ...TableSchema.empty.extended(additions).toJson(),
-    comments: columns.flatMap(({ name, comment: text }) => (text ? [[name, text] as const] : [])),
-    declared: columns.map(({ name }) => name),
+    ...TableSchema.empty.extended(additions).withTraits(traits).toJson(),
+    comments: stored.flatMap(({ name, comment: text }) => (text ? [[name, text] as const] : [])),
+    declared: stored.map(({ name }) => name),
     unusedScalarTypes: SCALAR_TYPES.filter((scalar) =>
       columns.some(({ kind, type }) => kind === 'measure_value' && type === scalar),
     ),
@@ -57,8 +63,8 @@ export function checkedAdditions(
     kind === 'multi' ? [{ name, type }] : [],
   );
   const nameError = [
-    ...dimensions.map(dimensionNameError),
-    ...attributes.map(({ name }) => attributeNameError(name)),
+    ...dimensions.map((name) => dimensionNameError(name, 'store')),
+    ...attributes.map(({ name }) => attributeNameError(name, 'store')),
   ].find((text) => text !== undefined);
   if (nameError !== undefined) throw validation(nameError);
   const additions = { dimensions, attributes, measures: [] };

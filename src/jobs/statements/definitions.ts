@@ -16,6 +16,7 @@ import {
   EXPIRY_FORMAT,
   missingTable,
   type PartitionKeyRequest,
+  shownColumns,
   TABLE_RESTORE_FORMAT,
   type TableEntry,
 } from '../../catalog/api.ts';
@@ -48,6 +49,7 @@ type WhileHidden = (table: TableEntry) => Promise<void>;
 
 const OPERATIONS: Readonly<Record<Definition['kind'], string>> = {
   'create-database': 'CreateDatabase',
+  'alter-database': 'UpdateDatabase',
   'drop-database': 'DeleteDatabase',
   'create-table': 'CreateTable',
   'drop-table': 'DeleteTable',
@@ -111,7 +113,11 @@ export class Definitions {
         return await account.createDatabase({
           name: definition.database,
           region: this.#deps.region,
+          retention: definition.retention,
         });
+      case 'alter-database':
+        await account.setDefaultRetention(definition.database, definition.retention);
+        return true;
       case 'drop-database':
         await account.deleteDatabase(definition.database);
         return true;
@@ -132,13 +138,15 @@ export class Definitions {
   async #createTable(newTable: NewTable, whileHidden?: WhileHidden): Promise<TableEntry> {
     const { table: name, properties } = newTable;
     const { magneticWrites = true, partitionKey, isPartitionKeyRequired = true } = properties;
-    const keyError = partitionKey === undefined ? undefined : dimensionNameError(partitionKey);
+    const keyError =
+      partitionKey === undefined ? undefined : dimensionNameError(partitionKey, 'store');
     if (keyError !== undefined) throw validation(keyError);
     requireUpgraded(this.#deps.olderMembers(TABLE_RESTORE_FORMAT));
+    const database = newTable.traits.isLookup ? undefined : this.#account.database(name.database);
     const table = await this.#account.startTableRestore({
       ...name,
       definition: definitionOf(newTable, this.#deps.clock.nowMs()),
-      retention: retentionOf(properties),
+      retention: retentionOf(properties, database?.retention),
       magneticWrites: { enabled: magneticWrites },
       ...(partitionKey && { partitionKey: dimensionKey(partitionKey, isPartitionKeyRequired) }),
     });
@@ -156,8 +164,14 @@ export class Definitions {
       throw validation('partition_key_required needs a table with a partition_key.');
     }
     const hasRetention = properties.totalHours ?? properties.memoryHours ?? properties.magneticDays;
+    const { isAppendOnly, futureHours } = properties;
+    const traits = {
+      ...(isAppendOnly !== undefined && { isAppendOnly }),
+      ...(futureHours !== undefined && { futureHours }),
+    };
     return this.#account.updateTable({
       ...name,
+      ...(Object.keys(traits).length > 0 && { traits }),
       ...(hasRetention && { retention: retentionOf(properties, retention) }),
       ...(enabled !== undefined && { magneticWrites: { ...magneticWrites, enabled } }),
       ...(isRequired !== undefined &&
@@ -170,7 +184,9 @@ export class Definitions {
     const { name, comment } = column;
     const table = this.#account.table(definition.table);
     const { schema, partitionKey: key } = table;
-    const existing = schema.columns.find((each) => each.name.toLowerCase() === name.toLowerCase());
+    const existing = [...shownColumns(schema), ...schema.columns].find(
+      (each) => each.name.toLowerCase() === name.toLowerCase(),
+    );
     if (existing !== undefined && isConditional) return undefined;
     if (existing !== undefined) throw validation(`Column '${existing.name}' already exists`);
     const current = schema.formerNames.get(name);

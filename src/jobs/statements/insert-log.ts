@@ -10,7 +10,9 @@ import {
   type CommittedInsert,
   type InsertStep,
   type Inserts,
+  insertsInto,
   isRunning,
+  lastUpsertOf,
   type OpenInsert,
   openInsert,
 } from '../../catalog/api.ts';
@@ -36,14 +38,27 @@ export class InsertLog {
     return key === undefined ? [] : inserts.open.filter((insert) => insert.key === key);
   }
 
-  /** Throws a retryable error if another attempt of the statement is open or has succeeded. */
-  async open(insert: OpenInsert): Promise<void> {
-    const { key } = insert;
+  /**
+   * Throws a retryable error if another attempt of the statement is open or has succeeded, or if an
+   * upsert may have changed the stored rows that the statement has `read`.
+   */
+  async open(
+    insert: OpenInsert,
+    read?: { readonly lastUpsert: string | undefined },
+  ): Promise<void> {
+    const { key, table } = insert;
+    let isOutdated = false;
     const isOpened = await this.#append((inserts) => {
       const isTaken = this.attempts(key, inserts).length > 0 || this.committed(key, inserts);
-      return isTaken ? undefined : { kind: 'open', insert };
+      isOutdated =
+        read !== undefined &&
+        (lastUpsertOf(inserts, table) !== read.lastUpsert ||
+          insertsInto(inserts, table).some(({ isUpsert }) => isUpsert));
+      return isTaken || isOutdated ? undefined : { kind: 'open', insert };
     });
-    if (!isOpened) throw interrupted();
+    if (isOpened) return;
+    const text = 'Another INSERT … ON CONFLICT is changing the table. Retry the request.';
+    throw isOutdated ? new ServiceError('ThrottlingException', text) : interrupted();
   }
 
   /** Must precede the write of rows with these measure names. */

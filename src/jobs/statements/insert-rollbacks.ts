@@ -96,12 +96,15 @@ export class InsertRollbacks {
   }
 
   async #deleteRows(
-    { id, newMeasures = [] }: OpenInsert,
+    { id, isUpsert, newMeasures = [] }: OpenInsert,
     table: TableEntry,
     times: MsRange | null | undefined,
   ): Promise<void> {
     const step = { id, table, signal: this.#stopping.signal };
-    if (times !== null) await runStep(`DELETE ${onRowsOf(step, times)}`, step, this.#deps);
+    const undo = isUpsert
+      ? `UNDO IMPORT '${id}' FROM ${qualifiedName(table)}`
+      : `DELETE ${onRowsOf(step, times ?? undefined)}`;
+    if (times !== null) await runStep(undo, step, this.#deps);
     for (const name of newMeasures) {
       if (!this.#deps.catalog.tableById(table.id)?.schema.measures.has(name)) continue;
       const drop = `ALTER TABLE ${qualifiedName(table)} DROP MEASURE ${quotedName(name)}`;

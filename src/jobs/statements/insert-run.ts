@@ -5,18 +5,18 @@
  *
  * The next page is requested when the writer has taken the last one, and the writer waits while the
  * memory store is short of space. The first rejected row stops the run. Rows have version 1, so
- * they never replace a stored row, and deleting them undoes the run.
+ * they replace a stored row only with ON CONFLICT DO UPDATE, which keeps it for a rollback.
  */
 
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
 import { type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
-import { isRunning, openInsert, type TableEntry } from '../../catalog/api.ts';
+import { DEFAULT_MEASURE_NAME, isRunning, openInsert, type TableEntry } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import { nextTurn, type Timers } from '../../host/timers.ts';
 import type { BatchWriter, Ingest, RecordBatch } from '../../ingest/api.ts';
-import type { InsertRequest } from '../../query/execute/api.ts';
+import type { InsertRequest, ResultRow } from '../../query/execute/api.ts';
 import { LoadStopped } from '../batch-load/load-stopped.ts';
 import { loadWriter } from '../batch-load/load-writer.ts';
 import { InsertLog, interrupted } from './insert-log.ts';
@@ -31,9 +31,11 @@ export interface InsertDeps extends StepDeps {
   readonly hasCapacity: () => boolean;
 }
 
-/** The measure name of rows that have none, in a table that has none yet. */
-const FIRST_MEASURE_NAME = 'metrics';
-
+const CONFLICT_ADVICE =
+  'In SQL, add ON CONFLICT DO UPDATE or DO NOTHING. To keep both rows, declare a PRIMARY KEY ' +
+  'that tells them apart, or set the table property append_only.';
+const AFFECTED_TWICE =
+  'ON CONFLICT DO UPDATE cannot affect a row a second time: two rows have the same key.';
 const RETRY_POLICY = { minDelayMs: 10, maxDelayMs: 1000, timeLimitMs: INSERT_RETRY_MS_MAX };
 
 /** Values to copy before yielding to the event loop. */
@@ -66,7 +68,12 @@ export class InsertRun {
       backoff: new Backoff(RETRY_POLICY, { ...deps, signal: this.#signal }),
       hasCapacity: deps.hasCapacity,
       version: 1n,
-      settings: { load: request.loadId, isInsert: true },
+      settings: {
+        load: request.loadId,
+        origin: request.loadId,
+        isInsert: true,
+        onConflict: request.onConflict,
+      },
       onStored: (records, repeated) => {
         this.#repeated += repeated;
         this.rows += records;
@@ -109,21 +116,23 @@ export class InsertRun {
   }
 
   async #copyRows(): Promise<void> {
-    const { columns, pages } = this.#request;
+    const { columns, pages, onConflict } = this.#request;
     const writer = this.#writer;
-    const [only = FIRST_MEASURE_NAME, other] = this.#table.schema.measureNames;
+    const [only = DEFAULT_MEASURE_NAME, other] = this.#table.schema.measureNames;
     const records = new ValueRecords(columns, other === undefined ? only : undefined);
     const rowsPerTurn = Math.ceil(VALUES_PER_TURN / columns.length);
-    const timeAt = columns.findIndex(({ kind }) => kind === 'time');
+    let previous: ResultRow | undefined;
     let number = 0;
     for await (const rows of pages) {
       for (const row of rows) {
         number += 1;
         if (this.#rejection !== undefined) throw this.#rejection;
         this.#signal.throwIfAborted();
+        if (previous && records.haveSameKey(previous, row)) throw validation(AFFECTED_TWICE);
+        if (onConflict === 'replace') previous = row;
         const reason = records.add(row, writer, number);
         if (reason !== undefined) throw this.#reject(reason, number);
-        this.#noteTime(row[timeAt] as bigint);
+        this.#noteTime(records.timeOf(row) as bigint);
         if (number % rowsPerTurn === 0) await nextTurn();
         if (writer.isBusy) await writer.waitForCapacity();
       }
@@ -148,13 +157,16 @@ export class InsertRun {
     const { inserts } = this.#deps.catalog.state;
     const recorded = openInsert(inserts, this.#request.loadId)?.newMeasures ?? [];
     if (recorded.length >= INSERT_UNDONE_MEASURES_MAX) return [];
-    const { measures } = this.#table.schema;
+    const { measures, traits } = this.#table.schema;
+    if (traits?.isLookup) return [];
     const names = new Set(series.slice(0, records).map((each) => each!.form.measureName));
     return [...names].filter((name) => !measures.has(name) && !recorded.includes(name));
   }
 
   #reject(reason: string, row: number): ServiceError {
-    this.#rejection ??= validation(`Row ${row} was rejected: ${reason}`);
+    const isConflict = /record version/.test(reason) && this.#request.onConflict === undefined;
+    const advice = isConflict ? ` ${CONFLICT_ADVICE}` : '';
+    this.#rejection ??= validation(`Row ${row} was rejected: ${reason}${advice}`);
     return this.#rejection;
   }
 }

@@ -21,7 +21,8 @@ interface Step {
 
 /** Returns the FROM and WHERE clauses that select the rows of the run. */
 export function onRowsOf({ id, table }: Step, times: MsRange | undefined): string {
-  const range = times === undefined ? '' : ` AND ${inRange('time', times)}`;
+  const range =
+    times === undefined || table.schema.traits?.isLookup ? '' : ` AND ${inRange('time', times)}`;
   return `FROM ${qualifiedName(table)} WHERE ${LOAD_COLUMN_NAME} = '${id}'${range}`;
 }
 

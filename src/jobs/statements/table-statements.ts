@@ -4,7 +4,7 @@
  */
 import { tableResource } from '../../base/caller.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
-import type { OpenInsert, TableEntry } from '../../catalog/api.ts';
+import { EXPIRY_FORMAT, type OpenInsert, type TableEntry } from '../../catalog/api.ts';
 import type {
   InsertRequest,
   InsertResult,
@@ -20,6 +20,8 @@ export interface StatementDeps extends DefinitionDeps, InsertDeps {
   readonly rollbacks: Pick<InsertRollbacks, 'rollBack' | 'executing'>;
   /** The name of this process. */
   readonly member: string;
+  /** Whether replaced rows are kept for a while. */
+  readonly keepsDeleted: boolean;
 }
 
 export function tableStatements(deps: StatementDeps): TableStatements {
@@ -28,7 +30,9 @@ export function tableStatements(deps: StatementDeps): TableStatements {
     async insert(request, sender, signal) {
       signal.throwIfAborted();
       // Older members would store the rows without the id that undoes them.
-      requireUpgraded(deps.olderMembers());
+      requireUpgraded(deps.olderMembers(request.onConflict && EXPIRY_FORMAT));
+      if (request.onConflict === 'replace' && !deps.keepsDeleted)
+        throw validation('ON CONFLICT DO UPDATE needs --keep-deleted above 0, for a rollback.');
       deps.rollbacks.executing.add(request.loadId);
       try {
         return await new InsertStatement(deps, request, sender).run(signal);
@@ -90,12 +94,24 @@ class InsertStatement {
 
   /** Resolves with undefined if the table exists and the statement has IF NOT EXISTS. */
   async #open(): Promise<TableEntry | undefined> {
-    const { creates, loadId: id, key, tableId } = this.#request;
+    const {
+      creates,
+      loadId: id,
+      key,
+      tableId,
+      onConflict,
+      readsStored,
+      lastUpsert,
+    } = this.#request;
     const { catalog, member } = this.#deps;
     const open = ({ id: table }: TableEntry): Promise<void> => {
-      const optional = { ...(key && { key }), ...(creates && { createsTable: true as const }) };
+      const optional = {
+        ...(key && { key }),
+        ...(creates && { createsTable: true as const }),
+        ...(onConflict === 'replace' && { isUpsert: true as const }),
+      };
       this.#insert = { id, table, member, ...optional };
-      return this.#log.open(this.#insert);
+      return this.#log.open(this.#insert, readsStored ? { lastUpsert } : undefined);
     };
     if (creates) return await new Definitions(this.#deps, this.#sender).createTable(creates, open);
     const table = tableId === undefined ? undefined : catalog.tableById(tableId);
@@ -129,7 +145,8 @@ class InsertStatement {
 function equalRowsError(count: number): ServiceError {
   return validation(
     `${count} of the query's rows equal others, and a table has only one row for each series and ` +
-      'time. Select a dimension that tells them apart, or use SELECT DISTINCT.',
+      'time. Select a dimension that tells them apart, or use SELECT DISTINCT. To keep all rows, ' +
+      'add WITH (append_only = true).',
   );
 }
 

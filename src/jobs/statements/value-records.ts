@@ -2,10 +2,13 @@
  * Copies the typed rows of a query into the records of a writer. NULL means that the record lacks
  * the dimension or measure.
  */
+
+import { LOOKUP_TIME } from '../../catalog/api.ts';
 import { UNNAMED } from '../../codecs/columns/api.ts';
 import { type BatchWriter, type MeasureValue, typeCode } from '../../ingest/api.ts';
 import type { TableColumn } from '../../query/analyse/api.ts';
 import type { ResultRow } from '../../query/execute/api.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
 import { MeasureShapes } from '../measure-shapes.ts';
 import { addRecord, RecentSeries } from '../typed-records.ts';
 
@@ -22,6 +25,7 @@ export class ValueRecords {
   readonly #defaultMeasureName: string | undefined;
   readonly #shapes: MeasureShapes;
   readonly #series: RecentSeries;
+  readonly #keyIndexes: readonly number[];
 
   /** `defaultMeasureName` is for rows that have none. Without it, such rows are rejected. */
   constructor(columns: readonly TableColumn[], defaultMeasureName: string | undefined) {
@@ -30,6 +34,7 @@ export class ValueRecords {
     this.#measures = indexed.filter(({ kind }) => kind === 'multi' || kind === 'measure_value');
     this.#timeIndex = columns.findIndex(({ kind }) => kind === 'time');
     this.#measureNameIndex = columns.findIndex(({ kind }) => kind === 'measure_name');
+    this.#keyIndexes = [this.#timeIndex, ...this.#dimensions.map(({ index }) => index)];
     this.#defaultMeasureName = defaultMeasureName;
     this.#series = new RecentSeries(this.#dimensions.map(({ name }) => name));
     this.#shapes = new MeasureShapes(
@@ -40,14 +45,27 @@ export class ValueRecords {
     );
   }
 
+  timeOf(row: ResultRow): ResultRow[number] | undefined {
+    return this.#timeIndex < 0 ? LOOKUP_TIME : row[this.#timeIndex];
+  }
+
+  haveSameKey(a: ResultRow, b: ResultRow): boolean {
+    const nameOf = (row: ResultRow) => row[this.#measureNameIndex] ?? this.#defaultMeasureName;
+    return this.#keyIndexes.every((at) => a[at] === b[at]) && nameOf(a) === nameOf(b);
+  }
+
   /** Adds the row to the writer, or returns the reason why it cannot be stored. */
   add(row: ResultRow, writer: BatchWriter, position: number): string | undefined {
-    const time = row[this.#timeIndex];
+    const time = this.timeOf(row);
     if (typeof time !== 'bigint') return 'Its time is NULL.';
     const measureName = row[this.#measureNameIndex] ?? this.#defaultMeasureName;
     if (typeof measureName !== 'string')
       return 'It needs a measure_name, because the table has several.';
-    const dimensions = this.#dimensions.map(({ index }) => row[index] as string | null);
+    const dimensions = this.#dimensions.map(({ index, type }) => {
+      const value = row[index];
+      if (value === null) return null;
+      return type === 'timestamp' ? formatTimestamp(value as bigint) : String(value);
+    });
     const measures = this.#measures.map(({ index }) => row[index] as MeasureValue | null);
     const { shape, values } = this.#shapes.present(measures);
     const series = this.#series.of(measureName, dimensions);

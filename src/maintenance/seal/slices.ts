@@ -2,6 +2,8 @@
  * Processes output rows in slices that fit in memory. A slice that turns out to be too large is
  * retried with fewer rows, down to a size at which any accepted row fits.
  */
+
+import { ROW_BYTES_MAX, SEAL_PIECE_BYTES } from '../../base/limits/write.ts';
 import type { Engine } from '../../engine/api.ts';
 import { EngineError, SCAN_ROWS_MAX } from '../../engine/api.ts';
 import { type ColumnContent, OBJECT_ROW_GROUP_ROWS } from '../../magnetic/api.ts';
@@ -35,6 +37,10 @@ export interface Slice {
 /** The size of a cell with its NULL flag, for the widest type. */
 const CELL_BYTES = 9;
 const SHRINK_FACTOR = 4;
+/** This many of the largest rows fit in a piece. */
+const ROWS_MIN = SEAL_PIECE_BYTES / ROW_BYTES_MAX;
+/** Slices of less than a vector grow again after this many have fitted, as long rows may be rare. */
+const FITS_BEFORE_GROWTH = 4;
 
 /** Calls `process` for consecutive slices. It must undo its effects if it throws. */
 export async function forEachSlice(
@@ -43,20 +49,25 @@ export async function forEachSlice(
   process: (slice: Slice) => Promise<void>,
 ): Promise<void> {
   let rowsMax = aligned(pieceBytes / CELL_BYTES);
+  let fits = 0;
   for (let { from } = range; from < range.until; ) {
     const until = Math.min(range.until, from + rowsMax);
-    const isSmallest = until - from <= SCAN_ROWS_MAX;
+    const isSmallest = until - from <= ROWS_MIN;
+    const bytesMax = until - from > SCAN_ROWS_MAX ? pieceBytes : SEAL_PIECE_BYTES;
     try {
       await process({
         from,
         until,
-        stringBytesMax: isSmallest ? Number.POSITIVE_INFINITY : pieceBytes,
+        stringBytesMax: isSmallest ? Number.POSITIVE_INFINITY : bytesMax,
       });
       from = until;
+      if (rowsMax < SCAN_ROWS_MAX && ++fits % FITS_BEFORE_GROWTH === 0)
+        rowsMax = Math.min(SCAN_ROWS_MAX, rowsMax * SHRINK_FACTOR);
     } catch (error) {
       const isOutOfMemory = error instanceof EngineError && error.kind === 'out-of-memory';
       if (isSmallest || !(error instanceof SliceTooLarge || isOutOfMemory)) throw error;
-      rowsMax = aligned((until - from) / SHRINK_FACTOR);
+      const fewer = Math.ceil((until - from) / SHRINK_FACTOR);
+      rowsMax = until - from > SCAN_ROWS_MAX ? aligned(fewer) : Math.max(ROWS_MIN, fewer);
     }
   }
 }

@@ -43,6 +43,27 @@ export async function timeSpans(
   }));
 }
 
+/** Divides the span that has the boundary, if it has rows on both sides of it. */
+export async function dividedAt(
+  boundary: bigint | undefined,
+  sources: readonly RowSource[],
+  spans: readonly TimeSpan[],
+): Promise<readonly TimeSpan[]> {
+  if (boundary === undefined) return spans;
+  const at = spans.findIndex(({ untilTime }) => boundary < untilTime);
+  const { fromTime, untilTime } = spans[at]!;
+  const parts = [
+    { fromTime, untilTime: boundary },
+    { fromTime: boundary, untilTime },
+  ];
+  for (const part of parts) {
+    let rows = 0;
+    for (const source of sources) rows ||= (await rowsInSpan(source, part)).positions.length;
+    if (rows === 0) return spans;
+  }
+  return spans.toSpliced(at, 1, ...parts);
+}
+
 async function sampledTimes(sources: readonly RowSource[]): Promise<BigInt64Array> {
   const share = TIMES_SAMPLED / sumOf(sources, ({ runStarts }) => runStarts.at(-1)!);
   const times: bigint[] = [];

@@ -57,6 +57,7 @@ import { type SeriesOrder, type SourceRuns, sortSeries, sourceOrder } from './se
 import { gatherSlice, type SealContext } from './slices.ts';
 import {
   allRows,
+  dividedAt,
   rowAt,
   rowsInPart,
   rowsInSpan,
@@ -182,9 +183,13 @@ class SealRun {
     // Rows that a statement takes out of an object are compacted like late rows if they return.
     const isExcerpt = job.named?.selection === 'these' || job.named?.selection === 'updated';
     const slot = keepsOrder && !isExcerpt ? replaced[0]?.slot : undefined;
-    const spans = await timeSpans(sources, slot ? 1 : objectsFor(weight, job.objectRowsMax));
+    const spans = await this.#spansOf(sources, slot ? 1 : objectsFor(weight, job.objectRowsMax));
     if (keepsOrder && spans.length === 1) return await this.#rewrite(only, slot ?? UNSPLIT);
     for (const span of spans) await this.#merge(await allInSpan(sources, span), UNSPLIT);
+  }
+
+  async #spansOf(sources: readonly RowSource[], count: number): Promise<readonly TimeSpan[]> {
+    return await dividedAt(this.#job.boundary, sources, await timeSpans(sources, count));
   }
 
   async #writeByKey(slots: readonly Slot[]): Promise<void> {
@@ -209,7 +214,7 @@ class SealRun {
     const sorted = generation.withRuns(runs);
     const rows = sorted.runStarts.at(-1)!;
     if (slots === undefined) {
-      for (const span of await timeSpans([sorted], objectsFor(rows, objectRowsMax)))
+      for (const span of await this.#spansOf([sorted], objectsFor(rows, objectRowsMax)))
         await this.#writeSorted(await rowsInSpan(sorted, span), UNSPLIT);
       return;
     }

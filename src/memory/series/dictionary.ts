@@ -81,8 +81,9 @@ export class Dictionary {
   /** The current strings, for a snapshot. */
   root(): SnapshotDescriptor['dictionary'] {
     const { directory, size } = this;
+    const root = { directory, size, longestBytes: this.#strings.longestBytes };
     const gaps = this.#strings.gaps();
-    return gaps === undefined ? { directory, size } : { directory, size, gaps };
+    return gaps === undefined ? root : { ...root, gaps };
   }
 
   intern(text: string, columnId?: number): number {

@@ -84,6 +84,7 @@ class Group {
 export class InternTable {
   /** One more than the highest id. */
   size = 0;
+  longestBytes = 0;
   #count = 0;
   #pages = 0;
   readonly #shared = new Group();
@@ -142,6 +143,7 @@ export class InternTable {
     entries[at] = group.block + (group.filledBytes >>> OFFSET_BITS);
     entries[at + 1] = (length << OFFSET_BITS) | (from & OFFSET_MASK);
     group.filledBytes += length;
+    if (length > this.longestBytes) this.longestBytes = length;
 
     if (this.#unmoved > 0) this.#rehashSome();
     if (this.#count++ * 8 >= this.#slots.length * 3) this.#growSlots();

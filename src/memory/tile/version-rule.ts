@@ -14,6 +14,9 @@
  * those of the same names, while all other measures and the version stay. This is how line protocol
  * treats the fields of a point. For rows of other versions, a point that only amending rows have
  * written has version 1.
+ *
+ * A negative version is the *id* of an appended row (ingest/row-conflicts.ts). Such a row replaces
+ * none, and repeats only one with the same id and value. For other rows, it has version 1 too.
  */
 import { compareHalves } from '../chunks/halves.ts';
 
@@ -32,7 +35,7 @@ export function amends({ lo, hi }: VersionHalves): boolean {
 
 /** The effective stored version, which rows other than amendments are compared with. */
 export function versionToBeat(stored: VersionHalves): VersionHalves {
-  return amends(stored) ? FIRST_VERSION : stored;
+  return amends(stored) || stored.hi < 0 ? FIRST_VERSION : stored;
 }
 
 /**
@@ -44,7 +47,8 @@ export function decideVersion(
   stored: VersionHalves,
   isSameValue: () => boolean,
 ): VersionDecision {
-  const { lo, hi } = versionToBeat(stored);
+  const isSameId = incoming.hi < 0 && incoming.hi === stored.hi && incoming.lo === stored.lo;
+  const { lo, hi } = isSameId ? stored : versionToBeat(stored);
   const order = compareHalves(incoming.lo, incoming.hi, lo, hi);
   if (order > 0) return 'store';
   if (order < 0) return 'lower-version';

@@ -16,7 +16,12 @@ import {
   rowsQuery,
 } from './change.ts';
 import { createdView } from './create-view.ts';
-import { analyseTableDefinition, type Definition, databaseNameOf } from './definitions.ts';
+import {
+  analyseTableDefinition,
+  type Definition,
+  databaseNameOf,
+  defaultRetention,
+} from './definitions.ts';
 import { notYet, syntaxError } from './errors.ts';
 import { lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
 import { analyseCreateTableAs, analyseInsert, type Insertion } from './insert.ts';
@@ -123,6 +128,7 @@ export function analyse(
 ): AnalysedStatement {
   switch (statement.kind) {
     case 'create-database':
+    case 'alter-database':
     case 'drop-database':
     case 'show-create-database':
       return databaseStatement(statement, lookup);
@@ -132,9 +138,8 @@ export function analyse(
     case 'add-column':
       return { kind: 'definition', definition: analyseTableDefinition(statement, targets) };
     case 'create-table-as':
-      return analyseCreateTableAs(statement, targets, query(statement.query, lookup, 'table'));
     case 'insert':
-      return analyseInsert(statement, targets, (node) => query(node, lookup, 'table'));
+      return insertion(statement, lookup, targets);
     case 'query-statement':
       return query(statement.query, lookup, 'client');
     case 'show-databases':
@@ -193,6 +198,18 @@ export function analyse(
   }
 }
 
+function insertion(
+  statement: ast.Insert | ast.CreateTableAs,
+  lookup: SchemaLookup,
+  targets: SchemaLookup,
+): AnalysedStatement {
+  const analysis = new Analysis(lookup);
+  const sourceOf = (node: ast.Query) => query(node, lookup, 'table', analysis);
+  return statement.kind === 'insert'
+    ? analyseInsert(statement, targets, sourceOf, analysis)
+    : analyseCreateTableAs(statement, targets, sourceOf(statement.query), analysis);
+}
+
 function databaseStatement(
   statement: ast.DatabaseStatement,
   lookup: SchemaLookup,
@@ -203,7 +220,8 @@ function databaseStatement(
     throw unknownDatabase(database, database, statement.database.at);
   }
   if (kind === 'show-create-database') return { kind, database };
-  return { kind: 'definition', definition: { kind, database, isConditional } };
+  const retention = defaultRetention(statement);
+  return { kind: 'definition', definition: { kind, database, isConditional, retention } };
 }
 
 function unload(statement: ast.Unload, lookup: SchemaLookup): AnalysedStatement {
@@ -242,8 +260,12 @@ function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): Ana
   return query(countingQuery(statement as ast.Change), lookup, 'client');
 }
 
-function query(node: ast.Query, lookup: SchemaLookup, destination: Destination): AnalysedQuery {
-  const analysis = new Analysis(lookup);
+function query(
+  node: ast.Query,
+  lookup: SchemaLookup,
+  destination: Destination,
+  analysis = new Analysis(lookup),
+): AnalysedQuery {
   const analysed = analyseQuery(node, { analysis });
   const { relation, columns } = resultColumns(analysed, destination, analysis, node.at);
   const parameters = inferParameters(relation, analysis.unbound);
@@ -300,7 +322,7 @@ function viewStatement(
     const { kind, isMaterialized, ifExists } = statement;
     return { kind: 'alter-table', table, change: { kind, isMaterialized, ifExists } };
   }
-  const change = createdView(statement, query(statement.query, lookup, 'view'), lookup);
+  const change = createdView(statement, (node) => query(node, lookup, 'view'), lookup);
   return { kind: 'alter-table', table, change };
 }
 
@@ -329,3 +351,6 @@ function inferParameters(
   if (types.size > 0) walk(relation, { expression });
   return [...types].map(([name, type]) => ({ name, type }));
 }
+
+export { binnedColumn, withInstantBins } from './bin-grids.ts';
+export type { TableField } from './schema-lookup.ts';

@@ -155,8 +155,10 @@ function measureNamed(
   const column =
     columns.find((each) => each.name === name) ?? columns.find((each) => sameName(each.name, name));
   if (column === undefined) throw analysisError(at, `Column '${name}' cannot be resolved`);
-  if (column.kind !== 'time' && column.kind !== 'measure_name') return column;
+  const isKey = column.kind === 'dimension' && (schema?.traits?.hasKey || column.stored);
+  if (column.kind !== 'time' && column.kind !== 'measure_name' && !isKey) return column;
   const advice = 'Copy the rows with INSERT … SELECT, and DELETE the old ones';
+  if (isKey) throw analysisError(at, `UPDATE cannot set the key column '${name}'. ${advice}`);
   throw analysisError(at, `UPDATE can set measures and dimensions, but not '${name}'. ${advice}`);
 }
 

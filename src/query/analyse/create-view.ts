@@ -5,11 +5,12 @@
  *     scan ─► filter ─► GROUP BY bin(time, width), other keys ─► HAVING ─► select list
  */
 import { VIEW_BIN_MS_MAX, VIEW_BIN_MS_MIN } from '../../base/limits/views.ts';
+import type { BinGrid } from '../../base/time/bins.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { CreateView, ViewColumn } from '../../catalog/api.ts';
 import type * as ast from '../parse/api.ts';
+import { binnedColumn, withInstantBins } from './bin-grids.ts';
 import { analysisError, type Location } from './errors.ts';
-import { EPOCH_BIN } from './functions/bin.ts';
 import type { SchemaLookup } from './schema-lookup.ts';
 import { retentionOf, tableProperties } from './table-properties.ts';
 import { subqueryOf, walk } from './tree.ts';
@@ -28,14 +29,17 @@ interface ViewQuery {
 
 const VIEW_PROPERTIES = ['retention', 'memory_retention', 'magnetic_retention'] as const;
 
-/** `query` is the statement's analysed query. Throws ValidationException. */
+/** Throws ValidationException. */
 export function createdView(
   statement: ast.CreateView,
-  query: ViewQuery,
+  analyseQuery: (node: ast.Query) => ViewQuery,
   lookup: SchemaLookup,
 ): CreateView {
   const { sql, ifExists, comment } = statement;
   const { at, body } = statement.query;
+  const instants = statement.isMaterialized && body.kind === 'select' && withInstantBins(body);
+  const { select = body, zones = [] } = instants || {};
+  const query = analyseQuery({ ...statement.query, body: select });
   if (query.parameters.length > 0) throw analysisError(at, 'A view cannot have parameters');
   const schema = lookup.schema?.();
   const common = {
@@ -54,7 +58,10 @@ export function createdView(
   }
   const { scan, aggregate } = checkedShape(statement.query, query.relation);
   const bin = binOf(query.relation, { scan, aggregate }, at);
-  const columns = checkedNames(storedColumns(query, { aggregate, bin: bin.column }, at), at);
+  const stored = checkedNames(storedColumns(query, { aggregate, bin: bin.column }, at), at);
+  const columns = stored.map((each, index) =>
+    zones[index] ? { ...each, zone: zones[index] } : each,
+  );
   const { database, table } = scan.table;
   const sourceColumns = usedColumns(query.relation, scan, aggregate);
   const properties = tableProperties(statement.properties, VIEW_PROPERTIES);
@@ -63,7 +70,7 @@ export function createdView(
     source: { database, table },
     sourceColumns,
     sourceMeasures: measuresIn(body.kind === 'select' ? body.where : undefined),
-    binMs: bin.widthMs,
+    ...bin.bins,
     ...retention,
   };
   return { ...common, columns, materialized };
@@ -89,7 +96,7 @@ interface Shape {
 }
 
 const NEEDS_BIN =
-  'must GROUP BY bin(time, width) with a constant width of days or less, no zone and no origin, and select that bin';
+  'must GROUP BY bin(time, width) or date_trunc(unit, time) with constant arguments, and select that bin';
 
 const CLAUSES: Partial<Record<Relation['kind'], string>> = {
   window: 'window functions',
@@ -135,29 +142,33 @@ function checkedShape({ body, with: named, at }: ast.Query, root: Relation): Sha
 function binOf(root: Relation, { scan, aggregate }: Shape, at: Location) {
   const time = scan.columns.find(({ source }) => source.kind === 'time')?.column.id;
   const keys = new Set(aggregate.keys.map(({ id }) => id));
-  const bins: { readonly column: ColumnId; readonly nanos: bigint }[] = [];
+  const bins: { readonly column: ColumnId; readonly grid: BinGrid }[] = [];
   walk(root, {
     relation(each) {
       for (const { column, expression } of each.kind === 'extend' ? each.additions : []) {
-        const nanos = keys.has(column.id) ? binWidth(expression, time) : undefined;
-        if (nanos !== undefined) bins.push({ column: column.id, nanos });
+        const binned = keys.has(column.id) && binnedColumn(expression, literalValue);
+        if (binned && binned.time === time) bins.push({ column: column.id, grid: binned.grid });
       }
     },
   });
   const [bin] = bins;
   if (bin === undefined) throw unsuitable(at, NEEDS_BIN);
-  const widthMs = Number(bin.nanos) / 1e6;
-  if (!Number.isInteger(widthMs) || widthMs < VIEW_BIN_MS_MIN || widthMs > VIEW_BIN_MS_MAX) {
+  const { nanos, months, zone, origin } = bin.grid;
+  const binMs = Number(nanos) / 1e6 + months * MONTH_MS;
+  const isWhole = Number.isInteger(binMs) && origin % 1_000_000n === 0n;
+  if (!isWhole || binMs < VIEW_BIN_MS_MIN || binMs > VIEW_BIN_MS_MAX) {
     throw unsuitable(at, 'needs a bin of whole milliseconds, from one second to 366 days');
   }
-  return { column: bin.column, widthMs };
+  const calendar = { months, zone, originMs: Number(origin / 1_000_000n) };
+  const isPlain = months === 0 && zone === 'UTC' && origin === 0n;
+  return { column: bin.column, bins: { binMs, ...(!isPlain && { calendar }) } };
 }
 
-function binWidth(expression: Expression, time: ColumnId | undefined): bigint | undefined {
-  if (expression.kind !== 'call' || expression.overload.id !== EPOCH_BIN) return undefined;
-  const [value, width] = expression.arguments;
-  if (value?.kind !== 'column' || value.column !== time) return undefined;
-  return width?.kind === 'literal' && typeof width.value === 'bigint' ? width.value : undefined;
+/** The average in the Gregorian calendar. */
+const MONTH_MS = 2_629_746_000;
+
+function literalValue(expression: Expression): unknown {
+  return expression.kind === 'literal' ? expression.value : undefined;
 }
 
 const STORED_TYPES: Partial<Record<SqlType['kind'], StoredType>> = {

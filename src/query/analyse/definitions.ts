@@ -3,6 +3,8 @@
  * decided by the catalog when the statement runs.
  */
 import { assertNever } from '../../base/assert.ts';
+import { FUTURE_DAYS_MAX } from '../../base/limits/write.ts';
+import type { Retention, TableTraits } from '../../catalog/api.ts';
 import type * as ast from '../parse/api.ts';
 import { analysisError } from './errors.ts';
 import { CATALOG, lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
@@ -20,7 +22,9 @@ import { retentionOf, type TableProperties, tableProperties } from './table-prop
 /** `isConditional` means that the statement has IF EXISTS or IF NOT EXISTS. */
 export type Definition =
   | {
-      readonly kind: 'create-database' | 'drop-database';
+      readonly kind: 'create-database' | 'alter-database' | 'drop-database';
+      /** The default retention of its tables. */
+      readonly retention?: Retention | undefined;
       readonly database: string;
       readonly isConditional: boolean;
     }
@@ -45,6 +49,7 @@ export interface NewTable {
   readonly columns: readonly TableColumn[];
   readonly comment: string | undefined;
   readonly properties: TableProperties;
+  readonly traits: TableTraits;
 }
 
 const ALTERABLE = [
@@ -53,6 +58,8 @@ const ALTERABLE = [
   'magnetic_retention',
   'magnetic_writes',
   'partition_key_required',
+  'append_only',
+  'future_window',
 ] as const;
 
 export function analyseTableDefinition(
@@ -76,12 +83,22 @@ export function analyseTableDefinition(
     }
     case 'add-column': {
       const { kind, isConditional } = statement;
-      const { ref: table } = existingTable(statement.table, lookup);
-      return { kind, table, column: tableColumn(declaredColumn(statement.column)), isConditional };
+      const { ref: table, traits } = existingTable(statement.table, lookup);
+      return { kind, table, column: addedColumn(statement.column, traits), isConditional };
     }
     default:
       return assertNever(statement, 'definition');
   }
+}
+
+function addedColumn(definition: ast.ColumnDefinition, traits: TableTraits = {}): TableColumn {
+  const declared = declaredColumn(definition);
+  const byDefault = traits.hasKey || traits.isLookup ? false : undefined;
+  const column = tableColumn({ ...declared, isDimension: declared.isDimension ?? byDefault });
+  if (column.kind !== 'dimension') return column;
+  if (traits.hasKey) throw analysisError(definition.at, 'A primary key cannot be extended');
+  if (column.type === 'varchar') return column;
+  throw analysisError(definition.at, 'A dimension that is added later must be varchar');
 }
 
 export function newTable(
@@ -96,20 +113,65 @@ export function newTable(
   if (lookup.database(table.database) === undefined) {
     throw unknownDatabase(table.database, `${table.database}.${table.table}`, statement.table.at);
   }
-  const properties = tableProperties(statement.properties);
+  const properties = propertiesOf(statement);
   retentionOf(properties);
-  const columns = tableColumns(declared, properties.dimensions, at);
+  const columns = tableColumns(declared, properties, at);
+  const traits = traitsOf(columns, properties, at);
   const { partitionKey, isPartitionKeyRequired } = properties;
   // As in CreateTable, the key may be a dimension that only later writes will add.
   const key = columns.find(({ name }) => name === partitionKey);
-  if (key !== undefined && key.kind !== 'dimension') {
-    throw analysisError(at, `The partition key '${key.name}' must be a dimension`);
+  if (partitionKey && (key || traits.hasKey) && key?.kind !== 'dimension') {
+    throw analysisError(at, `The partition key '${partitionKey}' must be a dimension`);
   }
   if (partitionKey === undefined && isPartitionKeyRequired !== undefined) {
     throw analysisError(at, 'partition_key_required needs a partition_key');
   }
   const kind = 'create-table';
-  return { kind, table, isConditional, columns, comment: comment?.value, properties };
+  return { kind, table, isConditional, columns, comment: comment?.value, properties, traits };
+}
+
+/** A PRIMARY KEY among the columns is the same as the property. */
+function propertiesOf(statement: ast.CreateTable | ast.CreateTableAs): TableProperties {
+  const properties = tableProperties(statement.properties);
+  const key = statement.kind === 'create-table' ? statement.primaryKey : undefined;
+  if (key && properties.primaryKey)
+    throw analysisError(statement.at, 'The primary key is set twice');
+  return key ? { ...properties, primaryKey: key.map(({ name }) => name) } : properties;
+}
+
+function traitsOf(
+  columns: readonly TableColumn[],
+  properties: TableProperties,
+  at: ast.Position,
+): TableTraits {
+  const { primaryKey, isAppendOnly = false, totalHours, magneticDays, memoryHours } = properties;
+  if (primaryKey?.length === 0) throw analysisError(at, 'A primary key needs a column');
+  if (primaryKey && isAppendOnly)
+    throw analysisError(at, 'A table with a primary key cannot be append-only');
+  const keyTypes = columns
+    .filter(({ kind }) => kind === 'dimension')
+    .flatMap(({ type }, id) =>
+      type === 'varchar' || type === 'double' ? [] : [[id, type] as const],
+    );
+  const traits = { hasKey: primaryKey !== undefined, isAppendOnly, keyTypes };
+  const time = columns.find(({ kind }) => kind === 'time')?.name;
+  if (time === undefined) {
+    if (totalHours ?? magneticDays ?? memoryHours ?? properties.futureHours)
+      throw analysisError(at, 'A table without a time column has no retention or future_window');
+    return { ...traits, isLookup: true };
+  }
+  // Whoever has not asked for a time column may keep any dates in it.
+  const isImplied = time !== 'time' && properties.timeColumn === undefined;
+  const { futureHours = isImplied ? 24 * FUTURE_DAYS_MAX : 0 } = properties;
+  return { ...traits, futureHours, ...(time !== 'time' && { timeName: time }) };
+}
+
+/** Returns the default retention that a statement gives to a database, if it gives one. */
+export function defaultRetention({
+  properties = [],
+}: ast.DatabaseStatement): Retention | undefined {
+  const { totalHours } = tableProperties(properties, ['retention']);
+  return totalHours === undefined ? undefined : retentionOf({ totalHours });
 }
 
 /** The name may be qualified by the catalog. */

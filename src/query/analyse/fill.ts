@@ -11,24 +11,26 @@
  *       EXCEPT SELECT keys, bin FROM groups)
  *
  * The time range comes from WHERE; an end that it leaves open comes from the groups of all series.
- * fill-values.ts then replaces the NULLs.
+ * fill-values.ts then replaces the NULLs. With LOOKBACK, the groups begin earlier than the range,
+ * and those before it are removed at the end.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
-import { literal } from './build.ts';
+import { conjunction, literal } from './build.ts';
 import { functionCall, resolveCall } from './calls.ts';
 import { checkSetOperations } from './complexity.ts';
 import { comparisonsIn, conjunctsOf } from './conditions.ts';
 import { columnExpression, type Environment, type QueryScope } from './environment.ts';
 import { analysisError } from './errors.ts';
+import { analyseExpression } from './expression.ts';
 import { isConstant, withFilledValues } from './fill-values.ts';
 import { FILL_BINS } from './functions/bin.ts';
 import type { Grouped, GroupedRows, Written } from './grouping.ts';
 import { operation } from './operators.ts';
 import { isCorrelated, outerColumns } from './outer-columns.ts';
 import { structuralKey } from './structural-key.ts';
-import { mapOperands, refersTo, subqueryOf } from './tree.ts';
+import { mapInputs, mapOperands, refersTo, subqueryOf } from './tree.ts';
 import type {
   AggregateCall,
   Column,
@@ -79,10 +81,12 @@ export function filled(options: FillOptions): Grouped {
   const series = relation.keys.filter(({ id }) => id !== bin.id);
   const values = relation.aggregates.map(({ column }) => column);
   const columns = [...series, bin, ...values];
-  const groups: Cte = { cte: analysis.cte(), relation, columns, correlated: false };
+  const range = timeRange(call, options);
+  const read = fill.lookback ? lookingBack(relation, call, fill.lookback, options) : relation;
+  const groups: Cte = { cte: analysis.cte(), relation: read, columns, correlated: false };
 
   const builder = new GridBuilder(groups, analysis, fill.at);
-  const rows = builder.withMissingRows(series, bin, timeRange(call, options), call);
+  const rows = builder.withMissingRows(series, bin, range, call);
   const keys = rows.columns.slice(0, series.length);
   const aggregates = rows.columns.slice(series.length + 1);
   const input: Relation = { kind: 'with', ctes: [groups], input: rows.relation };
@@ -102,8 +106,12 @@ export function filled(options: FillOptions): Grouped {
     ...calls.map(({ column }) => column),
   ];
   const replacements = new Map(columns.map(({ id }, at) => [id, outputs[at] as Column]));
+  const firstBin = fill.lookback &&
+    range.first && { ...call, arguments: call.arguments.with(0, range.first) };
+  const condition =
+    firstBin && operation('>=', [columnExpression(outputs[series.length]!), firstBin], fill.at);
   return {
-    relation: result.relation,
+    relation: condition ? { kind: 'filter', input: result.relation, condition } : result.relation,
     regroup: (expression, written) =>
       replaced(grouped.regroup(expression, written), replacements, written),
   };
@@ -148,6 +156,45 @@ function timeRange(bin: ExpressionOf<'call'>, { where, fill: { at } }: FillOptio
     return args.length > 1 ? functionCall({ name, args, at }) : args[0];
   };
   return { first: end('>', '+', 'greatest'), last: end('<', '-', 'least') };
+}
+
+/** Returns the groups with the lower bounds of WHERE moved back by the interval. */
+function lookingBack(
+  groups: Relation,
+  bin: ExpressionOf<'call'>,
+  node: ast.Expression,
+  options: FillOptions,
+): Relation {
+  const { where, env } = options;
+  const { at } = node;
+  const interval = analyseExpression(node, env);
+  const isInterval = interval.kind === 'literal' && interval.type.kind.startsWith('interval');
+  if (!isInterval || !(Number(interval.value) > 0))
+    throw analysisError(at, 'LOOKBACK takes a positive interval, such as 7d');
+  const { first, last } = timeRange(bin, options);
+  if (where === undefined || first === undefined)
+    throw analysisError(
+      at,
+      'LOOKBACK needs a WHERE clause with a constant start of the time range',
+    );
+  const time = assertDefined(bin.arguments[0], 'the time');
+  const others = conjunctsOf(where).filter((condition) => {
+    const bounds = comparisonsIn(condition, isConstant)?.filter(
+      ({ value, operator, constant }) =>
+        operator !== '<>' && isConstant(constant) && structuralKey(value) === structuralKey(time),
+    );
+    return bounds?.length !== (condition.kind === 'between' ? 2 : 1);
+  });
+  const condition = conjunction([
+    operation('>=', [time, operation('-', [first, interval], at)], at),
+    ...(last ? [operation('<=', [time, last], at)] : []),
+    ...others,
+  ])!;
+  const widened = (each: Relation): Relation =>
+    each.kind === 'filter' && each.condition === where
+      ? { ...each, condition }
+      : mapInputs(each, widened);
+  return widened(groups);
 }
 
 /** Builds the relations that read the groups. */

@@ -20,6 +20,7 @@ import type {
   ComputedColumn,
   Expression,
   Relation,
+  ScanColumn,
   UnnestedArray,
 } from './typed.ts';
 import { BIGINT, displayType, type SqlType, TIMESTAMP } from './types.ts';
@@ -178,20 +179,27 @@ function tableScan(
   { analysis }: QueryScope,
 ): AnalysedRelation {
   const schema = lookUpTable(analysis.lookup, database, table, at);
-  const columns = schema.columns.map((source) => ({
-    column: analysis.column(source.type),
-    source,
-  }));
-  const fields = columns.map(
-    ({ column, source }): Field => ({
-      name: source.name,
-      qualifier,
-      column,
-      origin: { table: schema.ref, name: source.name },
-    }),
-  );
-  const relation: Relation = { kind: 'scan', scan: analysis.scan(), table: schema.ref, columns };
-  return { relation, fields };
+  const columns: ScanColumn[] = [];
+  const additions: ComputedColumn[] = [];
+  const fields = schema.columns.map((shown): Field => {
+    const { name, type, stored: source = shown } = shown;
+    const column = analysis.column(source.type);
+    columns.push({ column, source });
+    const field = { name, qualifier, column, origin: { table: schema.ref, name } };
+    // Tools that know only Timestream's tables, and the server's own statements, say `time`.
+    if (source.name !== name) return { ...field, synonym: source.name };
+    if (source.type.kind === type.kind) return field;
+    const value = { kind: 'column', column: column.id, type: source.type } as const;
+    const typed = analysis.column(type);
+    additions.push({
+      column: typed,
+      expression: { kind: 'cast', mode: 'cast', type, value, isKey: true },
+    });
+    return { ...field, column: typed };
+  });
+  const input: Relation = { kind: 'scan', scan: analysis.scan(), table: schema.ref, columns };
+  if (additions.length === 0) return { relation: input, fields };
+  return { relation: { kind: 'extend', input, additions }, fields };
 }
 
 export function lookUpTable(

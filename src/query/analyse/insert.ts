@@ -8,6 +8,7 @@
 import { ServiceError } from '../../base/errors.ts';
 import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import type * as ast from '../parse/api.ts';
+import type { Analysis } from './analysis.ts';
 import { canCoerce } from './coercion.ts';
 import { existingTable, type NewTable, newTable } from './definitions.ts';
 import { analysisError } from './errors.ts';
@@ -17,6 +18,7 @@ import { sameName } from './scope.ts';
 import { BUILT_IN_COLUMNS, type TableColumn } from './table-columns.ts';
 import type { Column, ColumnId, ComputedColumn, Relation } from './typed.ts';
 import { displayType, type ResultColumn } from './types.ts';
+import { checkConflictKey, upsertedRows } from './upsert.ts';
 
 export interface Insertion {
   readonly table: TableRef;
@@ -24,6 +26,10 @@ export interface Insertion {
   readonly columns: readonly TableColumn[];
   /** Present for CREATE TABLE … AS. */
   readonly creates?: NewTable;
+  /** With `replace`, the rows are sorted by key, so that one which comes twice can be detected. */
+  readonly onConflict?: 'skip' | 'replace';
+  /** Whether the new rows are computed from those that they replace. */
+  readonly readsStored?: boolean;
   readonly returnsId: boolean;
 }
 
@@ -44,13 +50,14 @@ export function analyseInsert<Query extends Source>(
   statement: ast.Insert,
   targets: SchemaLookup,
   analyseQuery: (node: ast.Query) => Query,
+  analysis: Analysis,
 ): Analysed<Query> {
   const schema = existingTable(statement.table, targets);
   const stored = schema.columns.map(
     ({ name, kind, type }): TableColumn => ({ name, kind, type: type.kind as StoredType }),
   );
   const { names, query } = sourceOf(statement, analyseQuery);
-  const { at, returnsId } = statement;
+  const { at, returnsId, onConflict } = statement;
   const columns =
     names?.map((name) => listedColumn(name, stored)) ??
     impliedColumns(query, stored, schema.declaredNames?.());
@@ -58,15 +65,33 @@ export function analyseInsert<Query extends Source>(
     const counts = `${columns.length} columns (${namesOf(columns)}), but the query has`;
     throw analysisError(at, `INSERT expects ${counts} ${query.columns.length}`);
   }
-  checkColumns(columns, at);
+  checkColumns(columns, stored, at);
   const insertion = { table: schema.ref, columns, returnsId };
-  return { kind: 'insert', insertion, query: converted(query, columns, at) };
+  const rows = converted(query, columns, analysis, at);
+  if (onConflict === undefined) return { kind: 'insert', insertion, query: rows };
+  checkConflictKey(onConflict, schema);
+  if (onConflict.assignments === undefined)
+    return { kind: 'insert', insertion: { ...insertion, onConflict: 'skip' }, query: rows };
+  const values = columns.map((target, index) => ({ target, column: rows.columns[index]!.column }));
+  const proposed = { relation: rows.relation, values };
+  const upsert = upsertedRows({ ...statement, onConflict }, proposed, stored, analysis);
+  const { relation, readsStored } = upsert;
+  const written = upsert.values.map(({ target }) => target);
+  const outputs = upsert.values.map(({ target: { name }, column }) => {
+    return { name, type: column.type, column, aliased: false };
+  });
+  return {
+    kind: 'insert',
+    insertion: { ...insertion, columns: written, onConflict: 'replace', readsStored },
+    query: { ...rows, relation, columns: outputs, lastColumn: analysis.lastColumn },
+  };
 }
 
 export function analyseCreateTableAs<Query extends Source>(
   statement: ast.CreateTableAs,
   targets: SchemaLookup,
   query: Query,
+  analysis: Analysis,
 ): Analysed<Query> | { readonly kind: 'definition'; readonly definition: NewTable } {
   const { columns: names, returnsId, at } = statement;
   if (names !== undefined && names.length !== query.columns.length) {
@@ -82,9 +107,8 @@ export function analyseCreateTableAs<Query extends Source>(
   const creates = newTable(statement, declared, targets);
   if (!statement.hasData) return { kind: 'definition', definition: creates };
   const { table, columns } = creates;
-  checkColumns(columns, at);
   const insertion = { table, columns, creates, returnsId };
-  return { kind: 'insert', insertion, query: converted(query, columns, at) };
+  return { kind: 'insert', insertion, query: converted(query, columns, analysis, at) };
 }
 
 /**
@@ -125,7 +149,10 @@ function nameSelectedBy(item: ast.SelectItem): string | undefined {
 function columnNamed(name: string, stored: readonly TableColumn[]): TableColumn | undefined {
   const matches = (column: TableColumn): boolean => sameName(column.name, name);
   const exact = stored.find((column) => column.name === name);
-  return exact ?? stored.find(matches) ?? BUILT_IN_COLUMNS.find(matches);
+  const own = exact ?? stored.find(matches);
+  const time = stored.find(({ kind }) => kind === 'time');
+  if (own !== undefined || time === undefined) return own;
+  return sameName(name, 'time') ? time : BUILT_IN_COLUMNS.find(matches);
 }
 
 function listedColumn({ name, at }: ast.Identifier, stored: readonly TableColumn[]): TableColumn {
@@ -167,21 +194,19 @@ function inDescribedOrder(query: Source, stored: readonly TableColumn[]): readon
 }
 
 /** Rejects a list of columns with which no row could be stored. */
-function checkColumns(columns: readonly TableColumn[], at: ast.Position): void {
+function checkColumns(
+  columns: readonly TableColumn[],
+  stored: readonly TableColumn[],
+  at: ast.Position,
+): void {
   const names = new Set<string>();
   for (const { name } of columns) {
     if (names.has(name)) throw analysisError(at, `Column name '${name}' specified more than once`);
     names.add(name);
   }
-  const kinds = new Set(columns.map(({ kind }) => kind));
-  if (!kinds.has('time')) throw analysisError(at, 'Every row needs a value for the column time');
-  if (!kinds.has('dimension')) {
-    const text = "Every row needs a dimension, which is a varchar column such as 'all' AS series";
-    throw analysisError(at, text);
-  }
-  if (!kinds.has('multi') && !kinds.has('measure_value')) {
-    throw analysisError(at, `Every row needs a measure, and none is among: ${namesOf(columns)}`);
-  }
+  const time = stored.find(({ kind }) => kind === 'time');
+  if (time !== undefined && !names.has(time.name))
+    throw analysisError(at, `Every row needs a value for the column ${time.name}`);
 }
 
 /** A column keeps its type when its rows are gone, as after UNDO IMPORT. */
@@ -192,9 +217,9 @@ const DROP_ADVICE =
 function converted<Query extends Source>(
   query: Query,
   targets: readonly TableColumn[],
+  analysis: Analysis,
   at: ast.Position,
 ): Query {
-  let { lastColumn } = query;
   const additions: ComputedColumn[] = [];
   const numbers = new StoredNumbers(query.relation);
   const columns = query.columns.map((output, index) => {
@@ -211,7 +236,7 @@ function converted<Query extends Source>(
     const value = { kind: 'column', type: output.type, column: output.column.id } as const;
     const checked = type.kind === 'double' ? numbers.checked(value, at) : undefined;
     if (output.type.kind === type.kind) return output;
-    const column = { id: ++lastColumn, type };
+    const column = analysis.column(type);
     additions.push({
       column,
       expression: checked ?? { kind: 'cast', mode: 'coerce', type, value },
@@ -221,6 +246,7 @@ function converted<Query extends Source>(
   if (additions.length === 0) return query;
   const input: Relation = { kind: 'extend', input: query.relation, additions };
   const kept = [...new Map(columns.map(({ column }) => [column.id, column])).values()];
+  const { lastColumn } = analysis;
   return { ...query, relation: { kind: 'project', input, columns: kept }, columns, lastColumn };
 }
 

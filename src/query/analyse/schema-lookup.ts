@@ -5,6 +5,8 @@
  *
  * The analyser passes `TableRef` and `ColumnRef` through to the scan plans without reading them.
  */
+
+import type { TableTraits } from '../../catalog/api.ts';
 import type { Expression, Query } from '../parse/ast.ts';
 import type { SqlType } from './types.ts';
 
@@ -25,10 +27,21 @@ export interface ColumnRef {
   readonly type: SqlType;
 }
 
+/** A column as statements see it. */
+export interface TableField extends ColumnRef {
+  /** Present if it is stored under another name, or as the text of a dimension. */
+  readonly stored?: ColumnRef;
+}
+
 export interface TableSchema {
   readonly ref: TableRef;
   /** The columns in the order of `SELECT *`. */
-  readonly columns: readonly ColumnRef[];
+  readonly columns: readonly TableField[];
+  readonly traits?: TableTraits | undefined;
+  /** Whether rows have been appended beside others with the same key. */
+  readonly hasSlots?: boolean;
+  /** The table's only measure name. */
+  readonly defaultMeasureName?: string | undefined;
   /** Returns the names in the order of CREATE TABLE, if the table was created that way. */
   readonly declaredNames?: () => readonly string[] | undefined;
 }

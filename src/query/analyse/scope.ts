@@ -28,6 +28,8 @@ export interface Field {
   readonly origin?: ColumnOrigin;
   /** Whether AS or a column alias list gave the column its name. */
   readonly aliased?: boolean;
+  /** Another name for it, which counts only if no field of its scope has that name. */
+  readonly synonym?: string;
 }
 
 export interface Scope {
@@ -73,7 +75,12 @@ export function resolveField(
       qualifierFits(field, qualifier),
     );
     const exact = fields.filter((field) => field.name === name);
-    const found = exact.length > 0 ? exact : fields;
+    const isSynonym = (field: Field) =>
+      field.synonym !== undefined &&
+      sameName(field.synonym, name) &&
+      qualifierFits(field, qualifier);
+    const found =
+      exact.length > 0 ? exact : fields.length > 0 ? fields : level.fields.filter(isSynonym);
     if (distinctColumns(found) > 1)
       throw analysisError(at, `Column '${parts.join('.')}' is ambiguous`);
     if (found[0]) return found[0];

@@ -6,7 +6,9 @@
  *   magnetic_retention = INTERVAL '1' YEAR
  *   magnetic_writes = false
  *   partition_key = 'host'              partition_key_required = false
- *   dimensions = ARRAY['host']
+ *   dimensions = ARRAY['host']          primary_key = ARRAY['time', 'id']
+ *   time_column = 'day'                 lookup = true
+ *   append_only = true                  future_window = 7d
  */
 import { ServiceError, validation } from '../../base/errors.ts';
 import {
@@ -15,6 +17,7 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   MEMORY_RETENTION_HOURS_MAX,
 } from '../../base/limits/catalog.ts';
+import { FUTURE_DAYS_MAX } from '../../base/limits/write.ts';
 import type { Retention } from '../../catalog/api.ts';
 import { type Expression, type Property, parseExpression } from '../parse/api.ts';
 import { analysisError } from './errors.ts';
@@ -29,6 +32,11 @@ export interface TableProperties {
   readonly partitionKey?: string;
   readonly isPartitionKeyRequired?: boolean;
   readonly dimensions?: readonly string[];
+  readonly primaryKey?: readonly string[];
+  readonly timeColumn?: string;
+  readonly isLookup?: boolean;
+  readonly isAppendOnly?: boolean;
+  readonly futureHours?: number;
 }
 
 const DEFAULT_RETENTION: Retention = {
@@ -57,6 +65,16 @@ const READERS = {
   },
   partition_key_required: (property) => ({ isPartitionKeyRequired: flagOf(property) ?? true }),
   dimensions: (property) => (property.value ? { dimensions: namesOf(property) } : {}),
+  primary_key: (property) => (property.value ? { primaryKey: namesOf(property) } : {}),
+  time_column: (property) => {
+    const { value } = property;
+    if (value === undefined) return {};
+    if (value.kind !== 'string-literal') throw invalid(property, "a column, such as 'day'");
+    return { timeColumn: value.value };
+  },
+  lookup: (property) => (property.value ? { isLookup: flagOf(property) === true } : {}),
+  append_only: (property) => ({ isAppendOnly: flagOf(property) ?? false }),
+  future_window: (property) => ({ futureHours: property.value ? countOf(property, AHEAD) : 0 }),
 } satisfies Record<string, (property: Property) => TableProperties>;
 
 type PropertyName = keyof typeof READERS;
@@ -133,6 +151,11 @@ const DAYS: Unit = {
   expected: `a whole number of days from 1d to ${MAGNETIC_RETENTION_DAYS_MAX}d`,
 };
 
+const AHEAD: Unit = {
+  hours: 1,
+  max: 24 * FUTURE_DAYS_MAX,
+  expected: `a whole number of hours from 1h to ${FUTURE_DAYS_MAX}d`,
+};
 const HOUR_NANOS = 3_600_000_000_000;
 const YEAR_DAYS = 365;
 

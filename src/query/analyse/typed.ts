@@ -79,6 +79,8 @@ export type Expression = {
   | {
       readonly kind: 'cast';
       readonly mode: 'coerce' | 'cast' | 'try';
+      /** Present if the value is a dimension that holds the canonical text of the result. */
+      readonly isKey?: true;
       readonly value: Expression;
     }
   /** An operator of functions/operators.ts. The operands already have the types that it takes. */

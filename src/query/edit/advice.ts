@@ -1,5 +1,6 @@
 /** Adds hints to error messages that imitate Timestream's and do not say how to fix the query. */
 import { documentedFunctions, type SchemaLookup } from '../analyse/api.ts';
+import { equivalentFor } from './equivalents.ts';
 
 const NO_DATABASE = /session schema is not set$/;
 const UNKNOWN_DATABASE = /Requested database '(.+)' not found/;
@@ -10,33 +11,6 @@ const NO_RESULT = /A column of type (map|json|varbinary)\b.* cannot be returned/
 const TEXT_AS_NUMBER = /'[-+*/%]' cannot be applied to (?:varchar\S*, \w+|\w+, varchar\S*)$/;
 /** Maximum edit distance at which a name is suggested as a correction. */
 const EDIT_DISTANCE_MAX = 2;
-
-/** Maps function names from other databases to their equivalents here. */
-const EQUIVALENTS: Readonly<Record<string, string>> = {
-  charindex: 'strpos(text, part)',
-  date_bin: 'bin(time, 5m)',
-  dateadd: "date_add('day', 1, time)",
-  datediff: "date_diff('day', a, b)",
-  first: 'min_by(x, time)',
-  getdate: 'now()',
-  group_concat: "array_join(array_agg(x), ',')",
-  ifnull: 'coalesce(x, y)',
-  instr: 'strpos(text, part)',
-  isnull: 'coalesce(x, y)',
-  last: 'max_by(x, time)',
-  len: 'length(text)',
-  median: 'approx_percentile(x, 0.5)',
-  nvl: 'coalesce(x, y)',
-  percentile: 'approx_percentile(x, 0.5)',
-  str_to_date: "date_parse(text, '%Y-%m-%d')",
-  strftime: "date_format(time, '%Y-%m-%d')",
-  string_agg: "array_join(array_agg(x), ',')",
-  time_bucket: 'bin(time, 5m)',
-  to_char: "date_format(time, '%Y-%m-%d')",
-  to_date: "date_parse(text, '%Y-%m-%d')",
-  to_timestamp: "date_parse(text, '%Y-%m-%d')",
-  unix_timestamp: 'to_unixtime(time)',
-};
 
 const AS_TEXT: Readonly<Record<string, string>> = {
   json: 'json_format(x)',
@@ -56,6 +30,8 @@ export function adviceFor(
   sql: string,
   { columns, schema }: Names = { columns: [], schema: {} },
 ): string | undefined {
+  const equivalent = equivalentFor(message, sql);
+  if (equivalent !== undefined) return equivalent;
   if (NO_DATABASE.test(message)) return 'write the database before the table, as in plant.sensors';
   if (TEXT_AS_NUMBER.test(message)) return 'a dimension is text: write CAST(x AS double)';
   const column = NO_COLUMN.exec(message)?.[1];
@@ -71,10 +47,6 @@ export function adviceFor(
 }
 
 function aboutColumn(column: string, sql: string, names: Iterable<string>): string | undefined {
-  const [value, type, more] = column.split('::');
-  if (type && more === undefined && value !== 'measure_value') {
-    return `write CAST(${value} AS ${type})`;
-  }
   const near = nearName(column, names);
   if (near !== undefined) return didYouMean(near);
   const word = column.replace(/[^\w\s]/g, '\\$&');
@@ -85,7 +57,6 @@ function aboutColumn(column: string, sql: string, names: Iterable<string>): stri
 }
 
 function aboutFunction(name: string): string | undefined {
-  if (Object.hasOwn(EQUIVALENTS, name)) return `write ${EQUIVALENTS[name]}`;
   const names = documentedFunctions().flatMap(({ functions }) =>
     functions.map((each) => each.name),
   );

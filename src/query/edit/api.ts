@@ -5,6 +5,7 @@
  */
 export type { SchemaLookup } from '../analyse/api.ts';
 export { type DescribedColumn, describedColumn } from './described-column.ts';
+export { withEquivalent } from './equivalents.ts';
 export { caretAt, caretUnder, locateError, type Mistake, mistakeIn } from './mistake.ts';
 export {
   columnKind,

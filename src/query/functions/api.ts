@@ -2,9 +2,10 @@
  * The public interface of the SQL functions: parsing dates, times and timestamps, unit lengths, the
  * text of doubles, and the translation of regular expressions for DuckDB.
  */
-export { UNIT_NANOS } from './calendar.ts';
+export { UNIT_NANOS } from '../../base/time/calendar.ts';
 export { DOUBLE_DIGITS, losesDigits } from './exact-digits.ts';
 export { formatDouble } from './format-double.ts';
+export { formatTimestamp } from './format-time.ts';
 export {
   PARSING,
   parseDate,

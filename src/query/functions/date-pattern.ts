@@ -7,7 +7,7 @@
  * has several kinds of date, an ISO week date takes precedence over a day of the year, and that
  * over month and day.
  */
-import type { TimeZone } from '../../import/api.ts';
+
 import {
   civilFromDays,
   dayOfYear,
@@ -20,7 +20,8 @@ import {
   nanosOf,
   SECONDS_PER_DAY,
   splitNanos,
-} from './calendar.ts';
+} from '../../base/time/calendar.ts';
+import type { TimeZone } from '../../import/api.ts';
 import { pad } from './format-time.ts';
 
 export type DateField =

@@ -3,7 +3,12 @@
  * zone. It is used by casts and by the result page encoder, which holds 64-bit values as two
  * halves.
  */
-import { civilFromDays, SECONDS_PER_DAY, splitCells, splitNanos } from './calendar.ts';
+import {
+  civilFromDays,
+  SECONDS_PER_DAY,
+  splitCells,
+  splitNanos,
+} from '../../base/time/calendar.ts';
 
 export function pad(value: number, width: number): string {
   return String(value).padStart(width, '0');

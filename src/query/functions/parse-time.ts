@@ -18,8 +18,8 @@ import {
   NANOS_PER_DAY,
   nanosOf,
   UNIT_NANOS,
-} from './calendar.ts';
-import { utcTime } from './zones.ts';
+} from '../../base/time/calendar.ts';
+import { utcTime } from '../../base/time/zones.ts';
 
 /**
  * Matches the parsing functions. Each has a variant, `try_fn_…`, that returns NULL instead of

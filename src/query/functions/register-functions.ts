@@ -1,6 +1,6 @@
 /** Makes all functions that are written in TypeScript callable from the SQL of an engine. */
 import type { Engine } from '../../engine/api.ts';
-import { binFunctions } from './bins.ts';
+import { binFunctions } from './bin-functions.ts';
 import type { SqlFunction } from './define-functions.ts';
 import { hashFunctions } from './hash-functions.ts';
 import { jsonCastFunctions, jsonFunctions } from './json-functions.ts';

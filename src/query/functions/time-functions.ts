@@ -15,7 +15,7 @@ import {
   NANOS_PER_DAY,
   nanosOf,
   UNIT_NANOS,
-} from './calendar.ts';
+} from '../../base/time/calendar.ts';
 import { printDate, readDate } from './date-pattern.ts';
 import { jodaPattern } from './date-pattern-joda.ts';
 import { mysqlPattern } from './date-pattern-mysql.ts';

@@ -7,7 +7,7 @@ import {
   isoDayOfWeek,
   isoWeek,
   splitNanos,
-} from './calendar.ts';
+} from '../../base/time/calendar.ts';
 import { printDate, readDate } from './date-pattern.ts';
 import { jodaPattern } from './date-pattern-joda.ts';
 import { mysqlPattern } from './date-pattern-mysql.ts';

@@ -1,15 +1,19 @@
 /** Functions of a `timestamp with time zone`, which they take as an instant and a zone. */
-import { binStart, instantsOf } from './bins.ts';
-import { checkedNanos, NANOS_PER_DAY, UNIT_NANOS } from './calendar.ts';
+import { binStart, gridOfUnit, instantsOf } from '../../base/time/bins.ts';
+import { checkedNanos, NANOS_PER_DAY } from '../../base/time/calendar.ts';
+import {
+  localTime,
+  offsetZoneName,
+  utcTime,
+  zoneName,
+  zoneOf,
+  zoneOffset,
+} from '../../base/time/zones.ts';
 import { printDate } from './date-pattern.ts';
 import { defineFunctions } from './define-functions.ts';
 import { formatOffset, formatTimestamp } from './format-time.ts';
 import { attempt, writtenZone } from './parse-time.ts';
-import { addUnits, differenceIn, joda, MONTH_UNITS, truncateTo } from './time-functions.ts';
-import { localTime, offsetZoneName, utcTime, zoneName, zoneOf, zoneOffset } from './zones.ts';
-
-/** 5 January 1970. */
-const A_MONDAY = 4n * NANOS_PER_DAY;
+import { addUnits, differenceIn, joda, truncateTo } from './time-functions.ts';
 
 /** Whether the length of a unit depends on the clocks of a zone. */
 function isCalendarUnit(unit: string): boolean {
@@ -19,8 +23,7 @@ function isCalendarUnit(unit: string): boolean {
 export function truncateInZone(instant: bigint, zone: string, unit: string): bigint {
   const name = unit.toLowerCase();
   if (!isCalendarUnit(name) && name !== 'hour') return truncateTo(unit, instant);
-  const [nanos = 0n, months = 0] = [UNIT_NANOS.get(name), MONTH_UNITS[name]];
-  return binStart(instant, { nanos, months, zone, origin: name === 'week' ? A_MONDAY : 0n });
+  return binStart(instant, gridOfUnit(name, zone));
 }
 
 /**

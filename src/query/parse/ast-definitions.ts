@@ -3,6 +3,7 @@
  * them. They cannot follow EXPLAIN, so they are not part of `Statement`.
  */
 import type {
+  Assignment,
   Expression,
   Identifier,
   Node,
@@ -26,10 +27,11 @@ export type Definition =
 
 /** SCHEMA and DATABASE are synonyms. */
 export interface DatabaseStatement
-  extends Node<'create-database' | 'drop-database' | 'show-create-database'> {
+  extends Node<'create-database' | 'alter-database' | 'drop-database' | 'show-create-database'> {
   readonly database: QualifiedName;
   /** Whether the statement has IF EXISTS or IF NOT EXISTS. */
   readonly isConditional: boolean;
+  readonly properties?: readonly Property[];
 }
 
 interface NewTable {
@@ -41,6 +43,7 @@ interface NewTable {
 
 export interface CreateTable extends Node<'create-table'>, NewTable {
   readonly columns: readonly ColumnDefinition[];
+  readonly primaryKey?: readonly Identifier[];
 }
 
 export interface CreateTableAs extends Node<'create-table-as'>, NewTable {
@@ -87,7 +90,15 @@ export interface Insert extends Node<'insert'> {
   readonly table: QualifiedName;
   readonly columns: readonly Identifier[] | undefined;
   readonly query: Query;
+  readonly onConflict?: OnConflict;
   readonly returnsId: boolean;
+}
+
+export interface OnConflict extends Node<'on-conflict'> {
+  readonly key: readonly Identifier[] | undefined;
+  /** Undefined for DO NOTHING. It is empty for DO UPDATE without SET. */
+  readonly assignments: readonly Assignment[] | undefined;
+  readonly where: Expression | undefined;
 }
 
 export interface CreateView extends Node<'create-view'> {

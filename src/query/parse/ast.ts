@@ -177,6 +177,8 @@ export interface GroupBy extends Node<'group-by'> {
 /** An extension: FILL (method, …), with one method for all aggregates or one for each. */
 export interface Fill extends Node<'fill'> {
   readonly methods: readonly FillMethod[];
+  /** LOOKBACK: how far before the time range previous values are searched. */
+  readonly lookback?: Expression;
 }
 
 export type FillMethod = Node<'fill-previous'> | Node<'fill-linear'> | FillValue;

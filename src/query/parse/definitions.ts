@@ -2,26 +2,31 @@
  * Parses CREATE, DROP and INSERT, and the forms of ALTER TABLE that go with them, in Trino's
  * syntax.
  *
- *   CREATE {SCHEMA | DATABASE} [IF NOT EXISTS] name
+ *   CREATE {SCHEMA | DATABASE} [IF NOT EXISTS] name [WITH (property, …)]
+ *   ALTER {SCHEMA | DATABASE} name SET PROPERTIES property, …
  *   DROP {SCHEMA | DATABASE} [IF EXISTS] name [RESTRICT]
  *   SHOW CREATE {SCHEMA | DATABASE} name
- *   CREATE TABLE [IF NOT EXISTS] table (column, …) [COMMENT '…'] [WITH (property, …)]
+ *   CREATE TABLE [IF NOT EXISTS] table (column, … [, PRIMARY KEY (name, …)]) [COMMENT '…']
+ *     [WITH (property, …)]
  *   CREATE TABLE [IF NOT EXISTS] table [(name, …)] [COMMENT '…'] [WITH (property, …)]
  *     AS query [WITH [NO] DATA] [RETURNING mutation_id]
  *   DROP TABLE [IF EXISTS] table
  *   ALTER TABLE table {SET PROPERTIES property, … | ADD [COLUMN] [IF NOT EXISTS] column}
  *   ALTER TABLE table ALTER [COLUMN] name [SET DATA] TYPE type [USING expression]
- *   INSERT INTO table [(name, …)] query [RETURNING mutation_id]
+ *   INSERT INTO table [(name, …)] query [conflict] [RETURNING mutation_id]
  *
- *   column   : name type [NOT NULL] [COMMENT '…'] [WITH (property, …)]
+ *   conflict : ON CONFLICT [(name, …)] DO {NOTHING | UPDATE [SET name = expression, …] [WHERE …]}
+ *   column   : name type [NOT NULL] [PRIMARY KEY] [COMMENT '…'] [WITH (property, …)]
  *   property : name = {expression | DEFAULT}
  */
-import type { Identifier, StringLiteral } from './ast.ts';
+import type { Assignment, Identifier, StringLiteral } from './ast.ts';
 import type {
   ColumnDefinition,
+  CreateTable,
   DatabaseStatement,
   Definition,
   Insert,
+  OnConflict,
   Property,
   SetDataType,
 } from './ast-definitions.ts';
@@ -49,6 +54,7 @@ export function parseDefinition(cursor: Cursor): Definition | Insert | SetDataTy
       if (!cursor.isWord('CREATE', 1) || !cursor.isAnyWord(DATABASE, 2)) return undefined;
       return parseDatabaseStatement(cursor, 'show-create-database');
     case 'ALTER':
+      if (isDatabase) return parseDatabaseStatement(cursor, 'alter-database');
       return isTable ? parseAlterTable(cursor) : undefined;
     case 'INSERT':
       return cursor.isWord('INTO', 1) ? parseInsert(cursor) : undefined;
@@ -60,7 +66,7 @@ export function parseDefinition(cursor: Cursor): Definition | Insert | SetDataTy
 function parseDatabaseStatement(cursor: Cursor, kind: DatabaseStatement['kind']): Definition {
   const { at } = cursor.next();
   cursor.takeWord('CREATE');
-  cursor.next();
+  const { word } = cursor.next();
   const isDrop = kind === 'drop-database';
   const isConditional = isDrop
     ? takeIfExists(cursor)
@@ -70,7 +76,16 @@ function parseDatabaseStatement(cursor: Cursor, kind: DatabaseStatement['kind'])
     throw unsupported(cursor.at, 'CASCADE', 'Drop the tables of the database first.');
   }
   if (isDrop) cursor.takeWord('RESTRICT');
-  return { kind, database, isConditional, at };
+  const statement = { kind, database, isConditional, at };
+  if (kind === 'create-database' && cursor.isWord('WITH'))
+    return { ...statement, properties: parseProperties(cursor) };
+  if (kind !== 'alter-database') return statement;
+  if (!cursor.takeWord('SET')) {
+    const advice = 'Create another database, and move each table with ALTER TABLE … RENAME TO.';
+    throw unsupported(at, `ALTER ${word}`, advice);
+  }
+  cursor.expectWord('PROPERTIES');
+  return { ...statement, properties: cursor.list(parseProperty) };
 }
 
 function parseCreateTable(cursor: Cursor): Definition {
@@ -79,10 +94,10 @@ function parseCreateTable(cursor: Cursor): Definition {
   const isConditional = takeIfNotExists(cursor);
   const table = parseQualifiedName(cursor);
   const names = parseNames(cursor);
-  const columns = !names && cursor.isSymbol('(') ? cursor.enclosedList(parseColumn) : undefined;
+  const elements = !names && cursor.isSymbol('(') ? parseElements(cursor) : undefined;
   const comment = parseComment(cursor);
   const common = { table, isConditional, comment, properties: parseProperties(cursor), at };
-  if (columns !== undefined) return { kind: 'create-table', columns, ...common };
+  if (elements !== undefined) return { kind: 'create-table', ...elements, ...common };
   if (!cursor.takeWord('AS')) throw cursor.error("'(' and columns with types, or AS");
   const query = cursor.query();
   let hasData = true;
@@ -133,7 +148,28 @@ function parseInsert(cursor: Cursor): Insert {
   const table = parseQualifiedName(cursor);
   const columns = parseNames(cursor);
   const query = cursor.query();
-  return { kind: 'insert', table, columns, query, returnsId: parseReturning(cursor), at };
+  const conflict = cursor.isWord('ON') && { onConflict: parseOnConflict(cursor) };
+  const returnsId = parseReturning(cursor);
+  return { kind: 'insert', table, columns, query, ...conflict, returnsId, at };
+}
+
+function parseOnConflict(cursor: Cursor): OnConflict {
+  const { at } = cursor.next();
+  cursor.expectWord('CONFLICT');
+  const common = { kind: 'on-conflict', key: parseNames(cursor), at } as const;
+  cursor.expectWord('DO');
+  if (cursor.takeWord('NOTHING')) return { ...common, assignments: undefined, where: undefined };
+  if (!cursor.takeWord('UPDATE')) throw cursor.error('NOTHING or UPDATE');
+  const assignments = cursor.takeWord('SET') ? cursor.list(parseAssignment) : [];
+  const where = cursor.takeWord('WHERE') ? cursor.expression() : undefined;
+  return { ...common, assignments, where };
+}
+
+export function parseAssignment(cursor: Cursor): Assignment {
+  const { at } = cursor;
+  const column = parseIdentifier(cursor);
+  cursor.expectSymbol('=');
+  return { kind: 'assignment', column, value: cursor.expression(), at };
 }
 
 /** [(name, …)]. A parenthesis may also open a query or column definitions. */
@@ -142,23 +178,36 @@ function parseNames(cursor: Cursor): readonly Identifier[] | undefined {
   return cursor.isSymbol('(') && isList ? cursor.enclosedList(parseIdentifier) : undefined;
 }
 
-function parseColumn(cursor: Cursor): ColumnDefinition {
+function parseElements(cursor: Cursor): Pick<CreateTable, 'columns' | 'primaryKey'> {
+  const keys: (readonly Identifier[])[] = [];
+  const elements = cursor.enclosedList(() => {
+    if (cursor.takeWord('CONSTRAINT')) parseIdentifier(cursor);
+    if (!takePrimaryKey(cursor)) return [parseColumn(cursor, keys)];
+    keys.push(cursor.enclosedList(parseIdentifier));
+    return [];
+  });
+  const [primaryKey, second] = keys;
+  if (second !== undefined)
+    throw unsupported(second[0]!.at, 'A second primary key', 'Write PRIMARY KEY (a, b).');
+  return { columns: elements.flat(), ...(primaryKey && { primaryKey }) };
+}
+
+/** If the column is declared as the primary key, that is added to `keys`. */
+function parseColumn(cursor: Cursor, keys?: (readonly Identifier[])[]): ColumnDefinition {
   const { at } = cursor;
-  rejectConstraint(cursor);
   const name = parseIdentifier(cursor);
   const type = parseType(cursor);
+  if (keys && takePrimaryKey(cursor)) keys.push([name]);
   const isNotNull = cursor.takeWord('NOT');
   if (isNotNull) cursor.expectWord('NULL');
-  rejectConstraint(cursor);
+  if (keys && takePrimaryKey(cursor)) keys.push([name]);
   const comment = parseComment(cursor);
   const properties = parseProperties(cursor);
   return { kind: 'column-definition', name, type, isNotNull, comment, properties, at };
 }
 
-function rejectConstraint(cursor: Cursor): void {
-  if (!cursor.isWord('PRIMARY') || !cursor.isWord('KEY', 1)) return;
-  const advice = 'The key of a row is always its dimensions, measure_name and time.';
-  throw unsupported(cursor.at, 'PRIMARY KEY', advice);
+function takePrimaryKey(cursor: Cursor): boolean {
+  return cursor.isWord('KEY', 1) && cursor.takeWord('PRIMARY') && cursor.takeWord('KEY');
 }
 
 export function parseComment(cursor: Cursor): StringLiteral | undefined {

@@ -72,7 +72,9 @@ function parseGroupBy(cursor: Cursor): GroupBy | undefined {
 function parseFill(cursor: Cursor): Fill | undefined {
   const { at } = cursor;
   if (!cursor.takeWord('FILL')) return undefined;
-  return { kind: 'fill', methods: cursor.enclosedList(parseFillMethod), at };
+  const methods = cursor.enclosedList(parseFillMethod);
+  const lookback = cursor.takeWord('LOOKBACK') && { lookback: cursor.expression() };
+  return { kind: 'fill', methods, ...lookback, at };
 }
 
 function parseFillMethod(cursor: Cursor): FillMethod {

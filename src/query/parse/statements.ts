@@ -1,7 +1,6 @@
 /** Parses statements. Input that starts like no known statement is rejected at its first token. */
 import { quotedText } from '../../base/sql-quotes.ts';
 import type {
-  Assignment,
   Change,
   Expression,
   Identifier,
@@ -12,7 +11,7 @@ import type {
 } from './ast.ts';
 import type { AnyStatement } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
-import { parseDefinition, parseReturning } from './definitions.ts';
+import { parseAssignment, parseDefinition, parseReturning } from './definitions.ts';
 import { parseString } from './literals.ts';
 import { parseIdentifier, parseQualifiedName } from './names.ts';
 import { isQueryWord } from './parentheses.ts';
@@ -250,13 +249,6 @@ function parseUpdate(cursor: Cursor): Statement {
   const where = parseWhere(cursor);
   const returnsId = parseReturning(cursor);
   return { kind: 'update', table, assignments, where, isPermanent: false, returnsId, at };
-}
-
-function parseAssignment(cursor: Cursor): Assignment {
-  const { at } = cursor;
-  const column = parseIdentifier(cursor);
-  cursor.expectSymbol('=');
-  return { kind: 'assignment', column, value: cursor.expression(), at };
 }
 
 /**

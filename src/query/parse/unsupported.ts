@@ -7,9 +7,7 @@ import type { Cursor } from './cursor.ts';
 import { ParseError } from './lexer.ts';
 
 const POLICIES = 'Permissions are IAM policies: see `tessera user --help`.';
-const UPSERT =
-  'Use INSERT for new rows and UPDATE for stored ones. To replace rows, DELETE them first, or ' +
-  'write them with a higher Version.';
+const UPSERT = 'Use INSERT … ON CONFLICT DO UPDATE.';
 const NO_INDEXES =
   'Tables are indexed by time, dimensions and measure name automatically. With pandas.to_sql, ' +
   'pass index=False.';
@@ -35,10 +33,6 @@ const STATEMENTS: readonly (readonly [RegExp, string])[] = [
   [
     /^(CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE|TRIGGER)) /,
     'SHOW FUNCTIONS lists the built-in functions, and scheduled queries run SQL periodically.',
-  ],
-  [
-    /^(ALTER (?:SCHEMA|DATABASE)) /,
-    'Create another database, and move each table with ALTER TABLE … RENAME TO.',
   ],
   [/^(BEGIN|COMMIT|ROLLBACK) (?:$|;|WORK |TRANSACTION )/, NO_TRANSACTIONS],
   [/^(START TRANSACTION) /, NO_TRANSACTIONS],

@@ -4,6 +4,7 @@
  */
 export type { DirectResult, DirectRows } from './direct.ts';
 export { foldToNanos } from './fold.ts';
+export { type Probe, probeOf } from './join-keys.ts';
 export { seriesFiltersOf } from './kernel-filter.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
 export type { PlanContext } from './plan-context.ts';

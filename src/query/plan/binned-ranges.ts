@@ -1,8 +1,9 @@
 /** Translates a range on the start of a bin into the range of the times in those bins. */
-import { floorTo } from '../../base/arithmetic.ts';
-import { EPOCH_BIN } from '../analyse/functions/bin.ts';
+import { larger } from '../../base/arithmetic.ts';
+import { binCeiling, MONTH_MAX } from '../../base/time/bins.ts';
+import { binnedColumn } from '../analyse/api.ts';
 import type { RelationOf } from '../analyse/typed.ts';
-import { foldToNanos } from './fold.ts';
+import { fold } from './fold.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { SimplePredicate } from './predicate.ts';
 
@@ -16,17 +17,18 @@ export function binnedRanges(
   return predicates.flatMap((predicate): readonly SimplePredicate[] => {
     if (predicate.kind !== 'range') return [];
     const bin = relation.additions.find(({ column }) => column.id === predicate.column)?.expression;
-    if (bin?.kind !== 'call' || bin.overload.id !== EPOCH_BIN) return [];
-    const [time, interval] = bin.arguments;
-    if (time?.kind !== 'column') return [];
-    const width = interval && foldToNanos(interval, context);
-    if (width === undefined || width <= 0n) return [];
-    const { from, until } = predicate;
-    const roundedUp = (nanos: bigint): bigint => floorTo(nanos + width - 1n, width);
+    const { time, grid } = (bin && binnedColumn(bin, (each) => fold(each, context))) ?? {};
+    if (time === undefined || grid === undefined) return [];
+    // Near the ends of all time, the start of a bin may be no timestamp.
+    const reach = 4n * (grid.nanos + BigInt(grid.months) * MONTH_MAX) + MONTH_MAX;
+    const [from, until] = [predicate.from, predicate.until].map((nanos) =>
+      nanos !== undefined && larger(nanos, -nanos) + reach < 2n ** 63n ? nanos : undefined,
+    );
+    const roundedUp = (nanos: bigint): bigint => binCeiling(nanos, grid);
     const range = {
       ...(from !== undefined && { from: roundedUp(from) }),
       ...(until !== undefined && { until: roundedUp(until) }),
     };
-    return [{ kind: 'range', column: time.column, ...range }];
+    return [{ kind: 'range', column: time, ...range }];
   });
 }

@@ -8,14 +8,14 @@
  */
 
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
+import { type BinGrid, binStart } from '../../base/time/bins.ts';
+import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../../base/time/calendar.ts';
+import { zoneName } from '../../base/time/zones.ts';
 import { EPOCH_BIN, gridOfCall } from '../analyse/functions/bin.ts';
 import { type Constants, constantsFor } from '../analyse/functions/overload.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
-import { type BinGrid, binStart } from '../functions/bins.ts';
-import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
 import { addInZone, truncateInZone } from '../functions/zoned-functions.ts';
-import { zoneName } from '../functions/zones.ts';
 
 export function foldToNanos(expression: Expression, constants: Constants): bigint | undefined {
   const value = fold(expression, constants);

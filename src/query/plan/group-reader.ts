@@ -18,6 +18,8 @@
  */
 
 import { KERNEL_EXPRESSION_NODES_MAX } from '../../base/limits/query.ts';
+import { ALIGNED_OFFSETS_FROM, binAlignments } from '../../base/time/bins.ts';
+import { NANOS_PER_DAY } from '../../base/time/calendar.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
@@ -29,8 +31,6 @@ import type {
   ExpressionOf,
 } from '../analyse/typed.ts';
 import { BIGINT, BOOLEAN } from '../analyse/types.ts';
-import { ALIGNED_OFFSETS_FROM, binAlignments } from '../functions/bins.ts';
-import { NANOS_PER_DAY } from '../functions/calendar.ts';
 import { attempt } from '../functions/parse-time.ts';
 import { foldGrid, foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader } from './kernel-filter.ts';

@@ -21,6 +21,7 @@ import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf, undecided } from './predicate.ts';
 import { planScan, pushDown, type ScanPlan, scanColumns, scansOf } from './scan-plan.ts';
 import { trim } from './trim.ts';
+import { withTextKeys } from './typed-keys.ts';
 
 export interface QueryPlan {
   readonly relation: Relation;
@@ -42,7 +43,7 @@ export function planQuery(query: AnalysedQuery, context: PlanContext): QueryPlan
 export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): Steps<QueryPlan> {
   const outputs = query.columns.map((output) => output.column);
   const trimmed = trim(
-    query.relation,
+    context.fastPaths.allows('pruning') ? withTextKeys(query.relation) : query.relation,
     outputs.map((column) => column.id),
   );
   const demands = pushDown(trimmed, context);

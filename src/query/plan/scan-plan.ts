@@ -16,7 +16,8 @@
  *
  * A range on a computed `bin(t, width)` also restricts `t` to the whole bins that start in it.
  *
- * A condition `a.k = b.k` applies the predicates on either column to the other as well.
+ * A condition `a.k = b.k` applies the predicates on either column to the other as well, and
+ * its values if they are known (join-keys.ts).
  *
  * Other conditions are pushed down unchanged, but not as far, because they may be true for NULL:
  * through filters, projections, DISTINCT, inner joins, and to the preserved side of an outer join.
@@ -42,6 +43,7 @@ import type {
 import { candidatePredicates } from './asof-pruning.ts';
 import { binnedRanges } from './binned-ranges.ts';
 import type { ChosenKernel } from './choose-kernels.ts';
+import { KnownKeys } from './join-keys.ts';
 import type { Filters } from './kernel-filter.ts';
 import { addDefinitions, KernelInput } from './kernel-input.ts';
 import type { PlanContext } from './plan-context.ts';
@@ -58,6 +60,7 @@ import {
   sourcesOf,
   union,
 } from './predicate.ts';
+import { keyTexts } from './typed-keys.ts';
 
 export interface ScanColumnPlan {
   /** The column's name in the generated SQL. */
@@ -173,7 +176,7 @@ export function pushDown(
   relation: Relation,
   context: PlanContext,
 ): ReadonlyMap<ScanId, ScanDemand> {
-  const pusher = new Pusher(context);
+  const pusher = new Pusher(context, new KnownKeys(relation, context));
   pusher.push(relation, EVERYTHING);
   return pusher.scans;
 }
@@ -181,10 +184,12 @@ export function pushDown(
 class Pusher {
   readonly scans = new Map<ScanId, ScanDemand>();
   readonly #context: PlanContext;
+  readonly #keys: KnownKeys;
   /** The predicates of each use of a CTE, on the CTE's own columns. */
   readonly #uses = new Map<CteId, (readonly SimplePredicate[])[]>();
 
-  constructor(context: PlanContext) {
+  constructor(context: PlanContext, keys: KnownKeys) {
+    this.#keys = keys;
     this.#context = context;
   }
 
@@ -216,6 +221,7 @@ class Pusher {
         const predicates = [
           ...demand.predicates,
           ...binnedRanges(relation, demand.predicates, this.#context),
+          ...keyTexts(relation, () => closed(demand)),
         ];
         this.push(relation.input, { ...demand, predicates, definitions });
         return;
@@ -298,6 +304,7 @@ class Pusher {
       predicates: [
         ...demand.predicates,
         ...conjuncts.flatMap((conjunct) => predicatesOf(conjunct, this.#context)),
+        ...conjuncts.flatMap((conjunct) => this.#keys.predicatesOf(conjunct)),
       ],
       equalities: [
         ...demand.equalities,

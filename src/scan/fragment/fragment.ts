@@ -34,7 +34,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 15;
+export const FRAGMENT_FORMAT = 16;
 
 export type Fragment = RowsFragment | GroupsFragment;
 

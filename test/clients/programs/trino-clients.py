@@ -63,6 +63,13 @@ expected["time"] = expected["time"].dt.tz_convert(None)
 stored = pandas.read_sql("SELECT * FROM weather ORDER BY time", engine)[list(written.columns)]
 pandas.testing.assert_frame_equal(stored, expected, check_dtype=False, check_exact=True)
 
+gaps = pandas.DataFrame(
+    {"time": expected["time"][0], "device": [1, 2, 3], "level": [0.5, float("nan"), float("inf")]}
+)
+gaps.to_sql("gaps", engine, index=False, method="multi")
+stored = pandas.read_sql("SELECT time, device, level FROM gaps ORDER BY device", engine)
+pandas.testing.assert_frame_equal(stored, gaps, check_dtype=False)
+
 tokyo = datetime(2024, 5, 1, 7, tzinfo=ZoneInfo("Asia/Tokyo"))
 cursor.execute("SELECT time AT TIME ZONE 'Asia/Tokyo' FROM weather WHERE time = ?", (tokyo,))
 [[found]] = cursor.fetchall()

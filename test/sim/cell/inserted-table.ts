@@ -7,7 +7,33 @@
 import { INSERT_ABANDONED_MS } from '../../../src/base/limits/batch-load.ts';
 import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
 
-const BATCHES_PER_TABLE = 4;
+const BATCHES_PER_TABLE = 3;
+
+/** The kinds of table, with the time and the key of row `n` of a batch. */
+const KINDS: readonly {
+  readonly definition: string;
+  readonly keyOf: (now: string, batch: number) => string;
+  readonly conflict?: string;
+}[] = [
+  {
+    definition: "(time timestamp, host varchar, batch bigint COMMENT 'from 0')",
+    keyOf: (now, batch) => `${now} - n * 1ms, concat('${batch}-', CAST(n % 5 AS varchar))`,
+  },
+  {
+    definition: '(time timestamp, host varchar, batch bigint) WITH (append_only = true)',
+    keyOf: (now) => `bin(${now}, 1h) - n % 3 * 1ms, 'a'`,
+  },
+  {
+    definition: '(at timestamp, id integer, batch bigint, PRIMARY KEY (at, id))',
+    keyOf: (now, batch) => `${now} + (n - 100) * 1h, ${batch}`,
+    conflict: 'ON CONFLICT DO NOTHING',
+  },
+  {
+    definition: '(id integer PRIMARY KEY, batch bigint)',
+    keyOf: (_, batch) => `${batch} * 1000 + n`,
+    conflict: 'ON CONFLICT DO UPDATE',
+  },
+];
 /** The ways in which faults may stop a statement. Its rows are then in doubt. */
 const STOPPED = /being removed|No rows were stored|cancelled query|was stopped|ran for more than/;
 
@@ -23,6 +49,7 @@ export class InsertedTable {
   #sdk: SimSdk;
   /** The batches of each table. */
   readonly #tables: Batch[][] = [];
+  #kind = KINDS[0]!;
   #working: Promise<void> = Promise.resolve();
 
   constructor(sdk: SimSdk) {
@@ -34,8 +61,9 @@ export class InsertedTable {
   }
 
   async begin(): Promise<void> {
+    this.#kind = KINDS[this.#sdk.random.integer(KINDS.length)]!;
     const create = `CREATE TABLE IF NOT EXISTS ${nameOf(this.#tables.length)}
-      (time timestamp, host varchar, batch bigint COMMENT 'from 0')`;
+      ${this.#kind.definition}`;
     while ((await this.#execute(create)) === undefined);
     this.#tables.push([]);
   }
@@ -58,14 +86,13 @@ export class InsertedTable {
   }
 
   async #insert(): Promise<void> {
-    const { random, nowMs } = this.#sdk;
+    const { random } = this.#sdk;
     const name = nameOf(this.#tables.length - 1);
     const batches = this.#tables.at(-1)!;
     const batch: Batch = { rows: 1 + random.integer(250), state: 'in doubt' };
     const number = batches.push(batch) - 1;
     const outcome = await this.#execute(`INSERT INTO ${name}
-      SELECT from_milliseconds(${Math.floor(nowMs)} - n), concat('${number}-', CAST(n % 5 AS varchar)), ${number}
-      FROM UNNEST(sequence(1, ${batch.rows})) AS t(n) RETURNING mutation_id`);
+      ${this.#rowsOf(number, `sequence(1, ${batch.rows})`)} RETURNING mutation_id`);
     if (outcome === undefined) return;
     const { rows, mutation_id: id } = outcome.result;
     if (rows !== `${batch.rows}`)
@@ -76,12 +103,17 @@ export class InsertedTable {
     batch.state = undone === undefined ? 'in doubt' : 'undone';
   }
 
+  #rowsOf(batch: number, numbers: string): string {
+    const { keyOf, conflict = '' } = this.#kind;
+    const key = keyOf(`from_milliseconds(${Math.floor(this.#sdk.nowMs)})`, batch);
+    return `SELECT ${key}, ${batch} FROM UNNEST(${numbers}) AS t(n) ${conflict}`;
+  }
+
   async #insertInvalid(): Promise<void> {
     const batch: Batch = { rows: 201, state: 'in doubt' };
     const number = this.#tables.at(-1)!.push(batch) - 1;
     const sql = `INSERT INTO ${nameOf(this.#tables.length - 1)}
-      SELECT from_milliseconds(${Math.floor(this.#sdk.nowMs)} - n), IF(n <= 200, '${number}'), ${number}
-      FROM UNNEST(sequence(1, 201)) AS t(n)`;
+      ${this.#rowsOf(number, 'transform(sequence(1, 201), n -> nullif(n, 201))')}`;
     // After a retry by the client, its first attempt might still store rows.
     const sent = this.#sdk.call(
       'Query',

@@ -13,11 +13,12 @@ export function describeTable({ catalog }: Needs<'catalog'>): Handler {
     const { DatabaseName: database, TableName: table } = readRequest(body, REQUEST);
     context.caller.require('timestream:DescribeTable', tableResource({ database, table }));
     const entry = catalog.forAccount(context.accountId).table({ database, table });
-    const { formerNames } = entry.schema;
+    const { formerNames, traits } = entry.schema;
     return stringifyExact({
       Table: renderTable(entry, context),
       // An extension for imports, which must know the names that writes still accept.
       ...(formerNames.size > 0 && { FormerColumnNames: Object.fromEntries(formerNames) }),
+      ...(traits && { Traits: { ...traits } }),
       // Imports may then retype columns without values, unless a statement has declared them.
       ...(entry.hasUndoneImport && !entry.schema.declaredColumns && { HasUndoneImport: true }),
     });

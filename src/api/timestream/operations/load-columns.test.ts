@@ -95,8 +95,8 @@ test('an invalid record rejects only its own row', async () => {
       record(ONE),
     ]),
   );
-  expect(outcome).toMatchObject({ Stored: 1, Empty: 1 });
-  expect(outcome.Rejected.map(({ Row }: { Row: number }) => Row)).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
+  expect(outcome).toMatchObject({ Stored: 2, Empty: 1 });
+  expect(outcome.Rejected.map(({ Row }: { Row: number }) => Row)).toEqual([0, 1, 2, 3, 4, 5, 7]);
 });
 
 test('a caller needs the permission to write to the table', async () => {

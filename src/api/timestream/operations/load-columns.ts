@@ -4,14 +4,17 @@
  */
 import { ColumnLoads } from '../../../jobs/api.ts';
 import type { Handler, Needs } from '../operation.ts';
-import { readRequest } from '../shapes/shape.ts';
+import { readRequest, text } from '../shapes/shape.ts';
 import { BATCH_HEADER, loadBatches } from './load-batches.ts';
+
+const HEADER = { ...BATCH_HEADER, Origin: text({ min: 1, max: 4096 }), Positions: text() };
 
 export function loadColumns(deps: Needs<'catalog' | 'ingest'>): Handler {
   const loads = new ColumnLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Row',
-    readHeader: (line) => readRequest(line, BATCH_HEADER),
-    load: (_, batch) => loads.load(batch, batch.target()),
+    readHeader: (line) => readRequest(line, HEADER),
+    load: ({ Origin, Positions = '' }, batch) =>
+      loads.load({ ...batch, ...(Origin && { origin: { Origin, Positions } }) }, batch.target()),
   });
 }

@@ -9,7 +9,7 @@ import { ServiceError, validation } from '../../../base/errors.ts';
 import { SCALAR_TYPES } from '../../../catalog/api.ts';
 import type { Handler, Needs, RequestContext } from '../operation.ts';
 import { requireReports } from '../require-reports.ts';
-import { NAME, NEW_NAME } from '../shapes/names.ts';
+import { NAME } from '../shapes/names.ts';
 import { choice, integer, list, readRequest, required, structure, text } from '../shapes/shape.ts';
 import { TABLE_PROPERTIES, tablePropertiesFrom } from '../shapes/table.ts';
 import { TAGS, tagsFrom } from '../shapes/tag.ts';
@@ -20,7 +20,7 @@ const COUNT = required(integer({ min: 0 }));
 const RESTORE = { RestoreId: COUNT };
 const CREATE = {
   DatabaseName: NAME,
-  TableName: NEW_NAME,
+  TableName: NAME,
   Tags: TAGS,
   ...TABLE_PROPERTIES,
   /** A RestoredDefinition as JSON. */

@@ -35,6 +35,7 @@ const INVALID_TIME = 'Invalid time for record.';
 /** The batch has the error of the first invalid record. Only members may send version 0. */
 export function mergeRecords(decoded: DecodedWrite, versionMin: 0 | 1 = 1): RecordBatch {
   const batch = RecordBatch.take(decoded.databaseName, decoded.tableName);
+  batch.settings.rules = 'timestream';
   try {
     if (decoded.errors.length > 0) throw validation(decoded.errors[0]!.message);
     for (let row = 0; row < decoded.records; row++) mergeRecord(decoded, row, batch, versionMin);
@@ -79,7 +80,7 @@ function seriesOf({ dimensions, measureName }: DecodedWrite, row: number): Serie
       dimensionsError(set?.form.names ?? []) ?? 'Measure name is required for a record.',
     );
   const series = set.seriesOf(name);
-  if (series.form.error !== undefined) throw validation(series.form.error);
+  if (series.form.apiError !== undefined) throw validation(series.form.apiError);
   return series;
 }
 
@@ -123,7 +124,7 @@ function shapeOf({ measures }: DecodedWrite, row: number): MeasureShape {
     MERGED.set(own, { common, shape });
   }
   const shape = common.length > 0 ? MERGED.get(own)!.shape : own;
-  if (shape.error !== undefined) throw validation(shape.error);
+  if (shape.apiError !== undefined) throw validation(shape.apiError);
   return shape;
 }
 

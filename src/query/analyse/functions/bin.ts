@@ -1,6 +1,6 @@
 /**
  * The overloads of bin(). Only the one with a fixed width and no further argument is integer
- * arithmetic on the time; query/functions/bins.ts computes the others.
+ * arithmetic on the time; base/time/bins.ts computes the others.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { Expression } from '../typed.ts';

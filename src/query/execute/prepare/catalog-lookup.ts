@@ -7,6 +7,7 @@ import type { TableId } from '../../../base/brand.ts';
 import { type Action, type Caller, tableResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { LOAD_COLUMNS } from '../../../base/load-column.ts';
+import { SLOT_DIMENSION } from '../../../base/names.ts';
 import {
   type AccountState,
   isMaterialized,
@@ -22,7 +23,7 @@ import type {
 } from '../../analyse/schema-lookup.ts';
 import type { Expression } from '../../parse/api.ts';
 import { catalogView } from './catalog-views.ts';
-import { columnRef, declaredColumns, ViewExpansions } from './view-expansions.ts';
+import { columnRef, declaredColumns, fieldsOf, ViewExpansions } from './view-expansions.ts';
 
 /** A permission that a statement requires. */
 export type Use = readonly [action: Action, resource: string];
@@ -133,10 +134,14 @@ export class CatalogLookup implements SchemaLookup {
     }
     if (entry.view !== undefined && this.#viewsAs !== 'stored')
       return { ref, columns: declaredColumns(entry) };
-    const { columns } = entry.schema;
+    const { schema } = entry;
+    const columns = fieldsOf(schema);
     return {
       ref,
-      columns: (this.#hasLoads ? [...columns, ...HIDDEN_COLUMNS] : columns).map(columnRef),
+      columns: this.#hasLoads ? [...columns, ...HIDDEN_COLUMNS.map(columnRef)] : columns,
+      traits: schema.traits,
+      hasSlots: schema.dimensionId(SLOT_DIMENSION) !== undefined,
+      defaultMeasureName: schema.measures.size === 1 ? schema.measureNames[0] : undefined,
     };
   }
 

@@ -8,7 +8,15 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined, assertNever } from '../../../base/assert.ts';
 import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
-import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
+import { SLOT_DIMENSION } from '../../../base/names.ts';
+import {
+  type AccountState,
+  DEFAULT_MEASURE_NAME,
+  keyTypeOf,
+  type SchemaColumn,
+  shownColumns,
+  type TableEntry,
+} from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
   coalesced,
@@ -61,9 +69,12 @@ export function catalogRows(
     case 'show-mutations':
       return showMutations(state, entryOf(statement.table));
     case 'show-create-table':
-      return showCreateTable(entryOf(statement.table));
+      return showCreateTable(
+        entryOf(statement.table),
+        state.databases.get(statement.table.ref.database),
+      );
     case 'show-create-database':
-      return showCreateDatabase(statement.database);
+      return showCreateDatabase(lookup.state.databases.get(statement.database)!);
     case 'show-queries':
       return RUNNING_QUERIES;
     case 'show-members':
@@ -98,7 +109,7 @@ const DIMENSIONS = arrayOf(
 );
 
 function showMeasures(table: TableEntry, like: LikePattern | undefined): FixedResult {
-  const { measures, measureNames, dimensions } = table.schema;
+  const { measures, measureNames, dimensions, traits } = withFixedMeasure(table.schema);
   // The rows of a materialized view are stored under a measure name that its queries cannot see.
   const names = table.view ? [] : measureNames.filter(likeMatcher(like));
   return {
@@ -109,7 +120,9 @@ function showMeasures(table: TableEntry, like: LikePattern | undefined): FixedRe
     ],
     rows: names.map((name) => {
       const measure = measures.get(name);
-      const seen = (measure?.dimensionIds ?? []).map((id) => [dimensions[id] ?? '', 'varchar']);
+      const seen = (measure?.dimensionIds ?? [])
+        .filter((id) => dimensions[id] !== SLOT_DIMENSION)
+        .map((id) => [dimensions[id] ?? '', keyTypeOf(traits, id) ?? 'varchar']);
       return [name, measure?.type ?? '', seen];
     }),
   };
@@ -156,7 +169,7 @@ function descriptionOf({ schema, view }: TableEntry): readonly (readonly (string
       null,
     ]);
   }
-  return schema.columns.map(({ name, type, kind, comment = null }) => {
+  return shownColumns(schema).map(({ name, type, kind, comment = null }) => {
     return [name, type, ATTRIBUTE_TYPES[kind], comment];
   });
 }
@@ -281,4 +294,15 @@ function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
 function share(position: bigint): string {
   const value = Number(position) / Number(WHOLE_PLANE.spaceHi);
   return Number.isInteger(value) ? `${value}.0` : String(value);
+}
+
+/** The only measure name of a lookup table exists before its first row. */
+function withFixedMeasure(schema: TableEntry['schema']): TableEntry['schema'] {
+  if (!schema.traits?.isLookup) return schema;
+  const measure = {
+    name: DEFAULT_MEASURE_NAME,
+    type: 'multi',
+    dimensions: schema.dimensions,
+  } as const;
+  return schema.extended({ measures: [measure], attributes: [] });
 }

@@ -19,6 +19,7 @@ import {
   isMaterialized,
   kindOfTable,
   type MaterializedView,
+  shownColumns,
 } from '../../../catalog/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
@@ -369,8 +370,8 @@ function rowsOf(
   }
   let chars = 0;
   return tables.flatMap(({ database, name: table, schema, view }) =>
-    (view ?? schema).columns.map(({ name, type }, at) => {
-      const comment = schema.commentOn(name) ?? '';
+    (view?.columns ?? shownColumns(schema)).map(({ name, type }, at) => {
+      const comment = schema.commentOn(name === schema.traits?.timeName ? 'time' : name) ?? '';
       const displayed = type.replace(/^timestamp/, '$&(9)');
       const row = [database, table, name, displayed, String(at + 1), comment];
       for (const text of row) chars += text.length + SEPARATOR.length;

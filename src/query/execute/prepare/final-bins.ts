@@ -9,15 +9,16 @@ import {
   type MsRange,
   msRangeOf,
   overlaps,
-  wholeBins,
   without,
   withoutAll,
 } from '../../../base/ms-ranges.ts';
 import {
   type AccountState,
+  binsAround,
   finalBins,
   isMaterialized,
   liveBins,
+  longestBinMs,
   pendingBins,
   retentionHorizonMs,
   sealedSpans,
@@ -37,7 +38,7 @@ export function requireFinalBins(
   const source = view.materialization && state.tables.get(view.materialization.source);
   if (!isMaterialized(view) || source === undefined) return;
   const { materialization } = view;
-  const { binMs, finalBeforeMs } = materialization;
+  const { finalBeforeMs } = materialization;
   // The oldest tile begins long before any time at which it accepts rows.
   const writableMs = retentionHorizonMs(storedRetention(state, source), floorMs(nowNanos));
   const used: readonly MsRange[] = [
@@ -47,7 +48,7 @@ export function requireFinalBins(
     ...sealedSpans(state, source.id, [-Infinity, finalBeforeMs]).map(({ range }) => range),
   ];
   const following = withoutAll(
-    used.map((range) => wholeBins(range, binMs)),
+    used.map((range) => binsAround(range, materialization)),
     finalBins(materialization),
   );
   if (!overlaps(following, msRangeOf(fromTime, untilTime - 1n))) return;
@@ -56,7 +57,7 @@ export function requireFinalBins(
     ([from, until]) =>
       `${from === -Infinity ? '' : `AND time >= ${at(from)} `}AND time < ${at(until)}`,
   );
-  const hasFinalBins = finalBeforeMs > EARLIEST_MS + binMs;
+  const hasFinalBins = finalBeforeMs > EARLIEST_MS + longestBinMs(materialization);
   const advice = hasFinalBins ? `: add ${conditions.join(', or ')}` : ', and it has none';
   throw validation(
     "A materialized view follows its source, so change the source's rows instead. Only bins whose " +

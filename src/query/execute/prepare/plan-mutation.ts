@@ -144,7 +144,11 @@ export function planMutation(
       ...common,
       undoneLoad: target,
       request,
-      steps: [notReplacedSince(target, request), remove, restore],
+      steps: [
+        notReplacedSince(target, request),
+        { ...remove, isPermanent: lookup.stepOn !== undefined },
+        restore,
+      ],
     };
   }
   if (!table.schema.measures.has(target)) throw validation(`Measure '${target}' does not exist`);

@@ -8,8 +8,14 @@ import type { TableId } from '../../../base/brand.ts';
 import type { Action } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
+import { JOIN_PROBES_MAX } from '../../../base/limits/query.ts';
 import { runSteps, type Steps } from '../../../base/steps.ts';
-import { type AccountCatalog, type AlterTable, decideAlterTable } from '../../../catalog/api.ts';
+import {
+  type AccountCatalog,
+  type AlterTable,
+  decideAlterTable,
+  type TableEntry,
+} from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type {
   AlteredTable,
@@ -24,7 +30,13 @@ import type {
 } from '../../analyse/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
-import { type PlanContext, planQueryInSteps, type QueryPlan } from '../../plan/api.ts';
+import {
+  type PlanContext,
+  type Probe,
+  planQueryInSteps,
+  probeOf,
+  type QueryPlan,
+} from '../../plan/api.ts';
 import { type WireType, wireType } from '../run/encoding/column-info.ts';
 import type { FixedResult } from '../run/fixed-pages.ts';
 import { UNLOAD_COLUMNS } from '../unload/files-task.ts';
@@ -41,6 +53,7 @@ import {
   mutationColumns,
   planMutation,
 } from './plan-mutation.ts';
+import { isExtensionOf } from './view-queries.ts';
 
 export interface PlanningDeps {
   /** The catalog of the caller's account. */
@@ -55,6 +68,8 @@ export interface PlanningDeps {
   readonly plans?: { inc(): void };
   /** The plan cache. Without it, every statement is planned from scratch. */
   readonly forms?: PlanCache;
+  /** Whether the caller handles ProbesNeeded. */
+  readonly runsProbes?: boolean;
   /** Provides the hot row counts for SHOW TILES. */
   readonly memory?: HotTiles;
   /** Set if the statement is a step that the server itself runs on this table or view. */
@@ -132,7 +147,18 @@ export function planStatement(sql: string, deps: PlanningDeps, now: bigint): Pla
 /** The result is based on the state of the catalog at the first step. */
 export function* planInSteps(
   sql: string,
-  { catalog, caller, schema, session, clock, forms, memory, plans, stepOn }: PlanningDeps,
+  {
+    catalog,
+    caller,
+    schema,
+    session,
+    clock,
+    forms,
+    memory,
+    plans,
+    stepOn,
+    runsProbes,
+  }: PlanningDeps,
   now: bigint,
 ): Steps<PlannedStatement> {
   plans?.inc();
@@ -184,7 +210,7 @@ export function* planInSteps(
   };
   const inner = innerOf(statement);
   const explained = statement.kind !== 'explain' ? undefined : statement.analyze ? 'run' : 'plan';
-  return {
+  const planned: PlannedQuery = {
     kind: 'query',
     nowNanos: now,
     fastPaths,
@@ -196,6 +222,30 @@ export function* planInSteps(
     ...(inner.kind === 'unload' && { unload: inner.unload }),
     ...(inner.kind === 'insert' && { insertion: inner.insertion }),
   };
+  if (runsProbes) requireProbes(planned);
+  return planned;
+}
+
+/** Thrown instead of a plan that the keys of lookup tables may prune (service/probed-joins.ts). */
+export class ProbesNeeded {
+  readonly planned: PlannedQuery;
+  readonly probes: readonly Probe[];
+
+  constructor(planned: PlannedQuery, probes: readonly Probe[]) {
+    this.planned = planned;
+    this.probes = probes;
+  }
+}
+
+function requireProbes(planned: PlannedQuery): void {
+  const { plan, query, lookup, fastPaths } = planned;
+  if (plan.scans.length < 2 || !fastPaths.allows('join_pruning')) return;
+  const small = plan.scans.filter(({ table }) => lookup.entry(table)?.schema.traits?.isLookup);
+  if (small.length === plan.scans.length) return;
+  const probes = small
+    .slice(0, JOIN_PROBES_MAX)
+    .flatMap(({ input }) => (input && probeOf(query, input)) ?? []);
+  if (probes.length > 0) throw new ProbesNeeded(planned, probes);
 }
 
 function changeStatement(
@@ -220,11 +270,19 @@ function reused(
 }
 
 /** Throws if the catalog would reject the change in its current state. */
-function alteration({ table, change }: AlteredTable, { state }: CatalogLookup): AlterTable {
-  const request = { ...table.ref, change };
-  const decision = decideAlterTable(state, request, 0);
+function alteration({ table, change }: AlteredTable, lookup: CatalogLookup): AlterTable {
+  const request = { ...table.ref, change: asExtension(change, lookup.entry(table.ref)) };
+  const decision = decideAlterTable(lookup.state, request, 0);
   if (decision instanceof Error) throw decision;
   return request;
+}
+
+/** Notes that a materialized view only gets further columns, which the catalog cannot tell. */
+function asExtension(change: AlterTable['change'], existing: TableEntry | undefined) {
+  const before = existing?.materialization && existing.view?.sql;
+  if (change.kind !== 'create-view' || !change.materialized || !before) return change;
+  if (!isExtensionOf(change.sql, before)) return change;
+  return { ...change, materialized: { ...change.materialized, extends: before } };
 }
 
 function innerOf(statement: AnalysedStatement): AnalysedStatement {

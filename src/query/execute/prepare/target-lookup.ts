@@ -11,6 +11,7 @@ import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 
 const ACTIONS: Readonly<Partial<Record<AnyStatement['kind'], readonly Action[]>>> = {
   'create-database': ['timestream:CreateDatabase'],
+  'alter-database': ['timestream:UpdateDatabase'],
   'drop-database': ['timestream:DeleteDatabase'],
   'show-create-database': ['timestream:DescribeDatabase'],
   'create-table': ['timestream:CreateTable'],
@@ -33,6 +34,8 @@ export function targetLookup(
   const own = ACTIONS[statement.kind];
   if (own === undefined) return undefined;
   const actions = [...more, ...own];
+  if (statement.kind === 'insert' && statement.onConflict?.assignments)
+    actions.push('timestream:UpdateRecords');
   if ('isConditional' in statement && 'database' in statement) {
     for (const action of actions) lookup.use(action, databaseResource(databaseNameOf(statement)));
   }

@@ -16,14 +16,18 @@ import {
   liveBins,
   type MaterializedView,
   type SchemaColumn,
+  type ShownColumn,
+  shownColumns,
   type TableEntry,
 } from '../../../catalog/api.ts';
+import type { TableField } from '../../analyse/api.ts';
 import type { ColumnRef, ExpandedView, SchemaLookup } from '../../analyse/schema-lookup.ts';
 import {
   isStillValid,
   materializedViewQuery,
   type PlannedView,
   plainViewQuery,
+  withZones,
 } from './view-queries.ts';
 
 export class ViewExpansions {
@@ -74,19 +78,21 @@ export class ViewExpansions {
           : undefined,
       table(database, table) {
         const isSource = !isOwn(database, table);
-        const { columns } = assertDefined(isSource ? source : view, 'the source').schema;
+        const columns = fieldsOf(assertDefined(isSource ? source : view, 'the source').schema);
         const visible = isSource
-          ? columns.filter(({ name }) => sourceColumns.includes(name))
+          ? columns.filter((each) => sourceColumns.includes((each.stored ?? each).name))
           : columns;
         const ref = {
           database,
           table,
           ...((isSource || includesExpired) && { includesExpired: true }),
         };
-        return { ref, columns: visible.map(columnRef) };
+        return { ref, columns: visible };
       },
     };
-    return { query: materializedViewQuery(planned, source, includesExpired), lookup };
+    const query = materializedViewQuery(planned, source, includesExpired);
+    // Expired bins are read only by the server itself, which needs instants.
+    return { query: includesExpired ? query : withZones(view, query), lookup };
   }
 
   #count(view: TableEntry): void {
@@ -95,7 +101,16 @@ export class ViewExpansions {
   }
 }
 
-export function columnRef({ name, kind, type }: SchemaColumn): ColumnRef {
+export function fieldsOf(schema: TableEntry['schema']): readonly TableField[] {
+  return shownColumns(schema).map((shown) => {
+    const { name, type, stored } = shown;
+    const field = columnRef(shown);
+    const isSame = name === stored.name && type === stored.type;
+    return isSame ? field : { ...field, stored: columnRef(stored) };
+  });
+}
+
+export function columnRef({ name, kind, type }: SchemaColumn | ShownColumn): ColumnRef {
   return { name, kind, type: { kind: type } };
 }
 

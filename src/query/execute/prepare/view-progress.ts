@@ -2,6 +2,7 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import {
   type AccountState,
+  binCount,
   type MaterializedView,
   pendingBins,
   sealedSpans,
@@ -13,7 +14,7 @@ import {
  */
 export function progressOf(state: AccountState, { materialization }: MaterializedView) {
   const pending = pendingBins(materialization);
-  const staleBins = sumOf(pending, ([from, until]) => (until - from) / materialization.binMs);
+  const staleBins = sumOf(pending, (range) => binCount(range, materialization));
   if (staleBins === 0) return { staleBins, progress: 1 };
   const spans = sealedSpans(state, materialization.source);
   const staleRows = sumOf(spans, ({ range: [first, end], rows }) => {

@@ -10,7 +10,7 @@
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { covers, type MsRange, overlaps, withoutAll } from '../../../base/ms-ranges.ts';
-import { quotedName } from '../../../base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import {
   type CatalogState,
   finalBins,
@@ -21,7 +21,7 @@ import {
   type TableEntry,
   type ViewColumn,
 } from '../../../catalog/api.ts';
-import { CATALOG } from '../../analyse/api.ts';
+import { CATALOG, withInstantBins } from '../../analyse/api.ts';
 import {
   type Expression,
   parseExpression,
@@ -49,6 +49,7 @@ export function isStillValid(
   if (!isMaterialized(view)) return false;
   const { hasNonFinite } = view.materialization;
   return (
+    view.view?.sql === planned.view?.sql &&
     hasNonFinite === planned.materialization.hasNonFinite &&
     !finalBins(view.materialization).some((bins) => overlaps(live, bins)) &&
     covers(live, liveBins(state, view))
@@ -95,6 +96,27 @@ export function materializedViewQuery(
   return { ...stored, body };
 }
 
+/** Gives the bin of a materialized view the zone that it has in the view's own query. */
+export function withZones({ view }: TableEntry, query: Query): Query {
+  const { columns } = assertDefined(view, 'a view');
+  if (columns.every(({ zone }) => zone === undefined)) return query;
+  const items = columns.map(({ name, zone }) => {
+    const column = quotedName(name);
+    return zone === undefined ? column : `at_timezone(${column}, ${quotedText(zone)}) AS ${column}`;
+  });
+  const from = { kind: 'derived-table', query, at: query.at } as const;
+  return { ...query, body: { ...selectOf(`SELECT ${items.join(', ')}`), from } };
+}
+
+/** Whether two queries of materialized views differ at most in further select items. */
+export function isExtensionOf(sql: string, before: string): boolean {
+  const [select, earlier] = [selectOf(sql), selectOf(before)];
+  const textOf = (node: Select) =>
+    JSON.stringify(node, (key, value) => (key === 'at' ? undefined : value));
+  const items = select.items.slice(0, earlier.items.length);
+  return textOf({ ...select, items }) === textOf(earlier);
+}
+
 /**
  * Returns the name under which queries see the time of a table or the bin of a materialized view.
  */
@@ -137,7 +159,7 @@ function sourceSelect(
 ): Select {
   const { sql, columns } = assertDefined(view.view, 'a view');
   const [select, { from: table }] = [
-    selectOf(sql),
+    withInstantBins(selectOf(sql)).select,
     selectOf(`SELECT 1 FROM ${qualifiedName(source)}`),
   ];
   assert(table !== undefined, 'a table');

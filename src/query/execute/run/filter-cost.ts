@@ -3,8 +3,8 @@
  * cells is not enough: a string can be 256 times as large as a number, and a filter can consist of
  * thousands of conditions.
  *
- * A condition tests each distinct string of a tile once. Snapshots do not record the lengths of
- * their strings, so each is assumed to have the maximum length.
+ * A condition tests each distinct string of a tile once. Each is assumed to have the maximum length
+ * of the Timestream API, or that of the tile's longest string if this is greater.
  */
 import { sumOf } from '../../../base/arithmetic.ts';
 import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
@@ -27,7 +27,7 @@ const EQUALITY_BYTES = 64;
 interface ScanSize {
   readonly rows: number;
   readonly series: number;
-  /** An upper bound on the distinct strings in one measure column. */
+  /** An upper bound on the distinct strings in one measure column. A long one counts as several. */
   readonly strings: number;
 }
 
@@ -47,7 +47,7 @@ export function filterBytes(
   const size = {
     rows: rowsOf(extents),
     series: sumOf(extents, ({ series }) => series),
-    strings: sumOf(sources, stringsIn),
+    strings: sumOf(sources, (source) => stringsIn(source) * lengthFactor(source)),
   };
   return (
     sumOf(seriesFilters, (filter) => seriesBytes(filter)) * size.series +
@@ -59,6 +59,13 @@ export function filterBytes(
 function stringsIn(source: FragmentSource): number {
   if (source.kind !== 'tile') return rowsOf(extentsOf([source]));
   return Math.min(source.tile.statistics.rows, source.tile.dictionary.size);
+}
+
+function lengthFactor(source: FragmentSource): number {
+  if (source.kind === 'generation') return 1;
+  if (source.kind === 'contest')
+    return Math.max(1, ...[...source.tiles, ...source.objects].map(lengthFactor));
+  return Math.max(1, (source.tile?.dictionary.longestBytes ?? 0) / MEASURE_VALUE_BYTES_MAX);
 }
 
 function rowFilterBytes(filter: RowFilter, size: ScanSize): number {

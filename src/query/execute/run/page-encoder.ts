@@ -2,6 +2,8 @@
  * Divides the rows of a result into pages, each in the encoding that its request asks for
  * (encoding/encodings.ts).
  */
+
+import { LONG_ROW_BYTES_MAX } from '../../../base/limits/query.ts';
 import type { ResultStream, VectorView } from '../../../engine/api.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
@@ -41,7 +43,12 @@ export class PageWriter {
     this.#spare = spare;
   }
 
-  async next({ rowsMax, bytesMax, encoding }: PageRequest): Promise<Omit<EncodedPage, 'progress'>> {
+  async next({
+    rowsMax,
+    bytesMax,
+    encoding,
+    hasLongRows,
+  }: PageRequest): Promise<Omit<EncodedPage, 'progress'>> {
     let position = await this.#next();
     // The first page of a result of one chunk is estimated.
     const rowsExpected = Math.min(position?.rows ?? 0, rowsMax);
@@ -54,6 +61,8 @@ export class PageWriter {
       const appended = page.append(position.vectors, position.row, until);
       rowCount += appended;
       position.row += appended;
+      if (rowCount === 0 && hasLongRows)
+        return await this.next({ rowsMax: 1, bytesMax: LONG_ROW_BYTES_MAX, encoding });
       if (rowCount === 0) throw new RunFailure('user', ROW_TOO_LARGE);
       if (position.row < until) break;
       if (position.row === position.rows) position = await this.#next();

@@ -84,6 +84,16 @@ describe('the cost of filters decides between the main thread and a worker', () 
     expect(isInPlace(sql, logs)).toBe(expected);
   });
 
+  it('few rows need a worker if their tile has long strings', () => {
+    const sql = `SELECT count(*) FROM iot.sensors WHERE ${LINE} LIKE '%timeout%' AND host = 'h1'`;
+    const { statement, release } = prepared(sql, logs);
+    const { dictionary } = ((statement as GroupsStatement).scan.sources[0] as TileSource).tile;
+    expect(dictionary.longestBytes).toBe('line 4999'.length);
+    Object.assign(dictionary, { longestBytes: 2 ** 20 });
+    expect(fitsInPlace(statement)).toBe(false);
+    release();
+  });
+
   it('a thousand conditions on few rows need a worker', () => {
     const conditions = Array.from({ length: 1000 }, (_, at) => `${VALUE} = ${at}`).join(' OR ');
     expect(isInPlace(`SELECT count(*) FROM iot.sensors WHERE ${conditions}`)).toBe(false);

@@ -22,6 +22,8 @@ import type { Work } from './statement.ts';
 export interface PageRequest {
   readonly rowsMax: number;
   readonly bytesMax: number;
+  /** Whether a larger row gets a page of its own, up to LONG_ROW_BYTES_MAX. */
+  readonly hasLongRows?: boolean;
   /** The default is Timestream JSON. */
   readonly encoding?: PageEncoding | undefined;
 }

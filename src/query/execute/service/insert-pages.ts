@@ -23,6 +23,7 @@ export interface InsertPagesOptions {
 const SOURCE_PAGE: PageRequest = {
   rowsMax: Number.MAX_SAFE_INTEGER,
   bytesMax: INSERT_PAGE_BYTES_MAX,
+  hasLongRows: true,
   encoding: 'values',
 };
 

@@ -18,11 +18,13 @@ import { randomId } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ManifestsNeeded } from '../../../tiles/api.ts';
-import type {
-  FixedStatement,
-  PlannedQuery,
-  PrepareOptions,
-  ValidatedStatement,
+import { withEquivalent } from '../../edit/api.ts';
+import {
+  type FixedStatement,
+  type PlannedQuery,
+  type PrepareOptions,
+  ProbesNeeded,
+  type ValidatedStatement,
 } from '../prepare/plan-statement.ts';
 import { LookupsNeeded, type PreparedStatement } from '../prepare/prepare-statement.ts';
 import {
@@ -39,6 +41,7 @@ import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
 import { isLong } from './long-statements.ts';
 import { OpenRuns } from './open-runs.ts';
+import { prepareProbed } from './probed-joins.ts';
 import { scanInsights } from './query-insights.ts';
 import type { QueryResult } from './query-result.ts';
 import { invalidToken, type QueryPage, QueryRun } from './query-run.ts';
@@ -153,6 +156,8 @@ class Queries implements LocalQueryService {
         rowsMax: request.maxRows ?? QUERY_ROWS_PER_PAGE_DEFAULT,
         bytesMax: pageBytesMax(request.encoding),
         encoding: request.encoding,
+        // Timestream refuses a row above the size of a page, but cannot store one either.
+        hasLongRows: hasStoredStrings(run.facts.columns),
       };
       return this.#result(run, await run.page(page, limits, wait?.over));
     } catch (error) {
@@ -204,7 +209,9 @@ class Queries implements LocalQueryService {
   }
 
   prepare(sql: string, caller: Caller, options?: PrepareOptions): Promise<ValidatedStatement> {
-    return this.#preparer.validate(sql, caller, options);
+    return this.#preparer.validate(sql, caller, options).catch((error) => {
+      throw withEquivalent(error, sql);
+    });
   }
 
   stop(): void {
@@ -253,6 +260,22 @@ class Queries implements LocalQueryService {
         isBusy,
         planned,
       );
+      return this.#join(request, prepared, startMs);
+    } catch (error) {
+      if (error instanceof ProbesNeeded) return await this.#beginProbed(request, error);
+      metrics.queries.inc({ outcome: 'refused' });
+      throw withEquivalent(error, request.sql);
+    }
+  }
+
+  async #beginProbed(request: QueryRequest, needed: ProbesNeeded): Promise<RunPage> {
+    const { metrics, clock } = this.#options;
+    const startMs = clock.elapsedMs();
+    try {
+      const prepared = await prepareProbed(needed, {
+        open: (plan) => this.#preparer.open(plan, request, request.signal(), this.#runs.isBusy),
+        pagesOf: (probe) => this.#pages.of(probe, { queryId: '', request }),
+      });
       return this.#join(request, prepared, startMs);
     } catch (error) {
       metrics.queries.inc({ outcome: 'refused' });
@@ -389,3 +412,11 @@ interface RunPage {
 const QUERY_ID_LENGTH = 56;
 /** Without MaxRows only the bytes of a page are limited. */
 const QUERY_ROWS_PER_PAGE_DEFAULT = Number.MAX_SAFE_INTEGER;
+
+/** Whether a row's size may be due to strings as they are stored, rather than to its query. */
+function hasStoredStrings(columns: QueryResult['columns']): boolean {
+  return (
+    columns.some((column) => 'origin' in column && column.type.kind === 'varchar') &&
+    columns.every(({ type: { kind } }) => kind !== 'array' && kind !== 'timeseries')
+  );
+}

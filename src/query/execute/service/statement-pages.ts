@@ -26,7 +26,7 @@ import {
   QUERY_QUEUE_MS_MAX,
 } from '../../../base/limits/query.ts';
 import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
-import { type Catalog, queryConcurrencyOf } from '../../../catalog/api.ts';
+import { type Catalog, lastUpsertOf, queryConcurrencyOf } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
@@ -229,9 +229,11 @@ export class StatementPages {
     const { queryId, request: sender } = context;
     const insertion = assertDefined(planned.insertion, 'an insertion');
     const tableId = planned.lookup.entry(insertion.table)?.id;
+    const { inserts } = planned.lookup.state;
+    const lastUpsert = tableId === undefined ? undefined : lastUpsertOf(inserts, tableId);
     const clientError = (error: unknown) => this.#options.clientError(error, queryId);
     return new InsertPages(source, {
-      request: { ...insertion, tableId, clientError, key: idempotencyKey(sender) },
+      request: { ...insertion, tableId, lastUpsert, clientError, key: idempotencyKey(sender) },
       queryId,
       sender,
       statements: assertDefined(this.#options.tableStatements, 'what inserts rows'),

@@ -132,6 +132,7 @@ export class StatementPreparer {
       schema: undefined,
       session: undefined,
       stepOn: undefined,
+      runsProbes: true,
       forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
@@ -144,8 +145,8 @@ export class StatementPreparer {
 
   /**
    * Prepares a statement over local rows. While other queries are running, each statement uses one
-   * thread: splitting it would cost more CPU time and delay the others. Throws ManifestsNeeded or
-   * LookupsNeeded.
+   * thread: splitting it would cost more CPU time and delay the others. Throws ManifestsNeeded,
+   * LookupsNeeded or, like all methods that plan a statement for the first time, ProbesNeeded.
    */
   prepare(request: StatementRequest, isBusy: boolean): PreparedStatement {
     return prepareStatement(request.sql, this.#depsFor(request, isBusy));
@@ -205,10 +206,24 @@ export class StatementPreparer {
     signal: AbortSignal,
   ): Promise<PreparedStatement> {
     const { sharing: _, ...deps } = this.#depsFor(request, true);
-    const alone = { ...deps, hasManyGroups: true };
-    if (this.#options.shared === undefined)
-      return await this.#local(request, signal, alone, planned);
-    return await this.#shared(request, signal, alone, planned);
+    return await this.#reopen(planned, request, signal, { ...deps, hasManyGroups: true });
+  }
+
+  /** Opens the scans of a plan. If that is out of date, the request is planned again. */
+  open(planned: PlannedQuery, request: StatementRequest, signal: AbortSignal, isBusy: boolean) {
+    return this.#reopen(planned, request, signal, this.#depsFor(request, isBusy));
+  }
+
+  #reopen(
+    planned: PlannedQuery,
+    request: StatementRequest,
+    signal: AbortSignal,
+    own: StatementDeps,
+  ) {
+    const deps = { ...own, runsProbes: false };
+    return this.#options.shared === undefined
+      ? this.#local(request, signal, deps, planned)
+      : this.#shared(request, signal, deps, planned);
   }
 
   #depsFor(request: StatementRequest, isBusy: boolean): StatementDeps {

@@ -15,6 +15,8 @@ export interface StatementSender {
 export interface InsertRequest extends Insertion {
   /** The table that the statement was analysed against. It is ignored if a table is created. */
   readonly tableId: TableId | undefined;
+  /** The id of the upsert into that table that had ended last when the statement was planned. */
+  readonly lastUpsert?: string | undefined;
   /** The id of this attempt, by which a rollback and UNDO IMPORT find the rows. */
   readonly loadId: string;
   /** The idempotency key, which all attempts share. Undefined if the client gave no token. */

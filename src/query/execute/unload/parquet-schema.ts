@@ -9,6 +9,8 @@
  *     row(a T, …)                          group with the fields
  *     timeseries(T)                        LIST of groups with `time` and `value`
  */
+
+import { splitCells } from '../../../base/time/calendar.ts';
 import {
   Int96Values,
   type Leaf,
@@ -21,7 +23,6 @@ import {
   TextValues,
 } from '../../../codecs/parquet/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
-import { splitCells } from '../../functions/calendar.ts';
 import { valueText } from './value-text.ts';
 
 interface SchemaPosition {

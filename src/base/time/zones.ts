@@ -1,10 +1,10 @@
 /**
  * Time zones in SQL: their names and offsets, and conversions between instants and local times.
  */
-import { floorDiv } from '../../base/arithmetic.ts';
-import { withPatternCache } from '../../base/text/pattern-cache.ts';
-import { fixedZone, zoneNamed } from '../../import/api.ts';
+import { floorDiv } from '../arithmetic.ts';
+import { withPatternCache } from '../text/pattern-cache.ts';
 import { checkedNanos } from './calendar.ts';
+import { fixedZone, zoneNamed } from './zone-name.ts';
 
 const SECOND = 1_000_000_000n;
 

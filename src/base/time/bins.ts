@@ -10,16 +10,20 @@
  *
  * A time belongs to the latest bin that starts at or before it, so bins never overlap.
  */
-import { floorDiv, floorTo } from '../../base/arithmetic.ts';
-import { FILL_BINS_MAX, FILL_ROWS_MAX } from '../../base/limits/query.ts';
-import type { TimeZone } from '../../import/api.ts';
-import { addMonthsToDays, checkedNanos, civilFromDays, NANOS_PER_DAY } from './calendar.ts';
-import { defineFunctions } from './define-functions.ts';
+import { floorDiv, floorTo } from '../arithmetic.ts';
+import {
+  addMonthsToDays,
+  checkedNanos,
+  civilFromDays,
+  NANOS_PER_DAY,
+  UNIT_NANOS,
+} from './calendar.ts';
+import type { TimeZone } from './time-zone.ts';
 import { zoneOf } from './zones.ts';
 
 const SECOND = 1_000_000_000n;
 const QUARTER_HOUR = 900n * SECOND;
-const MONTH_MAX = 31n * NANOS_PER_DAY;
+export const MONTH_MAX = 31n * NANOS_PER_DAY;
 
 /** Since 1980, the UTC offsets of all named zones have been multiples of a quarter of an hour. */
 export const ALIGNED_OFFSETS_FROM = 315_532_800n * SECOND;
@@ -50,6 +54,34 @@ export function binStart(time: bigint, grid: BinGrid): bigint {
   return binStart(change - 1n, grid);
 }
 
+/** Returns the first start of a bin that is not before the time. */
+export function binCeiling(time: bigint, grid: BinGrid): bigint {
+  const width = grid.nanos + BigInt(grid.months) * MONTH_MAX;
+  let start = binStart(time, grid);
+  for (let step = width; start < time; step *= 2n) start = binStart(time + step, grid);
+  while (start > time) {
+    const earlier = binStart(start - 1n, grid);
+    if (earlier < time) break;
+    start = earlier;
+  }
+  return start;
+}
+
+const UNIT_MONTHS: ReadonlyMap<string, number> = new Map([
+  ['month', 1],
+  ['quarter', 3],
+  ['year', 12],
+]);
+/** 5 January 1970. */
+const A_MONDAY = 4n * NANOS_PER_DAY;
+
+/** Returns the bins of date_trunc(). They have no width if the unit is unknown. */
+export function gridOfUnit(unit: string, zone: string): BinGrid {
+  const name = unit.toLowerCase();
+  const [nanos = 0n, months = 0] = [UNIT_NANOS.get(name), UNIT_MONTHS.get(name)];
+  return { nanos, months, zone, origin: name === 'week' ? A_MONDAY : 0n };
+}
+
 /**
  * Returns durations whose greatest common divisor divides the start of every bin. In a zone other
  * than UTC, that holds only for bins that start after ALIGNED_OFFSETS_FROM.
@@ -59,7 +91,7 @@ export function binAlignments({ nanos, months, zone, origin }: BinGrid): readonl
   return [months === 0 ? nanos : NANOS_PER_DAY, origin, ...ofZone];
 }
 
-function checkWidth({ nanos, months }: BinGrid): void {
+export function checkWidth({ nanos, months }: BinGrid): void {
   if (nanos <= 0n && months <= 0) throw new Error('bin interval must be positive');
 }
 
@@ -115,47 +147,4 @@ function changeBetween(from: bigint, to: bigint, zone: TimeZone): bigint {
     else high = middle;
   }
   return high * SECOND;
-}
-
-/** The starts of the bins from the one that contains `first` to the one that contains `last`. */
-function binsToFill(first: bigint, last: bigint, series: bigint, grid: BinGrid): readonly bigint[] {
-  checkWidth(grid);
-  if (first > last || series === 0n) return [];
-  // The estimate rejects a range that is far too long without listing its bins.
-  checkFillSize((last - first) / (grid.nanos + BigInt(grid.months) * MONTH_MAX) / 2n, series);
-  let start = binStart(last, grid);
-  const starts = [start];
-  while (start > first && starts.length <= FILL_BINS_MAX) {
-    start = binStart(start - 1n, grid);
-    starts.push(start);
-  }
-  checkFillSize(BigInt(starts.length), series);
-  return starts.reverse();
-}
-
-function checkFillSize(bins: bigint, series: bigint): void {
-  const advice = 'Use wider bins or a shorter time range.';
-  if (bins > FILL_BINS_MAX) {
-    throw new Error(`FILL cannot produce more than ${FILL_BINS_MAX} bins per series. ${advice}`);
-  }
-  if (bins * series > FILL_ROWS_MAX) {
-    throw new Error(
-      `FILL cannot produce more than ${FILL_ROWS_MAX} rows, and the query has ${series} series. ${advice}`,
-    );
-  }
-}
-
-export const binFunctions = defineFunctions({
-  'fn_bin_start(bigint, bigint, integer, varchar, bigint) -> bigint': (time, ...grid) =>
-    binStart(time, gridOf(grid)),
-  'fn_fill_bins(bigint, bigint, bigint, bigint, integer, varchar, bigint) -> bigint[]': (
-    first,
-    last,
-    series,
-    ...grid
-  ) => binsToFill(first, last, series, gridOf(grid)),
-});
-
-function gridOf([nanos, months, zone, origin]: [bigint, number, string, bigint]): BinGrid {
-  return { nanos, months, zone, origin };
 }

@@ -1,0 +1,32 @@
+/** Finds the records and states that release 0.4.0 would accept, but misread. */
+
+import { SLOT_DIMENSION } from '../base/names.ts';
+import type { CatalogState } from './catalog-state.ts';
+import type { AccountRecord } from './records.ts';
+
+/** Such a record has version 2, and waits until no member of that release runs. */
+export function needsVersion2(record: AccountRecord): boolean {
+  switch (record.kind) {
+    case 'database-created':
+    case 'database-updated':
+      return record.retention !== undefined;
+    case 'table-restore-started':
+      return record.definition.schema.traits !== undefined;
+    case 'table-updated':
+      return (record.traits ?? record.extended) !== undefined;
+    case 'view-created':
+      return record.materialization?.calendar !== undefined;
+    default:
+      return false;
+  }
+}
+
+export function needsSnapshot12({ tables, accounts }: CatalogState): boolean {
+  for (const { schema, materialization } of tables.values()) {
+    if (schema.traits || schema.dimensionId(SLOT_DIMENSION) !== undefined) return true;
+    if (materialization?.calendar || materialization?.isExtended) return true;
+  }
+  for (const { databases } of accounts.values())
+    for (const { retention } of databases.values()) if (retention) return true;
+  return false;
+}

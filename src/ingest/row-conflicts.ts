@@ -1,0 +1,137 @@
+/**
+ * Writes records for which a stored row with the same key is no error. They take the usual path,
+ * and those that the version rule rejects are written again:
+ *
+ *   skip      not at all
+ *   replace   with the next version
+ *   append    in a further slot
+ *
+ * A slot is a value of a hidden dimension, so storage and scans still see unique keys. An appended
+ * row has an id in place of a version, from which its slots follow:
+ *
+ *   attempt   0      1     2             3             …
+ *   slot      none   1.0   2.(id % 4)    3.(id % 16)
+ *
+ * Any n rows with one key thus take about log₄ n attempts, and slots in proportion to n. A row that
+ * is sent again has the same id and tries the same slots, so it finds itself.
+ */
+
+import { hash32 } from '../base/hash.ts';
+import { SLOT_DIMENSION } from '../base/names.ts';
+import { LOOKUP_TIME, type TableSchema } from '../catalog/api.ts';
+import { packStrings } from './batch/packed-strings.ts';
+import { RecordBatch } from './batch/record-batch.ts';
+import { Series, SeriesForm } from './batch/series.ts';
+import { keyedSeries } from './declared-key.ts';
+import type { RecordOutcome } from './record-outcomes.ts';
+import { MULTI } from './value-type.ts';
+
+type Store = (batch: RecordBatch) => Promise<readonly RecordOutcome[]>;
+
+/** Whether the batch can be stored as it is, which nearly all can. */
+export function isPlainWrite(batch: RecordBatch, { traits }: TableSchema): boolean {
+  if (batch.error !== undefined) return true;
+  if (batch.hasKeyless || batch.settings.onConflict !== undefined) return false;
+  return !(traits && (traits.isAppendOnly || traits.hasKey || traits.isLookup || traits.keyTypes));
+}
+
+/** Returns the number to which the positions of an origin's records are added for their ids. */
+export function firstIdOf(origin: string): bigint {
+  return (BigInt(hash32(origin) >>> 3) << 32n) | BigInt(hash32(origin, 1) >>> 0);
+}
+
+interface PendingRow {
+  readonly row: number;
+  readonly series: Series;
+  /** Present if the row is appended. */
+  readonly id: bigint | undefined;
+}
+
+const PACKED_SLOT = packStrings([SLOT_DIMENSION]);
+const ID_BITS = 62;
+
+export class ConflictingWrite {
+  readonly #batch: RecordBatch;
+  readonly #schema: TableSchema;
+  readonly #outcomes: RecordOutcome[] = [];
+
+  constructor(batch: RecordBatch, schema: TableSchema) {
+    this.#batch = batch;
+    this.#schema = schema;
+  }
+
+  /** Resolves with the outcome of each record. One that is skipped counts as repeated. */
+  async run(firstId: bigint, store: Store): Promise<readonly RecordOutcome[]> {
+    let pending = this.#admitted(firstId);
+    for (let attempt = 0; pending.length > 0; attempt++) {
+      const copy = this.#copy(pending, attempt);
+      const outcomes = await store(copy).finally(() => copy.release());
+      pending = pending.filter((each, at) => !this.#settle(each, outcomes[at]!));
+    }
+    return this.#outcomes;
+  }
+
+  #admitted(firstId: bigint): readonly PendingRow[] {
+    const batch = this.#batch;
+    const { isAppendOnly, hasKey, isLookup } = this.#schema.traits ?? {};
+    const appendsKeyless = !hasKey && batch.settings.onConflict === undefined;
+    const [{ position }, { places }] = [batch, batch.settings];
+    const pending: PendingRow[] = [];
+    for (let row = 0; row < batch.records; row++) {
+      const series =
+        isLookup && batch.shapes[row]!.type !== MULTI
+          ? 'A lookup table takes only multi-measure records.'
+          : keyedSeries(batch.series[row]!, this.#schema);
+      if (typeof series === 'string') this.#outcomes[row] = { kind: 'rejected', reason: series };
+      else if (isAppendOnly || (appendsKeyless && series.bytes === 0))
+        pending.push({
+          row,
+          series,
+          id: firstId + BigInt(places?.[position[row]!] ?? position[row]!),
+        });
+      else pending.push({ row, series, id: undefined });
+    }
+    return pending;
+  }
+
+  #copy(pending: readonly PendingRow[], attempt: number): RecordBatch {
+    const batch = this.#batch;
+    const isLookup = this.#schema.traits?.isLookup;
+    const copy = RecordBatch.take(batch.database, batch.table);
+    const settings = Object.assign(copy.settings, batch.settings);
+    settings.expectsConflicts = settings.onConflict !== undefined;
+    for (const { row, series, id } of pending) {
+      // All rows of a lookup table without a key conflict, so they skip the shared slots.
+      const level = isLookup && series.bytes === 0 ? attempt + ID_BITS : attempt;
+      const at = copy.addCopy(batch, row, id === undefined ? series : inSlot(series, id, level));
+      if (isLookup) copy.time.i64[at] = LOOKUP_TIME;
+      if (id !== undefined) copy.version.i64[at] = ~id;
+      settings.expectsConflicts ||= id !== undefined;
+    }
+    settings.isReported ||= settings.expectsConflicts;
+    return copy;
+  }
+
+  /** Returns false if the row needs another attempt. */
+  #settle({ row, id }: PendingRow, outcome: RecordOutcome): boolean {
+    const { settings, version } = this.#batch;
+    const isUnreported = outcome.kind === 'repeated' && !settings.isReported;
+    this.#outcomes[row] = isUnreported ? { kind: 'memory' } : outcome;
+    if (outcome.kind !== 'rejected' || outcome.existingVersion === undefined) return true;
+    if (id !== undefined) return false;
+    if (settings.onConflict === 'skip') this.#outcomes[row] = { kind: 'repeated' };
+    if (settings.onConflict !== 'replace') return true;
+    const next = outcome.existingVersion + 1n;
+    if (BigInt.asIntN(64, next) !== next) return true;
+    // If the caller retries the batch, the row then repeats itself instead of replacing itself.
+    version.i64[row] = next;
+    return false;
+  }
+}
+
+function inSlot(series: Series, id: bigint, level: number): Series {
+  if (level === 0) return series;
+  const slot = `${level}.${BigInt.asUintN(2 * (level - 1), id).toString(36)}`;
+  const form = SeriesForm.of(series.form.key + PACKED_SLOT);
+  return new Series(form, series.packedValues + packStrings([slot]));
+}

@@ -1,0 +1,62 @@
+/**
+ * Turns conditions on an integer key into conditions on the dimension that stores its text, which
+ * indexes and kernels understand.
+ */
+
+import { literal } from '../analyse/build.ts';
+import { mapInputs, mapOperands } from '../analyse/tree.ts';
+import type { ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
+import { VARCHAR } from '../analyse/types.ts';
+import type { SimplePredicate } from './predicate.ts';
+
+/** A range of integer keys up to this length is looked up key by key. */
+const RANGE_KEYS_MAX = 1000n;
+
+/** Returns the dimension from which the relation computes the integer key, if it does. */
+function textOf(relation: Relation, key: ColumnId) {
+  if (relation.kind !== 'extend') return undefined;
+  const cast = relation.additions.find(({ column }) => column.id === key)?.expression;
+  if (cast?.kind !== 'cast' || !cast.isKey || cast.type.kind !== 'bigint') return undefined;
+  return cast.value.kind === 'column' ? cast.value : undefined;
+}
+
+/** Rewrites `=` and IN in the filters that lie directly above a table. */
+export function withTextKeys(relation: Relation): Relation {
+  if (relation.kind !== 'filter' || relation.input.kind !== 'extend')
+    return mapInputs(relation, withTextKeys);
+  const rewrite = (condition: Expression): Expression => {
+    const { kind } = condition;
+    if (kind === 'and' || kind === 'or' || kind === 'not') return mapOperands(condition, rewrite);
+    const [key, ...options] = comparedIn(condition);
+    const text = key?.kind === 'column' && textOf(relation.input, key.column);
+    const values = text ? options.map((option) => option.kind === 'literal' && option.value) : [];
+    if (!text || !values.every((value) => typeof value === 'bigint')) return condition;
+    const texts = values.map((value) => literal(String(value), VARCHAR));
+    return { kind: 'in-list', type: condition.type, value: text, options: texts };
+  };
+  const filter = { ...relation, condition: rewrite(relation.condition) };
+  return mapInputs(filter, withTextKeys);
+}
+
+function comparedIn(condition: Expression): readonly Expression[] {
+  if (condition.kind === 'in-list') return [condition.value, ...condition.options];
+  return condition.kind === 'operation' && condition.operator === '=' ? condition.operands : [];
+}
+
+/** Returns the predicates on the relation's input that follow from those on its integer keys. */
+export function keyTexts(
+  relation: RelationOf<'project' | 'extend'>,
+  predicates: () => readonly SimplePredicate[],
+): readonly SimplePredicate[] {
+  if (relation.kind !== 'extend' || relation.input.kind !== 'scan') return [];
+  return predicates().flatMap((predicate): SimplePredicate | [] => {
+    const column = textOf(relation, predicate.column)?.column;
+    if (column === undefined) return [];
+    if (predicate.kind === 'one-of') return { ...predicate, column };
+    const { from, until } = predicate;
+    if (from === undefined || until === undefined || until - from > RANGE_KEYS_MAX) return [];
+    const length = Math.max(0, Number(until - from));
+    const values = Array.from({ length }, (_, at) => String(from + BigInt(at)));
+    return { kind: 'one-of', column, values };
+  });
+}
