@@ -10,6 +10,7 @@ import {
   lacksZone,
   type Mapping,
   type MappingHints,
+  type TableOptions,
   withFormerNames,
 } from '../../src/import/api.ts';
 import {
@@ -31,8 +32,6 @@ import {
   reloadSchema,
   schemaVersion,
   type TableColumn,
-  tablesOf,
-  whenKnown,
 } from '../server/schema.ts';
 import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
@@ -44,6 +43,7 @@ import { NOTHING, Progress, withRows } from './progress.tsx';
 import { NO_HINTS, Questions } from './questions.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
 import { rowSender } from './row-sender.ts';
+import { ensureTable, NewTableOptions } from './table-options.tsx';
 import { type FinishedImport, newLoadId, UndoImport } from './undo-import.tsx';
 
 /** The number of concurrent requests. */
@@ -88,6 +88,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
   const database = useSignal(likelyDatabase());
   const table = useSignal(nameOf(survey));
   const hints = useSignal(NO_HINTS);
+  const options = useSignal<TableOptions>({});
   const known = columnsOf(database.value, table.value);
   const history = useHistory(database.value, table.value, known);
   const renamed = history?.FormerColumnNames;
@@ -128,6 +129,13 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <TextField label="Database" text={database} />
         <TextField label="Table" text={table} />
       </div>
+      {known === undefined && (
+        <NewTableOptions
+          columns={survey.profile.columns.map(({ name }) => name)}
+          hints={hints}
+          options={options}
+        />
+      )}
       {history?.HasUndoneImport && (
         <p class="hint">
           An import into this table was undone, and its columns have kept their types. To give a
@@ -141,9 +149,10 @@ function Import({ survey }: { survey: DroppedFiles }) {
       <Apart apart={apart} />
       {questions.length === 0 && apart.value.isSettled && (
         <Sending
-          start={(controls) => {
+          start={async (controls) => {
+            await ensureTable(target, mapping, options.value);
             const batches = rowsOf(survey, mapping, apart.value.dimension);
-            return importRows(target, controls, imported.track(batches));
+            return await importRows(target, controls, imported.track(batches));
           }}
           show={() => {
             showNextFiles();
@@ -275,7 +284,10 @@ function guessOf(
   return surveyMapping(survey, {
     table: withFormerNames(table, from.renamed),
     measureName: from.name,
-    hints: from.hints,
+    hints:
+      known.length === 0
+        ? from.hints
+        : { ...from.hints, isLookup: !known.some(({ kind }) => kind === 'time') },
   });
 }
 
@@ -314,6 +326,7 @@ interface ZoneProps {
 
 /** Asks for the time zone of timestamps that have none. */
 function Zone({ survey, mapping: { time }, hints }: ZoneProps) {
+  if (time === undefined) return null;
   const own = zoneName('local');
   const profile = survey.profile.columns.find(({ name }) => name === time.column)?.profile;
   if (profile === undefined || !lacksZone(time, profile) || own === 'UTC') return null;
@@ -427,22 +440,12 @@ function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: s
   });
 }
 
-/** Imports the batches. Creates the database and the table if they do not exist. */
 async function importRows(
   to: Parameters<typeof rowSender>[0],
   { signal, onDone }: ImportControls,
   batches: ReturnType<typeof importBatches>,
 ): Promise<FinishedImport> {
   const { database, table } = to;
-  const target = { DatabaseName: database, TableName: table };
-  if (!databases.value?.includes(database)) {
-    await call('CreateDatabase', { DatabaseName: database });
-    await reloadSchema();
-  }
-  if (!(await whenKnown(() => tablesOf(database)))?.includes(table)) {
-    const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-    await call('CreateTable', { ...target, ...late });
-  }
   const sender = rowSender(to, signal);
   await writeBatches(batches, { connections: CONNECTIONS, sender, signal, onDone });
   // Do not switch to the table if the user has closed the dialog.

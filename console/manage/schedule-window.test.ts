@@ -58,3 +58,11 @@ describe('the statement is left alone, with a warning', () => {
     });
   });
 });
+
+test('the window follows the zone of the bins, and can be fitted again', () => {
+  const grid = "1d, 'Europe/Berlin'";
+  const end = `bin(@scheduled_runtime, ${grid})`;
+  const { statement } = fitWindow(grouped(`bin(time, ${grid})`), 'rate(1 hour)', NOW_MS);
+  expect(statement).toContain(`time >= bin(${end} - 1d, ${grid}) AND time < ${end}`);
+  expect(fitWindow(statement, 'rate(2 days)', NOW_MS).statement).toContain(`${end} - 2d, `);
+});

@@ -4,7 +4,8 @@
  *     time >= bin(@scheduled_runtime, WIDTH) - LOOKBACK AND time < bin(@scheduled_runtime, WIDTH)
  *
  * A run overwrites the rows that earlier runs wrote for the same bins, so both bounds must be bin
- * boundaries. The lookback must cover the longest gap between two runs, or bins are skipped.
+ * boundaries. The lookback must cover the longest gap between two runs, or bins are skipped. Bins
+ * in a time zone differ in length, so there the lower bound is put into a bin again.
  */
 import { longestGapMs, parseSchedule } from '../../src/base/schedule.ts';
 import { type Token, tokenize } from '../../src/query/parse/api.ts';
@@ -35,15 +36,20 @@ const WINDOW = new RegExp(
   String.raw`\btime\s*>=\s*${BOUND}\s*-\s*([\w.]+)\s+AND\s+time\s*<\s*${BOUND}(?!\s*[-+])`,
   'gi',
 );
+const ZONED_BIN = /(\bbin\([^()']*),\s*('[^']*')\s*\)/gi;
+const ZONED_WINDOW =
+  /time >= bin\(bin\(@scheduled_runtime, (\w+), '[^']*'\) - (\w+), \1, '[^']*'\) AND time < bin\(@scheduled_runtime, \1, '[^']*'\)/g;
 const CURRENT_TIME = ['AGO', 'NOW', 'CURRENT_TIMESTAMP', 'CURRENT_DATE'];
 const RISK =
   'Make sure that each run reads whole bins, or partial results overwrite complete ones.';
 
 /** Returns the condition that selects the bins ending within `lookbackMs` before a run. */
-export function windowCondition(widthMs: number, lookbackMs: number): string {
-  const end = `bin(@scheduled_runtime, ${intervalText(widthMs)})`;
+export function windowCondition(widthMs: number, lookbackMs: number, zone?: string): string {
+  const grid = intervalText(widthMs) + (zone === undefined ? '' : `, ${zone}`);
+  const end = `bin(@scheduled_runtime, ${grid})`;
   const wholeBinsMs = Math.max(1, Math.ceil(lookbackMs / widthMs)) * widthMs;
-  return `time >= ${end} - ${intervalText(wholeBinsMs)} AND time < ${end}`;
+  const start = `${end} - ${intervalText(wholeBinsMs)}`;
+  return `time >= ${zone === undefined ? start : `bin(${start}, ${grid})`} AND time < ${end}`;
 }
 
 /** A lookback that is longer than necessary is kept, because it picks up rows that arrive late. */
@@ -55,18 +61,24 @@ export function fitWindow(statement: string, expression: string, nowMs: number):
     return warn('The schedule is not a valid rate() or cron() expression.');
   const gapMs = longestGapMs(schedule, nowMs);
 
-  const lookbacks = [...statement.matchAll(WINDOW)].map(([, text = '']) => msOf(tokenize(text)));
+  const plain = statement.replaceAll(
+    ZONED_WINDOW,
+    'time >= @scheduled_runtime - $2 AND time < @scheduled_runtime',
+  );
+  const zones = [...plain.matchAll(ZONED_BIN)].map(([, , zone]) => zone);
+  const lookbacks = [...plain.matchAll(WINDOW)].map(([, text = '']) => msOf(tokenize(text)));
   if (lookbacks.length === 0 || !lookbacks.every((ms) => ms !== undefined)) {
     const example = windowCondition(HOUR_MS, gapMs);
     return warn(`The time window cannot be checked unless it has the form ${example}. ${RISK}`);
   }
-  const tokens = tokenize(statement.replaceAll(WINDOW, 'true'));
+  const tokens = tokenize(plain.replaceAll(WINDOW, 'true').replaceAll(ZONED_BIN, '$1)'));
   if (tokens.some(({ word }) => CURRENT_TIME.includes(word))) {
     return warn(`The statement uses the current time, which can cut through a bin. ${RISK}`);
   }
   const widths = binWidths(tokens);
   const hasOtherGroups = widths.length === 0 && tokens.some(({ word }) => word === 'GROUP');
-  if (hasOtherGroups || !widths.every((ms) => ms !== undefined)) {
+  const mixesZones = zones.length > 0 && (zones.length < widths.length || new Set(zones).size > 1);
+  if (hasOtherGroups || mixesZones || !widths.every((ms) => ms !== undefined)) {
     return warn(`The time window can only be fitted to bins such as bin(time, 1h). ${RISK}`);
   }
   if (widths.length === 0) {
@@ -76,9 +88,10 @@ export function fitWindow(statement: string, expression: string, nowMs: number):
   const condition = windowCondition(
     widths.reduce((a, b) => (a / greatestCommonDivisor(a, b)) * b),
     Math.max(gapMs, ...lookbacks),
+    zones[0],
   );
   const notice = `Each run computes whole bins, with this time window: ${condition}`;
-  return { statement: statement.replaceAll(WINDOW, condition), notice, isWarning: false };
+  return { statement: plain.replaceAll(WINDOW, condition), notice, isWarning: false };
 }
 
 /** The width of each `bin()` and `date_trunc()`; undefined where a window cannot be aligned to it. */

@@ -70,3 +70,9 @@ test('a band that a view has stored is read instead of being charted as two more
   );
   expect(statementOf({ ...ALL, how: 'max' }, shape)).toContain('max(flow__max) AS flow\nFROM');
 });
+
+test('days are those of the chosen zone', () => {
+  const daily: Built = { database: 'a', table: 'b', how: 'sum', every: '1d', filters: [] };
+  const shape = { dimensions: [], measures: ['v'], valueColumns: [] };
+  expect(statementOf(daily, shape, 'Asia/Tokyo')).toContain("bin(time, 1d, 'Asia/Tokyo')");
+});

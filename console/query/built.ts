@@ -75,12 +75,14 @@ export function timeFilterOf({ time = 'time' }: TableShape): string {
   return `${columnText(time)} BETWEEN from_milliseconds($__timeFrom) AND from_milliseconds($__timeTo)`;
 }
 
-export function statementOf(built: Built, shape: TableShape): string {
+/** Bins follow the clocks of the zone, which makes no difference below an hour. */
+export function statementOf(built: Built, shape: TableShape, zone = 'UTC'): string {
   const { database, table, by, every, measure } = built;
   const time = columnText(shape.time ?? 'time');
   const columns: string[] = [];
   if (every !== 'all') {
-    columns.push(`bin(${time}, ${every === 'auto' ? '$__interval_ms' : every}) AS ${time}`);
+    const local = zone === 'UTC' || /\d[sm]$/.test(every) ? '' : `, ${textOf(zone)}`;
+    columns.push(`bin(${time}, ${every === 'auto' ? '$__interval_ms' : every}${local}) AS ${time}`);
   }
   if (by !== undefined) columns.push(columnText(by));
   const isSingle = shape.valueColumns.length > 0;

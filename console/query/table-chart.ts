@@ -4,8 +4,18 @@ import type { TableName } from '../details/address.ts';
 import { grown, type TableGrowth } from '../schema/growth.ts';
 import { queryTexts } from '../server/query.ts';
 import { columnsOf, type TableColumn, viewKindOf, whenKnown } from '../server/schema.ts';
+import { zone, zoneName } from '../times.ts';
 import { type Built, type Filter, shapeOf, statementOf, type TableShape } from './built.ts';
-import { chosenTable, openText, runTexts, showNewest, tab, timeRange, view } from './tabs.ts';
+import {
+  builtOf,
+  chosenTable,
+  openText,
+  runTexts,
+  showNewest,
+  tab,
+  timeRange,
+  view,
+} from './tabs.ts';
 import { LAST_HOUR, PRESETS, type TimeRange } from './time-range.ts';
 
 /** The time range is widened if it would contain fewer rows than this. */
@@ -50,11 +60,17 @@ export async function drawTable(
 
 /** Generates the statement for the query builder's settings, and runs it. */
 export function showBuilt(built: Built, shape: TableShape): void {
-  const text = statementOf(built, shape);
+  const text = statementOf(built, shape, zoneName());
   openText(text);
   tab.value.built.value = { text, built, shape };
   runTexts([text]);
 }
+
+zone.subscribe(() => {
+  const shown = builtOf(tab.value);
+  if (shown && shown.text !== statementOf(shown.built, shown.shape, zoneName()))
+    showBuilt(shown.built, shown.shape);
+});
 
 export async function shapeOfTable({ database, table }: TableName): Promise<TableShape> {
   const columns = (await whenKnown(() => columnsOf(database, table))) ?? [];

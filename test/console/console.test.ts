@@ -237,9 +237,9 @@ describe('the console', () => {
     await place.selectOption('measure');
     await page.getByText('varchar').waitFor();
     await place.selectOption('dimension');
-    await page.getByLabel('Database').fill('no');
+    await page.getByLabel('Database').fill('n o');
     await page.getByRole('button', { name: 'Import 2 rows' }).click();
-    await page.getByRole('alert').getByText('length greater than or equal to 3').waitFor();
+    await page.getByRole('alert').getByText('characters that are not allowed').waitFor();
     await page.getByLabel('Database').fill('plant');
     await page.getByRole('button', { name: 'Import 2 rows' }).click();
     await page.getByText('1 row stored, 1 rejected').waitFor();
