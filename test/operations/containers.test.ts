@@ -116,7 +116,7 @@ test('the image runs as an unprivileged user, becomes healthy, and logs no secre
   const ready = await start(settings, command);
   expect(isHealthy({ TESSERA_PORT: port })).toBe(true);
   expect(query(ready).stdout).toContain('42');
-  expect(output).toContain(ready['AWS_ACCESS_KEY_ID']);
+  await expect.poll(() => output).toContain(ready['AWS_ACCESS_KEY_ID']);
   expect(output).not.toContain(ready['AWS_SECRET_ACCESS_KEY']);
   expect(await stop()).toBe(0);
   expect(existsSync(join(directory, 'tessera.env'))).toBe(false);

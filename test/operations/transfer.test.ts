@@ -222,9 +222,9 @@ describe('tessera import', () => {
   });
 
   test('rejects invalid table names before reading', async () => {
-    const path = file('short-name.csv', 'time,site,n\n2026-12-18 08:00,a,1\n');
-    const { code, stderr } = await importInto('t1', path);
-    expect(stderr).toContain("a table cannot be called 't1'; expected 3 to 256 letters");
+    const path = file('invalid-name.csv', 'time,site,n\n2026-12-18 08:00,a,1\n');
+    const { code, stderr } = await importInto('t!', path);
+    expect(stderr).toContain("a table cannot be called 't!'; expected 1 to 256 letters");
     expect(code).toBe(2);
   });
 

@@ -69,6 +69,7 @@ gaps = pandas.DataFrame(
 gaps.to_sql("gaps", engine, index=False, method="multi")
 stored = pandas.read_sql("SELECT time, device, level FROM gaps ORDER BY device", engine)
 pandas.testing.assert_frame_equal(stored, gaps, check_dtype=False)
+cursor.execute("DROP TABLE gaps").fetchall()
 
 tokyo = datetime(2024, 5, 1, 7, tzinfo=ZoneInfo("Asia/Tokyo"))
 cursor.execute("SELECT time AT TIME ZONE 'Asia/Tokyo' FROM weather WHERE time = ?", (tokyo,))

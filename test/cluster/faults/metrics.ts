@@ -36,7 +36,7 @@ it('member metrics and the doctor report which zone and which NATS server is dow
   await tells('shards_without_owner').toBe(0);
   const told = async () => (await doctor()).stdout;
   await expect.poll(told, { timeout }).toContain('All members of zone b are down.');
-  expect(await doctor()).toMatchObject({
+  await expect.poll(doctor, { timeout }).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(
       /^The cluster:\n[\s\S]*NATS server b is down[\s\S]*\nmember-b[\s\S]* No other member receives its heartbeats/,
