@@ -76,6 +76,14 @@ describe('keys', () => {
     expect(await run('SELECT hits, count(*) FROM db.counts GROUP BY 1')).toBe('2,3000');
   });
 
+  test('an integer column takes a double only if it is whole', async () => {
+    const insert = (hits: string) => run(`INSERT INTO db.counts VALUES (-1e0, ${hits})`);
+    for (const hits of ['1.5', '1e17', 'nan()'])
+      await expect(insert(hits)).rejects.toThrow('not exactly an integer');
+    await insert('7e0');
+    expect(await run('SELECT hits FROM db.counts WHERE id = -1')).toBe('7');
+  });
+
   test('concurrent upserts lose no update', async () => {
     const sql = 'INSERT INTO db.counts VALUES (0, 1) ON CONFLICT DO UPDATE SET hits = hits + 1';
     const outcomes = await Promise.allSettled(Array.from({ length: 6 }, () => run(sql)));

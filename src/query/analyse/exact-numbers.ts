@@ -15,12 +15,12 @@ import { scalars, sql } from './functions/define.ts';
 import { bound, raiseComputed } from './functions/sql-text.ts';
 import { walk } from './tree.ts';
 import type { ColumnId, Expression, Relation } from './typed.ts';
-import { DOUBLE, INTEGER, VARCHAR } from './types.ts';
+import { BIGINT, DOUBLE, INTEGER, VARCHAR } from './types.ts';
 
 const ADVICE = 'Keep it in a bigint or varchar, or round it with CAST(… AS double)';
 
 /** Statements cannot call these. The second argument continues the error after the number. */
-const [OF_BIGINT, OF_TEXT] = scalars({
+const [OF_BIGINT, OF_TEXT, OF_DOUBLE] = scalars({
   'exact_double(bigint, varchar) -> double': {
     doc: 'The same number as a double.',
     lower: sql(([value = '', error = '']) =>
@@ -39,7 +39,27 @@ const [OF_BIGINT, OF_TEXT] = scalars({
       }),
     ),
   },
+  'exact_bigint(double, varchar) -> bigint': {
+    doc: 'The same number as an integer, unless the double may be a rounded one.',
+    lower: sql(([value = '', error = '']) =>
+      bound(value, (x) => {
+        const isInexact = `${x} <> floor(${x}) OR abs(${x}) > ${Number.MAX_SAFE_INTEGER}`;
+        return `CAST(${failingIf(isInexact, x, error, x)} AS BIGINT)`;
+      }),
+    ),
+  },
 });
+
+/** Clients such as dbt send the values of an integer column as doubles. */
+export function wholeNumber(value: Expression, column: string): Expression {
+  const error = ` is not exactly an integer, as column '${column}' needs. Round it with CAST(… AS bigint)`;
+  return {
+    kind: 'call',
+    overload: OF_DOUBLE!,
+    type: BIGINT,
+    arguments: [value, literal(error, VARCHAR)],
+  };
+}
 
 function failingIf(condition: string, value: string, error: string, otherwise: string): string {
   const message = `${textLiteral('The number ')} || CAST(${value} AS VARCHAR) || ${error}`;

@@ -12,7 +12,7 @@ import type { Analysis } from './analysis.ts';
 import { canCoerce } from './coercion.ts';
 import { existingTable, type NewTable, newTable } from './definitions.ts';
 import { analysisError } from './errors.ts';
-import { StoredNumbers } from './exact-numbers.ts';
+import { StoredNumbers, wholeNumber } from './exact-numbers.ts';
 import type { SchemaLookup, TableRef } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
 import { BUILT_IN_COLUMNS, type TableColumn } from './table-columns.ts';
@@ -225,7 +225,8 @@ function converted<Query extends Source>(
   const columns = query.columns.map((output, index) => {
     const target = targets[index]!;
     const type = { kind: target.type };
-    if (output.type.kind !== type.kind && !canCoerce(output.type, type)) {
+    const isWhole = output.type.kind === 'double' && type.kind === 'bigint';
+    if (output.type.kind !== type.kind && !isWhole && !canCoerce(output.type, type)) {
       throw analysisError(
         at,
         `Cannot insert ${displayType(output.type)} into column '${target.name}' of type ` +
@@ -239,7 +240,9 @@ function converted<Query extends Source>(
     const column = analysis.column(type);
     additions.push({
       column,
-      expression: checked ?? { kind: 'cast', mode: 'coerce', type, value },
+      expression: isWhole
+        ? wholeNumber(value, target.name)
+        : (checked ?? { kind: 'cast', mode: 'coerce', type, value }),
     });
     return { ...output, column, type };
   });
