@@ -12,6 +12,7 @@ const LAYERS = [
   ['catalog'],
   ['memory', 'magnetic'],
   ['ingest', 'scan'],
+  ['promql'],
   ['query'],
   ['maintenance', 'jobs', 'cells', 'cluster', 'access', 'backup'],
   ['http'],

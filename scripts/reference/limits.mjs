@@ -15,6 +15,7 @@ export const LIMIT_MODULES = [
   'formats',
   'batch-load',
   'query',
+  'promql',
   'unload',
   'store',
   'manifests',

@@ -18,7 +18,10 @@ const DEBIAN_PACKAGES = {
   fish: '/usr/bin/fish',
   openssl: '/usr/bin/openssl',
   prometheus: '/usr/bin/promtool',
+  'prometheus-alertmanager': '/usr/bin/prometheus-alertmanager',
+  'prometheus-node-exporter': '/usr/bin/prometheus-node-exporter',
   radosgw: '/usr/bin/radosgw',
+  'victoria-metrics': '/usr/bin/vmalert',
   zsh: '/bin/zsh',
 };
 

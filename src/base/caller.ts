@@ -10,6 +10,7 @@
  *     timestream:ListDatabases                  *          an action that is about no resource
  */
 import { ServiceError } from './errors.ts';
+import { ownerOf } from './metric-names.ts';
 
 /**
  * The actions of Timestream that policies can name. `DeleteRecords` and `UpdateRecords` are for
@@ -135,7 +136,7 @@ export function tableResource({
   readonly database: string;
   readonly table: string;
 }): string {
-  return `database/${database}/table/${table}`;
+  return `database/${database}/table/${ownerOf(table)}`;
 }
 
 /** The resource component of an ARN, which policies match against. */

@@ -89,6 +89,7 @@ export {
   type OpenInsert,
   openInsert,
 } from './inserts.ts';
+export { listedTables, sharedSettings } from './marker-tables.ts';
 export {
   allViewsOf,
   finalBins,
@@ -103,6 +104,11 @@ export {
   timesOf,
   viewsOf,
 } from './materialized-views.ts';
+export {
+  type DescribedMetric,
+  type MetricDescription,
+  metricDescriptions,
+} from './metric-descriptions.ts';
 export { missingTable } from './missing.ts';
 export { manifestOf, offloadRecord } from './offloading.ts';
 export type { ReadSet } from './read-set.ts';

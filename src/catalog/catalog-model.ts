@@ -107,7 +107,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-created': 2,
     'database-updated': 2,
     'database-deleted': 1,
-    'table-created': 1,
+    'table-created': 2,
     'view-created': 2,
     'table-updated': 2,
     'table-altered': 1,

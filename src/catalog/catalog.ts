@@ -17,6 +17,7 @@ import type {
 import type { AccountState, CatalogState } from './catalog-state.ts';
 import type { DatabaseEntry, MagneticWrites, Retention, TableEntry, Tag, Tags } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
+import type { DescribedMetric } from './metric-descriptions.ts';
 import type { TableChange, TileRecord } from './records.ts';
 import type { SavedView } from './saved-view.ts';
 import type {
@@ -212,6 +213,8 @@ export interface AccountCatalog {
   updateTable(request: UpdateTable): Promise<TableEntry>;
   alterTable(request: AlterTable, refuse?: ChangeVeto): Promise<void>;
   deleteTable(name: TableName): Promise<void>;
+  /** Adds the descriptions that the table lacks, as far as it has space for them. */
+  describeMetrics(name: TableName, metrics: readonly DescribedMetric[]): Promise<void>;
   /** Permanently removes a soft-deleted table. */
   removeDroppedTable(id: TableId): Promise<void>;
   /** Deletes a table so that it cannot be restored, unless a materialized view reads it. */

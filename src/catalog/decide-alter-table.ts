@@ -11,6 +11,7 @@ import { decideCreateView, decideDropView, kindOfTable } from './decide-view.ts'
 import type { Decision } from './decision.ts';
 import type { TableEntry } from './entries.ts';
 import { changedAccount } from './fold-account.ts';
+import { checkedPart } from './marker-tables.ts';
 import { missingDatabase } from './missing.ts';
 import type { TableChange } from './records.ts';
 import { type SchemaColumn, shownColumns } from './schema-columns.ts';
@@ -66,7 +67,7 @@ function checkedChange(
     case 'rename': {
       const { database, table: name } = change.to;
       if (database === table.database && name === table.name) return undefined;
-      const error = checkName('table', name);
+      const error = checkName('table', checkedPart(state, change.to));
       if (error !== undefined) return error;
       if (!state.databases.has(database)) return missingDatabase(database);
       return findTable(state, change.to) ? existingTable(change.to) : change;

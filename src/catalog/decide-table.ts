@@ -6,12 +6,14 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   TABLES_MAX,
 } from '../base/limits/catalog.ts';
+import { ownerOf } from '../base/metric-names.ts';
 import { type MsRange, withoutAll } from '../base/ms-ranges.ts';
 import type { CreateTable, PartitionKeyRequest, TableName, UpdateTable } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { checkName } from './decide-database.ts';
 import type { Decision } from './decision.ts';
 import type { DatabaseEntry, PartitionKey, Retention, TableEntry } from './entries.ts';
+import { checkedPart } from './marker-tables.ts';
 import { finalBins } from './materialized-views.ts';
 import { missingDatabase, missingTable } from './missing.ts';
 import { retentionHorizonMs } from './retention.ts';
@@ -30,7 +32,7 @@ export function decideCreateTable(
   atMs: number,
 ): Decision {
   const { table: name, tags = [] } = request;
-  const error = checkName('table', name) ?? checkTags(new Map(), tags);
+  const error = checkName('table', checkedPart(state, request)) ?? checkTags(new Map(), tags);
   if (error !== undefined) return error;
   const database = state.databases.get(request.database);
   if (database === undefined) return missingDatabase(request.database);
@@ -150,6 +152,8 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
     (table) =>
       table.droppedMs !== undefined &&
       !table.isRestoring &&
+      // A marker table that is older than its owner has belonged to another table of that name.
+      table.id > (database.tables.get(ownerOf(name.table)) ?? -1) &&
       table.account === state.account &&
       table.database === name.database &&
       table.name === name.table,

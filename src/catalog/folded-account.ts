@@ -5,6 +5,7 @@
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
+import { markersOf, ownerOf } from '../base/metric-names.ts';
 import type { Clock } from '../host/clock.ts';
 import { randomHex, systemRandom } from '../host/random.ts';
 import {
@@ -88,6 +89,8 @@ import {
   listTables,
   listTags,
 } from './list.ts';
+import { orphanedMarkers, sharedSettings } from './marker-tables.ts';
+import { type DescribedMetric, descriptionComments } from './metric-descriptions.ts';
 import { missingDatabase, missingResource } from './missing.ts';
 import { needsVersion2 } from './record-versions.ts';
 import type { AccountRecord, CatalogRecord } from './records.ts';
@@ -169,6 +172,7 @@ export class FoldedAccount implements AccountCatalog {
   }
 
   async deleteDatabase(name: string): Promise<void> {
+    for (const orphan of orphanedMarkers(this.state, name)) await this.#deleteOrphan(orphan);
     await this.#change((state) => decideDeleteDatabase(state, name));
   }
 
@@ -186,6 +190,7 @@ export class FoldedAccount implements AccountCatalog {
 
   async createTable(request: CreateTable): Promise<TableEntry> {
     const atMs = this.#nowMs;
+    if (this.#hasMarkers(request)) await this.#deleteOrphan(markersOf(request));
     const state = await this.#change((state) => decideCreateTable(state, request, atMs));
     return assertDefined(findTable(state, request), 'the new table');
   }
@@ -193,6 +198,10 @@ export class FoldedAccount implements AccountCatalog {
   async updateTable(request: UpdateTable): Promise<TableEntry> {
     const atMs = this.#nowMs;
     const state = await this.#change((state) => decideUpdateTable(state, request, atMs));
+    if (this.#hasMarkers(request)) {
+      const settings = { ...markersOf(request), ...sharedSettings(this.table(request)) };
+      await this.#follow((now) => decideUpdateTable(now, settings, atMs));
+    }
     return assertDefined(findTable(state, request), 'the updated table');
   }
 
@@ -203,11 +212,32 @@ export class FoldedAccount implements AccountCatalog {
       if (decision === undefined || decision instanceof Error) return decision;
       return veto?.(state, changedAccount(state, decision)) ?? decision;
     });
+    const { change } = request;
+    const alter = (own: AlterTable['change']) =>
+      this.#follow((state) =>
+        decideAlterTable(state, { ...markersOf(request), change: own }, atMs),
+      );
+    if (change.kind === 'undelete') await alter(change);
+    if (!this.#hasMarkers(request)) return;
+    if (change.kind === 'rename') await alter({ ...change, to: markersOf(change.to) });
+    if (change.kind === 'rename-column') await alter(change);
   }
 
   async deleteTable(name: TableName): Promise<void> {
     const keptMs = this.#options.keepsTables() ? this.#nowMs : undefined;
     await this.#change((state) => decideDeleteTable(state, name, keptMs));
+    if (this.#hasMarkers(name)) await this.#deleteOrphan(markersOf(name), keptMs);
+  }
+
+  async describeMetrics(name: TableName, metrics: readonly DescribedMetric[]): Promise<void> {
+    const decide = (state: CatalogState): Decision<CatalogRecord> => {
+      const table = findTable(this.#accountStateIn(state), name);
+      const comments = table && !table.view ? descriptionComments(table.schema, metrics) : [];
+      if (table === undefined || comments.length === 0) return undefined;
+      const additions = { measures: [], attributes: [], comments };
+      return { v: 1, kind: 'schema-extended', table: table.id, additions };
+    };
+    while (decide(this.#options.state()) !== undefined) await this.#options.change(decide);
   }
 
   async removeDroppedTable(id: TableId): Promise<void> {
@@ -396,6 +426,26 @@ export class FoldedAccount implements AccountCatalog {
       return validation(`The statement can run ${when}. Older: ${older}.`);
     });
     return this.#accountStateIn(after);
+  }
+
+  #hasMarkers(name: TableName): boolean {
+    return this.findTable(markersOf(name)) !== undefined;
+  }
+
+  /** Deletes a marker table unless its owner exists. */
+  #deleteOrphan(name: TableName, keptMs?: number): Promise<void> {
+    const owner = { ...name, table: ownerOf(name.table) };
+    return this.#follow((state) =>
+      findTable(state, owner) ? undefined : decideDeleteTable(state, name, keptMs),
+    );
+  }
+
+  /** Repeats a change for a marker table, which may be gone, or may lack the changed column. */
+  async #follow(decide: (state: AccountState) => Decision): Promise<void> {
+    await this.#change((state) => {
+      const decision = decide(state);
+      return decision instanceof Error ? undefined : decision;
+    });
   }
 
   #keyArn({ region, kmsKeyId }: Omit<CreateDatabase, 'name'>): string {

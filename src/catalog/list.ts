@@ -14,6 +14,7 @@ import type { Page, PageRequest } from './catalog.ts';
 import { type AccountState, tableOf } from './catalog-state.ts';
 import type { DatabaseEntry, TableEntry, Tag, Tags } from './entries.ts';
 import { scheduledQueryOf } from './fold-scheduled-queries.ts';
+import { listedTables } from './marker-tables.ts';
 import { missingDatabase } from './missing.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
@@ -49,8 +50,9 @@ export function listTables(
       `database ${names[at]}`,
     );
     const continued = name === afterDatabase && afterTable !== undefined;
-    const from = continued ? firstAfter(tables.sortedKeys, afterTable) : 0;
-    for (const table of tables.sortedKeys.slice(from, from + max + 1 - items.length)) {
+    const listed = listedTables(state.databases.get(name));
+    const from = continued ? firstAfter(listed, afterTable) : 0;
+    for (const table of listed.slice(from, from + max + 1 - items.length)) {
       items.push(tableOf(state, assertDefined(tables.get(table), `table ${table}`)));
     }
   }

@@ -1,5 +1,6 @@
 /** Finds the records and states that release 0.4.0 would accept, but misread. */
 
+import { isMarkerTable } from '../base/metric-names.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { AccountRecord } from './records.ts';
@@ -10,8 +11,10 @@ export function needsVersion2(record: AccountRecord): boolean {
     case 'database-created':
     case 'database-updated':
       return record.retention !== undefined;
+    case 'table-created':
+      return isMarkerTable(record.name);
     case 'table-restore-started':
-      return record.definition.schema.traits !== undefined;
+      return record.definition.schema.traits !== undefined || isMarkerTable(record.name);
     case 'table-updated':
       return (record.traits ?? record.extended) !== undefined;
     case 'view-created':
@@ -22,7 +25,8 @@ export function needsVersion2(record: AccountRecord): boolean {
 }
 
 export function needsSnapshot12({ tables, accounts }: CatalogState): boolean {
-  for (const { schema, materialization } of tables.values()) {
+  for (const { name, schema, materialization } of tables.values()) {
+    if (isMarkerTable(name)) return true;
     if (schema.traits || schema.dimensionId(SLOT_DIMENSION) !== undefined) return true;
     if (materialization?.calendar || materialization?.isExtended) return true;
   }

@@ -156,6 +156,11 @@ export class TableSchema {
     return this.#formerNames;
   }
 
+  /** The comments of columns, and the descriptions of metrics (metric-descriptions.ts). */
+  get comments(): ReadonlyMap<string, string> {
+    return this.#fields.comments;
+  }
+
   /** The measure names in ascending order, as SHOW MEASURES lists them. */
   get measureNames(): readonly string[] {
     return this.#fields.measures.sortedKeys;

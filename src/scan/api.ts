@@ -32,6 +32,7 @@ export {
 } from './fragment/fragment.ts';
 export { FragmentRunner, type FragmentRunnerOptions } from './fragment/fragment-runner.ts';
 export type { GroupsSource } from './fragment/groups-source.ts';
+export { objectTiles } from './fragment/object-tiles.ts';
 export { openRows, openTile, type ReadContext, type ReadingThread } from './fragment/open-tiles.ts';
 export {
   type ReadRequest,
@@ -48,7 +49,8 @@ export { FilledColumn } from './kernel/results/filled-column.ts';
 export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
 export { firstRows, inOrder } from './kernel/results/row-order.ts';
 export { ZONE_MAPS } from './kernel/rows/chunk-ranges.ts';
-export type { OpenTile } from './kernel/rows/open-tile.ts';
+export { ColumnView } from './kernel/rows/column-view.ts';
+export { type OpenTile, SliceRows } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
 export type { ScanFilters } from './kernel/rows/row-selection.ts';
 export { narrowed } from './kernel/rows/time-ranges.ts';

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, onTestFinished, test } from 'vitest';
+import { matrixOf, promqlClient } from '../promql/client.ts';
 import { startCommonParts } from '../support/cluster.ts';
 import { metricOf } from '../support/metric-of.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -88,6 +89,21 @@ test('roles divide the work, and added shards are used and backed up', {
     ['ingest', '3'],
     ['query', '0'],
   ]);
+
+  const metrics = promqlClient(gateway, 'metrics');
+  const nowMs = BigInt(Date.now());
+  await metrics.write([
+    {
+      labels: { __name__: 'ratio' },
+      samples: [
+        [1, nowMs - 2n],
+        [Number.NaN, nowMs - 1n],
+      ],
+    },
+  ]);
+  const [ratio] = matrixOf(await metrics.call('query', { query: 'ratio[1h]' }));
+  expect(ratio?.values.map(([, value]) => value)).toEqual(['1', 'NaN']);
+  expect(await metricOf([query], 'tessera_protocol_requests_total{protocol="promql"')).toBe(1);
 
   // The query member stands in for the only ingest member.
   await ingest.kill();

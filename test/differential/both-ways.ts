@@ -484,6 +484,7 @@ async function mapScans(
     case 'groups':
       return { ...statement, scan: await map(statement.scan) };
     case 'rows':
+    case 'metrics':
       return statement;
   }
 }

@@ -84,13 +84,9 @@ describe('a request', () => {
       const buckets = { count: 3, sum, explicitBounds: [bound], bucketCounts: [1, 2] };
       return { name, histogram: { dataPoints: [{ timeUnixNano: nanos(0), ...buckets }] } };
     };
-    const request = exportOf(
-      histogram('first', 5, 1),
-      histogram('first', 6, 2),
-      histogram('nan', 'NaN', 1),
-    );
+    const request = exportOf(histogram('first', 5, 1), histogram('first', 6, 2));
     const { body } = await postOtlp(server, request, into('whole'));
-    expect(body.partialSuccess.rejectedDataPoints).toBe('2');
+    expect(body.partialSuccess.rejectedDataPoints).toBe('1');
     expect(await rows('SELECT count(*) FROM plant.whole')).toEqual([['4']]);
   });
 
@@ -109,9 +105,9 @@ describe('a request', () => {
       { name: 'latency', exponentialHistogram: { dataPoints: [point(0), point(0)] } },
     );
     const { status, body } = await postOtlp(server, request, into('partial'));
-    expect([status, body.partialSuccess.rejectedDataPoints]).toEqual([200, '5']);
+    expect([status, body.partialSuccess.rejectedDataPoints]).toEqual([200, '4']);
     expect(body.partialSuccess.errorMessage).toMatch(
-      /5 of 6 data points not stored: data point 2: 'up.*data point 3: up: the value NaN.*data point 5: 'early.*latency: exponential histograms/,
+      /4 of 7 data points not stored: data point 2: 'up.*data point 5: 'early.*latency: exponential histograms/,
     );
     expect(await rows('SELECT host, measure_value::double FROM plant.partial')).toEqual([
       ['a', '1.0'],
@@ -192,16 +188,27 @@ test('the queries of the guide compute a rate and a percentile across a restart'
     { ...at(2, 'a'), count: 40, bucketCounts: [30, 5, 5, 0], explicitBounds },
   ];
   const request = exportOf(
-    { name: 'shop.requests', sum: { aggregationTemporality: 2, dataPoints: requests } },
-    { name: 'shop.duration', histogram: { aggregationTemporality: 2, dataPoints: durations } },
+    {
+      name: 'shop.requests',
+      sum: { aggregationTemporality: 2, isMonotonic: true, dataPoints: requests },
+    },
+    {
+      name: 'shop.duration',
+      unit: 's',
+      histogram: { aggregationTemporality: 2, dataPoints: durations },
+    },
   );
   expect(await postOtlp(server, request)).toEqual(STORED);
 
   const blocks = codeBlocks('docs/guides/opentelemetry.md').filter((b) => b.language === 'sql');
-  const [rates, ...others] = await Promise.all(blocks.map(({ code }) => rows(code)));
-  expect(rates?.map(([, ...values]) => values)).toEqual([
-    ['/cart', '2.0'],
-    ['/cart', '0.25'],
+  const [rates, ...others] = await Promise.all(
+    blocks.map(({ code }) =>
+      rows(code.replace('ago(1h)', `from_milliseconds(${START_MS - MINUTE})`)),
+    ),
+  );
+  // Extrapolated to five minutes, instance a has counted 787.5 requests, and b 207.
+  expect(rates?.map(([, route, rate]) => [route, Number(rate)])).toEqual([
+    ['/cart', expect.closeTo(994.5 / 300, 9)],
   ]);
   // Of 100 observations, 90 are at most 2 and the rest at most 10.
   expect(others).toEqual([[['6.0']]]);

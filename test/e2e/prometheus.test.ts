@@ -12,7 +12,6 @@ import {
 } from '../support/messages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
-import { signedHeaders } from '../support/sign.ts';
 
 const NOW = BigInt(Date.now());
 const VERSION_2 = {
@@ -87,26 +86,6 @@ describe('remote write', () => {
     expect((await post('/api/v1/write?db=metrics/wide', requestOf(series))).status).toBe(204);
     const sql = 'SELECT count(*), count(zone), count(label_299) FROM metrics.wide';
     expect(await rowsOf(server.query, sql)).toEqual([['300', '300', '1']]);
-  });
-
-  test('lists NaN and infinite samples as rejected, but not staleness markers', async () => {
-    const rejections = async () => {
-      const body = new TextEncoder().encode('{"DatabaseName":"metrics","TableName":"gaps"}');
-      const headers = signedHeaders(server, 'Timestream_20181101.ListRejections', body);
-      return await (await fetch(server.url, { method: 'POST', headers, body })).json();
-    };
-    // A NaN may lose its bits as a number, so the marker replaces another value in the bytes.
-    const stale = requestOf([one({ __name__: 'up' }, 1), one({ __name__: 'gone' }, 1.1)]);
-    const at = stale.indexOf(Buffer.from(Float64Array.of(1.1).buffer));
-    stale.writeBigUInt64LE(0x7ff0_0000_0000_0002n, at);
-    expect((await post('/api/v1/write?db=metrics/gaps', stale)).status).toBe(204);
-    expect(await rejections()).toEqual({ Rows: [{ Records: 0 }] });
-    const sent = [one({ __name__: 'ratio' }, Number.NaN), one({ __name__: 'limit' }, 1 / 0)];
-    expect((await post('/api/v1/write?db=metrics/gaps', requestOf(sent))).status).toBe(204);
-    expect(await rejections()).toMatchObject({
-      Rows: [{ Records: 2, Reason: 'ratio: the value NaN cannot be stored' }],
-    });
-    expect(await rowsOf(server.query, 'SELECT measure_name FROM metrics.gaps')).toEqual([['up']]);
   });
 
   test('distinguishes names that differ only in dots and colons', async () => {

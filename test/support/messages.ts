@@ -2,7 +2,7 @@
 
 export interface SentSeries {
   readonly labels: Readonly<Record<string, string>>;
-  readonly samples: readonly (readonly [value: number, timestampMs: bigint])[];
+  readonly samples: readonly (readonly [value: number | 'stale', timestampMs: bigint])[];
 }
 
 export function varint(value: bigint | number): number[] {
@@ -29,7 +29,8 @@ export function seriesOf({ labels, samples }: SentSeries): number[] {
 
 function sampleOf([value, time]: SentSeries['samples'][number]): number[] {
   const double = Buffer.alloc(8);
-  double.writeDoubleLE(value);
+  if (value === 'stale') double.writeBigUInt64LE(0x7ff0_0000_0000_0002n);
+  else double.writeDoubleLE(value);
   return field(2, [1 * 8 + 1, ...double, 2 * 8, ...varint(time)]);
 }
 

@@ -208,7 +208,7 @@ function configuration(directory: string, cluster: string, monitor: string): str
   return text.trimStart().replaceAll(/^ +/gm, '');
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();

@@ -118,6 +118,8 @@ describe('behind a proxy', () => {
         headers: { 'content-encoding': 'snappy', 'content-type': 'application/x-protobuf' },
         body: Uint8Array.from(compressed(readRequestOf(0n, 1n, []))),
       }),
+      PromQL: send('/prometheus/life/rows/api/v1/query?query=load', { method: 'GET' }),
+      'promql()': call('Query', { QueryString: "SELECT * FROM promql(life.rows, 'load')" }),
       OTLP: send('/v1/metrics', {
         headers: { 'content-type': 'application/json' },
         body: JSON.stringify(exportOf(gauge('load', sample))),

@@ -1,6 +1,7 @@
 /** Maps the name and the labels of a Prometheus or OTLP series to a measure name and dimensions. */
 
 import { DIMENSIONS_PER_RECORD_MAX, LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
+import { measureNameOf, NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
 import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
 import { Series, type SeriesForm } from '../../ingest/api.ts';
 
@@ -9,18 +10,6 @@ export const SAMPLE_RULES = {
   version: 1n,
   settings: { dimensionsMax: LABELS_PER_TABLE_MAX, isReported: true },
 };
-
-/**
- * The dimension that holds the metric's name when the measure name cannot: names of recording rules
- * have colons, which measure names must not have. A series without other labels has it, too, as a
- * record needs a dimension.
- */
-export const NAME_LABEL = '__name__';
-/**
- * The dimension that holds, as a JSON object, the labels that cannot be dimensions: those with
- * reserved or very long names, with a colon, and those that are too many for a record.
- */
-export const OTHER_LABELS = '__labels__';
 
 /**
  * The labels must have no empty values. They may include NAME_LABEL, which is then `metric`. Returns
@@ -53,11 +42,6 @@ export function isVerbatim({ apiError, names }: SeriesForm): boolean {
     !names.includes(OTHER_LABELS) &&
     !names.includes(NAME_LABEL)
   );
-}
-
-/** The measure name of a metric, in which colons are replaced. */
-export function measureNameOf(metric: string): string {
-  return metric.replaceAll(':', '.');
 }
 
 function dimensionsOf(labels: readonly Label[]): readonly Label[] {

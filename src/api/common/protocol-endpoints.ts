@@ -11,6 +11,7 @@ import { influxEndpoints } from '../influx/endpoints.ts';
 import { pingAndQueryRoutes } from '../influx/ping-and-query.ts';
 import { otherMethodRoutes, otherSignalRoutes, otlpEndpoint } from '../otlp/endpoints.ts';
 import { prometheusEndpoints } from '../prometheus/endpoints.ts';
+import { promqlRoutes } from '../prometheus/query-routes.ts';
 import { resultRoutes } from '../results/endpoint.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';
@@ -44,6 +45,7 @@ export class ProtocolEndpoints {
       ...otherMethodRoutes(),
       ...pingAndQueryRoutes(deps),
       ...trinoRoutes(deps),
+      ...promqlRoutes(deps),
     ];
   }
 

@@ -6,7 +6,13 @@
 import type { AuditLog } from '../../access/api.ts';
 import { type Action, type Caller, databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
-import type { AccountCatalog, Retention, TableName } from '../../catalog/api.ts';
+import { markersOf } from '../../base/metric-names.ts';
+import {
+  type AccountCatalog,
+  type Retention,
+  sharedSettings,
+  type TableName,
+} from '../../catalog/api.ts';
 import type { Creates, Destination } from './destination.ts';
 
 function notFound(message: string): ServiceError {
@@ -93,6 +99,14 @@ export class TableMaker {
       await this.#catalog.createTable({ ...name, magneticWrites: { enabled: true } });
       this.#auditLog.changed({ ...caller, operation: 'CreateTable', resource });
     });
+  }
+
+  /** Whoever may write to a table may have its marker table created. */
+  async needMarkers(owner: TableName): Promise<void> {
+    const name = markersOf(owner);
+    if (this.#catalog.findTable(name) !== undefined) return;
+    const request = { ...name, ...sharedSettings(this.#catalog.table(owner)) };
+    await this.#once(`${name.database}/${name.table}`, () => this.#catalog.createTable(request));
   }
 
   /** Logs the error if policies deny the write. Its message names the resource. */

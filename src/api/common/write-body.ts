@@ -58,6 +58,10 @@ const PASSING: readonly ServiceErrorName[] = [
   'InternalServerException',
 ];
 
+export function isTransient({ name }: ServiceError): boolean {
+  return PASSING.includes(name);
+}
+
 /** Throws errors from the reader, and errors that are not caused by the records. */
 export async function writeBody<Reader extends BodyReader>(
   request: WrittenRequest,
@@ -93,10 +97,8 @@ export async function writeBody<Reader extends BodyReader>(
   await writer.settled();
   const { accountId } = target.catalog;
   const early = report.takeUnlogged();
-  const { dropped } = report;
   const { rejections } = target.ingest;
   if (early) rejections.add({ accountId, database, table }, early.count, early.reason);
-  if (dropped) rejections.add({ accountId, database, table }, dropped.count, dropped.reason, true);
   return reader;
 }
 
@@ -131,7 +133,7 @@ async function writeBatch(
     for (const { recordIndex, reason } of rejected) reject(recordIndex, reason);
     report.stored += records - rejected.length;
   } catch (error) {
-    if (!(error instanceof ServiceError) || PASSING.includes(error.name)) throw error;
+    if (!(error instanceof ServiceError) || isTransient(error)) throw error;
     tables.logDenied(error, caller);
     if (!isPassedOn)
       ingest.rejections.add(

@@ -24,8 +24,6 @@ export class WriteReport {
   rejected = 0;
   /** Lines or samples that are left out without failing the request. */
   skipped = 0;
-  /** Those of them whose value is lost, and the reason for the first. */
-  dropped: { count: number; readonly reason: string } | undefined;
   /** The failures that ingest has not seen, and the reason for the first of them. */
   #early: { count: number; readonly reason: string } | undefined;
   readonly #errors: WriteError[] = [];
@@ -41,13 +39,6 @@ export class WriteReport {
     if (!isLogged) this.#countEarly(reason);
     this.rejected++;
     this.#list(position, reason);
-  }
-
-  /** Skips a value that cannot be stored. Only the rejection log tells of it. */
-  drop(reason: () => string): void {
-    this.skipped++;
-    this.dropped ??= { count: 0, reason: reason() };
-    this.dropped.count++;
   }
 
   /** Returns the failures that are not in the rejection log yet. */

@@ -21,6 +21,7 @@ export interface Sample {
   readonly value: number | bigint;
 }
 
+const START_TIME = 2 * 8 + FIXED64;
 const TIME = 3 * 8 + FIXED64;
 const AS_DOUBLE = 4 * 8 + FIXED64;
 const AS_INT = 6 * 8 + FIXED64;
@@ -51,6 +52,8 @@ export class DataPoint {
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   attributesTag = 0;
+  /** Whether it is flagged as having no recorded value, which ends its series. */
+  isStale = false;
   readonly #cursor: ProtobufCursor;
 
   constructor(request: Buffer) {
@@ -58,9 +61,14 @@ export class DataPoint {
     this.view = this.#cursor.view;
   }
 
+  /** The offset of its start time, or 0. */
+  get startAt(): number {
+    return this.#last(START_TIME);
+  }
+
   /**
-   * Returns no samples if the point is flagged as having no recorded value. Throws PointError or
-   * MalformedHttpRequestException.
+   * The values of a stale point mean nothing, and it has no samples if it has no time. Throws
+   * PointError or MalformedHttpRequestException.
    */
   decode({ metric: { type }, from, until }: PointCursor): readonly Sample[] {
     if (type === 'unknown') throw new PointError('the metric has no data of a known type');
@@ -72,7 +80,8 @@ export class DataPoint {
     this.attributesTag = tags.attributes;
     this.#findFields(from, until);
     const flags = this.#last(tags.flags);
-    if (flags > 0 && this.view.getUint8(flags) & NO_RECORDED_VALUE) return [];
+    this.isStale = flags > 0 && (this.view.getUint8(flags) & NO_RECORDED_VALUE) !== 0;
+    if (this.isStale && this.#last(TIME) === 0) return [];
     this.#readTime();
     if (type === 'histogram') return this.#histogramSamples();
     return type === 'summary' ? this.#summarySamples() : this.#numberSamples();
@@ -121,6 +130,7 @@ export class DataPoint {
 
   #numberSamples(): readonly Sample[] {
     const { view } = this;
+    if (this.isStale) return [{ suffix: '', value: 0 }];
     const double = this.#last(AS_DOUBLE);
     const integer = this.#last(AS_INT);
     if (double > integer) return [{ suffix: '', value: view.getFloat64(double, true) }];
@@ -135,7 +145,7 @@ export class DataPoint {
 
   #histogramSamples(): readonly Sample[] {
     const samples = [this.#countSample()];
-    const sum = this.#double(SUM);
+    const sum = this.isStale ? 0 : this.#double(SUM);
     if (sum !== undefined) samples.push({ suffix: '_sum', value: sum });
     // SDKs that do not record the extremes may send their initial values, which are infinite.
     const min = this.#double(MIN) ?? Infinity;
@@ -149,6 +159,12 @@ export class DataPoint {
     const counts = this.#fixedValues(BUCKET_COUNTS_NUMBER).map((at) => this.#unsigned(at));
     const bounds = this.#fixedValues(BOUNDS_NUMBER).map((at) => this.view.getFloat64(at, true));
     if (counts.length === 0 && bounds.length === 0) return [];
+    if (this.isStale)
+      return [...new Set([...bounds, Infinity])].map((bound) => ({
+        suffix: '_bucket',
+        bound,
+        value: 0,
+      }));
     if (counts.length !== bounds.length + 1) {
       throw new PointError(
         `a histogram with ${bounds.length} bounds needs ${bounds.length + 1} bucket counts, ` +
@@ -173,9 +189,7 @@ export class DataPoint {
         suffix: '',
         bound: doubleOf(pair, QUANTILE),
         value: doubleOf(pair, VALUE),
-      }))
-      // A quantile is NaN if there were no observations in its window.
-      .filter(({ value }) => !Number.isNaN(value));
+      }));
     return [this.#countSample(), { suffix: '_sum', value: this.#double(SUM) ?? 0 }, ...quantiles];
   }
 

@@ -11,6 +11,7 @@ import { OTLP_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders, Route, RouteHandler } from '../../http/route.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
+import { MetricExtras } from '../common/metric-extras.ts';
 import { SAMPLE_RULES } from '../common/metric-series.ts';
 import {
   type ProtocolEndpoint,
@@ -34,6 +35,7 @@ import {
   UNIMPLEMENTED,
 } from './responses.ts';
 import { SeriesCache } from './series-finder.ts';
+import { SeriesStarts } from './series-starts.ts';
 
 const METRICS_PATH = '/v1/metrics';
 const OTHER_SIGNALS = {
@@ -42,7 +44,7 @@ const OTHER_SIGNALS = {
   profiles: '/v1development/profiles',
 };
 const DATABASE_DEFAULT = 'otel';
-const TABLE_DEFAULT = 'metrics';
+export const TABLE_DEFAULT = 'metrics';
 
 export function otlpEndpoint(): ProtocolEndpoint {
   const cache = new SeriesCache();
@@ -110,16 +112,26 @@ async function write(
   await deps.tables.needDatabase(destination, deps.caller);
   const report = new PointReport();
   const request = { ...SAMPLE_RULES, bytes: content.length, database, table, creates, report };
-  const schema = deps.catalog.findTable({ database, table })?.schema;
+  const { id, schema } = deps.catalog.findTable(request) ?? {};
+  const extras = new MetricExtras();
+  const starts = new SeriesStarts(extras, id);
   const pass = () =>
     writeBody(
       request,
       deps,
-      (writer) => new MetricsReader({ body: content, schema, writer, report }, cache),
+      (writer) =>
+        new MetricsReader({ body: content, schema, writer, report, extras, starts }, cache),
     );
   const { hasMore, damage } = await pass();
   report.hasStoredTotals = true;
   if (hasMore) await pass();
+  extras.markers = extras.markers.filter(({ position }) => !report.isRejected(position));
+  await extras.store(request, deps, ({ position, value, series }, reason) => {
+    // NaN is the usual quantile of an empty summary, and losing it has never failed a point.
+    if (typeof value === 'number' && !series.form.names.includes('quantile'))
+      report.reject(position, reason, true);
+  });
+  starts.commit(id ?? deps.catalog.findTable(request)?.id);
   if (damage !== undefined) throw damage;
   report.finish();
   return report;

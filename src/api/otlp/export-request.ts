@@ -4,9 +4,9 @@
  *   ExportMetricsServiceRequest  { 1: ResourceMetrics … }
  *   ResourceMetrics              { 1: Resource; 2: ScopeMetrics … }
  *   ScopeMetrics                 { 1: InstrumentationScope; 2: Metric … }
- *   Metric                       { 1: name; 3: unit; one of 5: Gauge; 7: Sum; 9: Histogram;
- *                                  10: ExponentialHistogram; 11: Summary }
- *   Gauge, Sum, …                { 1: data point …; 2: aggregation temporality }
+ *   Metric                       { 1: name; 2: help; 3: unit; one of 5: Gauge; 7: Sum;
+ *                                  9: Histogram; 10: ExponentialHistogram; 11: Summary }
+ *   Gauge, Sum, …                { 1: data point …; 2: aggregation temporality; 3: is monotonic }
  *
  * A message is read twice, because the fields that describe its items may follow them. The cursor
  * reads one field at a time, so that the caller can pause anywhere.
@@ -29,6 +29,8 @@ export interface Metric {
   readonly scope: Scope;
   readonly name: Buffer;
   readonly unit: Buffer;
+  readonly help: Buffer;
+  readonly isMonotonic: boolean;
   readonly type: MetricType;
   /** Empty if the type has no temporality, or if the sender has not specified it. */
   readonly temporality: '' | 'delta' | 'cumulative';
@@ -38,6 +40,7 @@ const FIRST = 1 * 8 + BYTES;
 const SECOND = 2 * 8 + BYTES;
 const UNIT = 3 * 8 + BYTES;
 const TEMPORALITY = 2 * 8 + VARINT;
+const IS_MONOTONIC = 3 * 8 + VARINT;
 const TYPES = new Map<number, MetricType>([
   [5 * 8 + BYTES, 'gauge'],
   [7 * 8 + BYTES, 'sum'],
@@ -57,7 +60,15 @@ const DATA = 4;
 const NO_SCOPE: Scope = { resource: EMPTY, message: EMPTY };
 
 function newMetric(scope: Scope): { -readonly [Key in keyof Metric]: Metric[Key] } {
-  return { scope, name: EMPTY, unit: EMPTY, type: 'unknown', temporality: '' };
+  return {
+    scope,
+    name: EMPTY,
+    unit: EMPTY,
+    help: EMPTY,
+    isMonotonic: false,
+    type: 'unknown',
+    temporality: '',
+  };
 }
 
 export class PointCursor {
@@ -108,6 +119,8 @@ export class PointCursor {
     if (depth === METRIC) this.#describeMetric(tag);
     else if (depth === DATA && tag === TEMPORALITY) {
       this.metric.temporality = TEMPORALITIES[Number(integerOf(this.#cursor.value()))] ?? '';
+    } else if (depth === DATA && tag === IS_MONOTONIC) {
+      this.metric.isMonotonic = this.#cursor.bytes[this.#cursor.from] !== 0;
     } else if (depth !== DATA && tag === FIRST) {
       const name = depth === RESOURCE ? 'resource' : 'scope';
       if (this.#description) throw repeated(`A list of metrics has more than one ${name}.`);
@@ -119,6 +132,7 @@ export class PointCursor {
     const { metric } = this;
     const type = TYPES.get(tag);
     if (tag === FIRST) metric.name = this.#cursor.value();
+    else if (tag === SECOND) metric.help = this.#cursor.value();
     else if (tag === UNIT) metric.unit = this.#cursor.value();
     else if (type !== undefined) {
       if (metric.type !== 'unknown') throw repeated('A metric has more than one type of data.');

@@ -1,6 +1,6 @@
 /**
  * The fields of an OTLP metrics request that are read, by their names in JSON. All others, such as
- * exemplars and descriptions, are skipped like unknown fields.
+ * exemplars, are skipped like unknown fields.
  */
 
 export type ScalarType =
@@ -56,6 +56,7 @@ function message(fields: Readonly<Record<string, JsonField>>): JsonMessage {
   return new Map([...entries, ...entries.map(([name, field]) => [original(name), field] as const)]);
 }
 
+const startTimeUnixNano = one(2, 'fixed64');
 const timeUnixNano = one(3, 'fixed64');
 const aggregationTemporality = one(2, 'enum');
 const totals = { count: one(4, 'fixed64'), sum: one(5, 'double') };
@@ -72,6 +73,7 @@ export const MESSAGES: Readonly<Record<MessageName, JsonMessage>> = {
   }),
   Metric: message({
     name: one(1, 'string'),
+    description: one(2, 'string'),
     unit: one(3, 'string'),
     gauge: one(5, 'Numbers'),
     sum: one(7, 'Numbers'),
@@ -79,12 +81,17 @@ export const MESSAGES: Readonly<Record<MessageName, JsonMessage>> = {
     exponentialHistogram: one(10, 'ExponentialHistogram'),
     summary: one(11, 'Summary'),
   }),
-  Numbers: message({ dataPoints: many(1, 'NumberPoint'), aggregationTemporality }),
+  Numbers: message({
+    dataPoints: many(1, 'NumberPoint'),
+    aggregationTemporality,
+    isMonotonic: one(3, 'bool'),
+  }),
   Histogram: message({ dataPoints: many(1, 'HistogramPoint'), aggregationTemporality }),
   // Its points are only counted, to report them as rejected.
   ExponentialHistogram: message({ dataPoints: many(1, 'Unread') }),
   Summary: message({ dataPoints: many(1, 'SummaryPoint') }),
   NumberPoint: message({
+    startTimeUnixNano,
     timeUnixNano,
     asDouble: one(4, 'double'),
     asInt: one(6, 'sfixed64'),
@@ -92,6 +99,7 @@ export const MESSAGES: Readonly<Record<MessageName, JsonMessage>> = {
     flags: one(8, 'uint32'),
   }),
   HistogramPoint: message({
+    startTimeUnixNano,
     timeUnixNano,
     ...totals,
     bucketCounts: many(6, 'fixed64'),
@@ -102,6 +110,7 @@ export const MESSAGES: Readonly<Record<MessageName, JsonMessage>> = {
     max: one(12, 'double'),
   }),
   SummaryPoint: message({
+    startTimeUnixNano,
     timeUnixNano,
     ...totals,
     quantileValues: many(6, 'Quantile'),

@@ -7,17 +7,23 @@ import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/mut
 import { attributesOf, exportOf, gauge } from '../../../test/support/otlp.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
 import { nextTurn } from '../../host/timers.ts';
+import { MetricExtras } from '../common/metric-extras.ts';
 import { protobufFromJson } from './json-request.ts';
 import { MetricsReader } from './metrics-reader.ts';
 import { PointReport } from './point-report.ts';
 import { SeriesCache } from './series-finder.ts';
+import { SeriesStarts } from './series-starts.ts';
 
 const cache = new SeriesCache();
 
 function readProtobuf(body: Buffer, sliceBytes = BODY_BYTES_PER_TURN) {
   const report = new PointReport();
+  const extras = new MetricExtras();
+  const starts = new SeriesStarts(extras);
   const pass = () =>
-    readBody((writer) => new MetricsReader({ body, writer, report }, cache), { sliceBytes });
+    readBody((writer) => new MetricsReader({ body, writer, report, extras, starts }, cache), {
+      sliceBytes,
+    });
   const { reader, records, pauses } = pass();
   if (reader.damage) throw reader.damage;
   report.hasStoredTotals = true;
@@ -28,7 +34,15 @@ function readProtobuf(body: Buffer, sliceBytes = BODY_BYTES_PER_TURN) {
   );
   const times = records.map(({ time }) => time);
   report.finish();
-  return { rows, times, errors: report.errors.map(({ reason }) => reason), report, pauses };
+  const markers = extras.markers.map(({ series, value }) => `${series.form.measureName} ${value}`);
+  return {
+    rows,
+    times,
+    errors: report.errors.map(({ reason }) => reason),
+    report,
+    pauses,
+    markers,
+  };
 }
 
 const protobufOf = (request: object | string) =>
@@ -108,12 +122,12 @@ describe('data points', () => {
     ]);
   });
 
-  test('without a recorded value are neither stored nor rejected', async () => {
-    const { rows, report } = await read(
+  test('without a recorded value end their series', async () => {
+    const { rows, markers } = await read(
       exportOf(gauge('g', { ...POINT, flags: 1, asDouble: 'NaN' }), histogram({ flags: 3 })),
     );
     expect(rows).toEqual([]);
-    expect(report).toMatchObject({ skipped: 2, stored: 0, failed: 0 });
+    expect(markers).toEqual(['g true', 'h_count true', 'h_sum true']);
   });
 
   const nested = (depth: number): object =>
@@ -121,8 +135,6 @@ describe('data points', () => {
   const valid = { ...POINT, asDouble: 1 };
 
   test.each<[object, string]>([
-    [gauge('g', { ...POINT, asDouble: 'NaN' }), 'g: the value NaN cannot be stored'],
-    [gauge('g', { ...POINT, asDouble: '-Infinity' }), 'the value -Infinity cannot'],
     [gauge('g', { ...POINT, asDouble: null }), 'has no value'],
     [gauge('g', { asDouble: 1 }), 'has no timestamp'],
     [gauge('g', { ...valid, timeUnixNano: `${2n ** 63n}` }), 'out of range'],
@@ -150,10 +162,10 @@ describe('data points', () => {
     expect(rows).toEqual([['kept', HOST, 1]]);
   });
 
-  test('count once, however many of their records are rejected', async () => {
-    const { rows, report } = await read(exportOf(histogram({ sum: 'Infinity', max: 'Infinity' })));
-    expect(rows).toEqual([]);
-    expect(report).toMatchObject({ rejected: 1, stored: 0 });
+  test('have their values that are not finite set aside', async () => {
+    const { rows, markers } = await read(exportOf(histogram({ sum: 'NaN', max: 'Infinity' })));
+    expect(rows).toEqual([['h_count', HOST, 0]]);
+    expect(markers).toEqual(['h_sum NaN', 'h_max Infinity']);
   });
 });
 

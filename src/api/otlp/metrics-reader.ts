@@ -8,18 +8,22 @@
 import { MEASURE_NAME_BYTES_MAX, MEASURE_NAMES_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { TableSchema } from '../../catalog/api.ts';
 import { type BatchWriter, BIGINT, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
+import type { MetricExtras } from '../common/metric-extras.ts';
 import type { BodyReader } from '../common/write-body.ts';
 import { DataPoint, type Sample } from './data-point.ts';
 import { type Metric, PointCursor } from './export-request.ts';
 import { PointError } from './fields.ts';
 import type { PointReport } from './point-report.ts';
 import { type SeriesCache, SeriesFinder } from './series-finder.ts';
+import type { SeriesStarts } from './series-starts.ts';
 
 export interface MetricsRequest {
   readonly writer: BatchWriter;
   /** The decompressed body of the request, as protobuf. */
   readonly body: Buffer;
   readonly report: PointReport;
+  readonly extras: MetricExtras;
+  readonly starts: SeriesStarts;
   /** The table's schema, if it exists. */
   readonly schema?: TableSchema | undefined;
 }
@@ -76,43 +80,48 @@ export class MetricsReader implements BodyReader {
       else if (!report.hasStoredTotals) report.skipped++;
     } catch (error) {
       if (!(error instanceof PointError)) throw error;
-      this.#reject('', error.message);
+      this.#reject(error.message);
     }
   }
 
   #add(samples: readonly Sample[]): void {
-    const { report, writer } = this.#request;
+    const { report, writer, extras, starts } = this.#request;
+    const position = this.#position;
     const point = this.#point;
     const totals = samples.length > 1 && samples[1]!.suffix === '_sum' ? 2 : 1;
     const from = report.hasStoredTotals ? totals : 0;
     const until = report.hasStoredTotals ? samples.length : totals;
     if (from === until) return;
     const series = this.#series.find(this.#points.metric, point, samples);
-    const invalid = samples.find(isNotFinite);
-    if (invalid !== undefined) {
-      this.#reject(invalid.suffix, `the value ${invalid.value} cannot be stored`);
-      return;
-    }
     if (from === 0 && series.length > 1) this.#checkRows(samples, series);
+    if (from === 0) starts.add(series[0]!, this.#points.metric, point, position);
     this.hasMore ||= until < series.length;
     for (let at = from; at < until; at++) {
       const { batch } = writer;
       const { value } = samples[at]!;
+      if (point.isStale || (typeof value === 'number' && !Number.isFinite(value))) {
+        const { timeLo, timeHi, isStale } = point;
+        extras.markers.push({
+          series: series[at]!,
+          position,
+          timeLo,
+          timeHi,
+          value: isStale || value,
+        });
+        continue;
+      }
       batch.time.set(batch.records, point.timeLo, point.timeHi);
       batch.addValue(value);
       writer.add(
         series[at]!,
         SCALAR_SHAPES[typeof value === 'number' ? DOUBLE : BIGINT]!,
-        this.#position,
+        position,
       );
     }
   }
 
-  #reject(suffix: string, reason: string): void {
-    this.#request.report.reject(
-      this.#position,
-      () => `${nameOf(this.#points.metric)}${suffix}: ${reason}`,
-    );
+  #reject(reason: string): void {
+    this.#request.report.reject(this.#position, () => `${nameOf(this.#points.metric)}: ${reason}`);
   }
 
   /** Throws PointError for what ingest would reject in only some rows of a point. */
@@ -135,10 +144,6 @@ export class MetricsReader implements BodyReader {
     }
     for (const name of added) this.#newNames.add(name);
   }
-}
-
-function isNotFinite({ value }: Sample): boolean {
-  return typeof value === 'number' && !Number.isFinite(value);
 }
 
 function nameOf({ name }: Metric): string {

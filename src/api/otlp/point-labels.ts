@@ -7,16 +7,14 @@
  */
 import { OTLP_MESSAGE_BYTES_MAX } from '../../base/limits/requests.ts';
 import { SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { NAME_LABEL, TEMPORALITY_LABEL, UNIT_LABEL } from '../../base/metric-names.ts';
 import { utf8Length } from '../../catalog/api.ts';
 import { BYTES } from '../../codecs/protobuf/api.ts';
-import { type Label, NAME_LABEL } from '../common/metric-series.ts';
+import type { Label } from '../common/metric-series.ts';
 import { byName, labelOf, repeatedField } from './attributes.ts';
 import type { Metric, MetricType } from './export-request.ts';
 import { PointError, stringOf } from './fields.ts';
 
-/** Prometheus uses the same names when it receives OTLP. */
-const UNIT_LABEL = '__unit__';
-const TEMPORALITY_LABEL = '__temporality__';
 /** Lists the attributes with an empty value, which a dimension cannot have, as a JSON array. */
 const EMPTY_LABEL = '__empty__';
 /** The label for the bound of a sample. */

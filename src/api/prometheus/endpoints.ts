@@ -20,7 +20,8 @@ import { SAMPLE_RULES } from '../common/metric-series.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
 import { requireTable, writeBody } from '../common/write-body.ts';
 import { WriteReport } from '../common/write-report.ts';
-import { readSamples, TABLE_DEFAULT } from './read-samples.ts';
+import { TABLE_DEFAULT } from './read-metrics.ts';
+import { readSamples } from './remote-read.ts';
 import { asVersion1, beginsAsVersion2 } from './remote-write-2.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';
 import { decompressSnappyInSlices } from './snappy.ts';
@@ -69,12 +70,18 @@ async function write(
   const content = isVersion2 ? await asVersion1(sent) : sent;
   const report = new WriteReport();
   const request = { ...SAMPLE_RULES, bytes: content.length, database, table, creates, report };
-  await writeBody(
+  const { extras } = await writeBody(
     request,
     deps,
     (writer) => new RemoteWriteReader({ body: content, writer, report }, known),
   );
   freeChunk(sent);
+  report.stored += extras.markers.length;
+  // As in earlier releases, such a sample never fails a request. The rejection log tells of it.
+  await extras.store(request, deps, () => {
+    report.stored--;
+    report.skipped++;
+  });
   return report;
 }
 

@@ -3,24 +3,38 @@
  * bytes:
  *
  *   Request     { 4: symbol …; 5: TimeSeries … }
- *   TimeSeries  { 1: numbers of symbols, name and value in turn; 2: Sample …; 3: Histogram … }
+ *   TimeSeries  { 1: numbers of symbols, name and value in turn; 2: Sample …; 3: Histogram …;
+ *                 5: Metadata { 1: type; 3: symbol of the help; 4: symbol of the unit } }
  *
  * Samples are encoded identically in both versions, and histograms have a different field number.
- * Metadata and exemplars are not stored, and are dropped.
+ * Metadata is taken from the first series of each metric. Exemplars are dropped.
  */
 import { ServiceError } from '../../base/errors.ts';
 import { BODY_BYTES_PER_TURN, REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { BYTES, ProtobufCursor, ProtobufWriter } from '../../codecs/protobuf/api.ts';
+import { NAME_LABEL } from '../../base/metric-names.ts';
+import { BYTES, ProtobufCursor, ProtobufWriter, VARINT } from '../../codecs/protobuf/api.ts';
 import { nextTurn } from '../../host/timers.ts';
+import { METADATA_FIELDS, METRIC_TYPES } from './metric-metadata.ts';
 
 const SYMBOL = 4 * 8 + BYTES;
 const TIME_SERIES = 5 * 8 + BYTES;
 const LABEL_REFERENCES = 1 * 8 + BYTES;
 const SAMPLE = 2 * 8 + BYTES;
 const HISTOGRAM = 3 * 8 + BYTES;
+const METADATA = 5 * 8 + BYTES;
+const [TYPE, HELP, UNIT] = [1 * 8 + VARINT, 3 * 8 + VARINT, 4 * 8 + VARINT];
+const METRIC_LABEL = Buffer.from(NAME_LABEL);
 
 /** Numbers of the same fields in 1.0. */
-const V1 = { series: 1, label: 1, name: 1, value: 2, sample: 2, histogram: 4 } as const;
+const V1 = {
+  series: 1,
+  metadata: 3,
+  label: 1,
+  name: 1,
+  value: 2,
+  sample: 2,
+  histogram: 4,
+} as const;
 
 /** Whether the first field is one that 1.0 does not have. Some senders do not name their version. */
 export function beginsAsVersion2(body: Buffer): boolean {
@@ -95,6 +109,9 @@ class Converter {
   /** The ends of the series and of the label references that are being copied. */
   #seriesEnd = 0;
   #labelsEnd = 0;
+  /** The offset of the reference to the series' metric name, and the symbols that are described. */
+  #metricAt = 0;
+  readonly #described = new Set<number>();
 
   constructor(body: Buffer, symbols: Symbols) {
     this.#cursor = new ProtobufCursor(body);
@@ -118,6 +135,7 @@ class Converter {
       if (cursor.at === this.#seriesEnd) {
         this.request.bytes(V1.series, this.#series.written);
         this.#series.clear();
+        this.#metricAt = 0;
       }
       if (this.request.length + this.#series.length > REMOTE_WRITE_BODY_BYTES_MAX) throw tooLarge();
     }
@@ -128,6 +146,7 @@ class Converter {
     const cursor = this.#cursor;
     const tag = cursor.tag(this.#seriesEnd);
     if (tag === LABEL_REFERENCES) this.#labelsEnd = cursor.valueEnd(this.#seriesEnd);
+    else if (tag === METADATA && this.#metricAt > 0) this.#copyMetadata();
     else if (tag === SAMPLE || tag === HISTOGRAM) {
       const end = cursor.valueEnd(this.#seriesEnd);
       const field = tag === SAMPLE ? V1.sample : V1.histogram;
@@ -139,9 +158,39 @@ class Converter {
   #copyLabel(): void {
     const label = this.#label;
     label.clear();
-    label.bytes(V1.name, this.#nextSymbol());
+    const name = this.#nextSymbol();
+    if (this.#metricAt === 0 && name.equals(METRIC_LABEL)) this.#metricAt = this.#cursor.at;
+    label.bytes(V1.name, name);
     label.bytes(V1.value, this.#nextSymbol());
     this.#series.bytes(V1.label, label.written);
+  }
+
+  #copyMetadata(): void {
+    const [cursor, message] = [this.#cursor, this.#label];
+    const end = cursor.valueEnd(this.#seriesEnd);
+    const start = cursor.at;
+    cursor.at = this.#metricAt;
+    const metric = cursor.small(end);
+    cursor.at = this.#described.has(metric) ? end : start;
+    if (cursor.at === end) return;
+    this.#described.add(metric);
+    message.clear();
+    let name = `${this.#symbols.get(metric)}`;
+    while (cursor.at < end) {
+      const tag = cursor.tag(end);
+      if (tag === TYPE) {
+        const type = cursor.small(end);
+        message.int64(METADATA_FIELDS.type, BigInt(type));
+        if (/histogram|summary/.test(METRIC_TYPES[type] ?? ''))
+          name = name.replace(/_(bucket|count|sum)$/, '');
+      } else if (tag === HELP || tag === UNIT) {
+        const text = this.#symbols.get(cursor.small(end));
+        if (text) message.bytes(METADATA_FIELDS[tag === HELP ? 'help' : 'unit'], text);
+        if (message.length > REMOTE_WRITE_BODY_BYTES_MAX) throw tooLarge();
+      } else cursor.skip(tag, end);
+    }
+    message.text(METADATA_FIELDS.name, name);
+    this.request.bytes(V1.metadata, message.written);
   }
 
   #nextSymbol(): Buffer {

@@ -20,7 +20,7 @@ function readAll(body: Buffer) {
     value: fields['']![1],
     time,
   }));
-  return { records, report };
+  return { records, report, markers: read.reader.extras.markers };
 }
 
 const one = (labels: Record<string, string>, value = 1, time = 5n): SentSeries => ({
@@ -73,16 +73,18 @@ describe('a remote write request', () => {
     }
   });
 
-  test('leaves out values that are not finite, metadata and exemplars', () => {
+  test('sets aside values that are not finite, and skips exemplars', () => {
     const values = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 2];
     const series = seriesOf({
       labels: { __name__: 'm', a: 'b' },
       samples: values.map((value, i) => [value, BigInt(i)] as const),
     });
     const body = [...field(3, [8, 1]), ...field(1, [...series, ...field(3, [])])];
-    const { records, report } = readAll(Buffer.from(body));
+    const { records, markers } = readAll(Buffer.from(body));
     expect(records).toMatchObject([{ value: 2 }]);
-    expect(report).toMatchObject({ skipped: 3, failed: 0 });
+    expect(markers).toMatchObject(
+      values.slice(0, 3).map((value, at) => ({ value, timeLo: at * 1e6 })),
+    );
   });
 
   test.each([

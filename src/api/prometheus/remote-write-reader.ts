@@ -6,8 +6,8 @@
  *   Sample        { 1: double value; 2: int64 timestamp, in milliseconds }
  *
  * Each sample becomes a record, whose series is found by the bytes of its labels. Values that are
- * not finite cannot be stored, and go to the rejection log without failing the request. Staleness
- * markers, exemplars and metadata are skipped. Native histograms are reported as not stored.
+ * not finite, staleness markers and metadata go to `extras`. Exemplars are skipped.
+ * Native histograms are reported as not stored.
  */
 
 import type { BytesCache } from '../../base/bytes-cache.ts';
@@ -15,11 +15,15 @@ import { multiplyInt64 } from '../../base/int64.ts';
 import { ENCODED_SERIES_BYTES_MAX } from '../../base/limits/requests.ts';
 import { BYTES, FIXED64, ProtobufCursor, VARINT } from '../../codecs/protobuf/api.ts';
 import { type BatchWriter, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
+import { STALENESS_MARKER } from '../../promql/api.ts';
+import { MetricExtras } from '../common/metric-extras.ts';
 import type { BodyReader } from '../common/write-body.ts';
 import type { WriteReport } from '../common/write-report.ts';
+import { readMetadata } from './metric-metadata.ts';
 import { decodeMetricSeries } from './series-labels.ts';
 
 const TIME_SERIES = 1 * 8 + BYTES;
+const METADATA = 3 * 8 + BYTES;
 const LABEL = 1 * 8 + BYTES;
 const SAMPLE = 2 * 8 + BYTES;
 const HISTOGRAM = 4 * 8 + BYTES;
@@ -27,8 +31,6 @@ const VALUE = 1 * 8 + FIXED64;
 const TIMESTAMP = 2 * 8 + VARINT;
 
 const NANOS_PER_MS = 1e6;
-/** The bits of the NaN with which Prometheus marks the end of a series. */
-const STALENESS_MARKER = 0x7ff0_0000_0000_0002n;
 const LABELS_TOO_LONG = `the labels take more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
 
 export interface RemoteWriteRequest {
@@ -39,6 +41,7 @@ export interface RemoteWriteRequest {
 }
 
 export class RemoteWriteReader implements BodyReader {
+  readonly extras = new MetricExtras();
   readonly #request: RemoteWriteRequest;
   readonly #cursor: ProtobufCursor;
   readonly #known: BytesCache<Series | string>;
@@ -66,7 +69,8 @@ export class RemoteWriteReader implements BodyReader {
         continue;
       }
       const tag = cursor.tag(length);
-      if (tag !== TIME_SERIES) cursor.skip(tag, length);
+      if (tag === METADATA) this.extras.describe(readMetadata(cursor, cursor.valueEnd(length)));
+      else if (tag !== TIME_SERIES) cursor.skip(tag, length);
       else {
         this.#seriesEnd = cursor.valueEnd(length);
         this.#series = this.#readLabels();
@@ -128,19 +132,22 @@ export class RemoteWriteReader implements BodyReader {
       else cursor.skip(tag, end);
     }
     if (typeof series === 'string') report.reject(this.#sample, series);
-    else if (!Number.isFinite(value)) this.#skip(value, valueAt);
     else if (!multiplyInt64(time.i32, row, NANOS_PER_MS)) {
       report.reject(this.#sample, this.#message('the timestamp is outside the range'));
-    } else {
+    } else if (!Number.isFinite(value)) this.#addMarker(series, valueAt);
+    else {
       batch.addDouble(value);
       writer.add(series, SCALAR_SHAPES[DOUBLE]!, this.#sample);
     }
   }
 
-  #skip(value: number, at: number): void {
-    const { report } = this.#request;
-    if (this.#cursor.view.getBigUint64(at, true) === STALENESS_MARKER) report.skipped++;
-    else report.drop(() => this.#message(`the value ${value} cannot be stored`));
+  /** Takes the time from the batch's open record, which the next sample overwrites. */
+  #addMarker(series: Series, at: number): void {
+    const { view } = this.#cursor;
+    const { time, records: row } = this.#request.writer.batch;
+    const value = view.getBigUint64(at, true) === STALENESS_MARKER || view.getFloat64(at, true);
+    const [timeLo, timeHi] = [time.i32[2 * row]!, time.i32[2 * row + 1]!];
+    this.extras.markers.push({ series, position: this.#sample, timeLo, timeHi, value });
   }
 
   #message(reason: string): string {

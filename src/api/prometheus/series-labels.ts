@@ -2,9 +2,10 @@
 
 import { isUtf8 } from 'node:buffer';
 import { dataViewOf, isSameBytes } from '../../base/byte-ranges.ts';
+import { measureNameOf, NAME_LABEL } from '../../base/metric-names.ts';
 import { BYTES, type ProtobufCursor } from '../../codecs/protobuf/api.ts';
 import { Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
-import { isVerbatim, measureNameOf, metricSeries, NAME_LABEL } from '../common/metric-series.ts';
+import { isVerbatim, metricSeries } from '../common/metric-series.ts';
 
 const NAME_TAG = 1 * 8 + BYTES;
 const VALUE_TAG = 2 * 8 + BYTES;

@@ -16,7 +16,7 @@ const NO_BODY = new Uint8Array();
  * database is created only once. The Trino path only plans a statement, and /v1/query is read-only.
  */
 const OTHER_PATHS =
-  /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/(metrics|statement|query))(\?|$)/;
+  /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/(metrics|statement|query)|prometheus\/[^?]+\/api\/v1\/[^?]+)(\?|$)/;
 
 const UPDATE = /\bUPDATE\b/i;
 const CLIENT_TOKEN = /"ClientToken"/;

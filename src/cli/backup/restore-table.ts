@@ -9,6 +9,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { createTableRequest } from '../../api/api.ts';
 import { type UploadedTable, uploadTable } from '../../backup/api.ts';
+import { isMarkerTable } from '../../base/metric-names.ts';
 import type { CatalogState, TableEntry, TableName } from '../../catalog/api.ts';
 import { isoTime, MACHINE, type OpenBackup, selectPoint } from '../../server/open-backup.ts';
 import { type SealedTables, sealTables } from '../../server/sealed-tables.ts';
@@ -112,6 +113,7 @@ async function rejectExisting(
   { client, server }: Pick<Upload, 'client' | 'server'>,
   name: TableName,
 ): Promise<void> {
+  if (isMarkerTable(name.table)) return;
   const existing = await findTable(client, name).catch((error: Error) => {
     throw explain(error, server);
   });

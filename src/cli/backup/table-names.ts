@@ -2,6 +2,8 @@
  * Resolves the names that `tessera backup restore` is given. Names of databases and tables may
  * contain dots, so `a.b.c` is matched against what exists, and `"a.b".c` removes any doubt.
  */
+
+import { isMarkerTable, markersOf, ownerOf } from '../../base/metric-names.ts';
 import type { CatalogState, TableEntry, TableName } from '../../catalog/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { RestoreFlags } from '../flags.ts';
@@ -16,7 +18,8 @@ export function selectTables(
   when: string,
 ): readonly TableEntry[] {
   const quoted = table?.includes('"') ? parseName('--table', table) : undefined;
-  const isMatch = ({ database: of, name }: TableEntry): boolean => {
+  const isMatch = ({ database: of, name: own }: TableEntry): boolean => {
+    const name = ownerOf(own);
     if (quoted !== undefined) return quoted.database === of && quoted.table === name;
     return table === undefined ? of === database : `${of}.${name}` === table;
   };
@@ -35,16 +38,19 @@ export function selectTables(
     throw usageError(`the accounts ${accounts.join(', ')} each have a ${what}; give --account`);
   }
   if (tables.length === 0) throw new CommandError(EXIT.failed, `there was no ${what} at ${when}`);
-  if (table !== undefined && tables.length > 1) {
-    const names = tables.map((one) => `'"${one.database}"."${one.name}"'`).join(' or ');
+  const owners = tables.filter(({ name }) => !isMarkerTable(name));
+  if (table !== undefined && owners.length > 1) {
+    const names = owners.map((one) => `'"${one.database}"."${one.name}"'`).join(' or ');
     throw usageError(`--table ${table} is ambiguous; write ${names}`);
   }
-  return tables;
+  return [...owners, ...tables.filter(({ name }) => isMarkerTable(name))];
 }
 
 /** Returns the name that the table gets on the server. */
 export function newNameOf(source: TableEntry, flags: RestoreFlags): TableName {
   const { as: written } = flags;
+  if (isMarkerTable(source.name))
+    return markersOf(newNameOf({ ...source, name: ownerOf(source.name) }, flags));
   if (written === undefined) return { database: source.database, table: source.name };
   if (flags.table === undefined) return { database: written, table: source.name };
   const prefix = `${source.database}.`;

@@ -14,7 +14,7 @@ import type { SeriesHasher } from '../../memory/api.ts';
 import { packStrings, unpackStrings } from './packed-strings.ts';
 
 /** Heap memory apart from text: of a series, of a form or what a table knows of it, and of a name. */
-const SERIES_BYTES = 112;
+const SERIES_BYTES = 120;
 const FORM_BYTES = 350;
 const NAME_BYTES = 70;
 
@@ -87,6 +87,8 @@ export class Series {
   spaceLow = 0;
   generation = NO_GENERATION;
   id = 0;
+  /** This belongs to OTLP (api/otlp/series-starts.ts). */
+  recordedStart: number | undefined = undefined;
 
   static of(measureName: string, names: readonly string[], values: readonly string[]): Series {
     return new Series(SeriesForm.of(packStrings([measureName, ...names])), packStrings(values));

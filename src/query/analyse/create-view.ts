@@ -99,6 +99,7 @@ const NEEDS_BIN =
   'must GROUP BY bin(time, width) or date_trunc(unit, time) with constant arguments, and select that bin';
 
 const CLAUSES: Partial<Record<Relation['kind'], string>> = {
+  promql: 'promql()',
   window: 'window functions',
   sort: 'ORDER BY or LIMIT',
   distinct: 'SELECT DISTINCT',

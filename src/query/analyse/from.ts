@@ -14,6 +14,7 @@ import { analyseCondition, analyseExpression } from './expression.ts';
 import { join } from './join.ts';
 import type { SchemaLookup, TableRef } from './schema-lookup.ts';
 import { type Field, type Scope, sameName } from './scope.ts';
+import { promqlRelation } from './table-function.ts';
 import type {
   Column,
   ColumnId,
@@ -49,6 +50,12 @@ export function analyseFrom(node: ast.Relation, context: FromContext): AnalysedR
       return aliased(node, context);
     case 'unnest':
       return unnest(node, context);
+    case 'promql': {
+      const { lookup } = context.query.analysis;
+      const { database, table } = requireTableName(node.table, lookup);
+      const { ref } = lookUpTable(lookup, database, table, node.table.at);
+      return promqlRelation(node, ref, fromEnvironment(context, { fields: [] }, 'promql()'));
+    }
     case 'sample':
       throw notYet('TABLESAMPLE');
     case 'join':
@@ -101,12 +108,7 @@ export function tableReference(
   const [first = ''] = parts;
   const named = parts.length === 1 ? namedQuery(query.queries, first) : undefined;
   if (named) return namedQueryScan(named, query);
-  const location = resolveTableName(parts, analysis.lookup);
-  if (location === undefined) {
-    throw parts.length === 1
-      ? analysisError(name.at, 'Schema must be specified when session schema is not set')
-      : analysisError(name.at, `Too many dots in table name: ${parts.join('.')}`);
-  }
+  const location = requireTableName(name, analysis.lookup);
   const { database, table } = location;
   const qualifier = parts.length === 1 ? [database, table] : parts;
   const view = analysis.lookup.view?.(database, table, where);
@@ -125,6 +127,15 @@ export function tableReference(
   } finally {
     analysis.lookup = outer;
   }
+}
+
+function requireTableName(name: ast.QualifiedName, lookup: SchemaLookup): TableRef {
+  const parts = name.parts.map((part) => part.name);
+  const location = resolveTableName(parts, lookup);
+  if (location !== undefined) return location;
+  throw parts.length === 1
+    ? analysisError(name.at, 'Schema must be specified when session schema is not set')
+    : analysisError(name.at, `Too many dots in table name: ${parts.join('.')}`);
 }
 
 const IN_VIEW = 'The query of view';

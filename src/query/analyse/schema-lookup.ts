@@ -73,6 +73,8 @@ export interface SchemaLookup {
    * (catalog-views.ts) may omit rows for which `where` is not true.
    */
   view?(database: string, table: string, where?: Expression): ExpandedView | undefined;
+  /** Returns the labels that the result of an expression can have. Throws if it is invalid. */
+  promqlLabels?(table: TableRef, expression: string): readonly string[];
   /** The default database for unqualified table names, or undefined if the client has set none. */
   schema?(): string | undefined;
   /** Undefined for clients of the Timestream API, and `instants` in the query of a view. */

@@ -163,6 +163,10 @@ class Keys {
         this.#make(relation.columns.map(({ column }) => column));
         return JSON.stringify([database, table]);
       }
+      case 'promql': {
+        const { table, text, times, columns } = relation;
+        return `${JSON.stringify([table, text])}|${this.#all(times)}|${this.#make(columns)}`;
+      }
       case 'values':
         return `${this.#all(expressionsOf(relation))}|${this.#make(relation.columns)}`;
       case 'cte-scan': {

@@ -135,6 +135,7 @@ export function mapInputs(
   switch (relation.kind) {
     case 'scan':
     case 'single-row':
+    case 'promql':
     case 'cte-scan':
       return relation;
     case 'values':

@@ -231,6 +231,18 @@ export type SetOperator = 'union' | 'intersect' | 'except';
 export type Relation =
   | Scan
   | { readonly kind: 'single-row' }
+  /** The result of a PromQL expression, which a query worker computes before SQL runs. */
+  | {
+      readonly kind: 'promql';
+      readonly scan: ScanId;
+      readonly table: TableRef;
+      readonly text: string;
+      /** Constants: none, a time, or a start, an end and a step. */
+      readonly times: readonly Expression[];
+      readonly labels: readonly string[];
+      /** The time, the value, and then the labels. */
+      readonly columns: readonly Column[];
+    }
   | {
       readonly kind: 'values';
       readonly columns: readonly Column[];

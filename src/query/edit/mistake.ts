@@ -33,7 +33,12 @@ const POSITION_PATTERNS = [
 /** Returns undefined if the statement is valid. Errors thrown by `schema` propagate. */
 export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefined {
   const names = new Set<string>();
+  let hasPromql = false;
   const recording: SchemaLookup = {
+    promqlLabels() {
+      hasPromql = true;
+      return [];
+    },
     database: (name) => schema.database(name),
     table(database, table) {
       const found = schema.table(database, table);
@@ -47,7 +52,8 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error;
     const mistake = locateError(sql, error.message);
-    if (mistake === undefined) return undefined;
+    // Only the server knows the columns of promql().
+    if (mistake === undefined || hasPromql) return undefined;
     if (error instanceof ParseError) return { ...mistake, text: sentence(error.hint) };
     const advice = adviceFor(error.message, sql, { columns: names, schema });
     return advice === undefined

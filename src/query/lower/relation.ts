@@ -128,6 +128,7 @@ export class RelationLowering {
   #operator(relation: Relation): Select {
     switch (relation.kind) {
       case 'scan':
+      case 'promql':
         return selectFrom(`${scanSlot(relation.scan)} AS ${this.#name('t')}`);
       case 'single-row':
         return this.#singleRow();

@@ -201,7 +201,14 @@ export interface GroupingSets extends Node<'grouping-sets'> {
 
 // --- relations ---
 
-export type Relation = TableReference | Aliased | DerivedTable | Unnest | Sample | Join;
+export type Relation =
+  | TableReference
+  | Aliased
+  | DerivedTable
+  | Unnest
+  | PromqlCall
+  | Sample
+  | Join;
 
 export interface TableReference extends Node<'table'> {
   readonly name: QualifiedName;
@@ -221,6 +228,12 @@ export interface DerivedTable extends Node<'derived-table' | 'lateral'> {
 export interface Unnest extends Node<'unnest'> {
   readonly arguments: readonly Expression[];
   readonly ordinality: boolean;
+}
+
+/** An extension: promql(table, argument, …). */
+export interface PromqlCall extends Node<'promql'> {
+  readonly table: QualifiedName;
+  readonly arguments: readonly Expression[];
 }
 
 export interface Sample extends Node<'sample'> {

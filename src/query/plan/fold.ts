@@ -217,7 +217,7 @@ interface ZonedTime {
 }
 
 /** Folds a timestamp with or without a zone. `fold` has no value for the former. */
-function foldTime(time: Expression, constants: Constants): ZonedTime | undefined {
+export function foldTime(time: Expression, constants: Constants): ZonedTime | undefined {
   if (time.type.kind === 'timestamp') return zoned(foldToNanos(time, constants), 'UTC');
   if (time.type.kind !== 'timestamptz') return undefined;
   if (time.kind === 'call') return foldInZone(time.overload.name, time.arguments, constants);

@@ -80,6 +80,8 @@ function describeRelation(relation: Relation, names: ColumnNames): string {
       return `With ${relation.ctes.map(({ cte }) => `query ${cte}`).join(', ')}`;
     case 'cte-scan':
       return `Read query ${relation.cte}`;
+    case 'promql':
+      return `PromQL ${relation.table.database}.${relation.table.table}: ${relation.text}`;
     case 'values':
       return `Values ${relation.rows.length} rows`;
     case 'distinct':

@@ -27,7 +27,7 @@
 
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { narrowed, type TopRows } from '../../scan/api.ts';
+import { narrowed, type SeriesFilter, type TopRows } from '../../scan/api.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
@@ -97,6 +97,8 @@ export interface ScanPlan {
   readonly lastRows?: true;
   /** Present if the scan returns the groups of this kernel instead of the table's rows. */
   readonly kernel?: ChosenKernel;
+  /** Present if PromQL reads the scan, by series. Those that fail a filter may be left out. */
+  readonly seriesFilters?: readonly SeriesFilter[];
 }
 
 /** The name of a column in the generated SQL. */
@@ -245,6 +247,7 @@ class Pusher {
         this.#set(relation, demand);
         return;
       case 'single-row':
+      case 'promql':
       case 'values':
       case 'unnest':
         return;

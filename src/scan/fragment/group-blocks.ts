@@ -6,13 +6,6 @@
  *     its summary suffices ─────────────────► the summary's cells
  *     it does not, or rows are requested ─┬─► the cached rows, if they are in memory
  *                                         └─► its cached columns, or its file
- *
- * Where hot tiles overlap an object, only the rows present in both are compared. Their number is
- * bounded by the late rows, however large the object is:
- *
- *     object  ├─ rows only in the object ──────────────────────┤ ──► groups, immediately
- *             └ rows also in a tile ───────► copied ─┐
- *     tiles                                          ┴─ newest versions ──► groups, at the end
  */
 
 import {
@@ -22,8 +15,6 @@ import {
 } from '../../base/limits/query.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { SummaryCache } from '../../magnetic/api.ts';
-import { copiedTile, rowsApart } from '../../memory/api.ts';
-import { extractRows } from '../decode-object.ts';
 import type { PartialGroups } from '../kernel/groups/partial-groups.ts';
 import { detailOf, requestedSeriesFilters, summedGroups } from '../kernel/groups/summed-groups.ts';
 import { KernelRun } from '../kernel/kernel-run.ts';
@@ -35,8 +26,8 @@ import { isInMemory } from '../kernel-extents.ts';
 import { objectGroups } from '../read/object-groups.ts';
 import { RunFailure } from '../run-failure.ts';
 import type { GroupsFragment, ObjectSource, OverlapSource } from './fragment.ts';
-import { newestOf, openTile, type ReadContext, type ReadingThread } from './open-tiles.ts';
-import { TileDictionaries } from './tile-dictionaries.ts';
+import { objectTiles } from './object-tiles.ts';
+import type { ReadContext, ReadingThread } from './open-tiles.ts';
 
 /** A fragment and the tiles among its sources, as opened by openRows(). */
 export interface OpenFragment {
@@ -60,7 +51,7 @@ export async function* groupBlocks(
   for (const source of sources) {
     if (source.kind !== 'object' && source.kind !== 'contest') continue;
     if (isInMemory(source)) continue;
-    const blocks = source.kind === 'object' ? objects.groups(source) : objects.overlap(source);
+    const blocks = source.kind === 'object' ? objects.groups(source) : objects.bySeries(source);
     for await (const block of blocks) {
       yield block;
       cells += block.groups;
@@ -105,38 +96,21 @@ class ObjectReader {
       this.scanned.push(object);
       return;
     }
-    const { tile, drop } = await this.#open(object, false);
-    try {
-      yield* kernelBlocks(this.#kernel, [tile], this.#reading);
-    } finally {
-      drop();
-    }
+    yield* this.bySeries(object);
   }
 
-  async *overlap({ objects, tiles }: OverlapSource): AsyncGenerator<PartialGroups, void> {
+  async *bySeries(source: ObjectSource | OverlapSource): AsyncGenerator<PartialGroups, void> {
     this.#requireWorker();
-    const hot = tiles.map((tile) => openTile(this.#thread, tile));
-    const shared: OpenTile[] = [];
-    for (const object of objects) {
-      const { tile, drop } = await this.#open(object, true);
+    const [kernel, reading] = [this.#kernel, this.#reading];
+    const { seriesFilters } = kernel;
+    const options = { thread: this.#thread, reading, seriesFilters, seriesMax: this.#seriesMax };
+    for await (const { tiles, drop } of objectTiles(source, options)) {
       try {
-        const apart = rowsApart(
-          tile.reader,
-          hot.map(({ reader }) => reader),
-        );
-        yield* kernelBlocks(this.#kernel, [{ ...tile, reader: apart.own }], this.#reading);
-        if (apart.shared !== undefined) {
-          const reader = await copiedTile(apart.shared);
-          shared.push({ ...tile, reader, dictionary: reader.dictionary, ranges: undefined });
-        }
+        yield* kernelBlocks(kernel, tiles, reading);
       } finally {
-        drop();
+        drop?.();
       }
     }
-    // Rows of objects are older than all others.
-    const newest = newestOf([...shared, ...hot]);
-    await this.#reading.turn();
-    yield* kernelBlocks(this.#kernel, newest, this.#reading);
   }
 
   #requireWorker(): void {
@@ -152,27 +126,6 @@ class ObjectReader {
     return this.#summaries.read(resident.path, { columns, detail }, (summary) => {
       return summary && summedGroups(kernel, { summary, columns, place });
     });
-  }
-
-  async #open(
-    object: ObjectSource,
-    hasVersions: boolean,
-  ): Promise<{ readonly tile: OpenTile; readonly drop: () => void }> {
-    const { tile, place } = object;
-    if (tile !== undefined)
-      return { tile: openTile(this.#thread, { tile, place }), drop: () => {} };
-    const { signal } = this.#reading;
-    const release = await this.#reading.fetch?.(object.file.key);
-    const { slabs, drop, ...own } = await extractRows(this.#thread, object, {
-      hasVersions,
-      seriesFilters: this.#kernel.seriesFilters,
-      seriesMax: this.#seriesMax,
-      signal,
-    }).finally(release);
-    const extracted = openTile({ slabs, dictionaries: new TileDictionaries() }, { ...own, place });
-    // Thread-local tiles have separate ids, so they must not use the range cache, which is keyed by
-    // id.
-    return { tile: { ...extracted, ranges: undefined }, drop };
   }
 }
 

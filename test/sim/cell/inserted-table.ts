@@ -49,6 +49,8 @@ export class InsertedTable {
   #sdk: SimSdk;
   /** The batches of each table. */
   readonly #tables: Batch[][] = [];
+  /** The tables whose hosts are named after their batch, so that PromQL can count its rows. */
+  readonly #withHosts = new Set<number>();
   #kind = KINDS[0]!;
   #working: Promise<void> = Promise.resolve();
 
@@ -65,6 +67,7 @@ export class InsertedTable {
     const create = `CREATE TABLE IF NOT EXISTS ${nameOf(this.#tables.length)}
       ${this.#kind.definition}`;
     while ((await this.#execute(create)) === undefined);
+    if (this.#kind === KINDS[0]) this.#withHosts.add(this.#tables.length);
     this.#tables.push([]);
   }
 
@@ -140,7 +143,12 @@ export class InsertedTable {
   }
 
   async #checkTable(index: number, isRecovered = false): Promise<void> {
-    const sql = `SELECT batch, count(*) FROM ${nameOf(index)} GROUP BY 1`;
+    const { random, nowMs } = this.#sdk;
+    const sql =
+      this.#withHosts.has(index) && random.integer(2) === 0
+        ? `SELECT split_part(host, '-', 1), sum(value) FROM promql(${nameOf(index)},
+            'count_over_time({host!=""}[10y])', from_milliseconds(${Math.ceil(nowMs)})) GROUP BY 1`
+        : `SELECT batch, count(*) FROM ${nameOf(index)} GROUP BY 1`;
     const counts = new Map((await this.#sdk.query(sql)).map(([of, count]) => [of, Number(count)]));
     for (const [number, { rows, state }] of this.#tables[index]!.entries()) {
       const count = counts.get(`${number}`) ?? 0;

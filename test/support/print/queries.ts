@@ -144,6 +144,10 @@ function printRelation(relation: Relation): string {
     }
     case 'derived-table':
       return `(${printQuery(relation.query)})`;
+    case 'promql': {
+      const table = relation.table.parts.map(({ name }) => `"${name.replaceAll('"', '""')}"`);
+      return `promql(${table.join('.')}, ${expressions.list(relation.arguments)})`;
+    }
     case 'unnest': {
       const ordinality = relation.ordinality ? ' WITH ORDINALITY' : '';
       return `UNNEST(${expressions.list(relation.arguments)})${ordinality}`;

@@ -1,5 +1,10 @@
 /** A database, in requests and responses. */
-import { type ArnScope, type DatabaseEntry, databaseArn } from '../../../catalog/api.ts';
+import {
+  type ArnScope,
+  type DatabaseEntry,
+  databaseArn,
+  listedTables,
+} from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { epochSeconds } from './epoch-seconds.ts';
 import { text } from './shape.ts';
@@ -10,7 +15,7 @@ export function renderDatabase(database: DatabaseEntry, scope: ArnScope): JsonOb
   return {
     Arn: databaseArn(scope, database.name),
     DatabaseName: database.name,
-    TableCount: database.tables.size,
+    TableCount: listedTables(database).length,
     KmsKeyId: database.kmsKeyArn,
     CreationTime: epochSeconds(database.createdMs),
     LastUpdatedTime: epochSeconds(database.updatedMs),

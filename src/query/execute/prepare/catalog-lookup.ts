@@ -23,6 +23,7 @@ import type {
 } from '../../analyse/schema-lookup.ts';
 import type { Expression } from '../../parse/api.ts';
 import { catalogView } from './catalog-views.ts';
+import { promqlLabels } from './metric-tables.ts';
 import { columnRef, declaredColumns, fieldsOf, ViewExpansions } from './view-expansions.ts';
 
 /** A permission that a statement requires. */
@@ -52,6 +53,7 @@ export class CatalogLookup implements SchemaLookup {
 
   /** Whether the analysis has depended on the client: on its default database, or on its types. */
   usesSession = false;
+  usesPromql = false;
 
   constructor(
     state: AccountState,
@@ -120,6 +122,7 @@ export class CatalogLookup implements SchemaLookup {
     const tables: SchemaLookup = {
       database: (name) => this.database(name),
       table: (...name) => this.table(...name),
+      promqlLabels: (...call) => this.promqlLabels(...call),
       view: (inner, name, condition) => this.view(inner, name, condition, depth + 1),
     };
     return this.views.plain(view, tables, depth);
@@ -143,6 +146,11 @@ export class CatalogLookup implements SchemaLookup {
       hasSlots: schema.dimensionId(SLOT_DIMENSION) !== undefined,
       defaultMeasureName: schema.measures.size === 1 ? schema.measureNames[0] : undefined,
     };
+  }
+
+  promqlLabels(table: TableRef, expression: string): readonly string[] {
+    this.usesPromql = true;
+    return promqlLabels(this, table, expression);
   }
 
   #authorized(ref: TableRef): TableEntry | undefined {

@@ -13,6 +13,7 @@ import {
   type AccountState,
   DEFAULT_MEASURE_NAME,
   keyTypeOf,
+  listedTables,
   type SchemaColumn,
   shownColumns,
   type TableEntry,
@@ -89,7 +90,7 @@ export function catalogRows(
 /** Without a database, the tables of all databases. */
 function tableNames({ databases }: AccountState, database: string | undefined): readonly string[] {
   const names = database === undefined ? databases.sortedKeys : [database];
-  return names.flatMap((name) => databases.get(name)?.tables.sortedKeys ?? []);
+  return names.flatMap((name) => listedTables(databases.get(name)));
 }
 
 function namesResult(

@@ -13,14 +13,17 @@ import { type Action, type Caller, databaseResource, tableResource } from '../..
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import { SYSTEM_VIEW_CHARS_MAX } from '../../../base/limits/query.ts';
+import { isMarkerTable } from '../../../base/metric-names.ts';
 import { quotedText } from '../../../base/sql-quotes.ts';
 import {
   type AccountState,
   isMaterialized,
   kindOfTable,
+  listedTables,
   type MaterializedView,
   shownColumns,
 } from '../../../catalog/api.ts';
+import { metricList } from '../../../promql/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
 import { EMPTY_JDBC_VIEWS } from './empty-jdbc-views.ts';
@@ -36,6 +39,7 @@ type ViewSource =
   | 'views'
   | 'materialized'
   | 'deleted'
+  | 'metrics'
   | 'columns'
   | 'types'
   | 'table types'
@@ -60,6 +64,7 @@ const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
   ],
   deleted: ['schema', 'table', 'kind', 'deleted_at'],
   columns: ['schema', 'table', 'column', 'type', 'position', 'comment'],
+  metrics: ['schema', 'table', 'measure', 'metric', 'type', 'labels'],
   types: ['type'],
   'table types': ['type'],
   nothing: [],
@@ -159,6 +164,17 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       table_name: '"table"',
       kind: '"kind"',
       deleted_at: 'from_milliseconds(CAST("deleted_at" AS bigint))',
+    },
+  ],
+  'system.metadata.metrics': [
+    'metrics',
+    {
+      schema_name: '"schema"',
+      table_name: '"table"',
+      measure_name: '"measure"',
+      metric_name: `NULLIF("metric", '')`,
+      metric_type: `NULLIF("type", '')`,
+      labels: '"labels"',
     },
   ],
   'system.jdbc.catalogs': ['catalog', { TABLE_CAT: '"catalog"' }],
@@ -348,6 +364,13 @@ function rowsOf(
       kindOfTable(table),
     ]);
   }
+  if (source === 'metrics') {
+    return tables.flatMap(({ database, name: table, schema }) =>
+      may(reader, 'timestream:ListMeasures', tableResource({ database, table }))
+        ? metricList(schema).map((row) => [database, table, ...row])
+        : [],
+    );
+  }
   if (source === 'views') {
     return tables.flatMap(({ database, name, view, materialization }) =>
       view && !materialization ? [[database, name, view.sql]] : [],
@@ -383,7 +406,7 @@ function rowsOf(
 
 /** Names of the tables in a database that the caller may read or describe. */
 function tablesOf(database: string, { state, reader }: ViewContext): readonly string[] {
-  const names = state.databases.get(database)?.tables.sortedKeys ?? [];
+  const names = listedTables(state.databases.get(database));
   return names.filter((table) => maySee(reader, database, table));
 }
 
@@ -392,7 +415,7 @@ function deletedTables({ state, reader }: ViewContext): readonly (readonly strin
   return [...state.tables.values()].flatMap((table) => {
     const { account, database, name, droppedMs, isRestoring } = table;
     const isDeleted = droppedMs !== undefined && !isRestoring && account === state.account;
-    if (!isDeleted || !maySee(reader, database, name)) return [];
+    if (!isDeleted || isMarkerTable(name) || !maySee(reader, database, name)) return [];
     return [[database, name, kindOfTable(table), String(Math.floor(droppedMs))]];
   });
 }

@@ -15,6 +15,7 @@ import type { FastPaths } from '../../../base/fast-paths.ts';
 import { DIRECT_SORT_ROWS_MAX } from '../../../base/limits/query.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { ObjectPin, PinObject } from '../../../magnetic/api.ts';
+import type { MetricMapping, SeriesScan } from '../../../promql/api.ts';
 import {
   type Fragment,
   type GroupsFragment,
@@ -231,6 +232,27 @@ export class OpenScans {
     const rows = isSorted ? rowsOf(hotOf(sources).map(({ statistics }) => statistics)) : 0;
     if (rows > DIRECT_SORT_ROWS_MAX) return undefined;
     return this.#rowsFragment(scanned, left ?? sources, requested);
+  }
+
+  /** Returns the sources of a scan that is read by series. */
+  series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
+    const { sources } = this.#open(scanned);
+    const files = objectsOf(sources);
+    if (files.length > 0 && !scanned.needsLastRowsOnly)
+      this.#caches.requestSeries(scanned, kindsOf(sources).objects);
+    const isStreamed = !this.#fits(files);
+    (isStreamed ? this.#streamed : this.#objects).push(...files);
+    const described = this.#described(scanned);
+    return {
+      dimensions: this.#snapshot.table(scanned.table.id).schema.dimensions,
+      sources: [
+        ...described.tiles(sources.hot),
+        ...described.objects(sources.objects, 'kept'),
+        ...described.overlaps(sources.overlaps),
+      ],
+      seriesFilters: scanned.plan.seriesFilters ?? [],
+      isStreamed,
+    };
   }
 
   /**

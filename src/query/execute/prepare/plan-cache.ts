@@ -161,8 +161,8 @@ function rebindableInput(plan: QueryPlan): KernelInput | undefined {
 /** Fails to compile if a scan or a kernel has a field that boundPlan() does not handle. */
 function listBoundFields(scan: ScanPlan): void {
   const { scan: _id, table: _table, columns: _columns, kernel, ...others } = scan;
-  // Only plans with SQL have `lastRows`, and those are not cached.
-  const { top: _top, lastRows: _lastRows, ...ofConditions } = others;
+  // Only plans with SQL have `lastRows` or `seriesFilters`, and those are not cached.
+  const { top: _top, lastRows: _lastRows, seriesFilters: _bySeries, ...ofConditions } = others;
   // These fields follow from the conditions, and are computed again.
   const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
   const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;

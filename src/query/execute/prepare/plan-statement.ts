@@ -5,7 +5,7 @@
  */
 
 import type { TableId } from '../../../base/brand.ts';
-import type { Action } from '../../../base/caller.ts';
+import { type Action, tableResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { JOIN_PROBES_MAX } from '../../../base/limits/query.ts';
@@ -17,6 +17,7 @@ import {
   type TableEntry,
 } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
+import type { MetricsRequest } from '../../../promql/api.ts';
 import type {
   AlteredTable,
   AnalysedChange,
@@ -46,6 +47,7 @@ import { catalogRows, type HotTiles } from './catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import { explainResult } from './explain.ts';
 import type { FoundQuery, PlanCache } from './plan-cache.ts';
+import { MetricsPlanner, type PlannedMetrics, planPromqlCalls } from './plan-metrics.ts';
 import {
   ALTER_COLUMNS,
   insertColumns,
@@ -74,6 +76,8 @@ export interface PlanningDeps {
   readonly memory?: HotTiles;
   /** Set if the statement is a step that the server itself runs on this table or view. */
   readonly stepOn?: TableId | undefined;
+  /** If present, this is planned instead of the statement's text. */
+  readonly promql?: MetricsRequest | undefined;
 }
 
 export type PlannedStatement =
@@ -127,6 +131,8 @@ export interface PlannedQuery extends PlanContext {
   readonly unload?: Unload;
   /** Present if the result goes to a table. */
   readonly insertion?: Insertion;
+  /** Its reads by series, whose scans are also among those of the plan. */
+  readonly metrics?: readonly PlannedMetrics[];
   readonly times: PlanningTimes;
 }
 
@@ -158,10 +164,12 @@ export function* planInSteps(
     plans,
     stepOn,
     runsProbes,
+    promql,
   }: PlanningDeps,
   now: bigint,
 ): Steps<PlannedStatement> {
   plans?.inc();
+  if (promql) return planMetricsRequest(promql, new CatalogLookup(catalog.state, caller), now);
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
@@ -201,7 +209,7 @@ export function* planInSteps(
   }
   const plan = yield* planQueryInSteps(query, context);
   const isCacheable = statement.kind === 'query' && cached?.form !== undefined;
-  const isReusable = !lookup.usesSession && lookup.views.all.length === 0;
+  const isReusable = !(lookup.usesSession || lookup.usesPromql) && lookup.views.all.length === 0;
   if (isCacheable && isReusable) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {
     parse: parsedMs - startMs,
@@ -222,8 +230,35 @@ export function* planInSteps(
     ...(inner.kind === 'unload' && { unload: inner.unload }),
     ...(inner.kind === 'insert' && { insertion: inner.insertion }),
   };
+  if (lookup.usesPromql) return withMetrics(planned, planPromqlCalls(plan, lookup, context));
   if (runsProbes) requireProbes(planned);
   return planned;
+}
+
+/** Plans a request of Prometheus's protocols as a query that has no SQL. */
+function planMetricsRequest(request: MetricsRequest, lookup: CatalogLookup, nowNanos: bigint) {
+  lookup.use('timestream:Select', tableResource(request.table));
+  const relation = { kind: 'single-row' } as const;
+  const empty: PlannedQuery = {
+    kind: 'query',
+    query: { kind: 'query', relation, columns: [], lastColumn: 0, parameters: [] },
+    plan: { relation, outputs: [], scans: [] },
+    lookup,
+    fastPaths: new FastPaths([]),
+    nowNanos,
+    explained: undefined,
+    times: NO_TIMES,
+  };
+  return withMetrics(empty, [new MetricsPlanner(lookup).plan(request)]);
+}
+
+function withMetrics(planned: PlannedQuery, metrics: readonly PlannedMetrics[]): PlannedQuery {
+  const added = metrics.flatMap(({ scans }) => scans.flat().map(({ plan }) => plan));
+  return {
+    ...planned,
+    metrics,
+    plan: { ...planned.plan, scans: [...planned.plan.scans, ...added] },
+  };
 }
 
 /** Thrown instead of a plan that the keys of lookup tables may prune (service/probed-joins.ts). */

@@ -15,6 +15,7 @@ import { DIRECT_SORT_ROWS_MAX, LARGE_SQL_ROWS_MIN } from '../../../base/limits/q
 import { withRelations } from '../../../base/sql-template.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
+import type { MetricsTask } from '../../../promql/api.ts';
 import {
   type ClusterSnapshotDeps,
   type Fragment,
@@ -38,6 +39,7 @@ import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
 import { explainLines, explainResult, unloadLines } from './explain.ts';
 import { OpenScans } from './open-scans.ts';
+import type { PlannedMetrics } from './plan-metrics.ts';
 import { insertColumns } from './plan-mutation.ts';
 import {
   type AlterStatement,
@@ -269,6 +271,9 @@ function statementOf(
   const { plan } = planned;
   const { direct, directRows } = plan;
   const types = plan.outputs.map(({ type }) => type);
+  const metrics = planned.metrics?.map((each) => metricsTask(each, planned, scans));
+  const [task] = metrics ?? [];
+  if (task && !task.rows) return { plan, statement: { kind: 'metrics', types, task } };
   const tables = tablesOf(planned, plan);
   const [first] = tables;
   const rows = directRows && first && scans.rows(first, directRows);
@@ -290,7 +295,7 @@ function statementOf(
   const left = sqlPlan(plan, planned, { running, exactScans: true });
   const isSorted = sortsAllRows(left);
   for (const table of tablesOf(planned, left)) {
-    if (table.plan.kernel !== undefined) continue;
+    if (table.plan.kernel || table.plan.seriesFilters) continue;
     if (!scans.add(table, { isSorted })) return undefined;
   }
   const sql = withRelations(
@@ -304,7 +309,22 @@ function statementOf(
   const threadBytes = threadBytesOf(left, scans.rewrittenRows) + scans.rowGroupBytes;
   return {
     plan: left,
-    statement: { kind: 'sql', types, sql, scans: tasks, streams, isLarge, threadBytes },
+    statement: { kind: 'sql', types, sql, scans: tasks, streams, metrics, isLarge, threadBytes },
+  };
+}
+
+function metricsTask(planned: PlannedMetrics, query: PlannedQuery, open: OpenScans): MetricsTask {
+  const { lookup, nowNanos: now, metrics = [] } = query;
+  const scans = planned.scans.map((own) =>
+    own.map(({ plan, mapping }) => ({
+      ...mapping,
+      ...open.series(new ScannedTable(plan, lookup, now)),
+    })),
+  );
+  return {
+    ...planned,
+    scans,
+    bytesMax: open.engineBytesMax && open.engineBytesMax / metrics.length,
   };
 }
 

@@ -21,6 +21,9 @@ const LAST_ROW = { count: 1, isNewestFirst: true };
 
 function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRequest {
   const { table, request: rows, measures, plan } = scanned;
+  const { seriesFilters, lastRows } = plan;
+  if (seriesFilters)
+    return { table, rows, measures, seriesFilters, perSeries: lastRows && LAST_ROW };
   const { direct, directRows } = planned.plan;
   // These filters are complete, so the conditions need not be read again.
   const known = directRows?.filters ?? (direct && plan.kernel?.kernel);

@@ -139,6 +139,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
     top: _top,
     lastRows: _lastRows,
     kernel: _kernel,
+    seriesFilters: _seriesFilters,
     ...names
   } = others;
   const { scan: _id, table: _table, input: _input, ...rest } = names;

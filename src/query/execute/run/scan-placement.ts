@@ -60,6 +60,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
   if (statement.files !== undefined) return false;
   switch (statement.kind) {
     case 'sql':
+    case 'metrics':
       return false;
     case 'rows': {
       const { scan, result } = statement;
@@ -154,6 +155,8 @@ export function takeLocalFragments(
     return { ...part, sources: [], ...('kernel' in part && { groups: part.groups ?? [] }) };
   };
   switch (statement.kind) {
+    case 'metrics':
+      return { statement, own };
     case 'sql':
       return { statement: { ...statement, scans: statement.scans.map(rest) }, own };
     case 'rows':

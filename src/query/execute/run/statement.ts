@@ -1,9 +1,10 @@
 /**
- * The work that a thread can be given: one of three kinds of statement, a fragment
+ * The work that a thread can be given: one of four kinds of statement, a fragment
  * (scan/fragment/fragment.ts), or an object to decode.
  */
 
 import type { SqlTemplate } from '../../../base/sql-template.ts';
+import type { MetricsTask } from '../../../promql/api.ts';
 import type {
   Fragment,
   FragmentResult,
@@ -16,7 +17,7 @@ import type { SqlType } from '../../analyse/types.ts';
 import type { DirectResult } from '../../plan/api.ts';
 import type { FilesTask } from '../unload/files-task.ts';
 
-export type Statement = SqlStatement | GroupsStatement | RowsStatement;
+export type Statement = SqlStatement | GroupsStatement | RowsStatement | MetricsStatement;
 
 export type Work = Statement | ReadRequest;
 
@@ -34,6 +35,8 @@ export interface SqlStatement extends Typed {
   readonly scans: readonly Fragment[];
   /** Further scans, of objects that do not fit in the disk cache together. */
   readonly streams?: readonly StreamedScan[];
+  /** The calls of promql(). */
+  readonly metrics?: readonly MetricsTask[] | undefined;
   /** Whether SQL reads enough rows to use all cores. */
   readonly isLarge?: boolean;
   /** The estimated memory that each thread of the engine needs and cannot spill. */
@@ -52,6 +55,12 @@ export interface RowsStatement extends Typed {
   readonly kind: 'rows';
   readonly scan: RowsFragment;
   readonly result: DirectResult;
+}
+
+/** A request of Prometheus's protocols. Its only page is the body of the response. */
+interface MetricsStatement extends Typed {
+  readonly kind: 'metrics';
+  readonly task: MetricsTask;
 }
 
 /**
@@ -76,6 +85,7 @@ export function withRead<S extends Statement>(
     const rows = more.flatMap(({ groups }) => groups);
     return { ...fragment, sources: [...fragment.sources, ...tiles], found: rows };
   };
+  if (statement.kind === 'metrics') return statement;
   return statement.kind === 'sql'
     ? { ...statement, scans: statement.scans.map(joined) }
     : { ...statement, scan: joined(statement.scan) };
@@ -83,6 +93,7 @@ export function withRead<S extends Statement>(
 
 /** Whether a kernel of the statement may give up, in favour of SQL, before the first page. */
 export function mayGiveUp(statement: Statement): boolean {
+  if (statement.kind === 'metrics') return false;
   const scans = statement.kind === 'sql' ? statement.scans : [statement.scan];
   return scans.some((scan) => 'blockBytesMax' in scan);
 }

@@ -5,6 +5,7 @@
  *   sql      the engine reads tiles, and the groups of kernels, as tables ──┐
  *   groups   the groups of a kernel, in order ──────────────────────────────┼─► pages
  *   rows     rows of tiles as they are ─────────────────────────────────────┘
+ *   metrics  the response to PromQL or a remote read, in one page
  *   part     a fragment's groups or rows, in one page
  */
 
@@ -12,8 +13,10 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { renderSql, withSpareKeys } from '../../../base/sql-template.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
+import { movableCopy } from '../../../host/thread-messages.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { fetchObject, type PinObject } from '../../../magnetic/api.ts';
+import { EvaluationError, responseOf, resultRowsOf } from '../../../promql/api.ts';
 import {
   type Fragment,
   type GroupsFragment,
@@ -98,6 +101,10 @@ export class ThreadRun {
       if (!('types' in work)) {
         return { kind: 'page', page: await this.#read(work) };
       }
+      if (work.kind === 'metrics') {
+        const rows = movableCopy(await responseOf(work.task, this.#thread, this.#reading));
+        return { kind: 'page', page: { rows, rowCount: 1, last: true, progress: 1 } };
+      }
       if (this.#pages === undefined) {
         this.#stream =
           work.kind === 'sql'
@@ -110,6 +117,8 @@ export class ThreadRun {
     } catch (thrown) {
       const error = this.#streams.find(({ failure }) => failure !== undefined)?.failure ?? thrown;
       if (error instanceof EngineError) return failed(error);
+      if (error instanceof EvaluationError)
+        return { kind: 'failed', failure: 'user', text: error.message };
       if (error instanceof RunFailure) {
         return { kind: 'failed', failure: error.kind, text: error.message };
       }
@@ -138,6 +147,7 @@ export class ThreadRun {
     sql,
     scans,
     streams = [],
+    metrics = [],
     isLarge = false,
     threadBytes = 0,
   }: SqlStatement): Promise<ResultStream> {
@@ -149,6 +159,8 @@ export class ThreadRun {
       this.#scanIds.push(id);
     };
     for (const part of scans) add(part.scanId, await this.#source(part));
+    for (const task of metrics)
+      add(task.rows!.scanId, await resultRowsOf(task, this.#thread, this.#reading));
     for (const scan of streams) {
       const source = this.#counted(new StreamedScanSource(scan, this.#reading));
       this.#streams.push(source);

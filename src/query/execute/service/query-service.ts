@@ -264,7 +264,7 @@ class Queries implements LocalQueryService {
     } catch (error) {
       if (error instanceof ProbesNeeded) return await this.#beginProbed(request, error);
       metrics.queries.inc({ outcome: 'refused' });
-      throw withEquivalent(error, request.sql);
+      throw request.promql ? error : withEquivalent(error, request.sql);
     }
   }
 

@@ -15,6 +15,7 @@ import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.t
 import type { Timers } from '../../../host/timers.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
+import type { MetricsRequest } from '../../../promql/api.ts';
 import {
   type FragmentResult,
   type FragmentsRequest,
@@ -89,6 +90,8 @@ export interface PreparerOptions {
 
 export interface StatementRequest {
   readonly sql: string;
+  /** Present for Prometheus's protocols. The text of the statement then only describes it. */
+  readonly promql?: MetricsRequest;
   readonly caller: Caller;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
@@ -132,6 +135,7 @@ export class StatementPreparer {
       schema: undefined,
       session: undefined,
       stepOn: undefined,
+      promql: undefined,
       runsProbes: true,
       forms: planCache,
       plans: options.metrics.plans,
@@ -236,6 +240,7 @@ export class StatementPreparer {
       schema,
       session,
       stepOn: serverStep?.table,
+      promql: request.promql,
       readers: isBusy ? undefined : this.#deps.readers,
     };
   }

@@ -1,0 +1,18 @@
+/** Public interface of PromQL, and of reading a table by series. */
+
+export { EvaluationError } from './errors.ts';
+export { resultLabels } from './evaluate/result-labels.ts';
+export type { Selection } from './evaluate/steps.ts';
+export { MATCHES, type Matcher, valueTest } from './matchers.ts';
+export { parseDuration, parseNumber } from './numbers.ts';
+export type { Steps } from './parse/ast.ts';
+export { parsePromql, parseSelector } from './parse/parser.ts';
+export { isNumeric } from './parse/type-errors.ts';
+export { checkRange, queryRequest } from './query-request.ts';
+export { STALENESS_MARKER } from './results/remote-read.ts';
+export { responseOf, resultRowsOf } from './run-task.ts';
+export { metricList } from './storage/metric-list.ts';
+export { labelSources, narrowingOf } from './storage/narrowing.ts';
+export { otlpMetricName, unitWords } from './storage/otlp-names.ts';
+export { type StoredMeasure, TableMetrics } from './storage/table-metrics.ts';
+export type { Listing, MetricMapping, MetricsRequest, MetricsTask, SeriesScan } from './task.ts';

@@ -1,0 +1,131 @@
+/** The aggregations that need only a running state for each step of a group. */
+import { compensated, OVERFLOW_SCALE, roundingError } from '../functions/statistics.ts';
+import { ABSENT } from '../samples.ts';
+import type { Evaluation } from './evaluation.ts';
+import { copySamples } from './series.ts';
+
+export interface Accumulator {
+  add(values: Float64Array): void;
+  result(): Float64Array;
+}
+
+export const ACCUMULATORS = new Map<string, (evaluation: Evaluation) => Accumulator>([
+  ['avg', (evaluation) => new Mean(evaluation)],
+  ['count', (evaluation) => new Count(evaluation)],
+  ['group', presence],
+  ['max', (evaluation) => new Extreme(evaluation, 1)],
+  ['min', (evaluation) => new Extreme(evaluation, -1)],
+  ['sum', (evaluation) => new Sum(evaluation)],
+]);
+
+function presence(evaluation: Evaluation): Accumulator {
+  const any = evaluation.filled();
+  return {
+    add: (values) => copySamples(values, any),
+    result: () => any.map((value) => (value === ABSENT ? value : 1)),
+  };
+}
+
+class Count implements Accumulator {
+  readonly #counts: Float64Array;
+
+  constructor(evaluation: Evaluation) {
+    this.#counts = evaluation.filled();
+  }
+
+  add(values: Float64Array): void {
+    const counts = this.#counts;
+    for (let step = 0; step < values.length; step++)
+      if (values[step] !== ABSENT) counts[step] = counts[step] === ABSENT ? 1 : counts[step]! + 1;
+  }
+
+  result(): Float64Array {
+    return this.#counts;
+  }
+}
+
+class Sum implements Accumulator {
+  readonly #sums: Float64Array;
+  readonly #errors: Float64Array;
+
+  constructor(evaluation: Evaluation) {
+    this.#sums = evaluation.filled();
+    this.#errors = evaluation.filled(0);
+  }
+
+  add(values: Float64Array, scale = 1): void {
+    const sums = this.#sums;
+    const errors = this.#errors;
+    for (let step = 0; step < values.length; step++) {
+      if (values[step] === ABSENT) continue;
+      const value = values[step]! * scale;
+      const before = sums[step] === ABSENT ? 0 : sums[step]!;
+      sums[step] = before + value;
+      errors[step]! += roundingError(before, value, before + value);
+    }
+  }
+
+  result(): Float64Array {
+    const sums = this.#sums;
+    for (let step = 0; step < sums.length; step++)
+      if (sums[step] !== ABSENT) sums[step] = compensated(sums[step]!, this.#errors[step]!);
+    return sums;
+  }
+}
+
+class Mean implements Accumulator {
+  readonly #count: Count;
+  readonly #sum: Sum;
+  /** Replaces the sum where that overflows. */
+  readonly #scaled: Sum;
+
+  constructor(evaluation: Evaluation) {
+    this.#count = new Count(evaluation);
+    this.#sum = new Sum(evaluation);
+    this.#scaled = new Sum(evaluation);
+  }
+
+  add(values: Float64Array): void {
+    this.#count.add(values);
+    this.#sum.add(values);
+    this.#scaled.add(values, OVERFLOW_SCALE);
+  }
+
+  result(): Float64Array {
+    const [counts, sums, scaled] = [
+      this.#count.result(),
+      this.#sum.result(),
+      this.#scaled.result(),
+    ];
+    for (let step = 0; step < sums.length; step++) {
+      if (!Number.isFinite(sums[step])) sums[step] = scaled[step]! / counts[step]! / OVERFLOW_SCALE;
+      else if (sums[step] !== ABSENT) sums[step]! /= counts[step]!;
+    }
+    return sums;
+  }
+}
+
+class Extreme implements Accumulator {
+  readonly #best: Float64Array;
+  readonly #sign: number;
+
+  constructor(evaluation: Evaluation, sign: 1 | -1) {
+    this.#best = evaluation.filled();
+    this.#sign = sign;
+  }
+
+  add(values: Float64Array): void {
+    const sign = this.#sign;
+    for (let step = 0; step < values.length; step++) {
+      const value = values[step]!;
+      const best = this.#best[step]!;
+      if (value === ABSENT) continue;
+      if (best === ABSENT || sign * value > sign * best || Number.isNaN(best))
+        this.#best[step] = value;
+    }
+  }
+
+  result(): Float64Array {
+    return this.#best;
+  }
+}

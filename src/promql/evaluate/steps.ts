@@ -1,0 +1,58 @@
+/** Derives the times at which subqueries are evaluated, and those that selectors read. */
+import { validation } from '../../base/errors.ts';
+import { PROMQL_SUBQUERY_STEPS_MAX } from '../../base/limits/promql.ts';
+import type { Matcher } from '../matchers.ts';
+import {
+  type Expression,
+  operandsOf,
+  type Shift,
+  type Steps,
+  type Subquery,
+} from '../parse/ast.ts';
+
+/** The samples that a selector needs. Both times are included. */
+export interface Selection {
+  readonly matchers: readonly Matcher[];
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export function stepCount({ startMs, endMs, stepMs }: Steps): number {
+  return stepMs === 0 ? 1 : Math.max(0, Math.floor((endMs - startMs) / stepMs) + 1);
+}
+
+export function timeOf({ startMs, stepMs }: Steps, step: number): number {
+  return startMs + step * stepMs;
+}
+
+/** Returns the times at which the windows of a selector or subquery end. */
+export function shifted(steps: Steps, { fixedMs, offsetMs = 0 }: Shift): Steps {
+  return {
+    startMs: (fixedMs ?? steps.startMs) - offsetMs,
+    endMs: (fixedMs ?? timeOf(steps, stepCount(steps) - 1)) - offsetMs,
+    stepMs: fixedMs === undefined ? steps.stepMs : 0,
+  };
+}
+
+/** These are multiples of the subquery's step, whenever the query starts. */
+export function subquerySteps(outer: Steps, subquery: Subquery): Steps {
+  const { rangeMs, stepMs } = subquery;
+  const { startMs, endMs } = shifted(outer, subquery);
+  return { startMs: (Math.floor((startMs - rangeMs) / stepMs) + 1) * stepMs, endMs, stepMs };
+}
+
+/** Lists the selections by the ids of their selectors. Throws ValidationException. */
+export function selectionsOf(
+  node: Expression,
+  steps: Steps,
+  lookbackMs: number,
+): readonly Selection[] {
+  if (node.kind === 'selector') {
+    const { startMs, endMs: toMs } = shifted(steps, node);
+    return [{ matchers: node.matchers, fromMs: startMs - (node.rangeMs ?? lookbackMs) + 1, toMs }];
+  }
+  const inner = node.kind === 'subquery' ? subquerySteps(steps, node) : steps;
+  if (stepCount(inner) > PROMQL_SUBQUERY_STEPS_MAX)
+    throw validation(`a subquery has more than ${PROMQL_SUBQUERY_STEPS_MAX} steps`);
+  return operandsOf(node).flatMap((operand) => selectionsOf(operand, inner, lookbackMs));
+}

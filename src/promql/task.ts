@@ -1,0 +1,65 @@
+/** What a client asks of a table's metrics, and the work that a query worker gets for it. */
+import type { FragmentSource, SeriesFilter } from '../scan/api.ts';
+import type { Selection } from './evaluate/steps.ts';
+import type { Expression, Steps } from './parse/ast.ts';
+import type { OtlpNames, ValueColumn } from './storage/table-metrics.ts';
+
+/** How far an instant selector looks back for a sample, as in Prometheus. */
+export const LOOKBACK_MS_DEFAULT = 300_000;
+
+export interface PromqlQuery {
+  readonly kind: 'query';
+  readonly text: string;
+  readonly root: Expression;
+  readonly steps: Steps;
+  readonly lookbackMs: number;
+}
+
+/** The selected series, the names of their labels, or the values of one. */
+export interface Listing {
+  readonly kind: 'series' | 'labels' | 'values';
+  readonly label?: string;
+  /** Further names or values, which the catalog has. */
+  readonly known?: readonly string[];
+}
+
+export interface MetricsRequest {
+  readonly table: { readonly database: string; readonly table: string };
+  readonly selections: readonly Selection[];
+  readonly output: PromqlQuery | Listing | { readonly kind: 'remote-read' };
+  /** The most series, names or values to return. */
+  readonly limit?: number | undefined;
+}
+
+/** How the series of a table become metrics. */
+export interface MetricMapping {
+  readonly columns: readonly ValueColumn[];
+  /** By measure name. */
+  readonly otlp: ReadonlyMap<string, OtlpNames>;
+  readonly isTranslated: boolean;
+}
+
+export interface SeriesScan extends MetricMapping {
+  /** The names of the table's dimensions, by id. */
+  readonly dimensions: readonly string[];
+  readonly sources: readonly FragmentSource[];
+  readonly seriesFilters: readonly SeriesFilter[];
+  /** Whether each object is fetched when it is read, as they do not fit on the disk together. */
+  readonly isStreamed: boolean;
+}
+
+export interface MetricsTask extends MetricsRequest {
+  /** The scans of each selection. At equal times, the samples of a later one take precedence. */
+  readonly scans: readonly (readonly SeriesScan[])[];
+  readonly warnings: readonly string[];
+  readonly bytesMax: number | undefined;
+  /** Present if SQL reads the result. */
+  readonly rows?: RowShape;
+}
+
+export interface RowShape {
+  readonly scanId: number;
+  /** The names in SQL of the columns: the time, the value, and then the labels. */
+  readonly names: readonly string[];
+  readonly labels: readonly string[];
+}

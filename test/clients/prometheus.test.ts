@@ -1,0 +1,129 @@
+/** Prometheus, its node exporter, promtool, vmalert and Alertmanager against the server, unmodified. */
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type ApiResponse, differenceOf, matrixOf, promqlClient } from '../promql/client.ts';
+import { codeBlockWith } from '../support/guide-blocks.ts';
+import { freePort } from '../support/s3-server.ts';
+import { startTessera, type Tessera } from '../support/tessera.ts';
+
+const PATIENT = { timeout: 120_000, interval: 500 };
+const GUIDE = 'docs/guides/alerting.md';
+/** The kinds of panel that dashboards for the node exporter have. */
+const PANELS = [
+  '100 * (1 - avg(rate(node_cpu_seconds_total{mode="idle", job="node"}[8s])))',
+  'sum by (mode) (irate(node_cpu_seconds_total[8s])) / scalar(count(count(node_cpu_seconds_total) by (cpu)))',
+  'scalar(node_load1) * 100 / count(count(node_cpu_seconds_total) by (cpu))',
+  '(1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes) * 100',
+  '(node_memory_SwapTotal_bytes - node_memory_SwapFree_bytes) / node_memory_SwapTotal_bytes',
+  'irate(node_network_receive_bytes_total{device!~"veth.*"}[8s]) * 8',
+  'node_time_seconds - node_boot_time_seconds',
+  'increase(node_context_switches_total[1m]) * on (instance) group_left (release) node_uname_info',
+  'avg_over_time({__name__=~"node_load1|nothing"}[5s]) and up',
+];
+
+let server: Tessera;
+const children: ChildProcess[] = [];
+
+beforeAll(async () => {
+  server = await startTessera({});
+});
+afterAll(async () => {
+  await Promise.all(children.map(stop));
+  await server.dispose();
+});
+
+async function stop(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await once(child, 'exit');
+}
+
+function start(command: string): ChildProcess {
+  const env = {
+    ...process.env,
+    AWS_ACCESS_KEY_ID: server.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: server.secretAccessKey,
+  };
+  children.push(
+    spawn('sh', ['-c', `exec ${command}`], { cwd: server.dataDir, env, stdio: 'ignore' }),
+  );
+  return children.at(-1)!;
+}
+
+const address = async () => `127.0.0.1:${await freePort()}`;
+const save = (name: string, content: string) => writeFileSync(join(server.dataDir, name), content);
+
+test('the panels of a node dashboard agree with Prometheus', { timeout: 400_000 }, async () => {
+  const [node, prometheus] = [await address(), await address()];
+  const key = `${server.accessKeyId}:${server.secretAccessKey}`;
+  const remote = {
+    url: `${server.url}/api/v1/write?db=metrics&create=all`,
+    authorization: { credentials: key },
+    queue_config: { batch_send_deadline: '200ms', max_shards: 1 },
+    metadata_config: { send_interval: '2s' },
+  };
+  const job = { job_name: 'node', scrape_interval: '1s', static_configs: [{ targets: [node] }] };
+  save('prometheus.yml', JSON.stringify({ scrape_configs: [job], remote_write: [remote] }));
+  const collectors = 'cpu loadavg meminfo netdev stat time uname'.replace(/\w+/g, '--collector.$&');
+  const exporter = start(
+    `prometheus-node-exporter --web.listen-address=${node} --collector.disable-defaults ${collectors}`,
+  );
+  start(
+    `prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb --web.listen-address=${prometheus}`,
+  );
+  const client = promqlClient(server, 'metrics');
+  const value = async (query: string) =>
+    Number(matrixOf(await client.call('query', { query }))[0]?.values[0]?.[1]);
+  await expect.poll(() => value('sum_over_time(up[5m])'), PATIENT).toBeGreaterThan(8);
+  await stop(exporter);
+  await expect.poll(() => value('max_over_time(up[4s])'), PATIENT).toBe(0);
+
+  // Prometheus 2 includes the start of a range, so the steps lie between the scrapes.
+  const end = Math.round((await value('timestamp(up)')) * 1000 - 1500) / 1000;
+  for (const query of PANELS) {
+    const range = { query, start: `${end - 60}`, end: `${end}`, step: '1' };
+    const response = await fetch(
+      `http://${prometheus}/api/v1/query_range?${new URLSearchParams(range)}`,
+    );
+    const expected = matrixOf((await response.json()) as ApiResponse);
+    expect(expected, query).not.toEqual([]);
+    expect(
+      differenceOf(matrixOf(await client.call('query_range', range)), expected, { distance: 1e-9 }),
+      query,
+    ).toBeUndefined();
+  }
+  const url = `${server.url.replace('//', `//${server.accessKeyId}:${encodeURIComponent(server.secretAccessKey)}@`)}/prometheus/metrics`;
+  const promtool = (...args: string[]) => `${execFileSync('promtool', ['query', ...args])}`;
+  expect(promtool('instant', url, 'up')).toContain(`up{instance="${node}", job="node"} => 0`);
+  expect(promtool('range', url, 'node_load1')).toContain('node_load1');
+  expect(promtool('series', '--match=node_load1', url)).toContain(node);
+  expect(promtool('labels', url, 'job')).toBe('node\n');
+  expect((await client.call('metadata')).data).toMatchObject({ node_load1: [{ type: 'gauge' }] });
+});
+
+test("the guide's alert on a sensor fires and resolves", { timeout: 400_000 }, async () => {
+  const [manager, evaluator] = [await address(), await address()];
+  const headers = { authorization: `Token ${server.accessKeyId}:${server.secretAccessKey}` };
+  const alertsAt = async (celsius: number) => {
+    await fetch(`${server.url}/write?db=plant&create=all`, {
+      method: 'POST',
+      headers,
+      body: `sensors,room=cellar celsius=${celsius}`,
+    });
+    return await (await fetch(`http://${manager}/api/v2/alerts`)).json();
+  };
+  save('rules.yml', codeBlockWith(GUIDE, 'groups:').replace(/(interval|for): \w+/g, '$1: 1s'));
+  save(
+    'alertmanager.yml',
+    codeBlockWith(GUIDE, 'receivers:').replace(/^ +webhook_configs.*/ms, ''),
+  );
+  for (const program of ['prometheus-alertmanager --', 'vmalert -']) {
+    const command = codeBlockWith(GUIDE, program).replace('http://127.0.0.1:8453', server.url);
+    start(command.replace('127.0.0.1:9093', manager).replace('127.0.0.1:8880', evaluator));
+  }
+  await expect
+    .poll(() => alertsAt(31), PATIENT)
+    .toMatchObject([{ labels: { alertname: 'TooWarm', room: 'cellar' } }]);
+  await expect.poll(() => alertsAt(20), PATIENT).toEqual([]);
+});

@@ -1,0 +1,270 @@
+/** PromQL through its HTTP API and in SQL, and what remote write and OTLP store for it. */
+import { rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { matrixOf, nameOf, promqlClient } from '../promql/client.ts';
+import { runScripts } from '../promql/run-scripts.ts';
+import { codeBlockWith } from '../support/guide-blocks.ts';
+import { type Life, startLife } from '../support/life.ts';
+import { field, type SentSeries } from '../support/messages.ts';
+import { attributesOf, postOtlp } from '../support/otlp.ts';
+import { makeDataDir, runCommand } from '../support/tessera.ts';
+
+let life: Life;
+let nowMs: number;
+
+const client = (location = 'metrics') => promqlClient(life.server, location);
+const sql = async (text: string) => (await life.rows(text)).join(' ');
+const text = (number: number, value: string) => field(number, Buffer.from(value));
+
+/** The values are a minute apart, and the last is of now. */
+function series(
+  labels: SentSeries['labels'],
+  ...values: readonly (number | 'stale')[]
+): SentSeries {
+  return {
+    labels,
+    samples: values.map((value, at) => [value, BigInt(nowMs - (values.length - 1 - at) * 60_000)]),
+  };
+}
+
+async function ask(query: string, location?: string): Promise<string> {
+  const found = matrixOf(await client(location).call('query', { query, time: nowMs / 1000 }));
+  return found.map((each) => `${nameOf(each)} ${each.values.map(([, value]) => value)}`).join(' ');
+}
+
+beforeAll(async () => {
+  life = await startLife({ tileRows: 100_000 });
+});
+afterAll(() => life.server.dispose());
+
+test('the scripts pass on hot and on sealed rows', async () => {
+  const outcomes = await runScripts(life, 'test/promql/scripts');
+  expect(new Set(outcomes.map(({ verdict, problem }) => problem ?? verdict))).toEqual(
+    new Set(['passed']),
+  );
+});
+
+describe('with samples', () => {
+  beforeAll(async () => {
+    nowMs = await life.now();
+    await client().write([
+      series(
+        { __name__: 'http_requests_total', instance: 'a', time: 'x' },
+        600,
+        660,
+        720,
+        780,
+        840,
+        900,
+      ),
+      series({ __name__: 'rule:ratio', instance: 'b' }, 4, Number.NaN, -Infinity, 'stale'),
+    ]);
+  });
+
+  test('SQL sees neither markers nor their table', async () => {
+    expect(
+      await sql(
+        "SELECT count(*), avg(measure_value::double) FROM metrics.prometheus WHERE instance = 'b'",
+      ),
+    ).toBe('1,4.0');
+    expect(await sql('SHOW TABLES FROM metrics')).toBe('prometheus');
+    expect(
+      await sql('SELECT "$value", "$stale" FROM metrics."prometheus$markers" ORDER BY time'),
+    ).toBe('NaN, -Infinity, ,true');
+  });
+
+  test('markers follow their table', { timeout: 180_000 }, async () => {
+    const expectIn = async (table: string, values = '1,NaN') =>
+      expect(await ask('x[5m]', `moved/${table}`)).toBe(`{__name__=x} ${values}`);
+    await client('moved/first').write([series({ __name__: 'x' }, 1, Number.NaN)]);
+    await sql('ALTER TABLE moved.first RENAME TO moved.second');
+    await sql('ALTER TABLE moved.second SET PROPERTIES retention = 9d');
+    await sql('DROP TABLE moved.second');
+    await sql('UNDELETE TABLE moved.second');
+    await expectIn('second');
+    expect(await sql('SHOW CREATE TABLE moved."second$markers"')).toContain("'9d'");
+    const backup = await makeDataDir();
+    onTestFinished(() => rmSync(backup, { recursive: true }));
+    for (const args of [
+      `create ${backup}`,
+      `restore ${backup} --table moved.second --as moved.copy`,
+    ]) {
+      const { code, stderr } = await runCommand([
+        'backup',
+        ...args.split(' '),
+        '--data',
+        life.server.dataDir,
+      ]);
+      expect(code, stderr).toBe(0);
+    }
+    await expectIn('copy');
+    await sql('DROP TABLE moved.second');
+    await client('moved/second').write([series({ __name__: 'x' }, 2)]);
+    await expectIn('second', '2');
+    for (const each of ['TABLE moved.second', 'TABLE moved.copy', 'SCHEMA moved'])
+      await sql(`DROP ${each}`);
+  });
+
+  test.each([
+    ['labels', {}, ['__name__', 'instance', 'time']],
+    ['labels', { 'match[]': 'rule:ratio' }, ['__name__', 'instance']],
+    ['label/__name__/values', {}, ['http_requests_total', 'rule:ratio']],
+    ['label/instance/values', { limit: 1 }, ['a']],
+    ['label/U___74_ime/values', {}, ['x']],
+    ['series', { 'match[]': '{instance="b"}' }, [{ __name__: 'rule:ratio', instance: 'b' }]],
+    ['series', { 'match[]': '{instance="b"}', end: '2020-01-01T00:00:00Z' }, []],
+    [
+      'query',
+      { query: '1e21', time: 1.5 },
+      { resultType: 'scalar', result: [1.5, `1${'0'.repeat(21)}`] },
+    ],
+    ['rules', {}, { groups: [] }],
+    ['query_exemplars', {}, []],
+    ['status/buildinfo', {}, expect.objectContaining({ version: '3.14.0' })],
+  ])('%s with %j', async (path, parameters, data) => {
+    expect((await client().call(path, parameters)).data).toEqual(data);
+  });
+
+  test.each([
+    [400, 'query', { query: 'sum(' }, '"query": 1:5: parse error'],
+    [400, 'query', { query: 'limitk(1, up)' }, '"limitk" is experimental'],
+    [400, 'query', { query: 'histogram_sum(up)' }, 'native histograms'],
+    [400, 'query', { query: 'up{a=~"(?=b)"}' }, 'error parsing regexp'],
+    [400, 'query', { query: `up{a=~"${'a{999}'.repeat(99)}"}` }, 'too large'],
+    [400, 'query', { query: '('.repeat(9999) }, 'levels deep'],
+    [400, 'query', { query: `1${'+1'.repeat(9999)}` }, 'levels deep'],
+    [400, 'query', { query: 'up[1y:1s]' }, 'subquery has more'],
+    [400, 'query', { query: '1', time: 'soon' }, 'valid timestamp'],
+    [400, 'query_range', { query: '1', start: 0, end: 11_001, step: 1 }, '11,000 points'],
+    [400, 'series', {}, 'no match[]'],
+    [422, 'query', { query: 'count_values("v", vector(time()))[9d:1s]' }, 'too many samples'],
+    [
+      503,
+      'query',
+      { query: 'stddev_over_time(vector(1)[5d:1s])[5d:1s]', timeout: '50ms' },
+      'timed out',
+    ],
+  ])('%i from %s, case %#', async (status, path, parameters, error) => {
+    expect(await client().call(path, parameters)).toMatchObject({
+      status,
+      error: expect.stringContaining(error),
+    });
+  });
+
+  test('a wrong key, path, database or table is named', async () => {
+    const stranger = promqlClient({ url: life.server.url }, 'metrics');
+    expect((await stranger.call('labels')).status).toBe(401);
+    expect(await (await fetch(`${life.server.url}/api/v1/labels`)).text()).toContain(
+      '/prometheus/DATABASE',
+    );
+    expect((await client('missing').call('labels')).status).toBe(404);
+    expect((await client('metrics/typo').call('query', { query: 'up' })).warnings).toEqual([
+      'The table metrics.typo does not exist.',
+    ]);
+  });
+
+  test('both versions of remote write store metadata', async () => {
+    await client().write(
+      Buffer.from(field(3, [8, 1, ...text(2, 'a_total'), ...text(4, 'Counts.')])),
+    );
+    const symbols = ['', '__name__', 'b_bucket', 'Waits.', 'seconds'].flatMap((each) =>
+      text(4, each),
+    );
+    await client().write(
+      Buffer.from([
+        ...symbols,
+        ...field(5, [...field(1, [1, 2]), ...field(5, [8, 3, 24, 3, 32, 4])]),
+      ]),
+    );
+    expect((await client().call('metadata')).data).toEqual({
+      a_total: [{ type: 'counter', help: 'Counts.', unit: '' }],
+      b: [{ type: 'histogram', help: 'Waits.', unit: 'seconds' }],
+    });
+  });
+
+  test('OTLP metrics have the names of Prometheus', async () => {
+    const point = { startTimeUnixNano: '5000000', timeUnixNano: `${nowMs}000000` };
+    const sum = (aggregationTemporality: number) => ({
+      aggregationTemporality,
+      isMonotonic: true,
+      dataPoints: [{ ...point, asInt: 3 }],
+    });
+    const buckets = { ...point, count: 3, bucketCounts: [1, 2], explicitBounds: [1e-7] };
+    const metrics = [
+      { name: 'net.io', unit: 'By', description: 'Traffic.', sum: sum(2) },
+      { name: 'steps', unit: '{step}', sum: sum(1) },
+      { name: 'cpu.use', unit: '1', gauge: { dataPoints: [{ ...point, asDouble: 'NaN' }] } },
+      {
+        name: 'gone',
+        gauge: {
+          dataPoints: [
+            { timeUnixNano: `${nowMs - 1}000000`, asInt: 1 },
+            { ...point, flags: 1 },
+          ],
+        },
+      },
+      { name: 'wait', unit: 'ms', histogram: { aggregationTemporality: 2, dataPoints: [buckets] } },
+    ];
+    const attributes = attributesOf({
+      'service.namespace': 'shop',
+      'service.name': 'cart',
+      'service.instance.id': '7',
+      'host.name': 'h',
+    });
+    await postOtlp(life.server, {
+      resourceMetrics: [{ resource: { attributes }, scopeMetrics: [{ metrics }] }],
+    });
+    expect(
+      await ask('net_io_bytes_total{job="shop/cart", instance="7", host_name="h"}', 'otel'),
+    ).toBe('{__name__=net_io_bytes_total,host_name=h,instance=7,job=shop/cart} 3');
+    expect(await ask('sum by (le) (wait_milliseconds_bucket or cpu_use_ratio)', 'otel')).toBe(
+      '{} NaN {le=+Inf} 3 {le=0.0000001} 1',
+    );
+    expect(await ask('gone', 'otel')).toBe('');
+    await expect(ask('rate(steps[5m])', 'otel')).rejects.toThrow('sum_over_time');
+    expect((await client('otel').call('metadata', { metric: 'net_io_bytes_total' })).data).toEqual({
+      net_io_bytes_total: [{ type: 'counter', help: 'Traffic.', unit: 'bytes' }],
+    });
+    expect(
+      await sql(
+        'SELECT measure_name, to_milliseconds("$start") FROM otel."metrics$markers" WHERE "$start" IS NOT NULL ORDER BY 1',
+      ),
+    ).toBe('net.io,5 wait_count,5');
+  });
+
+  test('numbers and booleans of any table are metrics', async () => {
+    await sql(
+      'CREATE TABLE life.pumps (at timestamp, id integer, rpm bigint, is_on boolean, note varchar, PRIMARY KEY (at, id))',
+    );
+    await sql(
+      "INSERT INTO life.pumps VALUES (now() - 1m, 1, 900, false, 'a'), (now(), 1, NULL, true, 'b')",
+    );
+    expect(await ask('{id="1"}[2m]', 'life/pumps')).toBe(
+      '{__name__=metrics_is_on,id=1} 0,1 {__name__=metrics_rpm,id=1} 900',
+    );
+  });
+
+  test('promql() has a column for each label, and can be joined', async () => {
+    await sql(
+      "CREATE TABLE metrics.machines WITH (primary_key = ARRAY['instance']) AS SELECT 'a' AS instance, 'core' AS team",
+    );
+    expect(await sql(codeBlockWith('docs/guides/promql.md', 'JOIN'))).toMatch(/core,1\.0$/);
+    const call = (expression: string) => `promql(metrics.prometheus, '${expression}')`;
+    await sql(
+      `CREATE VIEW life.latest AS SELECT ":time", value FROM ${call('sum by (time) (http_requests_total)')}`,
+    );
+    expect(await sql('SELECT * FROM life.latest')).toBe('x,900.0');
+    expect(await sql(`SELECT "__labels__" FROM ${call('http_requests_total')}`)).toBe(
+      '{"time":"x"}',
+    );
+    expect(
+      await sql(
+        `SELECT count(*) FROM metrics.prometheus WHERE instance IN (SELECT instance FROM ${call('http_requests_total')})`,
+      ),
+    ).toBe('6');
+    expect(
+      await life.explain(`SELECT * FROM ${call('http_requests_total{instance=~"a|c"}')}`),
+    ).toContain('instance in [a, c]');
+    await expect(sql(`SELECT * FROM ${call('up[5m]')}`)).rejects.toThrow('not a range vector');
+  });
+});
