@@ -118,7 +118,7 @@ export async function loadVictoriaMetrics(
   return cost;
 }
 
-function post(path: string, headers: string, body: Buffer): PreparedRequest {
+export function post(path: string, headers: string, body: Buffer): PreparedRequest {
   const head = `POST ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n${headers}content-length: ${body.length}\r\n\r\n`;
   return { head: Buffer.from(head), body };
 }
