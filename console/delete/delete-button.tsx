@@ -34,10 +34,10 @@ export function DeleteButton({ run, marks }: { run: Run; marks: Marks }) {
     if (stretch.value !== undefined) void propose(stretch.value);
   }, [stretch.value]);
   return (
-    <>
+    <div class="result-foot">
       <button
         type="button"
-        class="quiet stop"
+        class="quiet"
         title="Preview the deletion of these rows"
         onClick={() => void propose()}
       >
@@ -53,6 +53,6 @@ export function DeleteButton({ run, marks }: { run: Run; marks: Marks }) {
           }}
         />
       )}
-    </>
+    </div>
   );
 }

@@ -12,13 +12,15 @@ import {
   type Filter,
   type How,
   MEASURES_MAX,
+  promqlOf,
   type TableShape,
+  textOf,
   timeFilterOf,
 } from './built.ts';
-import { drawTable, showBuilt } from './table-chart.ts';
+import { drawTable, showBuilt, showMeasure } from './table-chart.ts';
 import { builtOf, expand, tab } from './tabs.ts';
 
-const HOWS: Readonly<Record<How, string>> = {
+const HOWS: Readonly<Record<Exclude<How, 'rate'>, string>> = {
   avg: 'average',
   min: 'minimum',
   max: 'maximum',
@@ -45,44 +47,84 @@ export function Builder() {
   const found = builtOf(tab.value);
   if (found === undefined) return null;
   const { built, shape } = found;
-  const change = (next: Partial<Built>) => showBuilt({ ...built, ...next }, shape);
-  const { measure, by, ...rest } = built;
-  const isCut = shape.valueColumns.length === 0 && shape.measures.length > MEASURES_MAX;
+  const change = (next: Partial<Built>) =>
+    showBuilt({ ...built, promql: undefined, ...next }, shape);
+  const { by, promql, ...rest } = built;
   return (
     <form class="builder" aria-label="Query builder" onSubmit={(event) => event.preventDefault()}>
       <Table built={built} />
-      <Choice
-        label="Measure"
-        value={measure ?? ''}
-        options={{ '': isCut ? `first ${MEASURES_MAX}` : 'all', ...labelsOf(shape.measures) }}
-        choose={(next) => {
-          const others = by === undefined ? rest : { ...rest, by };
-          showBuilt(next === '' ? others : { ...others, measure: next }, shape);
-        }}
-      />
+      <Measure built={built} shape={shape} />
       <Choice
         label="Show"
         value={built.how}
-        options={HOWS}
+        options={shape.metric?.name ? { ...HOWS, rate: 'rate per second' } : HOWS}
         choose={(how) => change({ how: how as How })}
       />
       <Choice
         label="For each"
         value={by ?? ''}
-        options={{ '': '–', ...labelsOf(shape.dimensions) }}
-        choose={(next) => {
-          const others = measure === undefined ? rest : { ...rest, measure };
-          showBuilt(next === '' ? others : { ...others, by: next }, shape);
-        }}
+        options={{ '': '–', ...labelsOf(dimensionsOf(shape)) }}
+        choose={(next) => showBuilt(next === '' ? rest : { ...rest, by: next }, shape)}
       />
       <Choice
         label="Every"
         value={built.every}
         options={WIDTHS}
-        choose={(every) => change({ every })}
+        choose={(every) => change({ every, promql })}
       />
       <Filters built={built} shape={shape} choose={(filters) => change({ filters })} />
+      <label class="promql">
+        PromQL
+        <input
+          key={promqlOf(built, shape)}
+          defaultValue={promqlOf(built, shape)}
+          spellcheck={false}
+          onChange={({ currentTarget }) => change({ promql: currentTarget.value.trim() })}
+        />
+      </label>
     </form>
+  );
+}
+
+function dimensionsOf({ metric, dimensions }: TableShape): readonly string[] {
+  return metric ? Object.keys(metric.labels).filter((name) => !/^__.*__$/.test(name)) : dimensions;
+}
+
+/** A long list of measures can be narrowed to those whose names have all typed words. */
+function Measure({ built, shape }: { built: Built; shape: TableShape }) {
+  const search = useSignal('');
+  const words = search.value.toLowerCase().split(' ');
+  const found = shape.measures.filter((name) =>
+    words.every((word) => name.toLowerCase().includes(word)),
+  );
+  const isLong = shape.measures.length > MEASURES_MAX;
+  const all = isLong && shape.valueColumns.length === 0 ? `first ${MEASURES_MAX}` : 'all';
+  const choose = (name = '') => void showMeasure(built, shape, name || undefined);
+  return (
+    <>
+      {isLong && (
+        <label>
+          Find a name
+          <input
+            type="search"
+            onInput={({ currentTarget }) => {
+              search.value = currentTarget.value;
+            }}
+            onKeyDown={({ key }) => key === 'Enter' && found.length > 0 && choose(found[0])}
+          />
+        </label>
+      )}
+      <Choice
+        label="Measure"
+        value={built.measure ?? ''}
+        options={{
+          '': all,
+          ...labelsOf(isLong ? found : shape.measures),
+          ...labelsOf(built.measure ? [built.measure] : []),
+        }}
+        choose={choose}
+      />
+    </>
   );
 }
 
@@ -140,7 +182,7 @@ interface FiltersProps {
 function Filters({ built, shape, choose }: FiltersProps) {
   const { filters } = built;
   const column = useSignal('');
-  const free = shape.dimensions.filter((name) => filters.every((each) => each.column !== name));
+  const free = dimensionsOf(shape).filter((name) => filters.every((each) => each.column !== name));
   return (
     <>
       {free.length > 0 && (
@@ -189,10 +231,11 @@ interface ValueProps {
 }
 
 /** An input that suggests the column's values within the page's time range. */
-function Value({ built: { database, table }, shape, column, choose }: ValueProps) {
+function Value({ built: { database, table, measure = '' }, shape, column, choose }: ValueProps) {
   const name = columnText(column);
+  const ofMetric = shape.metric ? `AND measure_name = ${textOf(measure)}` : '';
   const sql = `SELECT DISTINCT ${name} FROM ${quotedName(database)}.${quotedName(table)}
-    WHERE ${timeFilterOf(shape)} AND ${name} IS NOT NULL ORDER BY 1 LIMIT ${VALUES_MAX}`;
+    WHERE ${timeFilterOf(shape)} AND ${name} IS NOT NULL ${ofMetric} ORDER BY 1 LIMIT ${VALUES_MAX}`;
   // Expand the macros only once: a relative range would change the SQL on every render.
   const expanded = useMemo(() => expand(sql).sql, [sql]);
   const values = useRows(expanded);

@@ -12,7 +12,7 @@ import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import { BAND } from '../results/chart-data.ts';
 import type { TableColumn } from '../server/schema.ts';
 
-export type How = 'avg' | 'min' | 'max' | 'sum' | 'last' | 'count';
+export type How = 'avg' | 'min' | 'max' | 'sum' | 'last' | 'count' | 'rate';
 
 export interface Filter {
   readonly column: string;
@@ -30,6 +30,16 @@ export interface Built {
   /** The bin width, such as `5m`. `auto` derives it from the time range; `all` gives totals. */
   readonly every: string;
   readonly filters: readonly Filter[];
+  /** An expression that takes the place of the measure, its aggregation and the filters. */
+  readonly promql?: string | undefined;
+}
+
+/** A single measure, as PromQL sees it. */
+export interface Metric {
+  readonly name: string | null;
+  readonly isCounter: boolean;
+  /** The label for each of its dimensions. */
+  readonly labels: Readonly<Record<string, string>>;
 }
 
 export interface TableShape {
@@ -42,6 +52,8 @@ export interface TableShape {
   readonly banded?: readonly string[];
   /** The bin of a materialized view, which need not be named `time`. */
   readonly time?: string | undefined;
+  /** Present if a measure of a single-measure table has been chosen. */
+  readonly metric?: Metric | undefined;
 }
 
 /** A chart with more measures would be slow and unreadable. */
@@ -78,6 +90,8 @@ export function timeFilterOf({ time = 'time' }: TableShape): string {
 /** Bins follow the clocks of the zone, which makes no difference below an hour. */
 export function statementOf(built: Built, shape: TableShape, zone = 'UTC'): string {
   const { database, table, by, every, measure } = built;
+  const promql = promqlOf(built, shape);
+  if (promql !== '') return promqlStatement(built, promql);
   const time = columnText(shape.time ?? 'time');
   const columns: string[] = [];
   if (every !== 'all') {
@@ -100,6 +114,28 @@ export function statementOf(built: Built, shape: TableShape, zone = 'UTC'): stri
     `WHERE ${conditions.join('\n  AND ')}`,
     ...(groups === '' ? [] : [`GROUP BY ${groups}`, 'ORDER BY 1']),
   ].join('\n');
+}
+
+/** Returns the expression that the chart shows. It is empty if the chart uses only SQL. */
+export function promqlOf(
+  { promql = '', how, by, every, filters }: Built,
+  { metric }: TableShape,
+): string {
+  if (promql !== '' || how !== 'rate' || metric === undefined) return promql;
+  const name = (text: string) => (/^[a-z_]\w*$/i.test(text) ? text : JSON.stringify(text));
+  const label = (column: string) => name(metric.labels[column] ?? column);
+  const matchers = filters.map(({ column, value }) => `${label(column)}=${JSON.stringify(value)}`);
+  const selector = `{${[JSON.stringify(metric.name), ...matchers].join(', ')}}`;
+  const window = every === 'all' ? '($__timeTo - $__timeFrom) / 1000' : 'max_of(step(), 5m)';
+  return `sum${by === undefined ? '' : ` by (${label(by)}) `}(rate(${selector}[${window}]))`;
+}
+
+function promqlStatement({ database, table, every }: Built, promql: string): string {
+  const [from, to] = ['from_milliseconds($__timeFrom)', 'from_milliseconds($__timeTo)'];
+  const times =
+    every === 'all' ? to : `${from}, ${to}, ${every === 'auto' ? '$__interval_ms' : every}`;
+  const name = `${quotedName(database)}.${quotedName(table)}`;
+  return `SELECT * FROM promql(${name},\n  ${textOf(promql)},\n  ${times})\nORDER BY time`;
 }
 
 function valuesOf({ how, measure, every }: Built, shape: TableShape): readonly string[] {
@@ -128,6 +164,6 @@ function valuesOf({ how, measure, every }: Built, shape: TableShape): readonly s
   return chosen.map((name) => aggregates(quotedName(name), name));
 }
 
-function textOf(value: string): string {
+export function textOf(value: string): string {
   return `'${value.replaceAll("'", "''")}'`;
 }

@@ -5,7 +5,15 @@ import { grown, type TableGrowth } from '../schema/growth.ts';
 import { queryTexts } from '../server/query.ts';
 import { columnsOf, type TableColumn, viewKindOf, whenKnown } from '../server/schema.ts';
 import { zone, zoneName } from '../times.ts';
-import { type Built, type Filter, shapeOf, statementOf, type TableShape } from './built.ts';
+import {
+  type Built,
+  type Filter,
+  type Metric,
+  shapeOf,
+  statementOf,
+  type TableShape,
+  textOf,
+} from './built.ts';
 import {
   builtOf,
   chosenTable,
@@ -54,8 +62,45 @@ export async function drawTable(
   timeRange.value = range;
   if (view.value !== 'chart') view.value = 'both';
   const [only, ...others] = shape.measures;
-  const measure = others.length === 0 && only !== undefined ? { measure: only } : {};
-  showBuilt({ ...name, ...measure, how: 'avg', every: 'auto', filters }, shape);
+  const built = { ...name, how: 'avg', every: 'auto', filters } as const;
+  await showMeasure(built, shape, others.length === 0 ? only : undefined);
+}
+
+/** Charts one measure, or all. A counter is shown as a rate, and loses the labels that it lacks. */
+export async function showMeasure(
+  { measure: _, promql: _promql, by, ...built }: Built,
+  shape: TableShape,
+  measure: string | undefined,
+): Promise<void> {
+  const isMetric = measure !== undefined && shape.valueColumns.length > 0;
+  const metric = isMetric ? await metricOf(built, measure).catch(() => undefined) : undefined;
+  const has = (column: string) => metric === undefined || Object.hasOwn(metric.labels, column);
+  const next: Built = {
+    ...built,
+    ...(measure !== undefined && { measure }),
+    ...(by !== undefined && has(by) && { by }),
+    how: metric?.isCounter ? 'rate' : built.how === 'rate' ? 'avg' : built.how,
+    filters: built.filters.filter(({ column }) => has(column)),
+  };
+  showBuilt(next, { ...shape, metric });
+}
+
+async function metricOf(
+  { database, table }: TableName,
+  measure: string,
+): Promise<Metric | undefined> {
+  const [[name = null, type, json] = []] = await queryTexts(
+    `SELECT metric_name, metric_type, labels FROM system.metadata.metrics
+    WHERE schema_name = ${textOf(database)} AND table_name = ${textOf(table)}
+    AND measure_name = ${textOf(measure)}`,
+  );
+  if (!json) return undefined;
+  const labels = JSON.parse(json);
+  // Not every sender of Prometheus metrics tells their types.
+  const goesByName = type ? type === 'histogram' || type === 'summary' : 'job' in labels;
+  const isCounter =
+    type === 'counter' || (goesByName && /_(total|count|sum|bucket)$/.test(measure));
+  return { name, labels, isCounter: isCounter && name !== null };
 }
 
 /** Generates the statement for the query builder's settings, and runs it. */

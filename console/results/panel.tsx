@@ -97,7 +97,7 @@ function Result({ run }: { run: Run }) {
         ) : (
           hasRows && (
             <>
-              <Uses run={run} marks={marks} />
+              <Uses run={run} />
               <Downloads rows={run.rows} sql={run.expanded.sql} name={titleOf(run.text)} />
             </>
           )
@@ -115,7 +115,7 @@ function Result({ run }: { run: Run }) {
             chartOptions.value = next;
           }}
           onZoom={zoom}
-          {...(isQuery(run.text) && !readsView(run) && { onMark: marks.markStretch })}
+          {...(isDeletable(run) && { onMark: marks.markStretch })}
           onBack={wayBack(tab.value)}
         />
       )}
@@ -126,6 +126,7 @@ function Result({ run }: { run: Run }) {
       {state === 'done' && hasRows && run.rows.length === 0 && now !== 'plan' && (
         <NoRows text={run.text} />
       )}
+      {!isRunning && hasRows && isDeletable(run) && <DeleteButton run={run} marks={marks} />}
     </>
   );
 }
@@ -222,17 +223,13 @@ function useMarks(run: Run): Marks & { readonly markStretch: (stretch: Stretch) 
 }
 
 /** The rows of a view follow its source, so they are deleted there. */
-function readsView({ expanded }: Run): boolean {
-  return tablesIn(expanded.sql).some(({ database, table }) => viewKindOf(database, table));
+function isDeletable({ text, expanded }: Run): boolean {
+  if (!isQuery(text) || /\bpromql\s*\(/i.test(text)) return false;
+  return !tablesIn(expanded.sql).some(({ database, table }) => viewKindOf(database, table));
 }
 
-interface UsesProps {
-  readonly run: Run;
-  readonly marks: Marks;
-}
-
-/** Actions on a result: pin it to a dashboard, schedule its query, or delete its rows. */
-function Uses({ run, marks }: UsesProps) {
+/** Actions on a result: pin it to a dashboard, or schedule its query. */
+function Uses({ run }: { run: Run }) {
   const form = useSignal<Action | undefined>(undefined);
   if (!isQuery(run.text)) return null;
   const isOpen = popup.value === 'pin';
@@ -259,7 +256,6 @@ function Uses({ run, marks }: UsesProps) {
       >
         Schedule
       </button>
-      {!readsView(run) && <DeleteButton run={run} marks={marks} />}
       {isOpen && <Pin run={run} />}
       {form.value && (
         <ActionForm
