@@ -211,7 +211,7 @@ class Mutation {
       replacing[1] <= clock.nowMs() - keepDeletedMs
     )
       throw replacedRowsGone(replacing[0]);
-    if (reverts === undefined) return;
+    if (reverts === undefined || this.#change.partOf) return;
     // Expired rows are removed tile by tile, so those that are left may be only a part.
     const isKept = deletedRowsOf(state, this.#change).some(
       ({ mutationId, atMs }) => mutationId === reverts && atMs > clock.nowMs() - keepDeletedMs,
@@ -333,7 +333,7 @@ class Mutation {
   #checkErased(): void {
     const { kind, table, steps } = this.#change;
     const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
-    if (kind !== 'undelete' || namesReplaced) return;
+    if (kind !== 'undelete' || namesReplaced || this.#change.partOf) return;
     if ([...this.#outcomes.values()].some(({ isBlocked }) => isBlocked)) return;
     const { changes } = this.#options.catalog.state;
     if (!changes.some(({ purged }) => purged === table.id)) return;
@@ -361,7 +361,7 @@ function decide(
   atMs: number,
 ): Decision {
   const { id, kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
-  const mutationId = newMutationId(state, change);
+  const mutationId = change.partOf ?? newMutationId(state, change);
   const {
     tiles,
     rows: stepRows,

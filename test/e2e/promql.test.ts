@@ -105,6 +105,36 @@ describe('with samples', () => {
       await sql(`DROP ${each}`);
   });
 
+  test('markers are deleted, restored, relabelled and erased with their samples', async () => {
+    const table = 'changed.prometheus';
+    const left = () => ask('x[5m]', 'changed');
+    await client('changed').write([
+      series({ __name__: 'x', user: 'a' }, 1, Number.NaN),
+      series({ __name__: 'y', team: 't' }, 1),
+    ]);
+    for (const [condition, expected] of [
+      ["user = 'a' AND team IS NULL", ''],
+      ["team = 't'", '{__name__=x,user=a} 1,NaN'],
+      ['coalesce(measure_value::double, 1) = 1', '{__name__=x,user=a} NaN'],
+    ]) {
+      const result = await sql(`DELETE FROM ${table} WHERE ${condition} RETURNING mutation_id`);
+      expect(await left()).toBe(expected);
+      await sql(`UNDELETE FROM ${table} MUTATION '${result.split(',')[1]}'`);
+      expect(await left()).toBe('{__name__=x,user=a} 1,NaN');
+    }
+
+    const update = `UPDATE ${table} SET user = 'b', team = 'u' WHERE user = 'a'`;
+    const refusal = await sql(update).catch(({ message }) => message);
+    await sql(refusal.split('First run: ')[1]);
+    expect(await sql(update)).toBe('1');
+    expect(await left()).toBe('{__name__=x,team=u,user=b} 1,NaN');
+
+    await sql(`DELETE FROM ${table} WHERE user = 'b' PERMANENTLY`);
+    expect(await sql('SELECT count(*) FROM changed."prometheus$markers"')).toBe('0');
+    await sql(`DELETE FROM ${table} WHERE team = 't'`);
+    expect(await sql(`UNDELETE FROM ${table} WHERE team = 't'`)).toBe('1');
+  });
+
   test.each([
     ['labels', {}, ['__name__', 'instance', 'time']],
     ['labels', { 'match[]': 'rule:ratio' }, ['__name__', 'instance']],

@@ -46,6 +46,7 @@ import { CatalogLookup, type Reader, type Use } from './catalog-lookup.ts';
 import { catalogRows, type HotTiles } from './catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import { explainResult } from './explain.ts';
+import { changeOfMarkers } from './marker-changes.ts';
 import type { FoundQuery, PlanCache } from './plan-cache.ts';
 import { MetricsPlanner, type PlannedMetrics, planPromqlCalls } from './plan-metrics.ts';
 import {
@@ -101,6 +102,8 @@ export interface ChangeStatement {
   readonly kind: 'change';
   readonly columns: FixedResult['columns'];
   readonly mutation: Mutation;
+  /** The same mutation of the table's markers, which runs afterwards. */
+  readonly ofMarkers: Mutation | undefined;
   readonly uses: readonly Use[];
 }
 
@@ -289,7 +292,15 @@ function changeStatement(
   context: PlanContext,
 ): ChangeStatement {
   const mutation = planMutation(change, lookup, context);
-  return { kind: 'change', columns: mutationColumns(change), mutation, uses: lookup.uses };
+  const markers = changeOfMarkers(change, mutation, lookup);
+  const ofMarkers = markers && planMutation(markers, lookup, context);
+  return {
+    kind: 'change',
+    columns: mutationColumns(change),
+    mutation,
+    ofMarkers,
+    uses: lookup.uses,
+  };
 }
 
 /** Builds a statement from a cached plan. Throws if the caller lacks a required permission. */

@@ -40,6 +40,7 @@ import {
   TooManyGroups,
 } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
+import { markersUnchanged } from '../prepare/marker-changes.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type {
   AlterStatement,
@@ -171,7 +172,7 @@ export class StatementPages {
   }
 
   #changing(
-    { mutation, columns }: ChangeStatement,
+    { mutation, ofMarkers, columns }: ChangeStatement,
     { queryId, request }: QueryContext,
   ): PageSource {
     const { caller, sentBy } = request;
@@ -187,16 +188,14 @@ export class StatementPages {
         );
       };
       const replacement = request.serverStep?.replacement;
-      const change = {
-        ...mutation,
-        execute,
-        caller,
-        id,
-        queryId,
-        replacement,
-        ...(sentBy && { sentBy }),
-      };
-      const { rows, restoredRows, mutationId } = await changeRows(change, signal);
+      const run = { execute, caller, id, queryId, replacement, ...(sentBy && { sentBy }) };
+      const { rows, restoredRows, mutationId } = await changeRows({ ...mutation, ...run }, signal);
+      if (ofMarkers !== undefined) {
+        const change = { ...ofMarkers, ...run, id: id && `${id} markers`, partOf: mutationId };
+        await changeRows(change, signal).catch((error: Error) => {
+          throw markersUnchanged(ofMarkers, error);
+        });
+      }
       const values = new Map([
         ['rows', String(rows)],
         ['restored_rows', String(restoredRows)],
