@@ -1,8 +1,8 @@
-# Tessera as an image:  docker build -t tessera -f deploy/Dockerfile .
+# Build the image with:  docker build -t tessera -f deploy/Dockerfile .
 FROM node:24-slim AS build
 WORKDIR /build
-# Packages have a layer of their own, which changes of the sources leave alone. `prepare` needs those
-# sources, and is run by `npm pack`.
+# Dependencies have their own layer, which stays cached when the sources change. The build script needs the
+# sources, so it runs later, as part of `npm pack`.
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
@@ -13,12 +13,12 @@ COPY --from=build /build/tessera-db-*.tgz /tmp/
 RUN npm install --global /tmp/tessera-db-*.tgz && rm -rf /root/.npm
 RUN mkdir /data && chown node /data
 USER node
-# How clients reach it, with the secret key, which is kept out of the container's log by that.
+# The server writes its address and access key to the ready file, which keeps the secret key out of the log.
 ENV TESSERA_HOST=0.0.0.0 TESSERA_DATA=/data TESSERA_READY_FILE=/tmp/tessera.env
 VOLUME /data
 EXPOSE 8453
-# Healthy is what can serve. A start that replays a long log is not ill. The certificate of a server with TLS
-# is for the name that clients use, so this one request, to the container itself, takes any.
+# The container is healthy when the server is ready. The start period allows time to replay a long write-ahead
+# log. The check does not verify the TLS certificate, which is issued for the public name and not for loopback.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=10m CMD ["node", "-e", \
   "(process.env.TESSERA_TLS_CERT ? https : http).get({ host: '127.0.0.1', port: process.env.TESSERA_PORT || 8453, path: '/ready', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["tessera"]

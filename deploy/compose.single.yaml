@@ -3,8 +3,8 @@
 #   docker compose -f deploy/compose.single.yaml up --build --detach --wait
 #   docker compose -f deploy/compose.single.yaml exec tessera cat /tmp/tessera.env
 #
-# The second line tells the address and the access key (docs/guides/containers.md). The image has the
-# health check that --wait waits for, and runs as the user `node`.
+# The second command prints the address and the access key (docs/guides/containers.md). --wait uses the
+# health check of the image. The server runs as the user `node`.
 name: tessera-single
 
 services:
@@ -15,13 +15,13 @@ services:
     restart: unless-stopped
     ports: ["127.0.0.1:8453:8453"]
     environment:
-      # As the shell has them; without them the server makes a key, and keeps it in the volume.
+      # These are passed on from your shell. If they are unset, the server generates a key and stores it in the volume.
       TESSERA_ACCESS_KEY:
       TESSERA_SECRET_KEY:
     volumes: ["data:/data"]
-    # The server divides it among its parts.
+    # The server detects this limit, and sizes its memory store and caches to fit.
     mem_limit: 2g
-    # Enough to finish running requests, and to wait for --backup-stop-timeout.
+    # This allows time to finish running requests and to wait for --backup-stop-timeout.
     stop_grace_period: 40s
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

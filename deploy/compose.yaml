@@ -1,12 +1,12 @@
-# A cluster of three zones in containers on one machine, to see how its parts belong together:
+# A demonstration of a three-zone cluster, in containers on one machine:
 #
 #   echo '{"keys":[{"accessKeyId":"TSRADEV","secretAccessKey":"choose-one"}]}' > deploy/credentials.json
 #   docker compose -f deploy/compose.yaml up --build
 #
-# Clients: http://127.0.0.1:8453 or 8454, the gateways. One machine is no three zones: for real ones start
-# the same parts where they belong (docs/guides/cluster.md), with NATS's streams on a disk of their own.
+# Clients connect to a gateway at http://127.0.0.1:8453 or 8454. This setup does not survive the loss of its
+# machine. In production, use three real zones (docs/guides/cluster.md), and give NATS a dedicated disk.
 #
-# With separate members for ingestion and queries, each kind in any number:
+# To scale ingestion and queries separately:
 #
 #   docker compose -f deploy/compose.yaml --env-file deploy/roles.env up --build --scale query-a=2
 name: tessera
@@ -15,11 +15,11 @@ x-nats: &nats
   image: nats:2.15-alpine
   logging: { driver: local }
   command: [-c, /etc/nats/nats-server.conf]
-  # It reaps the processes that the health check leaves, and passes its signal on to the server.
+  # An init process reaps the children of the health check, and forwards signals to the server.
   init: true
   restart: unless-stopped
-  # The check ends a server that does not heal by itself, and Docker starts it again. After a start, it
-  # allows 15 minutes for the recovery of streams.
+  # The check stops a server that cannot recover by itself, and Docker restarts it. A server that has just
+  # started gets 15 minutes to recover its streams.
   healthcheck:
     test: [CMD, sh, /etc/nats/nats-check.sh, "1", kill, "1"]
     interval: 15s
@@ -44,7 +44,7 @@ x-member: &member
   depends_on:
     bucket: { condition: service_completed_successfully }
 
-# It keeps nothing, and is named after its address, so that a service can have several.
+# This kind of process has no volume and is named after its address, so its service can have several replicas.
 x-scaled-member: &scaled-member
   <<: *member
   profiles: [roles]
@@ -59,11 +59,11 @@ x-member-settings: &member-settings
   TESSERA_S3_ACCESS_KEY: any
   TESSERA_S3_SECRET_KEY: any
   TESSERA_CREDENTIALS_FILE: /etc/tessera/credentials.json
-  # Three share the memory of the machine.
+  # Three members share the memory of the machine.
   TESSERA_MEMORY_STORE_LIMIT: ${MEMORY_STORE_LIMIT:-16%}
   TESSERA_QUERY_MEMORY_LIMIT: ${QUERY_MEMORY_LIMIT:-8%}
   TESSERA_OBJECT_CACHE_LIMIT: 3%
-  # And its disk, with NATS, which refuses all writes when that is full.
+  # They also share its disk with NATS, which refuses all writes when the disk is full.
   TESSERA_DISK_CACHE_LIMIT: 4G
   TESSERA_SPILL_LIMIT: 4G
 
@@ -93,7 +93,7 @@ services:
     environment: { <<: *nats-settings, NATS_ZONE: c, NATS_ZONE_TAG: "zone:c" }
     volumes: [*nats-configuration, *nats-check, nats-c:/data]
 
-  # Any S3-compatible store will do. This one asks nobody who they are: it has no port outside.
+  # Any S3-compatible store works. This one has no authentication, so its port is not published.
   store:
     image: chrislusf/seaweedfs:3.97
     logging: { driver: local }
@@ -136,7 +136,7 @@ services:
       TESSERA_MEMBER_URL: http://member-c:8453
     volumes: [./credentials.json:/etc/tessera/credentials.json:ro, member-c:/data]
 
-  # With roles.env only. Query members own no shards; the ingest members here add to the three above.
+  # These services run only with roles.env. Query members own no shards. Ingest members add to the three above.
   query-a:
     <<: *scaled-member
     environment: { <<: *member-settings, TESSERA_ROLE: query, TESSERA_ZONE: a }
@@ -168,7 +168,7 @@ services:
     environment: { <<: *gateway-settings, TESSERA_ZONE: b }
     ports: ["127.0.0.1:8454:8453"]
 
-  # Reads older rows for the members' queries. There may be any number, each with a name of its own.
+  # A worker reads older rows for the members' queries. You can run any number, each with a unique name.
   worker:
     <<: *member
     environment:

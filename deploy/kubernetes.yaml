@@ -1,12 +1,12 @@
-# A cluster of three zones on Kubernetes 1.29 or newer. Each pod is a zone of Tessera, with a NATS server
-# and a member, and is kept in a zone of Kubernetes of its own.
+# A three-zone cluster on Kubernetes 1.29 or newer. Each pod of the StatefulSet has a NATS server and a
+# member, and is scheduled in a different availability zone.
 #
-# There has to be an image `tessera` (deploy/Dockerfile), a bucket, and a secret with what opens both:
+# You need the image `tessera` (deploy/Dockerfile), a bucket, and a secret with the access keys:
 #
 #   kubectl create secret generic tessera --from-file=credentials.json \
 #     --from-literal=s3-access-key=… --from-literal=s3-secret-key=…
 
-# What clients connect to: http://tessera:8453, the gateways.
+# Clients connect to the gateways through this service, at http://tessera:8453.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ spec:
   selector: { app: tessera-gateway }
   ports: [{ name: api, port: 8453 }]
 ---
-# Names for the pods, by which they find each other also before they are ready.
+# This headless service gives the pods DNS names, so that they find each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -41,16 +41,16 @@ metadata:
 spec:
   serviceName: tessera-zones
   replicas: 3
-  # They need each other to become ready. Updates still go pod by pod.
+  # The pods start together, because none becomes ready without a quorum. Updates still replace one at a time.
   podManagementPolicy: Parallel
-  # For shards to move back before the next pod is stopped.
+  # This gives shards time to move back before the next pod is stopped.
   minReadySeconds: 15
   selector: { matchLabels: { app: tessera } }
   template:
     metadata:
       labels: { app: tessera }
     spec:
-      # Kubernetes would set TESSERA_PORT otherwise, to something that is no port.
+      # Service links would set TESSERA_PORT to a URL, which is not a valid port.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
@@ -60,7 +60,7 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector: { matchLabels: { app: tessera } }
       initContainers:
-        # With restartPolicy it runs beside the member: from before its start until after its end.
+        # restartPolicy makes this a sidecar, which starts before the member and stops after it.
         - name: nats
           image: nats:2.15-alpine
           restartPolicy: Always
@@ -105,14 +105,14 @@ spec:
             - { name: TESSERA_MEMBER_URL, value: "http://$(TESSERA_ZONE).tessera-zones:8453" }
             - { name: TESSERA_DATA, value: /data/member }
             - { name: TESSERA_CREDENTIALS_FILE, value: /etc/tessera/credentials.json }
-            # Amazon S3 of this region; for another store set TESSERA_S3_ENDPOINT as well.
+            # The bucket is in Amazon S3, in this region. For another store, also set TESSERA_S3_ENDPOINT.
             - { name: TESSERA_BUCKET, value: tessera }
             - { name: TESSERA_REGION, value: us-east-1 }
             - name: TESSERA_S3_ACCESS_KEY
               valueFrom: { secretKeyRef: { name: tessera, key: s3-access-key } }
             - name: TESSERA_S3_SECRET_KEY
               valueFrom: { secretKeyRef: { name: tessera, key: s3-secret-key } }
-            # In bytes: percentages are of the whole machine's memory, not of the limit below.
+            # If you change the memory limit below, change these sizes in proportion.
             - { name: TESSERA_MEMORY_STORE_LIMIT, value: 4G }
             - { name: TESSERA_QUERY_MEMORY_LIMIT, value: 2G }
             - { name: TESSERA_OBJECT_CACHE_LIMIT, value: 512M }
@@ -132,11 +132,11 @@ spec:
           secret:
             { secretName: tessera, items: [{ key: credentials.json, path: credentials.json }] }
   volumeClaimTemplates:
-    # NATS's own: spilling queries and copies of objects must not take the log's last space.
+    # NATS has its own volume, so that spill files and cached objects cannot fill the disk of the write-ahead log.
     - metadata: { name: streams }
       spec:
         accessModes: [ReadWriteOnce]
-        # More than max_file in nats-server.conf: what the servers still have to agree on comes on top.
+        # This must exceed max_file in nats-server.conf, which does not count the Raft logs.
         resources: { requests: { storage: 96Gi } }
     - metadata: { name: data }
       spec:
@@ -151,7 +151,7 @@ spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: tessera-gateway } }
 ---
-# Gateways bring requests to members that are well. They keep nothing, and there may be any number.
+# Gateways route requests to healthy members. They are stateless, so you can run any number.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -173,20 +173,20 @@ spec:
       containers:
         - name: gateway
           image: tessera
-          # In no zone: a pod is not told which of tessera-0 to -2 is in its own.
+          # No zone is set, because a pod cannot tell which of the three NATS servers is nearest.
           env:
             - name: TESSERA_NATS
               value: tessera-0.tessera-zones:4222,tessera-1.tessera-zones:4222,tessera-2.tessera-zones:4222
             - { name: TESSERA_ROLE, value: gateway }
           ports: [{ name: api, containerPort: 8453 }]
-          # New connections come until everybody knows that the pod is going.
+          # The pod keeps receiving connections until its removal from the service has propagated.
           lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
           readinessProbe: { httpGet: { path: /ready, port: api }, periodSeconds: 2 }
           livenessProbe:
             { httpGet: { path: /health, port: api }, periodSeconds: 10, timeoutSeconds: 5 }
           resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 1Gi } }
 ---
-# Workers read older rows for the members' queries. They keep nothing, so there may be more by day.
+# Workers read older rows for the members' queries. They are stateless, so you can scale them with the load.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

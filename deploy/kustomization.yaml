@@ -1,4 +1,4 @@
-# kubectl apply -k deploy        what it makes, and what has to be there before: kubernetes.yaml
+# Apply with `kubectl apply -k deploy`. kubernetes.yaml describes the resources and their prerequisites.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [kubernetes.yaml]

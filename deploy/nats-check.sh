@@ -11,7 +11,7 @@
 set -eu
 monitor=${NATS_MONITOR:-127.0.0.1:8222}
 recovery_seconds=${NATS_RECOVERY_SECONDS:-900}
-# In memory, because the disk may be full.
+# The state is kept in memory, because the disk may be full.
 state=${NATS_CHECK_STATE:-/dev/shm/nats-check}
 pid=$1
 shift

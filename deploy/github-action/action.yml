@@ -6,7 +6,7 @@ name: Tessera
 description: A time-series database with the API of Amazon Timestream, for the tests of a job
 inputs:
   package:
-    description: What npm installs, such as the address of a release's file; built from this repository if empty
+    description: The npm package to install, such as the URL of a tarball; built from this repository if empty
     default: ""
   flags:
     description: Flags of `tessera serve`
@@ -27,7 +27,7 @@ runs:
         fi
         npm install --prefix "$directory" --no-audit --no-fund "$PACKAGE"
         programs="$directory/node_modules/.bin"
-        # The words of FLAGS are flags of their own.
+        # FLAGS is unquoted so that the shell splits it into separate arguments.
         "$programs/tessera" serve --data "$directory/data" --ready-file "$directory/ready.env" $FLAGS \
           > "$directory/log" 2>&1 &
         until [ -s "$directory/ready.env" ]; do

@@ -20,7 +20,7 @@ START_SECONDS_MAX = 60
 
 
 class Tessera:
-    """`url`, and what a server for tests can do besides the API of Timestream."""
+    """A running test server, with its `url` and controls for its data and clock."""
 
     def __init__(self, url):
         self.url = url

@@ -21,7 +21,7 @@ items:
       selector: { matchLabels: &query-0 { app: tessera-member, role: query, zone: tessera-0 } }
       template:
         metadata: { labels: *query-0 }
-        spec: &pod # In the zone of Kubernetes that has the NATS server of this zone.
+        spec: &pod # The pod runs in the same availability zone as its NATS server.
           affinity: &zone-0
             podAffinity:
               requiredDuringSchedulingIgnoredDuringExecution:

@@ -1,11 +1,11 @@
-# Gives the cluster of kubernetes.yaml TLS (docs/guides/tls.md), when the kustomization.yaml beside it has the line
+# Enables TLS (docs/guides/tls.md) for the cluster of kubernetes.yaml. Add this line to ../kustomization.yaml:
 #
 #   components: [tls]
 #
-# There has to be a secret with one certificate for all, as cert-manager makes it: tls.crt, tls.key and ca.crt.
-# It is for the names that clients use, `tessera` among them, by which the members know it, too, and for
-# `*.tessera-zones`, by which the NATS servers know each other. These have to be stopped first if they run
-# without TLS: kubectl scale statefulset tessera --replicas 0
+# All processes share one certificate, from a secret with tls.crt, tls.key and ca.crt, as cert-manager creates
+# it. It must cover the names that clients use, `tessera` for the members, and `*.tessera-zones` for the NATS
+# servers. If the cluster is running without TLS, stop it first:
+#   kubectl scale statefulset tessera --replicas 0
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -51,7 +51,7 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/env/-
         value: { name: TESSERA_TLS_NAME, value: tessera }
-      # Probes take any certificate.
+      # Kubernetes probes do not verify the certificate.
       - op: add
         path: /spec/template/spec/containers/0/readinessProbe/httpGet/scheme
         value: HTTPS
