@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NPM_ONLINE } from '../harness/environment.ts';
-import { expectMainJob, shell } from './installed.ts';
+import { expectMainJob, expectReadmeExamples, shell } from './installed.ts';
 
 let directory: string;
 let file: string;
@@ -43,6 +43,7 @@ test('by URL, as a dependency, which installs DuckDB and runs no script', async 
   ]);
   const program = join(cwd, 'node_modules', '.bin', 'tessera');
   await expectMainJob({ program, command: 'npx tessera-db', cwd });
+  await expectReadmeExamples(cwd);
 });
 
 test('has an SBOM that lists the bundled packages and DuckDB, but no build tools', async () => {

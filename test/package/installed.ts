@@ -3,6 +3,8 @@
  * program.
  */
 import { execFile } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import {
   CreateDatabaseCommand,
@@ -11,6 +13,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { expect } from 'vitest';
 import { NPM_ONLINE } from '../harness/environment.ts';
+import { codeBlockWith } from '../support/guide-blocks.ts';
 import { startTessera } from '../support/tessera.ts';
 
 const run = promisify(execFile);
@@ -60,6 +63,20 @@ export async function expectMainJob(
     const sql = 'SELECT room, measure_value::double AS degrees FROM home.rooms';
     const answer = await shell(`${settings}\n${command} query "${sql}"`, options);
     expect(answer).toBe('room,degrees\nkitchen,21.5\n');
+  } finally {
+    await server.dispose();
+  }
+}
+
+/** Follows the README in a project that has the package as a dependency. */
+export async function expectReadmeExamples(cwd: string): Promise<void> {
+  const program = join(cwd, 'node_modules', '.bin', 'tessera');
+  const server = await startTessera({ program, cwd, dataDir: join(cwd, 'tessera-data') });
+  try {
+    const [, copy] = /`(cp -r node_modules.*?)`/.exec(readFileSync('README.md', 'utf8'))!;
+    const lines = `set -e\n${copy}\n${codeBlockWith('README.md', 'examples/measurements')}`;
+    expect(await shell(lines, { cwd })).toMatch(/measure_name,time.*\n(.*,sensors,.*\n){10}$/);
+    expect(existsSync(join(cwd, 'node_modules/tessera-db/deploy/grafana/hosts.json'))).toBe(true);
   } finally {
     await server.dispose();
   }

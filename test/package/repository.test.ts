@@ -4,7 +4,7 @@ import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, test } from 'vitest';
-import { expectMainJob, shell } from './installed.ts';
+import { expectMainJob, expectReadmeExamples, shell } from './installed.ts';
 
 let directory: string;
 
@@ -19,7 +19,8 @@ afterAll(async () => {
 /** Makes a repository of the files as they are here, whether they are committed or not. */
 async function makeRepository(): Promise<string> {
   const repository = join(directory, 'repository');
-  const parts = ['bin', 'console', 'scripts', 'src', 'package.json', 'package-lock.json', '.npmrc'];
+  const directories = ['bin', 'console', 'deploy', 'examples', 'scripts', 'src'];
+  const parts = [...directories, 'package.json', 'package-lock.json', '.npmrc'];
   for (const part of parts) await cp(part, join(repository, part), { recursive: true });
   const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: repository });
   git('init', '--quiet');
@@ -35,4 +36,5 @@ test('from its git repository', async () => {
   await shell(`npm install git+file://${repository}`, { cwd });
   const program = join(cwd, 'node_modules', '.bin', 'tessera');
   await expectMainJob({ program, command: 'npx tessera-db', cwd });
+  await expectReadmeExamples(cwd);
 });
