@@ -2,7 +2,7 @@
  * `npm run bench -- promql [FLAGS]`
  *
  * Measures the queries of a node dashboard beside VictoriaMetrics without its result cache. Tessera
- * is queried with its rows in the memory store, and again when they are sealed and it has restarted.
+ * is queried with its rows in the memory store, and again after a seal and a restart.
  *
  *   --series N,N…        10,000 and 100,000
  *   --minutes N          the history, with a sample every 15 seconds; 60

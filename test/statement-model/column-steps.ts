@@ -177,7 +177,9 @@ export async function setDataType(context: Context, table = context.table()): Pr
   });
   const fails = (row: Row) =>
     convert(cell(row, from)) === undefined ||
-    (cell(row, from) !== null && !hasValue(table, { cells: converted(row) }, 'measure'));
+    (table.kind !== 'multi' &&
+      cell(row, from) !== null &&
+      !hasValue(table, { cells: converted(row) }, 'measure'));
   await alter(context, table, {
     sql: `ALTER COLUMN ${name} SET DATA TYPE ${type}${using}`,
     refusal: refusalBy(rows, (some) => some.some(fails)),

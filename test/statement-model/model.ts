@@ -219,7 +219,7 @@ export function insertedRows(model: Model, table: Table, rows: readonly Row[]): 
   const stored = new Map(table.rows.map((row) => [keyOf(table, row), row]));
   const added: Row[] = [];
   for (const row of rows) {
-    if (!hasValue(table, row, 'dimension') || !hasValue(table, row, 'measure')) return undefined;
+    if (table.kind !== 'multi' && !hasValue(table, row, 'measure')) return undefined;
     if (timeOf(row) < model.nowMs - writableMs(table)) return undefined;
     if (lacksRequiredKey(table, row)) return undefined;
     const other = stored.get(keyOf(table, row));

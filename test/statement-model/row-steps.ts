@@ -114,8 +114,11 @@ export async function insertValues(context: Context, table: Table): Promise<void
   if (context.oneIn(8)) rows.push(withOtherValues(context, table, other));
   if (context.oneIn(table.hasMagneticWrites ? 20 : 4))
     rows.push({ cells: { ...other.cells, time: tooOldMs } });
-  if (table.partitionKey && context.oneIn(5))
-    rows.push({ cells: { ...other.cells, [table.partitionKey.column.name]: null } });
+  if (table.partitionKey && context.oneIn(5)) {
+    const row = { cells: { ...other.cells, [table.partitionKey.column.name]: null } };
+    // A row without any dimension has no key, which this model of a table cannot hold.
+    if (table.partitionKey.isRequired || hasValue(table, row, 'dimension')) rows.push(row);
+  }
   const isPositional = context.oneIn(2);
   const used = table.columns.filter(({ name }) => rows.some((row) => cell(row, name) !== null));
   const columns = isPositional ? table.columns : context.shuffled(used);
@@ -326,7 +329,9 @@ export async function updateWhere(
     return changed.at(-1)!;
   });
   const { role } = assignments[0]!.column;
-  const isEmptied = (row: Row) => changed.includes(row) && !hasValue(relation, row, role);
+  const needsValue = role !== 'measure' || relation.kind !== 'multi';
+  const isEmptied = (row: Row) =>
+    needsValue && changed.includes(row) && !hasValue(relation, row, role);
   const refusal = refusalBy(after, (rows) => hasEqualKeys(relation, rows) || rows.some(isEmptied));
   const keyless = refusalBy(changed, (rows) => rows.some((row) => lacksRequiredKey(relation, row)));
   // The guides leave open whether rows from before the key was required can be updated.

@@ -5,10 +5,10 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { setTimeout } from 'node:timers/promises';
 import { CreateDatabaseCommand, ListDatabasesCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { metric } from '../support/metric.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
 
 const DESCRIPTORS_MAX = 400;
@@ -35,9 +35,15 @@ afterAll(async () => {
 test('idle connections leave descriptors for everything else', needs('util-linux'), async () => {
   const { port, hostname } = new URL(server.url);
   for (let at = 0; at < 2 * DESCRIPTORS_MAX; at++) {
-    sockets.push(connect(Number(port), hostname).on('error', () => {}));
+    sockets.push(
+      connect(Number(port), hostname)
+        .on('error', () => {})
+        .resume(),
+    );
   }
-  await setTimeout(1000);
+  await expect
+    .poll(() => sockets.filter(({ closed }) => closed).length)
+    .toBeGreaterThanOrEqual(600);
   expect(readdirSync(`/proc/${server.pid}/fd`).length).toBeLessThan(0.75 * DESCRIPTORS_MAX);
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'kept' }));
   const { Databases } = await server.write.send(new ListDatabasesCommand({}));
@@ -45,9 +51,10 @@ test('idle connections leave descriptors for everything else', needs('util-linux
   // Clients that keep connections close them first; Prometheus does so after five minutes.
   const { headers } = await fetch(`${server.url}/health`);
   expect(Number(/timeout=(\d+)/.exec(headers.get('keep-alive') ?? '')?.[1])).toBeGreaterThan(300);
-  const metrics = await (await fetch(`${server.url}/metrics`)).text();
-  // The clients above may have closed their own connections by now.
-  expect(metrics).toMatch(/^tessera_http_connections (19\d|200)$/m);
+  // Connections that have sent nothing may also have timed out by now.
+  const open = await metric(server.url, 'tessera_http_connections');
+  expect(open).toBeGreaterThan(0);
+  expect(open).toBeLessThanOrEqual(DESCRIPTORS_MAX / 2);
   // There is one warning for all connections.
   expect(server.log().match(/too many connections/g)).toHaveLength(1);
 });
