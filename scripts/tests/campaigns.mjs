@@ -76,6 +76,18 @@ export const CAMPAIGNS = [
       ),
   },
   {
+    name: 'endurance',
+    share: 10,
+    isFinite: true,
+    jobs: (seconds) =>
+      ['server', 'cluster'].map((kind) =>
+        job('test/soak/endurance', {
+          TESSERA_ENDURANCE_OF: kind,
+          TESSERA_ENDURANCE_SECONDS: seconds.toFixed(0),
+        }),
+      ),
+  },
+  {
     name: 'cluster-faults',
     share: 5,
     isFinite: true,

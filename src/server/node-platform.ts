@@ -31,7 +31,10 @@ export function nodeDeps(config: Config, logger: Logger): ServerDeps {
     logger,
     registry: createRegistry(),
     readiness: new Readiness(),
-    clock: config.clock === 'manual' ? new ManualClock(systemClock.nowMs()) : systemClock,
+    clock:
+      config.clock === 'manual'
+        ? new ManualClock(config.clockStartMs ?? systemClock.nowMs())
+        : systemClock,
     certificates,
     platform: nodePlatform(config, certificates, logger),
   };

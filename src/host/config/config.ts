@@ -31,6 +31,7 @@ export interface Config extends MemoryPlan {
   readonly acceptLoss: boolean;
   readonly auth: 'sigv4' | 'none';
   readonly clock: 'system' | 'manual';
+  readonly clockStartMs: number | undefined;
   readonly publicUrl: string | undefined;
   /** Absent for a server that speaks plain HTTP. */
   readonly tls: CertificateFiles | undefined;
@@ -145,6 +146,7 @@ export function readConfig(sources: ConfigSources): Config {
     acceptLoss: switchValue('accept-loss', value('accept-loss')),
     auth: choice('auth', value('auth')) as Config['auth'],
     clock: choice('clock', value('clock')) as Config['clock'],
+    clockStartMs: integer('clock-start', value('clock-start')) || undefined,
     publicUrl: optional(value('public-url')),
     tls: certificateFiles(value('tls-cert'), value('tls-key')),
     authoritiesFile: optional(value('tls-ca')),
@@ -189,6 +191,8 @@ export function readConfig(sources: ConfigSources): Config {
   checkPublicUrl(config);
   checkCells(config);
   checkBackup(config);
+  if (config.clockStartMs && config.clock !== 'manual')
+    throw new ConfigError('clock-start is given; it needs clock manual');
   if (config.accountBuckets.length > 0 && config.store === undefined) {
     const given = `account-buckets is '${value('account-buckets')}'`;
     throw new ConfigError(`${given}; it is for an S3 store, which needs s3-endpoint or nats`);

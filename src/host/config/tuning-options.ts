@@ -11,6 +11,14 @@ export const TUNING_OPTIONS = [
     description: 'for tests: a manual clock is frozen until it is advanced',
   },
   {
+    name: 'clock-start',
+    type: 'integer',
+    min: 0,
+    max: 9_000_000_000_000,
+    default: 0,
+    description: 'where a manual clock starts, in milliseconds since 1970; 0 is the system time',
+  },
+  {
     name: 'tile-rows',
     type: 'integer',
     min: 16,

@@ -1,0 +1,90 @@
+/**
+ * Runs a fleet for months of the servers' clocks, with everything switched on. Processes are killed
+ * in the first third of the time. They then run undisturbed, because a restart would hide a leak.
+ *
+ * TESSERA_ENDURANCE_OF is `server` or `cluster`, and TESSERA_ENDURANCE_SECONDS sets the duration.
+ * A run always lasts until retention has set in.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { testSetting } from '../harness/environment.ts';
+import { metric } from '../support/metric.ts';
+import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
+import { clockFlags, type Deployment, oneServer, threeZones } from './endurance/deployment.ts';
+import { DAY_MS, Fleet, ROUND_MS } from './endurance/fleet.ts';
+import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts';
+
+const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? 60) * 1000;
+/** By then the first rows have expired, and their files have left the store and the backup. */
+const STEADY_DAY = 56;
+const DAYS_MIN = 68;
+const CRASH_EVERY_DAYS = 3;
+
+const isCluster = testSetting('TESSERA_ENDURANCE_OF') === 'cluster';
+const [name, start] = isCluster ? ['a cluster', threeZones] : ['a server', oneServer];
+
+test(`${name} endures`, { timeout: DURATION_MS + 3_600_000 }, async () => {
+  const directory = await makeDataDir();
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const fleet = new Fleet(directory);
+  const deployment = await start(directory, () => fleet.nowMs);
+  onTestFinished(deployment.dispose);
+  onTestFailed(() => {
+    for (const server of deployment.servers()) console.log(server.log().slice(-10_000));
+  });
+  fleet.servers = deployment.servers;
+  await fleet.create();
+
+  const startMs = performance.now();
+  const steady: Vitals[] = [];
+  let crashes = 0;
+  const crash = async () => {
+    // The delays spread the crashes over all parts of a round.
+    await sleep((crashes * 377) % 2000);
+    await deployment.crash(crashes++);
+  };
+  for (let day = 1, progress = 0; progress < 1; day++) {
+    await Promise.all([runDay(fleet), progress < 1 / 3 && day % CRASH_EVERY_DAYS === 0 && crash()]);
+    const vitals = await takeVitals(deployment, fleet);
+    console.log(`${name}: ${JSON.stringify(vitals)}`);
+    progress = Math.min((performance.now() - startMs) / DURATION_MS, day / DAYS_MIN);
+    if (progress >= 0.5 && day >= STEADY_DAY) steady.push(vitals);
+  }
+  await Promise.all([runDay(fleet), crash()]);
+  await auditBackup(deployment, fleet, join(directory, 'restored'));
+
+  const quarter = Math.ceil(steady.length / 4);
+  const [first, last] = [mediansOf(steady.slice(0, quarter)), mediansOf(steady.slice(-quarter))];
+  console.log(`${name}: ${fleet.acknowledged} rows, ${crashes} crashes, retries:`, fleet.errors);
+  console.table({ 'start of the steady state': first, end: last });
+  expect(Math.min(last.residentMb, last.heapMb, last.descriptors, last.objects)).toBeGreaterThan(0);
+  expect(last.retilings).toBeGreaterThan(first.retilings);
+  expect(grown(first, last, deployment.servers().length)).toEqual([]);
+});
+
+async function runDay(fleet: Fleet): Promise<void> {
+  for (let round = 0; round < DAY_MS / ROUND_MS; round++) await fleet.round();
+  await fleet.audit();
+}
+
+/** Kills all servers once the backup has caught up, and audits a server that is restored from it. */
+async function auditBackup({ servers, backup }: Deployment, fleet: Fleet, dataDir: string) {
+  for (const { url } of servers())
+    await expect
+      .poll(() => metric(url, 'tessera_backup_lag_seconds'), { timeout: 120_000 })
+      .toBe(0);
+  await Promise.all(servers().map((server) => server.kill()));
+  for (const args of [['verify'], ['restore', '--into', dataDir]]) {
+    const { code, stderr } = await runCommand(
+      ['backup', ...args, backup.target],
+      backup.environment,
+    );
+    expect(code, stderr).toBe(0);
+  }
+  const restored = await startTessera({ dataDir, args: clockFlags(fleet.nowMs) });
+  onTestFinished(() => restored.kill());
+  fleet.servers = () => [restored];
+  await fleet.audit();
+}
