@@ -1,5 +1,5 @@
 /**
- * A churning fleet and its ledger. Every request is repeated until it is acknowledged, so the ledger
+ * A churning fleet and its ledger. Requests are repeated until they succeed, so the ledger
  * has exactly the rows that must exist. Each activity keeps to rows of its own age, which lets
  * queries check exact results while the others run:
  *
