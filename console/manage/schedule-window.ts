@@ -63,7 +63,7 @@ export function fitWindow(statement: string, expression: string, nowMs: number):
 
   const plain = statement.replaceAll(
     ZONED_WINDOW,
-    'time >= @scheduled_runtime - $2 AND time < @scheduled_runtime',
+    'time >= bin(@scheduled_runtime, $1) - $2 AND time < bin(@scheduled_runtime, $1)',
   );
   const zones = [...plain.matchAll(ZONED_BIN)].map(([, , zone]) => zone);
   const lookbacks = [...plain.matchAll(WINDOW)].map(([, text = '']) => msOf(tokenize(text)));
