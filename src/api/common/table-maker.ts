@@ -101,7 +101,7 @@ export class TableMaker {
     });
   }
 
-  /** Whoever may write to a table may have its marker table created. */
+  /** Permission to write to a table includes the creation of its marker table. */
   async needMarkers(owner: TableName): Promise<void> {
     const name = markersOf(owner);
     if (this.#catalog.findTable(name) !== undefined) return;
