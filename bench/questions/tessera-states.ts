@@ -107,13 +107,13 @@ export class TesseraStates {
     const { queries } = this.#workload;
     const system = systemOf(tessera);
     await runAll(system, queries);
-    if (state === 'warm' || state === 'mixed') {
+    if (state !== 'constrained') {
       // An object enters the object cache after it has been requested twice.
       await runAll(system, queries);
       await tessera.settle();
+      // Each query worker maps strings to ordinals when it first reads them from memory.
+      await runAll(system, queries);
     }
-    // Each query worker maps strings to ordinals when it first reads them from memory.
-    if (state !== 'constrained') await runAll(system, queries);
     await printState(state, tessera);
     return measureAll(system, queries);
   }

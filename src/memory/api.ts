@@ -71,6 +71,7 @@ export { type NullSink, type SliceFilter, TileCursor } from './snapshot/tile-cur
 export { TileReader } from './snapshot/tile-reader.ts';
 export { imageMemory } from './tile/image-texts.ts';
 export {
+  type SealedCells,
   type SealedColumn,
   type SealedSeries,
   SealedTile,

@@ -113,6 +113,7 @@ export {
   decodableObject,
   isDecodable,
   measuresOf,
+  textBytesOf,
 } from './object-cache/cached-object.ts';
 export { ObjectCache } from './object-cache/object-cache.ts';
 export { contentOf } from './object-fields.ts';

@@ -161,6 +161,17 @@ function textOf(column: SeriesTexts | undefined): (series: number) => string | u
   return (series) => column?.texts[codes?.[series] ?? -1];
 }
 
+/** Resolves with the series of an object's file, in its order. */
+export async function allSeriesOf(
+  object: CachedObject,
+  summaries: SummaryCache,
+): Promise<readonly SealedSeries[]> {
+  const summed = await summaries.read((object.base ?? object).path, { columns: [] }, (summary) => {
+    return summary && summedSeries(summary, object, rowsBySeries(summary));
+  });
+  return summed ?? (await seriesOf(object));
+}
+
 async function seriesOf(object: CachedObject): Promise<readonly SealedSeries[]> {
   return (await seriesInKeys(object, [])).series;
 }

@@ -38,7 +38,7 @@ import {
   type TileObject,
   WHOLE_PLANE,
 } from '../tiles/api.ts';
-import type { TimeSpan } from './fragment/fragment.ts';
+import type { OverlapSource, TimeSpan } from './fragment/fragment.ts';
 import type { Lookups } from './lookup/lookup-request.ts';
 
 /** Rows in memory, from a generation or a cached object. */
@@ -49,7 +49,7 @@ export interface MemorySource extends TileSnapshot {
 }
 
 /** Sources of one tile that may hold versions of the same row, in write order. */
-export interface Overlap {
+export interface Overlap extends Pick<OverlapSource, 'scanned'> {
   readonly objects: readonly TileObject[];
   /** Cached objects, then generations, oldest first. */
   readonly hot: readonly MemorySource[];

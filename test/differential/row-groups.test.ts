@@ -119,26 +119,46 @@ test('SQL takes over when a scan finds that its keys are nearly unique', async (
 /** Replaces a row of some meters, with and without a zone, and adds one between two others. */
 async function writeLateRows(): Promise<void> {
   const Records = [5, 6, 3001, 6999].flatMap((meter) => [recordOf(meter, 1), recordOf(meter, 3.5)]);
-  await database.write('meters', Records, 2);
+  await database.write('meters', Records, 3);
 }
 
-describe.each(['as sealed', 'with a deletion list', 'with late rows'])('an object %s', (state) => {
+/** These have too many series to be extracted. Three of four replace a stored row. */
+async function writeManyLateRows(): Promise<void> {
+  for (let first = 0; first < METERS; first += 100) {
+    const Records = Array.from({ length: 100 }, (_, at) =>
+      recordOf(first + at, [1, READINGS, 2.5, 7][at % 4]!),
+    );
+    await database.write('meters', Records, 2);
+  }
+}
+
+const STATES = {
+  'as sealed': () => undefined,
+  'with late rows in all series': writeManyLateRows,
+  'with a deletion list': () => database.execute('DELETE FROM iot.meters WHERE n % 997 = 5'),
+  'with late rows': writeLateRows,
+};
+
+describe.each(Object.entries(STATES))('an object %s', (state, enter) => {
+  const needsCache = enter === writeManyLateRows;
   beforeAll(async () => {
-    if (state === 'with a deletion list')
-      await database.execute('DELETE FROM iot.meters WHERE n % 997 = 5');
-    if (state === 'with late rows') await writeLateRows();
+    await enter();
     const [object] = storedObjects();
     expect(object?.rows).toBeGreaterThan(OBJECT_ROW_GROUP_ROWS);
-    expect(object?.base !== undefined).toBe(state !== 'as sealed');
+    expect(object?.base !== undefined).toBe(state !== 'as sealed' && !needsCache);
   });
 
   test.each(QUERIES)('%s', async (sql) => {
-    expect(await compare(sql)).toMatch(/Tile kernel 1:.*file_kernels/);
+    if (!needsCache) expect(await compare(sql)).toMatch(/Tile kernel 1:.*file_kernels/);
     expect(await compare(sql, 'columns')).toMatch(/Tile kernel 1:.*column_cache/);
   });
 
   test.each(SEARCHES)('%s', async (sql) => {
-    const reports = `${await compare(sql)} ${await compare(sql, 'columns')}`;
-    if (state !== 'with late rows') expect(reports).toMatch(/file_kernels.*top_rows.*column_cache/);
+    const [ofFiles, ofColumns] = [await compare(sql), await compare(sql, 'columns')];
+    if (state === 'with late rows') return;
+    if (!needsCache) expect(ofFiles).toContain('file_kernels');
+    expect(ofColumns).toMatch(
+      needsCache ? /top_rows.*memory_deduplication/ : /top_rows.*column_cache/,
+    );
   });
 });

@@ -259,6 +259,8 @@ export const SERIES_TIMES_BYTES_MAX = 32 * 1024 * 1024;
  * statement: this takes 0.1 ms for each object.
  */
 export const OVERLAP_SERIES_MAX = 2000;
+/** The series of an object that a scan of its cached columns matches with those of late rows. */
+export const LATE_OBJECT_SERIES_MAX = 10_000;
 /** Objects whose uses are counted. The least recently used ones are forgotten. */
 export const OBJECTS_COUNTED_MAX = 10_000;
 

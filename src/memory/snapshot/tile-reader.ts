@@ -13,7 +13,7 @@ import type { ChunkLayout } from '../chunks/layout.ts';
 import { LayoutReader } from '../chunks/layout-reader.ts';
 import { ChunkTimes } from '../chunks/row-keys.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
-import type { SnapshotDescriptor } from '../contract.ts';
+import type { SeriesDefinition, SnapshotDescriptor } from '../contract.ts';
 import { KeyReader } from '../series/coded-key.ts';
 import { DictionaryReader } from '../series/dictionary.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
@@ -55,6 +55,15 @@ export class TileReader {
   /** Calls back for each dimension that the series has, in the order of their ids. */
   forEachDimension(series: number, visit: (dimensionId: number, code: number) => void): void {
     this.#keyOf(series).forEachDimension(visit);
+  }
+
+  /** The dimensions have their ids, but no names. */
+  definitionOf(series: number): Pick<SeriesDefinition, 'dimensions' | 'measureName'> {
+    const dimensions: SeriesDefinition['dimensions'][number][] = [];
+    this.forEachDimension(series, (id, code) => {
+      dimensions.push({ id, name: '', value: this.dictionary.text(code) });
+    });
+    return { dimensions, measureName: this.dictionary.text(this.measureCode(series)) };
   }
 
   seriesOf(slice: number): number {

@@ -50,13 +50,7 @@ export class UnitedTile {
 
   /** Returns this tile's id for a series of another tile. */
   series(reader: TileReader, series: number): number {
-    const text = (code: number): string => reader.dictionary.text(code);
-    const dimensions = [];
-    for (let id = 0; id < reader.dimensionIds; id++) {
-      const code = reader.dimensionCode(series, id);
-      if (code >= 0) dimensions.push({ id, name: '', value: text(code) });
-    }
-    return this.resolve({ dimensions, measureName: text(reader.measureCode(series)) });
+    return this.resolve(reader.definitionOf(series));
   }
 
   /** Returns this tile's id for a series. Ids are dense, in the order of the first calls. */

@@ -53,6 +53,14 @@ export interface SealedRows {
 /** The times of the rows, their versions, or a measure column by its id. */
 export type SealedColumn = 'time' | 'version' | number;
 
+/** What a tile reads of a vector of the engine, for callers whose cells are elsewhere. */
+export type SealedCells = Pick<VectorView, 'allValid' | 'isNull'> &
+  (
+    | { readonly kind: 'bigint'; readonly cells32: Int32Array }
+    | { readonly kind: 'boolean'; readonly bytes: Uint8Array }
+    | { readonly kind: 'varchar'; readonly encoded?: undefined; text(row: number): string }
+  );
+
 /** A half-open range of rows in a vector. */
 interface RowRange {
   readonly from: number;
@@ -134,7 +142,7 @@ export class SealedTile {
    * Fills the next rows of one column. Times are BIGINT nanoseconds. Versions may be omitted if
    * they will not be read.
    */
-  fill(column: SealedColumn, vector: VectorView, { from, until }: RowRange): void {
+  fill(column: SealedColumn, vector: VectorView | SealedCells, { from, until }: RowRange): void {
     const progress = this.#progress.get(column) ?? { chunk: 0, row: 0 };
     this.#progress.set(column, progress);
     for (let row = from; row < until; ) {
@@ -200,7 +208,7 @@ export class SealedTile {
   /** Copies `taken` values from row `row` of the vector to row `at` of the block. */
   #copy(
     column: SealedColumn,
-    vector: VectorView,
+    vector: VectorView | SealedCells,
     copy: {
       readonly block: Block;
       readonly at: number;
@@ -219,7 +227,8 @@ export class SealedTile {
     } else if (vector.kind === 'boolean') {
       slabs.u8[slab]!.set(vector.bytes.subarray(row, row + taken), byte);
     } else {
-      slabs.i32[slab]!.set(halvesOf(vector).subarray(row * 2, (row + taken) * 2), byte >>> 2);
+      const halves = vector.kind === 'bigint' ? vector.cells32 : halvesOf(vector);
+      slabs.i32[slab]!.set(halves.subarray(row * 2, (row + taken) * 2), byte >>> 2);
     }
     if (vector.allValid || slot < 0) return;
     for (let i = 0; i < taken; i++) {
@@ -234,7 +243,7 @@ export class SealedTile {
   }
 
   #copyTexts(
-    vector: Extract<VectorView, { readonly kind: 'varchar' }>,
+    vector: Extract<VectorView | SealedCells, { readonly kind: 'varchar' }>,
     codes: Int32Array,
     row: number,
     rows: number,

@@ -17,7 +17,7 @@ export function columnRequest(
   read: ScanKernel | ScanFilters,
   rows: SnapshotRequest,
   outputs: readonly KernelColumn[] = [],
-): (object: TileObject) => ColumnRequest {
+): (object: TileObject, facts?: { readonly hasLateRows: boolean }) => ColumnRequest {
   const byId = new Map(outputs.map((column) => [fieldIdOf(column), column]));
   const seriesFilters = [...read.seriesFilters, ...requestedSeriesFilters(rows)];
   const kernel: ScanKernel = { keys: [], aggregates: [], ...read, seriesFilters };
@@ -25,9 +25,9 @@ export function columnRequest(
   const named = [...byId.values()];
   const withTime = [...byId.set(fieldIdOf(TIME), TIME).values()];
   const readsTime = (read.time.from ?? read.time.until) !== undefined || mentionsTime(read);
-  return (object) => {
+  return (object, facts) => {
     const isCut = object.minTime < rows.fromTime || rows.untilTime <= object.maxTime;
-    return { object, columns: readsTime || isCut ? withTime : named };
+    return { object, columns: readsTime || isCut || facts?.hasLateRows ? withTime : named };
   };
 }
 

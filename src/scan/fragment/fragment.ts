@@ -34,7 +34,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 16;
+export const FRAGMENT_FORMAT = 17;
 
 export type Fragment = RowsFragment | GroupsFragment;
 
@@ -136,6 +136,8 @@ export interface ObjectSource extends DecodableObject {
   /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */
   readonly cached?: ColumnsInCache;
   readonly isCached?: boolean;
+  /** Only for cached columns: late rows, whose versions in the object a scan skips. */
+  readonly late?: readonly SnapshotDescriptor[];
   /** Present if several threads divide its row groups: which of how many pieces this one is. */
   readonly piece?: { readonly nth: number; readonly of: number };
 }
@@ -144,6 +146,8 @@ export interface ObjectSource extends DecodableObject {
 export interface OverlapSource {
   readonly kind: 'contest';
   readonly objects: readonly ObjectSource[];
+  /** Objects that are sources of their own. Only the rows that their scans skip belong here. */
+  readonly scanned?: readonly ObjectSource[] | undefined;
   readonly tiles: readonly TileSource[];
 }
 

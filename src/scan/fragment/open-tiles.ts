@@ -7,7 +7,8 @@ import { rangesOf } from '../kernel/rows/chunk-ranges.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
 import { rowsOf } from '../kernel-extents.ts';
-import type { FragmentSource, TileSource } from './fragment.ts';
+import { rewrittenTile } from '../overlap/rewritten-tile.ts';
+import type { FragmentSource, ObjectSource, TileSource } from './fragment.ts';
 import type { TileDictionaries } from './tile-dictionaries.ts';
 
 /** State shared by all reads in one thread. */
@@ -41,7 +42,7 @@ export interface ReadContext {
  */
 export async function openRows(
   sources: readonly FragmentSource[],
-  thread: Pick<ReadingThread, 'slabs' | 'dictionaries'>,
+  thread: Pick<ReadingThread, 'slabs' | 'dictionaries' | 'summaries'>,
   reading: Pick<ReadContext, 'turn'>,
 ): Promise<readonly OpenTile[]> {
   const open: OpenTile[] = [];
@@ -52,7 +53,8 @@ export async function openRows(
     } else if (source.kind === 'tile') open.push(openTile(thread, source, open.length));
     else if (source.kind === 'contest' && source.objects.length === 0) {
       const tiles = source.tiles.map((tile, at) => openTile(thread, tile, at));
-      for (const tile of newestOf(tiles)) open.push({ ...tile, index: open.length });
+      const older = source.scanned ? await skippedRows(source.scanned, thread) : [];
+      for (const tile of newestOf([...older, ...tiles])) open.push({ ...tile, index: open.length });
       rows += rowsOf(source.tiles.map(({ tile }) => tile.statistics));
       if (rows < KERNEL_CELLS_PER_TURN) continue;
       rows = 0;
@@ -60,6 +62,15 @@ export async function openRows(
     }
   }
   return open;
+}
+
+async function skippedRows(
+  objects: readonly ObjectSource[],
+  { slabs, summaries }: Pick<ReadingThread, 'slabs' | 'summaries'>,
+): Promise<readonly OpenTile[]> {
+  const tiles = [];
+  for (const object of objects) tiles.push(await rewrittenTile(object, slabs, summaries));
+  return tiles.filter((tile) => tile !== undefined);
 }
 
 export function openTile(

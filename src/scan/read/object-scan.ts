@@ -1,8 +1,8 @@
 /**
  * Finds the rows of an object that pass the filters of a scan, as vectors for any operator.
  *
- *     select   the summary narrows the rows to ranges, a deletion list cuts holes into them, and
- *              Bloom filters rule out row groups
+ *     select   the summary narrows the rows to ranges, deleted and rewritten rows cut holes into
+ *              them, and Bloom filters rule out row groups
  *     read     columns from the cache or the file, one row group at a time (row-group-reader.ts)
  *     filter   zone maps decide whole vectors, and conditions narrow the selection of the others
  */
@@ -20,6 +20,7 @@ import { VectorRows } from '../kernel/rows/open-tile.ts';
 import { type Prefilter, RowFilters, type ScanFilters } from '../kernel/rows/row-selection.ts';
 import { narrowed } from '../kernel/rows/time-ranges.ts';
 import type { ScanOrdinals } from '../kernel/texts/text-ordinals.ts';
+import { RewrittenRows } from '../overlap/rewritten-rows.ts';
 import { requiredValues } from './required-values.ts';
 import { type GroupRows, RowGroupReader } from './row-group-reader.ts';
 
@@ -70,10 +71,11 @@ export async function* scanObject(
     const tests = new RowFilters({ time: {}, rowFilters }, ordinals);
     const required = filters.rowFilters.flatMap((filter) => requiredValues(filter) ?? []);
     const groups = await summaries.rowGroups((object.base ?? object).path);
+    const rewritten = source.late && (await RewrittenRows.of(source, thread.slabs, summaries));
     for (const rows of groupsIn(groups, ranges, source.piece)) {
       reader.moveTo(rows);
       if (required.every(({ column, values }) => reader.mayHave(column, values)))
-        yield new GroupScan(reader, rows, tests);
+        yield new GroupScan(reader, rewritten?.without(rows, reader) ?? rows, tests);
       await reading.turn();
     }
   } finally {

@@ -21,6 +21,7 @@ type OverlapPart = Pick<GroupsFragment, 'kernel' | 'sources'>;
 export function dividedOverlap(overlap: Overlap, scan: KernelScan): readonly OverlapPart[] {
   const { objects, hot } = overlap;
   const { scanned, kernel, deps, thresholds, described, fastPaths } = scan;
+  if (objects.length === 0) return [];
   const verdict = fileVerdict(objects, scan);
   if (verdict === 'always' || verdict === 'never') return [];
   const series = lateSeries(

@@ -16,6 +16,7 @@ import {
 import type { TileObject } from '../../../tiles/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { dividedOverlap } from './divided-overlap.ts';
+import { separateLateObjects } from './late-objects.ts';
 import {
   fileVerdict,
   type KernelScan,
@@ -74,21 +75,26 @@ export function divide(
   scan: StatementScan,
 ): Division | undefined {
   const { scanned, kernel, deps, described, caches } = scan;
-  const rest = shortSeriesAsFiles(
+  const unanswered = shortSeriesAsFiles(
     answered === UNANSWERED ? sources : without(sources, answered.objects),
     scan,
   );
+  const columns = columnScanOf(objectsOf(unanswered), answered.summed, scan);
+  const {
+    sources: rest,
+    objects,
+    suitable,
+  } = columns
+    ? separateLateObjects(unanswered, columns, scan)
+    : { sources: unanswered, objects: [], suitable: [] };
   const pinned = [...answered.summed, ...rest.overlaps.flatMap(({ objects }) => objects)];
   if (!scan.fits(pinned)) return undefined;
   const divided = rest.overlaps.map((overlap) => dividedOverlap(overlap, scan));
   const whole = rest.overlaps.filter((_, at) => divided[at]!.length === 0);
   const textBytesMax = deps.objectCache?.textBytesMax;
   const isReadable = (object: TileObject) => isDecodable(object, scanned.measures, textBytesMax);
-  if (!whole.every(({ objects }) => objects.every(isReadable))) return undefined;
   const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(whole)];
 
-  const columns = columnScanOf(objectsOf(rest), answered.summed, scan);
-  const objects = columns ? caches.sources(rest.objects, columns) : [];
   const uncached = rest.objects.filter((_, at) => !objects[at]?.isCached);
   pinned.push(...rest.objects.filter((_, at) => objects[at]?.isCached));
   const rows =
@@ -96,9 +102,10 @@ export function divide(
   const files = objectFragments(uncached, rows, scan);
   const readHere = files?.isShared ? { ...rest, objects: [] } : rest;
   if (objectsOf(readHere).length > 0) {
-    if (columns) caches.request(columns, readHere);
+    if (columns) caches.request(columns, readHere, suitable);
     else caches.requestSeries(scanned, kindsOf(readHere).objects);
   }
+  if (!whole.every(({ objects }) => objects.every(isReadable))) return undefined;
   if (!(deps.readsFragments || local.every(isInMemory))) return undefined;
   return { rest, local, objects, uncached, files, late: divided.flat(), pinned, rows };
 }

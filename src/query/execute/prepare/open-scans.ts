@@ -119,7 +119,7 @@ export class OpenScans {
     if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
     const scan = this.#open(scanned);
     const requested = { columns: scanned.columns, ...scanned.narrowing };
-    const left = this.#searched(scan, requested);
+    const left = this.#searched(scan, requested, { hasSql: true });
     const sources = left ?? this.#withFiles(scan);
     if (filters && (left || hotOf(sources).length > 0))
       this.#fastPaths.recordUse(top ? 'top_rows' : 'scan_filters');
@@ -137,13 +137,17 @@ export class OpenScans {
   }
 
   /** Has fragments search the scan, if that pays off. Returns the sources that they leave. */
-  #searched({ scanned, sources }: OpenScan, requested: RequestedRows): TileSources | undefined {
-    if (sources.objects.length === 0) return undefined;
-    const parts = searchWork(sources, requested, this.#tableScan(scanned));
-    if (parts === undefined) return undefined;
-    this.localParts.push(...parts);
-    this.#objects.push(...sources.objects);
-    return { ...sources, hot: [], objects: [] };
+  #searched(
+    { scanned, sources }: OpenScan,
+    requested: RequestedRows,
+    { hasSql }: { readonly hasSql: boolean },
+  ): TileSources | undefined {
+    if (objectsOf(sources).length === 0) return undefined;
+    const work = searchWork(sources, requested, { ...this.#tableScan(scanned), hasSql });
+    if (work === undefined) return undefined;
+    this.localParts.push(...work.parts);
+    this.#objects.push(...work.pinned);
+    return { ...sources, hot: [], objects: [], overlaps: work.overlaps };
   }
 
   /** Returns the sources for SQL, which reads some cached objects faster from their files. */
@@ -226,8 +230,7 @@ export class OpenScans {
     const columns = scanned.directColumns(direct);
     const requested = { columns, filters: scanned.filtersOf(direct.filters), top };
     const isSorted = direct.result.order.length > 0 && top === undefined;
-    const maySearch = !isSorted && sources.overlaps.every(({ objects }) => objects.length === 0);
-    const left = maySearch ? this.#searched(scan, requested) : undefined;
+    const left = isSorted ? undefined : this.#searched(scan, requested, { hasSql: false });
     if (left === undefined && !this.#isInMemory(scan)) return undefined;
     const rows = isSorted ? rowsOf(hotOf(sources).map(({ statistics }) => statistics)) : 0;
     if (rows > DIRECT_SORT_ROWS_MAX) return undefined;

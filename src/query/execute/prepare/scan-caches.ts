@@ -60,9 +60,9 @@ export class ScanCaches {
 
   /**
    * Requests each object from the cache that suits it. Those with late rows are deduplicated by
-   * series, so their columns are requested only if they have too many series to be decoded.
+   * series, unless they have too many to be decoded, or are `suitable` for late-objects.ts.
    */
-  request(scan: ColumnScan, sources: TileSources): void {
+  request(scan: ColumnScan, sources: TileSources, suitable: readonly TileObject[]): void {
     const { scanned, isByTime } = scan;
     if (this.#hasRequested(scanned)) return;
     const { fileRowsMin } = this.#deps.thresholds ?? SIZE_THRESHOLDS;
@@ -72,10 +72,13 @@ export class ScanCaches {
         ...sources.objects.filter((each) =>
           prefersColumns(each, scanned, { fileRowsMin, isByTime }),
         ),
+        ...suitable,
         ...late.filter((object) => !isDecodable(object, [])),
       ],
     );
-    this.#columns?.want([...byColumns].map(scan.columnsOf));
+    this.#columns?.want(
+      [...byColumns].map((each) => scan.columnsOf(each, { hasLateRows: suitable.includes(each) })),
+    );
     this.requestSeries(
       scanned,
       kindsOf(sources).objects.filter((each) => !byColumns.has(each)),

@@ -264,8 +264,13 @@ export class DescribedSources {
   }
 
   overlaps(overlaps: readonly Overlap[]): readonly OverlapSource[] {
-    return overlaps.map(({ objects, hot }) => {
-      return { kind: 'contest', objects: this.objects(objects, 'kept'), tiles: this.tiles(hot) };
+    return overlaps.map(({ objects, hot, scanned }) => {
+      return {
+        kind: 'contest',
+        objects: this.objects(objects, 'kept'),
+        tiles: this.tiles(hot),
+        ...(scanned && { scanned }),
+      };
     });
   }
 

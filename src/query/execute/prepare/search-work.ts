@@ -8,20 +8,28 @@ import {
   searchesObjects,
   type TileSources,
 } from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import { separateLateObjects } from './late-objects.ts';
 import type { TableScan } from './object-fragments.ts';
+import { objectsOf } from './scanned-table.ts';
 
 export type RequestedRows = Pick<RowsFragment, 'columns' | 'filters' | 'top'>;
 
-/**
- * Returns fragments for all sources that need no deduplication, or undefined if SQL should read the
- * objects. The caller pins them.
- */
+export interface SearchWork {
+  /** They search all sources that need no deduplication. */
+  readonly parts: readonly RowsFragment[];
+  readonly pinned: readonly TileObject[];
+  readonly overlaps: TileSources['overlaps'];
+}
+
+/** Returns undefined if SQL should read the objects. */
 export function searchWork(
   sources: TileSources,
   requested: RequestedRows,
-  { scanned, deps, described, caches, fastPaths, fits }: TableScan,
-): readonly RowsFragment[] | undefined {
-  const { objects, hot } = sources;
+  tableScan: TableScan & { readonly hasSql: boolean },
+): SearchWork | undefined {
+  const { scanned, deps, described, caches, fastPaths, fits } = tableScan;
+  const objects = objectsOf(sources);
   const { columns, filters, top } = requested;
   if (objects.length === 0 || !filters || !deps.readsFragments || deps.hasManyGroups)
     return undefined;
@@ -32,8 +40,13 @@ export function searchWork(
   const outputs = columns.flatMap(({ source }) => (source.kind === 'version' ? [] : source));
   const columnsOf = columnRequest(filters, scanned.request, outputs);
   const scan = { scanned, described, columnsOf, isByTime: isTopByTime(top) };
-  const read = caches.sources(objects, scan);
-  caches.request(scan, sources);
+  const separated = separateLateObjects(sources, scan, tableScan);
+  caches.request(scan, sources, separated.suitable);
+  // SQL deduplicates either all overlaps or none.
+  const needsSql = separated.sources.overlaps.some((overlap) => overlap.objects.length > 0);
+  const { hot, objects: pinned, overlaps } = needsSql ? sources : separated.sources;
+  if (pinned.length === 0 || (needsSql && !tableScan.hasSql)) return undefined;
+  const read = separated.objects.slice(0, pinned.length);
   const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
   if (!(readsFiles || read.every(({ isCached }) => isCached))) return undefined;
 
@@ -46,11 +59,14 @@ export function searchWork(
     (deps.engineBytesMax ?? Infinity) / 2 / shares.length,
   );
   const { scan: scanId } = scanned.plan;
-  return shares.map((share) => ({
-    kind: 'part',
-    scanId,
-    sources: share,
-    ...requested,
-    foundBytesMax,
-  }));
+  const parts = shares.map(
+    (share): RowsFragment => ({
+      kind: 'part',
+      scanId,
+      sources: share,
+      ...requested,
+      foundBytesMax,
+    }),
+  );
+  return { parts, pinned, overlaps };
 }

@@ -68,6 +68,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       if (found && encodedCells(found) > IN_PLACE_RESULT_CELLS_MAX) return false;
       if (sources.length > 0 && textsParsed(filters?.rowFilters) > 0) return false;
       if (filters && filterBytes(filters, [], sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
+      if (sources.some(readsRewrittenRows)) return false;
       const { limit } = result;
       const read = rowsOf(extentsOf(sources));
       const isCut = limit !== undefined && (result.order.length === 0 || scan.top !== undefined);
@@ -80,7 +81,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
     case 'groups': {
       const { scan, result } = statement;
       const { limit = Infinity, outputs } = result;
-      if (scan.hasManyTexts) return false;
+      if (scan.hasManyTexts || scan.sources.some(readsRewrittenRows)) return false;
       // Assumes that summaries cover all objects.
       if (!scan.sources.every((source) => isInMemory(source) || isSummed(source))) return false;
       const { kernel, sources } = scan;
@@ -94,6 +95,10 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       return readCells(scan, result) + merged * MERGED_CELLS <= IN_PLACE_CELLS_MAX;
     }
   }
+}
+
+function readsRewrittenRows(source: FragmentSource): boolean {
+  return source.kind === 'contest' && source.scanned !== undefined;
 }
 
 /** Estimates the number of cells that a kernel will read. */
