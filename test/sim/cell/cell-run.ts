@@ -17,6 +17,7 @@ import { CellFaults, JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
 import { InsertedTable } from './inserted-table.ts';
+import { MarkedTable } from './marked-table.ts';
 import { MutationWorkload } from './mutation-workload.ts';
 import { RepairedTable } from './repaired-table.ts';
 import { RestoredTable } from './restored-table.ts';
@@ -55,6 +56,7 @@ export interface CellReport {
   /** The manifests that existed at the end of some step. */
   readonly manifests: number;
   /** Rows of INSERT statements that were compared. */
+  readonly markerChanges: number;
   readonly insertedRows: number;
   readonly repairs: number;
 }
@@ -111,6 +113,7 @@ class CellRun {
   /** Absent with an injected bug, where no tiles are offloaded. */
   readonly #archived: ArchivedTable | undefined;
   readonly #inserted: InsertedTable | undefined;
+  readonly #marked: MarkedTable | undefined;
   readonly #repaired: RepairedTable | undefined;
   readonly #auditor: StoreAuditor;
   readonly #scaling: Scaling | undefined;
@@ -130,6 +133,7 @@ class CellRun {
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
     this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
+    this.#marked = options.inserts ? new MarkedTable(sdk) : undefined;
     this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
     this.schedule = new ScheduleWatcher(sdk);
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
@@ -142,7 +146,7 @@ class CellRun {
 
   get #clients() {
     const always = [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
-    return [...always, this.#archived, this.#inserted, this.#repaired].filter(
+    return [...always, this.#archived, this.#inserted, this.#repaired, this.#marked].filter(
       (client) => client !== undefined,
     );
   }
@@ -200,6 +204,7 @@ class CellRun {
       tables: this.#dropped.lives,
       restoredRows: this.#restored.rowsCompared,
       manifests: this.#auditor.manifests.size,
+      markerChanges: this.#marked?.changes ?? 0,
       insertedRows: this.#inserted?.rowsCompared ?? 0,
       repairs: this.#repaired?.repairs ?? 0,
       stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
@@ -219,6 +224,7 @@ class CellRun {
     await this.#within(this.#restored.check());
     if (this.#archived) await this.#within(this.#archived.check());
     if (this.#inserted) await this.#within(this.#inserted.check());
+    if (this.#marked) await this.#within(this.#marked.check());
     if (this.#repaired) await this.#within(this.#repaired.check());
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
@@ -287,6 +293,7 @@ class CellRun {
       ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
       ...(archived ? [() => archived.act()] : []),
       ...(inserted && this.#random.integer(2) === 0 ? [() => inserted.act()] : []),
+      ...(this.#marked ? [() => this.#marked!.act()] : []),
       ...(repaired ? [() => repaired.act()] : []),
     ];
     for (const act of acts) {

@@ -1,6 +1,6 @@
 /**
  * CREATE TABLE, INSERT and repairs under faults, in a cell that has query-only members
- * (inserted-table.ts, repaired-table.ts).
+ * (inserted-table.ts, repaired-table.ts, marked-table.ts).
  */
 import { expect, test } from 'vitest';
 import { testSetting } from '../../harness/environment.ts';
@@ -15,5 +15,6 @@ test(`inserted rows are stored once (seed ${testSeed}, ${steps} steps)`, {
   const options = { scales: true, mutates: false, inserts: true };
   const report = await runCell({ seed: testSeed, steps, ...options });
   expect(report.insertedRows).toBeGreaterThan(0);
+  expect(report.markerChanges).toBeGreaterThan(0);
   expect(report.repairs).toBeGreaterThan(0);
 });

@@ -7,6 +7,7 @@ import { MemoryBudget } from '../../../src/host/memory-budget.ts';
 import { fetchObject, type PinObject } from '../../../src/magnetic/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
 import type { Work } from '../../../src/query/execute/run/statement.ts';
+import type { FragmentSource } from '../../../src/scan/api.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
@@ -98,10 +99,19 @@ async function withFetched<T>(
 }
 
 function keysOf(work: Work): readonly string[] {
-  if (work.kind === 'sql')
-    return (work.streams ?? []).flatMap(({ objects }) => objects.map(({ key }) => key));
-  const sources = work.kind === 'part' ? work.sources : [];
-  return sources.flatMap((source) => (source.kind === 'object' ? source.file.key : []));
+  if (work.kind !== 'sql') return work.kind === 'part' ? keysIn(work.sources) : [];
+  const bySeries = (work.metrics ?? []).flatMap(({ scans }) => scans.flat());
+  return [
+    ...(work.streams ?? []).flatMap(({ objects }) => objects.map(({ key }) => key)),
+    ...bySeries.flatMap(({ sources, isStreamed }) => (isStreamed ? keysIn(sources) : [])),
+  ];
+}
+
+function keysIn(sources: readonly FragmentSource[]): readonly string[] {
+  return sources.flatMap((source) => {
+    if (source.kind === 'contest') return keysIn(source.objects);
+    return source.kind === 'object' ? source.file.key : [];
+  });
 }
 
 function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter {

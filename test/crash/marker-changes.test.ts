@@ -1,0 +1,34 @@
+/** A statement changes samples and their markers in two commits, and may crash in between. */
+import { QueryCommand } from '@aws-sdk/client-timestream-query';
+import { expect, onTestFinished, test } from 'vitest';
+import { matrixOf, promqlClient } from '../promql/client.ts';
+import { startTessera } from '../support/tessera.ts';
+
+test.each([
+  ['with its token', 'a', '1'],
+  ['as a new statement', 'b', '0'],
+])('a DELETE that is repeated %s removes the markers too', async (_, token, rows) => {
+  let server = await startTessera({ args: ['--crash-at', 'change: recorded'] });
+  onTestFinished(() => server.dispose());
+  const nowMs = BigInt(Date.now());
+  const samples = [
+    [1, nowMs - 2000n],
+    [Number.NaN, nowMs - 1000n],
+  ] as const;
+  await promqlClient(server, 'metrics').write([{ labels: { __name__: 'x', user: 'a' }, samples }]);
+  const QueryString = "DELETE FROM metrics.prometheus WHERE user = 'a'";
+  const remove = (letter: string) =>
+    server.query.send(new QueryCommand({ QueryString, ClientToken: letter.repeat(32) }));
+  const left = async () => {
+    const response = await promqlClient(server, 'metrics').call('query', { query: 'x[1h]' });
+    return matrixOf(response).flatMap(({ values }) => values.map(([, value]) => value));
+  };
+
+  await expect(remove('a')).rejects.toThrow();
+  expect(await server.ended()).toBe('SIGKILL');
+  server = await startTessera({ dataDir: server.dataDir });
+  expect(await left()).toEqual(['NaN']);
+
+  expect((await remove(token)).Rows).toEqual([{ Data: [{ ScalarValue: rows }] }]);
+  expect(await left()).toEqual([]);
+});
