@@ -259,8 +259,59 @@ describe('with samples', () => {
       await sql(
         'SELECT measure_name, to_milliseconds("$start") FROM otel."metrics$markers" WHERE "$start" IS NOT NULL ORDER BY 1',
       ),
-    ).toBe('net.io,5 wait_count,5');
+    ).toBe('net.io,5 steps,5 wait_count,5');
+    await expect(ask('steps * on (job) target_info', 'otel')).rejects.toThrow('without a join');
   });
+
+  test('the start of a delta is stored unless the previous point ends there', async () => {
+    const nanos = (ago: number) => `${nowMs - ago}000000`;
+    for (const spans of [
+      [[90, 80]],
+      [
+        [80, 70],
+        [70, 60],
+      ],
+      [
+        [50, 40],
+        [40, 30],
+      ],
+    ] as const) {
+      const dataPoints = spans.map(([start, end]) => {
+        return { startTimeUnixNano: nanos(start), timeUnixNano: nanos(end), asInt: 1 };
+      });
+      const metrics = [{ name: 'clicks', sum: { aggregationTemporality: 1, dataPoints } }];
+      await postOtlp(life.server, { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
+    }
+    expect(
+      await sql(`SELECT ${nowMs} - to_milliseconds("$start") FROM otel."metrics$markers"
+        WHERE measure_name = 'clicks' ORDER BY time`),
+    ).toBe('90 50');
+  });
+
+  test.each(['parquet', 'json', 'lines'])(
+    'an export as %s keeps markers and names, and its import is undone whole',
+    { timeout: 180_000 },
+    async (format) => {
+      const directory = await makeDataDir();
+      onTestFinished(() => rmSync(directory, { recursive: true }));
+      const run = async (command: string) => {
+        const args = [...command.split(' '), '--data', life.server.dataDir];
+        const { code, stderr } = await runCommand(args);
+        expect(code, stderr).toBe(0);
+        return stderr;
+      };
+      await run(`export --table otel.metrics --format ${format} --to ${directory}`);
+      const printed = await run(
+        `import ${directory} --table copies.${format} --progress ${directory}/progress`,
+      );
+      const all = '{__name__=~".+"}';
+      const copied = await ask(all, `copies/${format}`);
+      expect(copied).toMatch(/cpu_use_ratio\S* NaN/);
+      expect(copied).toBe(await ask(all, 'otel'));
+      await sql(`UNDO IMPORT '${/--undo (\w+)/.exec(printed)![1]}' FROM copies."${format}"`);
+      expect(await ask(all, `copies/${format}`)).toBe('');
+    },
+  );
 
   test('numbers and booleans of any table are metrics', async () => {
     await sql(

@@ -131,7 +131,7 @@ async function write(
     if (typeof value === 'number' && !series.form.names.includes('quantile'))
       report.reject(position, reason, true);
   });
-  starts.commit(id ?? deps.catalog.findTable(request)?.id);
+  starts.commit(id ?? deps.catalog.findTable(request)?.id, report);
   if (damage !== undefined) throw damage;
   report.finish();
   return report;

@@ -1,17 +1,19 @@
 /**
- * Records the description of a metric and the start time of a cumulative series. Every point
- * repeats them, so a cached series remembers by a hash for which start and table they were stored.
+ * Records the description of a metric and the start times of a series. A cached series remembers,
+ * as a hash with its table, the start that need not be stored: the same one again if the series is
+ * cumulative, and the time of its last point if it has deltas.
  */
 import { METRIC_HELP_CHARS_MAX } from '../../base/limits/promql.ts';
 import type { Series } from '../../ingest/api.ts';
 import type { MetricExtras } from '../common/metric-extras.ts';
 import type { DataPoint } from './data-point.ts';
 import type { Metric } from './export-request.ts';
+import type { PointReport } from './point-report.ts';
 
 export class SeriesStarts {
   readonly #extras: MetricExtras;
   readonly #tableId: number;
-  readonly #pending = new Map<Series, number>();
+  readonly #pending = new Map<Series, { readonly hash: number; readonly position: number }>();
   #described: Metric | undefined;
 
   constructor(extras: MetricExtras, tableId = -1) {
@@ -21,12 +23,17 @@ export class SeriesStarts {
 
   add(series: Series, metric: Metric, point: DataPoint, position: number): void {
     const { view, timeLo, timeHi } = point;
-    const at = metric.temporality === 'cumulative' || metric.type === 'summary' ? point.startAt : 0;
-    const hash =
-      at && view.getInt32(at, true) ^ Math.imul(view.getInt32(at + 4, true), 0x9e37_79b1);
-    if (series.recordedStart === (hash ^ this.#tableId) || this.#pending.get(series) === hash)
-      return;
-    this.#pending.set(series, hash);
+    const at = metric.type === 'gauge' ? 0 : point.startAt;
+    const hash = at && hashOf(view.getInt32(at, true), view.getInt32(at + 4, true));
+    const isDelta = at !== 0 && metric.temporality === 'delta';
+    const pending = this.#pending.size === 0 ? undefined : this.#pending.get(series);
+    const isImplied =
+      pending === undefined
+        ? series.recordedStart === (hash ^ this.#tableId)
+        : pending.hash === hash;
+    if (isDelta || !isImplied)
+      this.#pending.set(series, { hash: isDelta ? hashOf(timeLo, timeHi) : hash, position });
+    if (isImplied) return;
     const value = at === 0 ? 0n : view.getBigInt64(at, true);
     if (value > 0n) this.#extras.markers.push({ series, position, timeLo, timeHi, value });
     if (metric === this.#described) return;
@@ -42,10 +49,15 @@ export class SeriesStarts {
   }
 
   /** To be called once the extras are stored. */
-  commit(tableId: number | undefined): void {
+  commit(tableId: number | undefined, report: PointReport): void {
     if (tableId === undefined) return;
-    for (const [series, hash] of this.#pending) series.recordedStart = hash ^ tableId;
+    for (const [series, { hash, position }] of this.#pending)
+      if (!report.isRejected(position)) series.recordedStart = hash ^ tableId;
   }
+}
+
+function hashOf(low: number, high: number): number {
+  return low ^ Math.imul(high, 0x9e37_79b1);
 }
 
 /** A sum that is not a counter keeps its type, as it is not named like a gauge. */

@@ -15,6 +15,7 @@ import type { FileKind, Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ExportKind } from '../flags.ts';
+import type { TableMetrics } from './table-metrics.ts';
 
 export interface ExportedFile {
   readonly name: string;
@@ -36,6 +37,7 @@ export interface TableSettings {
   /** For a table that only SQL can create: its traits, and what follows its name in CREATE TABLE. */
   readonly traits?: TableTraits;
   readonly definition?: string;
+  readonly metrics?: TableMetrics | undefined;
 }
 
 export interface ExportManifest {

@@ -5,6 +5,7 @@
  *   plant-export/
  *   ├── tessera-export.json     columns, table settings and progress
  *   ├── 0001.csv  0002.csv …    one time slice each
+ *   └── markers/                the same for the marker table of metrics, if there is one
  *
  * An interrupted export resumes with the incomplete slices. It keeps their original bounds, so
  * newer rows are not included.
@@ -13,6 +14,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
+import { markersOf } from '../../base/metric-names.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { distinctNames } from '../../codecs/text/api.ts';
 import { type Mapping, type MeasureColumn, readTime, UTC } from '../../import/api.ts';
@@ -34,6 +36,7 @@ import {
 import { findSlices, timeLiteral } from './export-slices.ts';
 import { CONNECTIONS_MAX, usage, wholeNumber } from './import-flags.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
+import { markersDirectory, readMetrics } from './table-metrics.ts';
 import {
   findTable,
   qualified,
@@ -89,7 +92,20 @@ export async function writeFiles(
   const job = { client: queryClient(server), server, directory: flags.to, kind, isCompressed };
   mkdirSync(job.directory, { recursive: true });
   const manifest = await startOrResume(job, sql, flags);
+  if (lacksMarkers(job.directory, manifest)) {
+    // Line protocol cannot hold values that are not finite.
+    const own = { to: markersDirectory(flags.to), format: kind === 'lines' ? 'csv' : kind };
+    await writeFiles(undefined, { ...flags, ...markersOf(nameOf(flags)), ...own }, server);
+  }
   return await exportSlices(manifest, { ...job, connections });
+}
+
+function isComplete(manifest: ExportManifest | undefined): boolean {
+  return manifest?.files.every(({ rows }) => rows !== undefined) === true;
+}
+
+function lacksMarkers(directory: string, { table }: ExportManifest): boolean {
+  return !!table?.metrics?.HasMarkers && !isComplete(readManifest(markersDirectory(directory)));
 }
 
 async function startOrResume(
@@ -104,7 +120,9 @@ async function startOrResume(
   const isSame =
     begun?.query === query && begun.kind === kind && begun.isCompressed === isCompressed;
   // An export that failed before its first file, e.g. on a query error, can be overwritten.
-  const isEmpty = begun?.files.every(({ rows }) => rows === undefined) === true;
+  const isEmpty =
+    begun?.files.every(({ rows }) => rows === undefined) &&
+    readManifest(markersDirectory(job.directory)) === undefined;
   if (begun === undefined || (isEmpty && !isSame)) {
     const manifest = await (sql === undefined && view === undefined
       ? tableManifest(job, flags, query)
@@ -112,7 +130,7 @@ async function startOrResume(
     saveManifest(job.directory, manifest);
     return manifest;
   }
-  if (isSame && begun.files.some(({ rows }) => rows === undefined)) {
+  if (isSame && (!isComplete(begun) || lacksMarkers(job.directory, begun))) {
     process.stderr.write('Resuming with the incomplete files.\n');
     return begun;
   }
@@ -208,6 +226,7 @@ async function settingsOf(flags: ExportFlags, job: ExportJob): Promise<TableSett
     retention: table?.RetentionProperties,
     magneticWrites: table?.MagneticStoreWriteProperties,
     schema: table?.Schema,
+    metrics: job.server.url === 'aws' ? undefined : await readMetrics(client, nameOf(flags)),
   };
 }
 

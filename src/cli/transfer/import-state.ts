@@ -47,6 +47,15 @@ export interface ImportState extends ImportPlan {
   readonly rejectedBytes: number;
 }
 
+export const NOTHING_DONE = {
+  place: { file: 0, rows: 0 },
+  stored: 0,
+  repeated: 0,
+  rejected: 0,
+  empty: 0,
+  rejectedBytes: 0,
+} as const;
+
 const FILE_MODE = 0o644;
 
 /** The name of the file unless a flag gives another. */

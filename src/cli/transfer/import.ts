@@ -25,15 +25,18 @@ import type { ImportFlags } from '../flags.ts';
 import { printIgnored } from './describe-layout.ts';
 import type { DryRunTarget } from './dry-run-target.ts';
 import { findExported, type ImportableManifest, isDirectory } from './export-manifest.ts';
+import { exportedFile } from './exported-file.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
+import { importMetrics } from './import-metrics.ts';
 import {
   type ImportJob,
   type ImportState,
+  NOTHING_DONE,
   progressFileOf,
   readImportState,
 } from './import-state.ts';
 import { retypeLeftovers, withLeftovers } from './leftover-columns.ts';
-import { openFile, openPlain } from './local-files.ts';
+import { openFile } from './local-files.ts';
 import { openDirectory, withInput } from './named-files.ts';
 import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
@@ -111,7 +114,7 @@ export async function storeFiles(
   });
   const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
   const state = kept ?? (await begin());
-  return await runImport(state, {
+  const options = {
     client,
     target,
     connections,
@@ -119,7 +122,10 @@ export async function storeFiles(
     rejectedFile,
     version: versionOf(flags),
     settings: manifest?.table,
-  });
+  };
+  const codes = [];
+  for (const path of paths) codes.push(await importMetrics(path, state, options));
+  return Math.max(...codes, await runImport(state, options));
 
   async function begin(): Promise<ImportState> {
     const shape = existing && (await shapeOf(flags, target));
@@ -139,11 +145,8 @@ export async function storeFiles(
       version: 1,
       job: jobOf(created?.CreationTime),
       ...plan,
-      place: { file: 0, rows: 0 },
+      ...NOTHING_DONE,
       isNewTable: existing === undefined,
-      stored: 0,
-      rejected: 0,
-      rejectedBytes: 0,
       ...(server.url !== 'aws' && { load: randomId(LOAD_ID_LENGTH) }),
     };
   }
@@ -281,15 +284,4 @@ async function filesOfDirectory(
   if (opened.length > 0) return opened;
   printIgnored(ignored);
   throw usage(`${directory} has no files with rows, such as .csv, .json or .parquet`);
-}
-
-/** A file of an export is read as it was written. */
-async function exportedFile(path: string, manifest: ImportableManifest): Promise<SourceFile> {
-  const { kind, columns = [], mapping } = manifest;
-  const times = Object.entries(mapping?.measures ?? {})
-    .filter(([, { type }]) => type === 'timestamp')
-    .map(([name]) => name);
-  const layout = { separator: ',', quote: '"', columns, headerLine: 1, isExact: true };
-  const file = await openPlain(path, { kind, encoding: 'utf-8', columns, unit: 'ns' });
-  return { ...file, times, ...(kind === 'csv' && { layout }) };
 }

@@ -4,6 +4,7 @@
  */
 
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { isMarkerTable } from '../../base/metric-names.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import {
   type DoneRows,
@@ -176,7 +177,8 @@ function printUndoHint(
   { load, stored }: ImportState,
   { target, progressFile }: { readonly target: TableName; readonly progressFile?: string },
 ): void {
-  if (load === undefined || stored === 0) return;
+  // Markers are undone with their samples.
+  if (load === undefined || stored === 0 || isMarkerTable(target.table)) return;
   const isUsual = progressFile === undefined || progressFile === progressFileOf(target);
   const progress = isUsual ? '' : ` --progress '${progressFile}'`;
   const undo = `tessera import --undo ${load} --table ${target.database}.${target.table}`;

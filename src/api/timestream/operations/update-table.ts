@@ -7,21 +7,25 @@ import { requireReports } from '../require-reports.ts';
 import { NAME } from '../shapes/names.ts';
 import { readRequest } from '../shapes/shape.ts';
 import { renderTable, TABLE_PROPERTIES, tablePropertiesFrom } from '../shapes/table.ts';
+import { addMetrics, TABLE_METRICS } from '../shapes/table-metrics.ts';
 
-const REQUEST = { DatabaseName: NAME, TableName: NAME, ...TABLE_PROPERTIES };
+const REQUEST = {
+  DatabaseName: NAME,
+  TableName: NAME,
+  ...TABLE_PROPERTIES,
+  Metrics: TABLE_METRICS,
+};
 
 export function updateTable({ catalog }: Needs<'catalog'>): Handler {
   return async (body, context) => {
-    const { DatabaseName, TableName, ...properties } = readRequest(body, REQUEST);
-    const resource = tableResource({ database: DatabaseName, table: TableName });
-    context.caller.require('timestream:UpdateTable', resource);
+    const { DatabaseName, TableName, Metrics, ...properties } = readRequest(body, REQUEST);
+    const name = { database: DatabaseName, table: TableName };
+    context.caller.require('timestream:UpdateTable', tableResource(name));
     const changes = tablePropertiesFrom(properties);
     requireReports(context.caller, changes.magneticWrites?.rejectedDataLocation?.s3);
-    const table = await catalog.forAccount(context.accountId).updateTable({
-      database: DatabaseName,
-      table: TableName,
-      ...changes,
-    });
+    const own = catalog.forAccount(context.accountId);
+    const table = await own.updateTable({ ...name, ...changes });
+    if (Metrics !== undefined) await addMetrics(own, name, Metrics);
     return stringifyExact({ Table: renderTable(table, context) });
   };
 }

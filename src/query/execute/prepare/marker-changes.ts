@@ -23,8 +23,11 @@ export function changeOfMarkers(
   const table = markersOf(change.table);
   const schema = lookup.entry(table)?.schema;
   if (schema === undefined) return undefined;
-  if ('target' in change)
-    return change.kind === 'undelete-mutation' ? { ...change, table } : undefined;
+  if ('target' in change) {
+    // The server's own steps roll back an INSERT, which writes no markers.
+    const isUndo = change.kind === 'undo-import' && lookup.stepOn === undefined;
+    return isUndo || change.kind === 'undelete-mutation' ? { ...change, table } : undefined;
+  }
   if (steps.some((step) => step.kind !== 'check' && step.columns.length > 0)) return undefined;
 
   const isShared = ({ kind, name }: ColumnRef) =>

@@ -105,6 +105,11 @@ export class MetricsPlanner {
         return measures.length === 0 ? [] : this.#scan(table, measures, selection, isListing);
       }),
     );
+    if (output.kind === 'query')
+      checkTargetInfo(
+        tables,
+        selections.filter((_, at) => scans[at]!.length === 0),
+      );
     const isMissing = tables.length === 0 && selections.length > 0;
     return {
       ...request,
@@ -145,6 +150,18 @@ export class MetricsPlanner {
     );
     return { plan, mapping: { columns, otlp, isTranslated: metrics.isTranslated } };
   }
+}
+
+/** A join with the metric in which Prometheus keeps the attributes of resources would be empty. */
+function checkTargetInfo(tables: readonly MetricTable[], unmatched: readonly Selection[]): void {
+  const isNamed = unmatched.some(({ matchers }) =>
+    matchers.some(({ name, value }) => name === NAME_LABEL && value === 'target_info'),
+  );
+  if (!isNamed || !tables.some(({ metrics }) => metrics.measures.some(({ otlp }) => otlp))) return;
+  throw validation(
+    'There is no target_info: the attributes of an OpenTelemetry resource are labels of each ' +
+      'of its series. Use them directly, without a join.',
+  );
 }
 
 function nanosOf(ms: number): bigint {

@@ -1,0 +1,55 @@
+/**
+ * Carries what PromQL needs besides a table's samples through an export. The descriptions of its
+ * metrics are in the manifest, and its marker table is a second export in a subdirectory.
+ */
+import { join } from 'node:path';
+import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { callOperation } from '../call-operation.ts';
+import type { TableName } from '../demo/write.ts';
+import { CommandError, EXIT } from '../exit.ts';
+
+export interface TableMetrics {
+  readonly HasMarkers: boolean;
+  readonly Descriptions: readonly object[];
+}
+
+/** This many fit in a request, whatever their help texts. */
+const DESCRIPTIONS_PER_REQUEST = 100;
+
+export function markersDirectory(directory: string): string {
+  return join(directory, 'markers');
+}
+
+export async function readMetrics(
+  client: TimestreamWriteClient,
+  name: TableName,
+): Promise<TableMetrics | undefined> {
+  return (await call(client, 'DescribeTable', name, { IncludeMetrics: true })).Metrics;
+}
+
+export async function writeMetrics(
+  client: TimestreamWriteClient,
+  name: TableName,
+  { HasMarkers, Descriptions: all }: TableMetrics,
+): Promise<void> {
+  for (let at = 0; at === 0 || at < all.length; at += DESCRIPTIONS_PER_REQUEST) {
+    const Descriptions = all.slice(at, at + DESCRIPTIONS_PER_REQUEST);
+    await call(client, 'UpdateTable', name, { Metrics: { HasMarkers, Descriptions } });
+  }
+  if ((await readMetrics(client, name)) !== undefined) return;
+  throw new CommandError(
+    EXIT.failed,
+    'this server cannot store the markers and descriptions of metrics. ' +
+      'To import only the samples, name the files of the export instead of its directory.',
+  );
+}
+
+async function call(
+  client: TimestreamWriteClient,
+  operation: string,
+  { database, table }: TableName,
+  members: object,
+) {
+  const body = JSON.stringify({ DatabaseName: database, TableName: table, ...members });
+  return (await callOperation(client, operation, Buffer.from(body))) as { Metrics?: TableMetrics };
+}
