@@ -21,6 +21,7 @@ import { CONTENT_TYPE, unknownOperation } from '../../http/respond.ts';
 import { withResponseTimeout } from '../../http/response-timeout.ts';
 import type { RouteHandler } from '../../http/route.ts';
 import type { Reply, ReplyBody } from '../../http/send-reply.ts';
+import { hashInBackground } from '../../http/sigv4/body-hash.ts';
 import type { Principal, SignatureVerifier, SignedRequest } from '../../http/sigv4/sigv4.ts';
 import type { Operation, RequestContext } from './operation.ts';
 import { RequestTurns } from './request-turns.ts';
@@ -102,7 +103,12 @@ export class TimestreamEndpoint implements RouteHandler {
       const isGone = () => response.destroyed || response.writableEnded;
       const turn = this.turns.enter(queue, { account, bytes: body.raw.length, isGone });
       begun = turn && (await turn);
-      const principal = this.#verify(signedRequest(request, body.raw), claim);
+      const signed = signedRequest(request, body.raw);
+      const hashing = this.#options.verifier && hashInBackground(body.raw);
+      const principal = this.#verify(
+        hashing ? { ...signed, bodyHash: await hashing } : signed,
+        claim,
+      );
       const encoding = encodingOf(request);
       if (!operation) throw unknownOperation();
       const content = encoding === undefined ? body.raw : await decode(body.raw, encoding);

@@ -7,6 +7,8 @@
  *
  * Reading past the end is harmless.
  */
+
+import { dataViewOf } from '../../base/byte-ranges.ts';
 import {
   BACKSLASH,
   COMMA,
@@ -35,9 +37,11 @@ export class LineTokenizer {
   breaks = 0;
   /** The line break that was found last. It is cached, because each field may need it. */
   #nextBreak = -1;
+  readonly #view: DataView;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
+    this.#view = dataViewOf(bytes);
   }
 
   /** Moves to the start of a point. Returns false if the line is empty or a comment. */
@@ -104,7 +108,11 @@ export class LineTokenizer {
     const { bytes } = this;
     const from = this.at + 1;
     const limit = Math.min(bytes.length, from + bytesMax);
-    let [end, escapes, breaks] = [from, 0, 0];
+    const view = this.#view;
+    let end = from;
+    let escapes = 0;
+    let breaks = 0;
+    while (end + 4 <= limit && isPlainWord(view.getInt32(end, true))) end += 4;
     for (; end < limit; end++) {
       const byte = bytes[end]!;
       if (byte > QUOTE && byte !== BACKSLASH) continue;
@@ -188,4 +196,17 @@ export class LineTokenizer {
 /** In a string, a backslash escapes only a quote or another backslash. */
 function isEscape(bytes: Uint8Array, at: number): boolean {
   return bytes[at] === BACKSLASH && (bytes[at + 1] === QUOTE || bytes[at + 1] === BACKSLASH);
+}
+
+const ONES = 0x0101_0101;
+
+/** Whether none of four bytes is a quote, a backslash or a line feed. */
+function isPlainWord(word: number): boolean {
+  return (borrows(word, QUOTE) | borrows(word, BACKSLASH) | borrows(word, NEWLINE)) === 0;
+}
+
+/** Returns 0 unless one of the word's bytes has this value. */
+function borrows(word: number, byte: number): number {
+  const differences = word ^ (byte * ONES);
+  return (differences - ONES) & ~differences & (ONES << 7);
 }

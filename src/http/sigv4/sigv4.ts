@@ -33,6 +33,8 @@ export interface SignedHead {
 
 export interface SignedRequest extends SignedHead {
   readonly body: Uint8Array;
+  /** The SHA-256 of the body, if the server has computed it already (body-hash.ts). */
+  readonly bodyHash?: string | undefined;
 }
 
 export interface Principal {
@@ -101,7 +103,7 @@ export class SignatureVerifier {
   /** Returns the signer, or throws the ServiceError that AWS would return. */
   verify(request: SignedRequest, nowMs: number): Principal {
     return this.#verify(request, nowMs, () => {
-      const bodyHash = hash('sha256', request.body);
+      const bodyHash = request.bodyHash ?? hash('sha256', request.body);
       checkBodyHash(request.headers['x-amz-content-sha256'], bodyHash);
       return [bodyHash, UNSIGNED_PAYLOAD];
     }).principal;
