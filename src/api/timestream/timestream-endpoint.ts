@@ -106,7 +106,7 @@ export class TimestreamEndpoint implements RouteHandler {
       const signed = signedRequest(request, body.raw);
       const hashing = this.#options.verifier && hashInBackground(body.raw);
       const principal = this.#verify(
-        hashing ? { ...signed, bodyHash: await hashing } : signed,
+        hashing === undefined ? signed : { ...signed, bodyHash: await hashing },
         claim,
       );
       const encoding = encodingOf(request);
