@@ -4,7 +4,7 @@
  * random hosts and time ranges.
  *
  *   npm run bench -- dashboards [--hosts 100] [--hours 72] [--runs 15] [--magnetic] [--cold N]
- *                               [--late] [--peers] [--only NAME,…] [--json FILE]
+ *                               [--late] [--peers] [--only NAME,…] [--keep DIR] [--json FILE]
  *
  * With `--peers`, other databases are downloaded, started, loaded with the same rows and sent the
  * same queries. Only one system runs at a time. See docs/benchmarks.md for the limits of the
@@ -15,9 +15,11 @@
  */
 import { join } from 'node:path';
 import { measureCold } from './dashboards/cold.ts';
+import { recordComparison } from './dashboards/figures.ts';
 import {
   type Comparison,
   comparisonJson,
+  differences,
   type Measured,
   printComparison,
 } from './dashboards/report.ts';
@@ -62,7 +64,12 @@ await Harness.run(async (harness) => {
   for (const { name, install } of WITH_PEERS ? PEERS : []) {
     if (ONLY !== undefined && !ONLY.includes(name)) continue;
     try {
-      peers.push(await measurePeer(harness, await install(harness.directory)));
+      peers.push(
+        await measurePeer(
+          harness,
+          await install(harness.directory, textFlag('keep') ?? harness.directory),
+        ),
+      );
     } catch (error) {
       if (harness.isInterrupted) throw error;
       skipped.push({ name, reason: String(error) });
@@ -73,6 +80,9 @@ await Harness.run(async (harness) => {
   printComparison(comparison);
   console.log(`load      ${loadText()} after the run`);
   writeResults(comparisonJson(comparison));
+  recordComparison(comparison);
+  const lacksPeer = ONLY !== undefined && skipped.length > 0;
+  if (lacksPeer || differences(comparison).length > 0) process.exitCode = 1;
 });
 
 async function measureTessera(harness: Harness): Promise<[Measured, ...Measured[]]> {

@@ -24,6 +24,7 @@ import { type Scenario, scenarioOf } from './fleet/scenario.ts';
 import { measureTessera } from './fleet/tessera.ts';
 import { reportTransfers } from './fleet/transfers.ts';
 import type { FleetQuery } from './fleet/workloads.ts';
+import { recordFigures } from './lib/figures.ts';
 import { listFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { describeMachine } from './lib/machine.ts';
@@ -62,9 +63,15 @@ async function compare(harness: Harness, scenario: Scenario): Promise<Outcome> {
     const time = `${query.name.padEnd(22)}${medianMs(own, query).toFixed(1).padStart(8)} ms`;
     const ratios = others.flatMap((other) => comparison(query, own, other) ?? []);
     console.log([time, ...ratios].join('  '));
+    if (others[0] !== undefined) recordQuery(query, own, others[0]);
   }
   for (const { name, bytes } of [own, ...others]) {
     console.log(`size      ${name} ${(bytes / 1e6).toFixed(1)} MB`);
+    recordFigures({
+      table: 'fleet',
+      row: 'size in MB',
+      cells: { [name === own.name ? 'Tessera' : name]: bytes / 1e6 },
+    });
   }
   return own;
 }
@@ -81,4 +88,11 @@ function reportGrowth({ queries }: Scenario, own: Outcome, first: Outcome): void
 
 function withWarm(query: FleetQuery): readonly FleetQuery[] {
   return query.isAlsoWarm ? [query, warmed(query)] : [query];
+}
+
+function recordQuery(query: FleetQuery, own: Outcome, peer: Outcome): void {
+  const [ms, peerMs] = [medianMs(own, query), medianMs(peer, query)];
+  const cells = { Tessera: ms, [peer.name]: peerMs, ratio: ms / peerMs };
+  const chart = { line: `A large fleet, against ${peer.name}`, ratios: [cells.ratio] };
+  recordFigures({ table: 'fleet', row: query.name, cells, chart });
 }

@@ -19,6 +19,7 @@ import { preparedBodies } from './ingest/bodies.ts';
 import { measureFiles } from './ingest/files.ts';
 import { type Cost, type Load, loadTessera, loadVictoriaMetrics } from './ingest/systems.ts';
 import { WORKLOADS } from './ingest/workloads.ts';
+import { recordFigures } from './lib/figures.ts';
 import { listFlag, numberFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { describeMachine, quantile } from './lib/machine.ts';
@@ -70,12 +71,31 @@ async function compare(harness: Harness, name: string, series: number): Promise<
     );
   };
   report('Tessera', own);
+  const row = `${name}, ${series.toLocaleString('en-US')} series`;
+  recordCosts(row, rows, own);
   const program = textFlag('against');
   if (program !== undefined) report('other', await loadTessera(harness, load, program));
   const { peer } = load.workload;
   if (peer !== undefined && !switchFlag('alone')) {
     const sent = peer.workload === undefined ? load : loadOf(peer.workload);
-    report('Victoria', await loadVictoriaMetrics(harness, root, sent));
+    const theirs = await loadVictoriaMetrics(harness, root, sent);
+    report('Victoria', theirs);
+    recordCosts(row, rows, own, theirs);
   }
   return own;
+}
+
+function recordCosts(row: string, rows: number, own: Cost, peer?: Cost): void {
+  const line = 'Writes, against VictoriaMetrics';
+  const chart = peer && { line, ratios: [own.seconds / peer.seconds] };
+  const both = (figure: (cost: Cost) => string) => figure(own) + (peer ? ` (${figure(peer)})` : '');
+  const cells = {
+    Tessera: rows / own.seconds / 1e3,
+    VictoriaMetrics: peer ? rows / peer.seconds / 1e3 : '',
+    'million rows': rows / 1e6,
+    'CPU per row, µs': both(({ cpuSeconds }) => ((1e6 * cpuSeconds) / rows).toFixed(1)),
+    'peak memory, MB': both(({ peakBytes }) => (peakBytes / 1e6).toFixed(0)),
+    'p99, ms': both(({ latenciesMs }) => quantile(latenciesMs, 0.99).toFixed(0)),
+  };
+  recordFigures({ table: 'ingest rate', row, cells, chart });
 }

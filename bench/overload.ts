@@ -21,6 +21,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { recordFigures } from './lib/figures.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { Connection } from './lib/load.ts';
 import { describeMachine, quantile } from './lib/machine.ts';
@@ -87,6 +88,9 @@ async function benchmark(): Promise<void> {
       console.log(
         `| ${over} × (${Math.round(over * rate * size)} ${unit}) | ${cells.join(' | ')} |`,
       );
+      const [, , share, , throttled, abandoned, , p99] = cells;
+      const figures = { 'share of the peak': share, throttled, abandoned, p99 };
+      recordFigures({ table: 'overload', row: `${name}, ${over} times`, cells: figures });
     }
   }
 }

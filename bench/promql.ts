@@ -15,6 +15,7 @@ import { preparedBodies } from './ingest/bodies.ts';
 import { FROM_MS } from './ingest/samples.ts';
 import { post } from './ingest/systems.ts';
 import { WORKLOADS } from './ingest/workloads.ts';
+import { recordFigures } from './lib/figures.ts';
 import { listFlag, numberFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { sendAll } from './lib/load.ts';
@@ -87,7 +88,11 @@ async function compare(harness: Harness, series: number): Promise<void> {
       console.log(
         `\n${series} series, ${state}: ${await server.metric('tessera_memory_rows')} hot rows`,
       );
-      await measure([`${server.port}/prometheus/bench`, `${peer.http.port}`], series, key);
+      await measure(
+        [`${server.port}/prometheus/bench`, `${peer.http.port}`],
+        { series, state },
+        key,
+      );
       if (state === 'memory') for (const by of ['400d', '1h']) await server.advance(by);
       home.markLoaded();
     } finally {
@@ -97,7 +102,11 @@ async function compare(harness: Harness, series: number): Promise<void> {
 }
 
 /** The systems take turns, so that changes in the machine's speed affect both. */
-async function measure(locations: readonly string[], series: number, authorization: string) {
+async function measure(
+  locations: readonly string[],
+  { series, state }: { readonly series: number; readonly state: string },
+  authorization: string,
+) {
   const end = `${FROM_MS / 1000 + MINUTES * 60 - 15}`;
   const times = { start: `${FROM_MS / 1000 + 300}`, end, time: end, step: '15', nocache: '1' };
   const ratios = [];
@@ -126,6 +135,9 @@ async function measure(locations: readonly string[], series: number, authorizati
     const ratio = `${(ms / peerMs).toFixed(2)} of VictoriaMetrics's ${peerMs.toFixed(1)} ms`;
     console.log(`${name.padEnd(22)}${ms.toFixed(1).padStart(8)} ms  ${ratio}`);
     ratios.push(ms / peerMs);
+    const cells = { [state]: ms, [`${state}, ratio`]: ms / peerMs };
+    const chart = { line: `PromQL, ${state}, against VictoriaMetrics`, ratios: [ms / peerMs] };
+    recordFigures({ table: 'promql', row: name, cells, chart });
   }
   console.log(
     `ratios    median ${median(ratios).toFixed(2)}, worst ${Math.max(...ratios).toFixed(2)}`,

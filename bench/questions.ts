@@ -28,6 +28,7 @@ import {
   differencesOf,
   printComparisons,
   type QueryComparison,
+  recordComparisons,
 } from './questions/report.ts';
 import { parseStates, STATES, type State } from './questions/states.ts';
 import { DIALECT, TesseraStates } from './questions/tessera-states.ts';
@@ -50,6 +51,7 @@ console.log(`table     seed ${seed}, ${kind}: ${JSON.stringify(workload.table)}`
 await Harness.run(async (harness) => {
   const results = await compare(harness);
   printComparisons(states, results);
+  recordComparisons(kind, results);
   console.log(`load      ${loadText()} after the run, which took ${process.uptime().toFixed(0)} s`);
   const { rows } = workload.table;
   writeResults({ questions: { seed, table: kind, rows, questions: comparisonsJson(results) } });

@@ -22,6 +22,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { occupyMainThread } from '../test/support/occupy-main-thread.ts';
 import { BareServer } from './lib/bare-server.ts';
+import { recordFigures } from './lib/figures.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { writeResults } from './lib/json-file.ts';
 import { sendAll, sendOne } from './lib/load.ts';
@@ -100,6 +101,12 @@ async function benchmark(): Promise<void> {
   for (const { type, server, per_second, cpu_us, main_thread_us } of results) {
     const figures = [per_second, cpu_us, main_thread_us].map((each) => `${each}`.padStart(10));
     console.log(`${type.padEnd(10)}${server.padEnd(14)}${figures.join('')}`);
+    const cells = {
+      'per second': per_second,
+      'CPU, µs': cpu_us,
+      'main thread, µs': main_thread_us,
+    };
+    recordFigures({ table: 'small requests', row: `${type}, ${server}`, cells });
   }
   for (const result of results) if (result.server === SERIAL) printProjection(result);
   writeResults({ small_requests: { machine, results } });

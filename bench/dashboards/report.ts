@@ -146,7 +146,7 @@ function isCorrect(
   });
 }
 
-function differences(comparison: Comparison): readonly string[] {
+export function differences(comparison: Comparison): readonly string[] {
   const { tessera, peers } = comparison;
   const texts: string[] = [];
   for (const measured of [...tessera.slice(1), ...peers]) {

@@ -37,6 +37,7 @@ const OTHER_QUERIES = [
   'SELECT hour(time), avg(level) FROM $ GROUP BY 1',
   'SELECT max(step) FROM (SELECT level - lag(level) OVER (PARTITION BY id ORDER BY time) AS step FROM $)',
   "SELECT count(*) FROM $ WHERE site = 's1' AND level IN (SELECT level FROM $ WHERE id = 'i2')",
+  "SELECT avg(level) FROM $ s JOIN (VALUES ('i2'), ('i7')) AS v(id) ON s.id = v.id",
   "SELECT reduce(array_agg(level), DOUBLE '0', (s, x) -> s + x, s -> s) FROM $ WHERE site = 's1' GROUP BY id",
 ];
 

@@ -1,10 +1,11 @@
 /** Keeps the request bodies of a workload in a file, each after its length. */
 import { closeSync, existsSync, openSync, readSync, renameSync, writevSync } from 'node:fs';
 import { join } from 'node:path';
+import { FROM_MS } from './samples.ts';
 import { type Size, WORKLOADS } from './workloads.ts';
 
 export function preparedBodies(directory: string, name: string, size: Size): readonly Buffer[] {
-  const path = join(directory, `${name}-${size.series}-${size.rows}.bodies`);
+  const path = join(directory, `${name}-${size.series}-${size.rows}-${FROM_MS}.bodies`);
   const length = new Uint32Array(1);
   if (!existsSync(path)) {
     const file = openSync(`${path}.partial`, 'w');

@@ -14,6 +14,7 @@ import { linkSync, mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
+import { recordFigures } from '../lib/figures.ts';
 import {
   type Cost,
   describeCost,
@@ -73,6 +74,11 @@ async function benchmark(
   console.log(`data      ${rows} rows of ${FLEET.hosts} hosts: ${sizes.join(', ')}`);
   const report = (name: string, cost: Cost, remark = '') => {
     costs.set(name, cost);
+    recordFigures({
+      table: 'files',
+      row: name,
+      cells: { [`${rows / 1e6} million rows`]: cost.seconds },
+    });
     console.log(`  ${name.padEnd(16)} ${describeCost(rows, cost)}${remark}`);
   };
   const loaded = await onNewServer(directory, (server, table) => load(server, table, 'rows.csv'));

@@ -3,6 +3,7 @@
  * queries, and all wrong results.
  */
 import { differenceOf } from '../lib/compare-results.ts';
+import { recordFigures } from '../lib/figures.ts';
 import { median } from '../lib/machine.ts';
 import type { Measurement } from './measure.ts';
 import { STATES, type State } from './states.ts';
@@ -51,6 +52,16 @@ export function printComparisons(
     for (const text of differencesOf(result)) console.log(`  ${text}`);
   }
   console.log(`\nresults   ${wrong.length} of ${results.length} queries failed or differed`);
+}
+
+export function recordComparisons(kind: string, results: readonly QueryComparison[]): void {
+  for (const state of results[0]?.states.keys() ?? []) {
+    const pairs = results.flatMap(({ states }) => states.get(state) ?? []);
+    const ratios = pairs.flatMap(({ tessera, peer }) => ratioOf(tessera, peer, 'ms') ?? []);
+    const row = `Random ${kind}, ${state}, against ${STATES[state].peer}`;
+    const cells = { best: Math.min(...ratios), median: median(ratios), worst: Math.max(...ratios) };
+    recordFigures({ table: 'questions', row, cells, chart: { line: row, ratios } });
+  }
 }
 
 function printState(state: State, pairs: readonly Pair[]): void {

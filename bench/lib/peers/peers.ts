@@ -8,15 +8,21 @@ import { VictoriaMetrics } from './victoria-metrics.ts';
 
 interface PeerSource {
   readonly name: string;
-  /** Installs the database into a directory. Rejects if that is not possible on this machine. */
-  install(directory: string): Promise<System>;
+  /** `programs` may outlast the run. Rejects if that is not possible on this machine. */
+  install(directory: string, programs: string): Promise<System>;
 }
 
 export const PEERS: readonly PeerSource[] = [
-  { name: 'victoria-metrics', install: (directory) => VictoriaMetrics.install(directory) },
+  {
+    name: 'victoria-metrics',
+    install: (directory, programs) => VictoriaMetrics.build(directory, programs),
+  },
   { name: 'influxdb', install: (directory) => InfluxDb.install(directory) },
   { name: 'questdb', install: (directory) => QuestDb.install(directory) },
   { name: 'duckdb', install: (directory) => EmbeddedPeer.install(directory, DUCKDB) },
   { name: 'postgresql', install: (directory) => PostgreSql.install(directory) },
-  { name: 'chdb', install: (directory) => EmbeddedPeer.install(directory, CHDB) },
+  {
+    name: 'chdb',
+    install: (directory, programs) => EmbeddedPeer.install(directory, CHDB, programs),
+  },
 ];

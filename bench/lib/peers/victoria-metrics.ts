@@ -13,7 +13,7 @@ import { END_MS } from '../tsbs/cpu-data.ts';
 import { NEWEST_BINS, type Query, THRESHOLD } from '../tsbs/queries.ts';
 import type { ResultDigest, TimedRows } from '../tsbs/system.ts';
 import { HttpPeer } from './http-peer.ts';
-import { buildGo, type DebianPackage, unpackDebian } from './packages.ts';
+import { buildGo, type DebianPackage } from './packages.ts';
 import { PeerProcess, sleep } from './process.ts';
 
 /** Sample interval, used as the step of queries that return every point. */
@@ -33,10 +33,6 @@ export class VictoriaMetrics extends HttpPeer {
   protected readonly writePath = '/write';
   readonly #directory: string;
   readonly #root: string;
-
-  static async install(directory: string): Promise<VictoriaMetrics> {
-    return new VictoriaMetrics(directory, await unpackDebian(directory, 'victoria-metrics'));
-  }
 
   /** Builds a newer release than Debian has, into `programs`. */
   static async build(directory: string, programs: string): Promise<VictoriaMetrics> {
