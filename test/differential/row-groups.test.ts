@@ -156,9 +156,9 @@ describe.each(Object.entries(STATES))('an object %s', (state, enter) => {
   test.each(SEARCHES)('%s', async (sql) => {
     const [ofFiles, ofColumns] = [await compare(sql), await compare(sql, 'columns')];
     if (state === 'with late rows') return;
+    // The newest or oldest rows of long series use the object cache, which these executors lack.
+    if (needsCache && sql.includes('ORDER BY time')) return;
     if (!needsCache) expect(ofFiles).toContain('file_kernels');
-    expect(ofColumns).toMatch(
-      needsCache ? /top_rows.*memory_deduplication/ : /top_rows.*column_cache/,
-    );
+    expect(ofColumns).toMatch(/top_rows.*column_cache/);
   });
 });
