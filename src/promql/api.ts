@@ -3,7 +3,7 @@
 export { EvaluationError } from './errors.ts';
 export { resultLabels } from './evaluate/result-labels.ts';
 export type { Selection } from './evaluate/steps.ts';
-export { MATCHES, type Matcher, valueTest } from './matchers.ts';
+export { acceptedValues, MATCHES, type Matcher, valueTest } from './matchers.ts';
 export { parseDuration, parseNumber } from './numbers.ts';
 export type { Steps } from './parse/ast.ts';
 export { parsePromql, parseSelector } from './parse/parser.ts';

@@ -1,6 +1,7 @@
 /** PromQL through its HTTP API and in SQL, and what remote write and OTLP store for it. */
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { readManifest, saveManifest } from '../../src/cli/transfer/export-manifest.ts';
 import { matrixOf, nameOf, promqlClient } from '../promql/client.ts';
 import { runScripts } from '../promql/run-scripts.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
@@ -30,6 +31,12 @@ function series(
 async function ask(query: string, location?: string): Promise<string> {
   const found = matrixOf(await client(location).call('query', { query, time: nowMs / 1000 }));
   return found.map((each) => `${nameOf(each)} ${each.values.map(([, value]) => value)}`).join(' ');
+}
+
+async function run(command: string): Promise<string> {
+  const { code, stderr } = await runCommand([...command.split(' '), '--data', life.server.dataDir]);
+  expect(code, stderr).toBe(0);
+  return stderr;
 }
 
 beforeAll(async () => {
@@ -261,6 +268,7 @@ describe('with samples', () => {
       ),
     ).toBe('net.io,5 steps,5 wait_count,5');
     await expect(ask('steps * on (job) target_info', 'otel')).rejects.toThrow('without a join');
+    expect(await ask('{__name__=~"none.+", __name__!="target_info"}', 'otel')).toBe('');
   });
 
   test('the start of a delta is stored unless the previous point ends there', async () => {
@@ -288,21 +296,21 @@ describe('with samples', () => {
     ).toBe('90 50');
   });
 
-  test.each(['parquet', 'json', 'lines'])(
-    'an export as %s keeps markers and names, and its import is undone whole',
+  test.each([
+    ['parquet', 'its directory', undefined],
+    ['json', 'all entries', /./],
+    ['lines', 'the data files', /^\d/],
+  ])(
+    'an export as %s that is imported by %s keeps markers and names, and is undone whole',
     { timeout: 180_000 },
-    async (format) => {
+    async (format, _, pattern) => {
       const directory = await makeDataDir();
       onTestFinished(() => rmSync(directory, { recursive: true }));
-      const run = async (command: string) => {
-        const args = [...command.split(' '), '--data', life.server.dataDir];
-        const { code, stderr } = await runCommand(args);
-        expect(code, stderr).toBe(0);
-        return stderr;
-      };
       await run(`export --table otel.metrics --format ${format} --to ${directory}`);
+      const entries = readdirSync(directory).filter((name) => pattern?.test(name));
+      const paths = entries.map((name) => `${directory}/${name}`).join(' ') || directory;
       const printed = await run(
-        `import ${directory} --table copies.${format} --progress ${directory}/progress`,
+        `import ${paths} --table copies.${format} --progress ${directory}/progress`,
       );
       const all = '{__name__=~".+"}';
       const copied = await ask(all, `copies/${format}`);
@@ -312,6 +320,19 @@ describe('with samples', () => {
       expect(await ask(all, `copies/${format}`)).toBe('');
     },
   );
+
+  test('an import of a part of an export keeps the names, and reports the markers', async () => {
+    const directory = await makeDataDir();
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    await run(`export --table otel.metrics --format parquet --to ${directory}`);
+    const manifest = readManifest(directory)!;
+    saveManifest(directory, { ...manifest, files: [...manifest.files, { name: 'more', rows: 1 }] });
+    const paths = manifest.files.map(({ name }) => `${directory}/${name}`).join(' ');
+    expect(await run(`import ${paths} --table copies.part --progress ${directory}/p`)).toContain(
+      `ignored ${directory}/markers`,
+    );
+    expect(await ask('count(net_io_bytes_total)', 'copies/part')).toBe('{} 1');
+  });
 
   test('numbers and booleans of any table are metrics', async () => {
     await sql(

@@ -3,7 +3,7 @@
  * time slices. It lets an import run without flags, and an interrupted export resume.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import type {
   MagneticStoreWriteProperties,
   RetentionProperties,
@@ -15,7 +15,7 @@ import type { FileKind, Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ExportKind } from '../flags.ts';
-import type { TableMetrics } from './table-metrics.ts';
+import { markersDirectory, type TableMetrics } from './table-metrics.ts';
 
 export interface ExportedFile {
   readonly name: string;
@@ -82,6 +82,26 @@ export interface ExportedFiles {
 
 export function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+}
+
+/** Replaces a list of all files of an export, such as `DIR/*`, with its directory. */
+export function withWholeExports(paths: readonly string[]): readonly string[] {
+  const named = new Set(paths.map((path) => resolve(path)));
+  const exportOf = new Map<string, string>();
+  for (const directory of new Set(paths.map((path) => dirname(path)))) {
+    const { files = [] } = readManifest(directory) ?? {};
+    const parts = files.map(({ name }) => resolve(directory, name));
+    const isWhole = files.every(({ rows }, at) => rows === 0 || (rows && named.has(parts[at]!)));
+    if (files.length === 0 || !isWhole) continue;
+    for (const entry of [...parts, manifestPath(directory), markersDirectory(directory)])
+      exportOf.set(resolve(entry), directory);
+  }
+  const pending = new Set(exportOf.values());
+  return paths.flatMap((path) => {
+    const directory = exportOf.get(resolve(path));
+    if (directory === undefined) return path;
+    return pending.delete(directory) ? directory : [];
+  });
 }
 
 /**

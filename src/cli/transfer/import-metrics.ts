@@ -2,6 +2,7 @@
  * Imports the descriptions and the markers of an export (table-metrics.ts) before its samples. An
  * import that resumes sends them again, which changes nothing.
  */
+import { dirname } from 'node:path';
 import { markersOf } from '../../base/metric-names.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { findExported, isDirectory, readManifest } from './export-manifest.ts';
@@ -12,17 +13,38 @@ import { markersDirectory, writeMetrics } from './table-metrics.ts';
 
 /** Returns the exit code. `state` and `options` are those of the samples. */
 export async function importMetrics(
-  path: string,
+  paths: readonly string[],
   state: ImportState,
   options: RunOptions,
 ): Promise<number> {
-  const metrics = isDirectory(path) ? readManifest(path)?.table?.metrics : undefined;
-  if (metrics === undefined) return EXIT.ok;
-  const { client, target, progressFile, rejectedFile } = options;
-  saveImportState(progressFile, state);
-  await writeMetrics(client, target, metrics);
-  if (!metrics.HasMarkers) return EXIT.ok;
-  const directory = markersDirectory(path);
+  let code: number = EXIT.ok;
+  for (const directory of new Set(paths.flatMap(exportsOf))) {
+    const metrics = readManifest(directory)?.table?.metrics;
+    if (metrics === undefined) continue;
+    saveImportState(options.progressFile, state);
+    const markers = markersDirectory(directory);
+    if (!(await writeMetrics(options.client, options.target, metrics))) {
+      process.stderr.write(
+        `ignored the markers and descriptions of ${directory}: this server cannot store them\n`,
+      );
+    } else if (metrics.HasMarkers && paths.includes(directory)) {
+      code = Math.max(code, await importMarkers(markers, state, options));
+    } else if (metrics.HasMarkers) {
+      process.stderr.write(
+        `ignored ${markers}: staleness markers and NaN are imported only with the whole export\n`,
+      );
+    }
+  }
+  return code;
+}
+
+function exportsOf(path: string): readonly string[] {
+  if (isDirectory(path)) return [path];
+  return findExported([path]).manifest === undefined ? [] : [dirname(path)];
+}
+
+async function importMarkers(directory: string, state: ImportState, options: RunOptions) {
+  const { target, progressFile, rejectedFile } = options;
   const { paths, manifest } = findExported([directory]);
   if (manifest === undefined)
     throw new CommandError(EXIT.failed, `${directory} is missing; run \`export\` again first.`);

@@ -24,7 +24,12 @@ import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
 import { printIgnored } from './describe-layout.ts';
 import type { DryRunTarget } from './dry-run-target.ts';
-import { findExported, type ImportableManifest, isDirectory } from './export-manifest.ts';
+import {
+  findExported,
+  type ImportableManifest,
+  isDirectory,
+  withWholeExports,
+} from './export-manifest.ts';
 import { exportedFile } from './exported-file.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import { importMetrics } from './import-metrics.ts';
@@ -67,12 +72,13 @@ export async function importFiles(paths: readonly string[], flags: ImportFlags):
 
 /** Returns the exit code. Throws errors of the SDK, and CommandError. */
 export async function storeFiles(
-  paths: readonly string[],
+  named: readonly string[],
   flags: ImportFlags,
   server: ServerAddress,
 ): Promise<number> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
   if (flags.futureWindow !== undefined) futureHoursOf(flags.futureWindow);
+  const paths = withWholeExports(named);
   const { paths: found, manifest } = findExported(paths);
   const target = targetOf(flags, manifest);
   const opened = await openAll(found, flags, manifest);
@@ -123,9 +129,7 @@ export async function storeFiles(
     version: versionOf(flags),
     settings: manifest?.table,
   };
-  const codes = [];
-  for (const path of paths) codes.push(await importMetrics(path, state, options));
-  return Math.max(...codes, await runImport(state, options));
+  return Math.max(await importMetrics(paths, state, options), await runImport(state, options));
 
   async function begin(): Promise<ImportState> {
     const shape = existing && (await shapeOf(flags, target));

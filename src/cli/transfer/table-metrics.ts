@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { callOperation } from '../call-operation.ts';
 import type { TableName } from '../demo/write.ts';
-import { CommandError, EXIT } from '../exit.ts';
 
 export interface TableMetrics {
   readonly HasMarkers: boolean;
@@ -27,21 +26,17 @@ export async function readMetrics(
   return (await call(client, 'DescribeTable', name, { IncludeMetrics: true })).Metrics;
 }
 
+/** Resolves with false if the server ignores them, as releases before 0.5.0 do. */
 export async function writeMetrics(
   client: TimestreamWriteClient,
   name: TableName,
   { HasMarkers, Descriptions: all }: TableMetrics,
-): Promise<void> {
+): Promise<boolean> {
   for (let at = 0; at === 0 || at < all.length; at += DESCRIPTIONS_PER_REQUEST) {
     const Descriptions = all.slice(at, at + DESCRIPTIONS_PER_REQUEST);
     await call(client, 'UpdateTable', name, { Metrics: { HasMarkers, Descriptions } });
   }
-  if ((await readMetrics(client, name)) !== undefined) return;
-  throw new CommandError(
-    EXIT.failed,
-    'this server cannot store the markers and descriptions of metrics. ' +
-      'To import only the samples, name the files of the export instead of its directory.',
-  );
+  return (await readMetrics(client, name)) !== undefined;
 }
 
 async function call(

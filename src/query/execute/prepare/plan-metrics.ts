@@ -8,6 +8,7 @@ import { validation } from '../../../base/errors.ts';
 import { PROMQL_SELECTORS_MAX } from '../../../base/limits/promql.ts';
 import { NAME_LABEL, OTHER_LABELS } from '../../../base/metric-names.ts';
 import {
+  acceptedValues,
   checkRange,
   labelSources,
   type MetricMapping,
@@ -155,7 +156,9 @@ export class MetricsPlanner {
 /** A join with the metric in which Prometheus keeps the attributes of resources would be empty. */
 function checkTargetInfo(tables: readonly MetricTable[], unmatched: readonly Selection[]): void {
   const isNamed = unmatched.some(({ matchers }) =>
-    matchers.some(({ name, value }) => name === NAME_LABEL && value === 'target_info'),
+    matchers.some(
+      (each) => each.name === NAME_LABEL && acceptedValues(each)?.includes('target_info'),
+    ),
   );
   if (!isNamed || !tables.some(({ metrics }) => metrics.measures.some(({ otlp }) => otlp))) return;
   throw validation(
