@@ -11,8 +11,39 @@ const maxWorkers = Math.min(availableParallelism() + 1, 8);
 /** These measure the heap, which therefore must not hold the garbage of other files. */
 const HEAP_TESTS = ['src/**/{decoder-caches,hot-tile}.test.ts'];
 
+/**
+ * The first tier has ten minutes. It leaves out property tests, and most files that take over 20
+ * seconds, but keeps a simulation, a crash test, a differential test and the released directories.
+ */
+const SLOW = {
+  server: [
+    'test/crash/crash-points.test.ts',
+    'test/e2e/{statement-model,views-model,views-and-other-features,table-kinds}.test.ts',
+    'test/e2e/{series-index,manifests,retiled-data,merge-tiles,request-threads}.test.ts',
+    'test/e2e/{insert-rollback,change-rows,delete-permanently,alter-table,expiry}.test.ts',
+    'test/e2e/{released-backups,compatible-with,repairs}.test.ts',
+  ],
+  sim: [
+    'test/differential/{differential,row-groups,regressions,many-texts,table-kinds}.test.ts',
+    'test/sim/{lifecycle,cell/inserts,cell/retiling}.test.ts',
+    'test/backup/scenarios.test.ts',
+  ],
+  unit: [
+    'src/**/*.property.test.ts',
+    'src/**/{value-size,text-limits,summaries,chunk-filters,pathological-text}.test.ts',
+  ],
+};
+
 function project(name: string, test: ViteUserConfig['test']) {
   return { extends: true as const, test: { name, ...test } };
+}
+
+/** Returns a project of the first tier, and `NAME-slow` with its files for the second. */
+function tiered(name: string, slow: string[], test: NonNullable<ViteUserConfig['test']>) {
+  return [
+    project(name, { ...test, exclude: [...(test.exclude ?? []), ...slow] }),
+    project(`${name}-slow`, { ...test, include: slow }),
+  ];
 }
 
 export default defineConfig({
@@ -33,15 +64,15 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 120_000,
     projects: [
-      project('server', {
+      ...tiered('server', SLOW.server, {
         include: ['test/{e2e,sql,wire,crash,fuzz}/**/*.test.ts'],
         globalSetup: 'test/harness/shared-server.ts',
       }),
-      project('sim', {
+      ...tiered('sim', SLOW.sim, {
         include: ['test/{sim,differential,backup}/**/*.test.ts', ...HEAP_TESTS],
         isolate: true,
       }),
-      project('unit', {
+      ...tiered('unit', SLOW.unit, {
         include: ['{src,console}/**/*.test.ts', 'test/{tidy,harness}/**/*.test.ts'],
         exclude: HEAP_TESTS,
         setupFiles: ['test/support/fixed-cases.ts'],

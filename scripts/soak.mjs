@@ -16,7 +16,7 @@ import { runVitest } from './tests/vitest.mjs';
 const { prepare, root } = createRequire(import.meta.url)('./prepare.cjs');
 
 /** The other projects of vitest.config.ts have fixed seeds. */
-const PROJECTS = ['unit', 'sim', 'server', 'integration', 'soak'].map(
+const PROJECTS = ['unit', 'sim', 'server', '*-slow', 'integration', 'soak'].map(
   (name) => `--project=${name}`,
 );
 
@@ -75,7 +75,7 @@ async function runCampaign({ name, jobs: jobsFor, isFinite: endsByItself }, allo
 }
 
 async function runJob({ args: filters, settings: defaults, node: version }, seed) {
-  const args = filters.includes('--project=unit') ? filters : [...PROJECTS, ...filters];
+  const args = filters.includes('--project=unit*') ? filters : [...PROJECTS, ...filters];
   const node = version === undefined ? testNode() : otherNode(version);
   const settings = [
     ['TESSERA_TEST_SEED', String(seed)],

@@ -19,7 +19,7 @@ import { runVitest } from './tests/vitest.mjs';
 const { prepare } = createRequire(import.meta.url)('./prepare.cjs');
 
 /** The projects of vitest.config.ts in each tier. */
-const TIERS = { 1: ['unit', 'sim', 'server'], 2: ['integration', 'seed-*', 'cluster'] };
+const TIERS = { 1: ['unit', 'sim', 'server'], 2: ['*-slow', 'integration', 'seed-*', 'cluster'] };
 const SLOWEST_SHOWN = 10;
 
 const { values, positionals: filters } = parseArgs({

@@ -26,7 +26,7 @@ export const CAMPAIGNS = [
     jobs: () => [
       job('e2e/thread-messages e2e/server e2e/unload package/install', {}, OLDEST_NODE),
       job('e2e/thread-messages e2e/server', {}, '22.24.0'),
-      ...parts(6).map((part) => job(`--project=unit --shard=${part}`, {}, OLDEST_NODE)),
+      ...parts(6).map((part) => job(`--project=unit* --shard=${part}`, {}, OLDEST_NODE)),
     ],
   },
   {
