@@ -79,14 +79,17 @@ describe('the arena', () => {
         const live: { address: number; bytes: number }[] = [];
         const pins: { pin: number; sees: { address: number; bytes: number }[] }[] = [];
         const loans: Loan[] = [];
+        const expectFree = (blocks: readonly Chunk[]) => {
+          const lent = loans.flatMap(({ chunks }) => chunks);
+          const taken = [...live, ...lent, ...pins.flatMap(({ sees }) => sees)];
+          expect(taken.filter((other) => blocks.some((one) => overlaps(one, other)))).toEqual([]);
+        };
         for (const next of steps) {
           if (typeof next === 'number') {
             // Snapshots know chunks by their addresses, and plain blocks through other blocks.
             const address = next % 2 === 0 ? arena.allocateChunk(next) : arena.allocate(next);
             const block = { address, bytes: next };
-            const lent = loans.flatMap(({ chunks }) => chunks);
-            const taken = [...live, ...lent, ...pins.flatMap(({ sees }) => sees)];
-            for (const other of taken) expect(overlaps(block, other)).toBe(false);
+            expectFree([block]);
             live.push(block);
           } else if (next === 'retire' && live.length > 0) {
             const [block] = live.splice(choice % live.length, 1);
@@ -96,7 +99,9 @@ describe('the arena', () => {
           } else if (next === 'unpin' && pins.length > 0) {
             arena.unpin(pins.splice(choice % pins.length, 1)[0]!.pin);
           } else if (next === 'lend') {
-            loans.push(lentChunks(arena, choice % 3_000_000));
+            const loan = lentChunks(arena, choice % 3_000_000, true);
+            expectFree(loan.chunks);
+            loans.push(loan);
           } else if (next === 'take back') {
             live.push(...(loans.pop()?.end() ?? []));
           }
@@ -121,6 +126,15 @@ describe('the arena', () => {
     }
     // Four tiles of 14 MB and what is lent for the next one lie behind the first slab.
     expect(arena.reservedBytes).toBeLessThanOrEqual(8 * MEMORY_SLAB_BYTES);
+  });
+
+  it('lends the gaps between tiles that outlive the others', () => {
+    const arena = new SharedArena();
+    for (let loan = 0; loan < 600; loan++) {
+      const chunks = lentChunks(arena, 100_000).end();
+      if (loan % 15 > 0) for (const { address, bytes } of chunks) arena.retire(address, bytes);
+    }
+    expect(arena.reservedBytes).toBeLessThanOrEqual(arena.usedBytes + 4 * MEMORY_SLAB_BYTES);
   });
 
   it('puts several small tiles into one lent slab', () => {
@@ -150,11 +164,15 @@ interface Loan {
 }
 
 /** Puts seven chunks into memory that the arena lends, as another thread does. */
-function lentChunks(arena: SharedArena, bytes: number): Loan {
+function lentChunks(arena: SharedArena, bytes: number, mayNotFit = false): Loan {
   const lent = arena.lend(bytes * 9 + MEMORY_SLAB_BYTES);
   const memory = new LentChunks(arena.slabs, lent);
-  expect(memory.hasCapacity(Array.from({ length: 7 }, () => bytes))).toBe(true);
-  const chunks = Array.from({ length: 7 }, () => ({ address: memory.allocateChunk(bytes), bytes }));
+  const fits = memory.hasCapacity(Array.from({ length: 7 }, () => bytes));
+  expect(fits || mayNotFit).toBe(true);
+  const chunks = Array.from({ length: fits ? 7 : 0 }, () => ({
+    address: memory.allocateChunk(bytes),
+    bytes,
+  }));
   return {
     chunks,
     end() {

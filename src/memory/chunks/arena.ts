@@ -22,7 +22,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
-import { FreeSpace } from './free-space.ts';
+import { FreeSpace, type Region } from './free-space.ts';
 import {
   type Address,
   byteOf,
@@ -156,8 +156,7 @@ function indexAbove(numbers: readonly number[], above: number): number {
   return from;
 }
 
-/** Start addresses of lent regions, each of which extends to the end of its slab. */
-export type LentMemory = readonly Address[];
+export type LentMemory = readonly Region[];
 
 /** The allocator for the chunks of a tile. */
 export type ChunkMemory = Pick<SharedArena, 'slabs' | 'allocateChunk' | 'retire' | 'isSeen'>;
@@ -232,8 +231,8 @@ export class SharedArena {
    * by default.
    */
   takeBack(lent: LentMemory, filledUnits: readonly number[] = []): void {
-    for (const [at, address] of lent.entries()) {
-      this.#blocks.space.takeBack(address, filledUnits[at] ?? 0);
+    for (const [at, region] of lent.entries()) {
+      this.#blocks.space.takeBack(region, filledUnits[at] ?? 0);
     }
   }
 

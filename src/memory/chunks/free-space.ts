@@ -25,14 +25,18 @@ import {
   UNIT_BYTES,
 } from './slabs.ts';
 
-/** Less than 64 KiB at the end of a slab is not lent. */
-const LENT_UNITS_MIN = 1024;
-/** Free blocks below 64 KiB are split only after coalescing has been tried. */
+/** Free blocks below 64 KiB are not lent, and are split only after coalescing has been tried. */
 const REGION_UNITS_MIN = 1024;
 /** A slab is coalesced only after this much of it has been freed, which amortizes the work. */
 const COALESCED_UNITS_MIN = SLAB_UNITS / 8;
 /** Slabs that are coalesced at once. Each takes a few milliseconds at most. */
 const COALESCED_SLABS_MAX = 4;
+
+/** Consecutive units of one slab. */
+export interface Region {
+  readonly address: Address;
+  readonly units: number;
+}
 
 export class FreeSpace {
   readonly slabs = new Slabs();
@@ -44,16 +48,11 @@ export class FreeSpace {
   #regionSlab = 0;
   #next: Address = 0;
   #end: Address = 0;
-  /**
-   * For slabs that have been lent, the first unit that was never used. The rest is reserved for
-   * later loans: other blocks there would outlive the chunks and prevent lending the slab again.
-   */
-  readonly #lentEnds = new Map<number, number>();
   readonly #free: Address[][] = Array.from({ length: CLASSES }, () => []);
 
   constructor() {
     // Address 0 is the null address.
-    this.#startRegion(addressOf(this.#newSlab(), 1), SLAB_UNITS - 1);
+    this.#startRegion({ address: addressOf(this.#newSlab(), 1), units: SLAB_UNITS - 1 });
   }
 
   take(sizeClass: number): Address {
@@ -68,73 +67,63 @@ export class FreeSpace {
     this.#free[sizeClass]!.push(address);
   }
 
-  /** Returns the start addresses of free slab tails that total at least `units` units. */
-  lend(units: number): readonly Address[] {
-    const lent: Address[] = [];
+  /** Returns free regions that total at least `units` units. */
+  lend(units: number): readonly Region[] {
+    const lent: Region[] = [];
     let left = units;
-    const add = (slab: number, unit: number): void => {
-      lent.push(addressOf(slab, unit));
-      this.#usedUnits[slab]! += SLAB_UNITS - unit;
-      left -= SLAB_UNITS - unit;
+    const add = (region: Region): void => {
+      lent.push(region);
+      this.#usedUnits[slabOf(region.address)]! += region.units;
+      left -= region.units;
     };
-    for (const [slab, unit] of this.#lentEnds) {
-      if (left <= 0) break;
-      this.#lentEnds.delete(slab);
-      add(slab, unit);
-    }
     const unused = new Set<number>();
     for (let slab = 1; slab < this.#usedUnits.length && left > 0; slab++) {
       if (this.#usedUnits[slab] !== 0 || slab === this.#regionSlab) continue;
       unused.add(slab);
-      add(slab, 0);
+      add(wholeSlab(slab));
     }
     this.#forget(unused);
-    while (left > 0) add(this.#newSlab(), 0);
+    if (left > 0) this.#coalesce();
+    while (left > 0) add(this.#takeLargest(REGION_UNITS_MIN) ?? wholeSlab(this.#newSlab()));
     return lent;
   }
 
   /** Returns a lent region, of which the first `filledUnits` units now hold chunks. */
-  takeBack(address: Address, filledUnits: number): void {
-    const slab = slabOf(address);
-    const end = (address % SLAB_UNITS) + filledUnits;
-    this.#usedUnits[slab]! -= SLAB_UNITS - end;
-    if (this.#usedUnits[slab]! > 0 && SLAB_UNITS - end >= LENT_UNITS_MIN) {
-      this.#lentEnds.set(slab, end);
-    }
+  takeBack({ address, units }: Region, filledUnits: number): void {
+    this.#usedUnits[slabOf(address)]! -= units - filledUnits;
+    this.#recycle(address + filledUnits, address + units);
   }
 
   #bumpAllocate(units: number): Address {
-    if (units > this.#end - this.#next) this.#nextRegion(units);
+    if (units > this.#end - this.#next) this.#startRegion(this.#nextRegion(units));
     const address = this.#next;
     this.#next += units;
     return address;
   }
 
-  #nextRegion(units: number): void {
+  #nextRegion(units: number): Region {
     this.#recycle(this.#next, this.#end);
     // The largest blocks do not fit in the first slab, because address 0 is reserved in it.
     const unused = this.#usedUnits.indexOf(0, 1);
     if (unused >= 0) {
       this.#forget(new Set([unused]));
-      this.#startRegion(addressOf(unused, 0), SLAB_UNITS);
-      return;
+      return wholeSlab(unused);
     }
-    if (this.#splitFreeBlock(Math.max(units, REGION_UNITS_MIN))) return;
+    const large = this.#takeLargest(Math.max(units, REGION_UNITS_MIN));
+    if (large !== undefined) return large;
     this.#coalesce();
-    if (this.#splitFreeBlock(units)) return;
-    this.#startRegion(addressOf(this.#newSlab(), 0), SLAB_UNITS);
+    return this.#takeLargest(units) ?? wholeSlab(this.#newSlab());
   }
 
-  /** Makes the largest free block the region. Returns false if it has fewer units than this. */
-  #splitFreeBlock(unitsMin: number): boolean {
+  /** Removes the largest block from the free lists, unless it has fewer units than this. */
+  #takeLargest(unitsMin: number): Region | undefined {
     for (let sizeClass = CLASSES - 1; sizeClass >= 0; sizeClass--) {
-      if (CLASS_UNITS[sizeClass]! < unitsMin) break;
+      const units = CLASS_UNITS[sizeClass]!;
+      if (units < unitsMin) break;
       const address = this.#free[sizeClass]!.pop();
-      if (address === undefined) continue;
-      this.#startRegion(address, CLASS_UNITS[sizeClass]!);
-      return true;
+      if (address !== undefined) return { address, units };
     }
-    return false;
+    return undefined;
   }
 
   /** Joins neighbouring free blocks in the slabs in which the most has been freed. */
@@ -182,7 +171,6 @@ export class FreeSpace {
   /** Removes the blocks of these entirely unused slabs from the free lists. */
   #forget(slabs: ReadonlySet<number>): void {
     if (slabs.size === 0) return;
-    for (const slab of slabs) this.#lentEnds.delete(slab);
     for (const [sizeClass, free] of this.#free.entries()) {
       this.#free[sizeClass] = free.filter((address) => !slabs.has(slabOf(address)));
     }
@@ -197,11 +185,15 @@ export class FreeSpace {
     return slab;
   }
 
-  #startRegion(address: Address, units: number): void {
+  #startRegion({ address, units }: Region): void {
     this.#regionSlab = slabOf(address);
     this.#next = address;
     this.#end = address + units;
   }
+}
+
+function wholeSlab(slab: number): Region {
+  return { address: addressOf(slab, 0), units: SLAB_UNITS };
 }
 
 /** The largest class whose blocks have at most this many units. */

@@ -2,12 +2,12 @@
  * Memory lent to a worker thread, which builds the chunks of a tile in it. The chunks then need no
  * copying when the tile is published to all threads:
  *
- *     writer ── lend() ──► unused tails of slabs ──► chunks, allocated in sequence ─┐
- *            ◄── takeBack() ── the number of filled units in each tail ─────────────┘
+ *     writer ── lend() ──► free regions of slabs ──► chunks, allocated in sequence ─┐
+ *            ◄── takeBack() ── the number of filled units in each region ───────────┘
  */
 import { assert } from '../../base/assert.ts';
 import type { ChunkMemory, LentMemory } from './arena.ts';
-import { type Address, SLAB_UNITS, type Slabs, unitsFor } from './slabs.ts';
+import { type Address, type Slabs, unitsFor } from './slabs.ts';
 
 export class LentChunks implements ChunkMemory {
   readonly slabs: Slabs;
@@ -42,7 +42,7 @@ export class LentChunks implements ChunkMemory {
       this.#current += 1;
       assert(this.#current < this.#lent.length, 'the lent memory has room for the block');
     }
-    const address = this.#lent[this.#current]! + this.filledUnits[this.#current]!;
+    const address = this.#lent[this.#current]!.address + this.filledUnits[this.#current]!;
     this.filledUnits[this.#current]! += units;
     return address;
   }
@@ -55,6 +55,6 @@ export class LentChunks implements ChunkMemory {
   }
 
   #unitsIn(piece: number): number {
-    return SLAB_UNITS - (this.#lent[piece]! % SLAB_UNITS);
+    return this.#lent[piece]!.units;
   }
 }
