@@ -17,7 +17,7 @@ import { DAY_MS, Fleet, ROUND_MS } from './endurance/fleet.ts';
 import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts';
 
 const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? 60) * 1000;
-/** By then the first rows have expired, and their files have left the store and the backup. */
+/** By then the first rows have expired, and their files have left the store. */
 const STEADY_DAY = 56;
 const DAYS_MIN = 68;
 const CRASH_EVERY_DAYS = 3;

@@ -12,14 +12,15 @@ export interface Deployment {
   servers(): readonly Tessera[];
   /** Kills processes, which depend on the turn, and starts them again. */
   crash(turn: number): Promise<void>;
-  /** The size of all data directories, streams and buckets, including the backup. */
+  /** The size of the data directories, the streams and the bucket of the tables. */
   storedBytes(): Promise<number>;
+  backupBytes(): Promise<number>;
   dispose(): Promise<void>;
 }
 
 export type StartDeployment = (directory: string, nowMs: () => number) => Promise<Deployment>;
 
-const SETTINGS = '--request-threads 1 --memory-limit 2G --tile-rows 4000 --backup-keep 2d';
+const SETTINGS = '--request-threads 1 --memory-limit 2G --tile-rows 4000';
 
 export function clockFlags(nowMs: number): readonly string[] {
   return ['--clock', 'manual', '--clock-start', String(nowMs)];
@@ -41,7 +42,8 @@ export const oneServer: StartDeployment = async (directory, nowMs) => {
       await server.kill();
       server = await start();
     },
-    storedBytes: () => directoryBytes(directory),
+    storedBytes: () => directoryBytes(server.dataDir),
+    backupBytes: () => directoryBytes(target),
     dispose: () => server.kill(),
   };
 };
@@ -80,11 +82,12 @@ export const threeZones: StartDeployment = async (_directory, nowMs) => {
     async storedBytes() {
       const sizes = await Promise.all([
         ...servers().map(({ dataDir }) => directoryBytes(dataDir)),
-        ...['tessera', 'backups'].map((bucket) => bucketBytes(s3, bucket)),
+        bucketBytes(s3, 'tessera'),
         ...nats.monitors.map(streamBytes),
       ]);
       return sumOf(sizes, Number);
     },
+    backupBytes: () => bucketBytes(s3, 'backups'),
     dispose: cluster.dispose,
   };
 };

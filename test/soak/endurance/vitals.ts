@@ -5,10 +5,14 @@ import { DAY_MS, type Fleet } from './fleet.ts';
 
 export type Vitals = Awaited<ReturnType<typeof takeVitals>>;
 
-/** How much each may grow for each server, beyond GROWTH_MAX. Latencies are only reported. */
+/**
+ * How much each may grow for each server, beyond GROWTH_MAX. Latencies are only reported, and so is
+ * the backup, which expires by the system clock.
+ */
 const SLACK = {
   residentMb: 0,
   heapMb: 10,
+  slabsMb: 17,
   descriptors: 10,
   // The WAL is deleted in segments of this size.
   diskMb: 64,
@@ -28,8 +32,11 @@ export async function takeVitals(deployment: Deployment, fleet: Fleet) {
     day: Math.floor((fleet.nowMs - fleet.startMs) / DAY_MS),
     residentMb: megabytes(total('tessera_process_resident_memory_bytes')),
     heapMb: megabytes(total('tessera_nodejs_heap_size_used_bytes')),
+    slabsMb: megabytes(total('tessera_memory_reserved_bytes')),
+    engineMb: megabytes(total('tessera_memory_consumer_bytes{consumer="query_engine"}')),
     descriptors: total('tessera_process_open_fds'),
     diskMb: megabytes(await deployment.storedBytes()),
+    backupMb: megabytes(await deployment.backupBytes()),
     tiles: total('tessera_tiles'),
     objects: total('tessera_magnetic_objects'),
     backlog: total('tessera_tile_work_due') + total('tessera_views_stale'),
