@@ -53,6 +53,7 @@ export class DurationParser {
   #primary(): number {
     const cursor = this.#cursor;
     const number = cursor.takeNumber();
+    if (number !== undefined && number > SECONDS_MAX) throw cursor.error('duration out of range');
     if (number !== undefined) return number;
     const name = cursor.takeKeyword('step', 'range', 'min_of', 'max_of') ?? '';
     if (!cursor.take('(')) throw cursor.unexpected('a number or duration');
