@@ -20,7 +20,7 @@ function newRun(
       if (failure !== undefined) return Promise.reject(failure);
       const number = made++;
       const free = () => void freed.push(number);
-      const rows = new Uint8Array(1);
+      const rows = new Uint8Array(4096).fill(number).subarray(8, 9);
       return Promise.resolve({ rows, rowCount: 1, last: number === 2, progress: 1, free });
     },
     cancel: () => {},
@@ -60,6 +60,15 @@ test('the last page is kept for repeated calls, however often it was sent', asyn
   const { run, freed } = newRun();
   for (const number of [0, 1, 2, 2]) (await run.page(number, LIMITS, FOREVER)).release?.();
   expect(freed).toEqual([0, 1]);
+});
+
+test('a run counts the whole buffer of a page, and does not keep that of its last', async () => {
+  const { run } = newRun();
+  for (const number of [0, 1]) await run.page(number, LIMITS, FOREVER);
+  expect(run.bytesHeld).toBe(4096);
+  const { rows } = await run.page(2, LIMITS, FOREVER);
+  expect([...new Uint8Array(rows.buffer)]).toEqual([2]);
+  expect(run.bytesHeld).toBe(1);
 });
 
 test('the first call is answered before the SDKs hang up, which they do after half a minute', () => {

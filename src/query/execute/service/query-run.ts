@@ -174,7 +174,7 @@ export class QueryRun {
 
   /** Bytes of the page that is kept for repeated calls. */
   get bytesHeld(): number {
-    return this.#latest?.page.rows.length ?? 0;
+    return this.#latest?.page.rows.buffer.byteLength ?? 0;
   }
 
   /** Number of pages that have been made. */
@@ -253,7 +253,8 @@ export class QueryRun {
     const { metrics, clock } = this.#measures ?? {};
     const startMs = clock?.elapsedMs() ?? 0;
     try {
-      const page = await assertDefined(this.#source, 'a source of pages').page(request);
+      const made = await assertDefined(this.#source, 'a source of pages').page(request);
+      const page = made.last && this.#clientHasToken ? trimmed(made) : made;
       const overtaken = this.#latest;
       this.#latest = { number, page, encoding: request.encoding, readers: 0, isOvertaken: false };
       this.output.rows += page.rowCount;
@@ -286,6 +287,15 @@ export class QueryRun {
     this.#stopLimit?.();
     this.#source = undefined;
   }
+}
+
+/** The last page is kept long after its query, so it leaves a buffer that is mostly empty. */
+function trimmed(page: EncodedPage): EncodedPage {
+  const { rows, free: _, ...rest } = page;
+  if (rows.buffer.byteLength <= 2 * rows.length) return page;
+  const copy = Buffer.allocUnsafeSlow(rows.length);
+  copy.set(rows);
+  return { ...rest, rows: copy };
 }
 
 function overtake(made: LatestPage): void {
