@@ -121,7 +121,7 @@ export const PROTOCOLS: readonly Protocol[] = [
       );
       await writeFile(file, `time,device,level\n${lines.join('')}`);
       const args = ['import', file, '--table', 'fleet.imported', '--data', dataDir];
-      const { code, stderr } = await runCommand(args);
+      const { code, stderr } = await runCommand([...args, '--progress', `${file}.progress`]);
       if (code !== 0) throw new Error(stderr);
     },
   },
