@@ -66,14 +66,24 @@ export async function drawTable(
   await showMeasure(built, shape, others.length === 0 ? only : undefined);
 }
 
+let measuresChosen = 0;
+
 /** Charts one measure, or all. A counter is shown as a rate, and loses the labels that it lacks. */
 export async function showMeasure(
-  { measure: _, promql: _promql, by, ...built }: Built,
+  chosen: Built,
   shape: TableShape,
   measure: string | undefined,
 ): Promise<void> {
   const isMetric = measure !== undefined && shape.valueColumns.length > 0;
-  const metric = isMetric ? await metricOf(built, measure).catch(() => undefined) : undefined;
+  const turn = ++measuresChosen;
+  const before = builtOf(tab.value)?.built;
+  const metric = isMetric ? await metricOf(chosen, measure).catch(() => undefined) : undefined;
+  // The user may have chosen another measure in the meantime, or changed other settings.
+  if (turn !== measuresChosen) return;
+  const now = builtOf(tab.value)?.built;
+  const isChanged =
+    now !== before && now?.database === chosen.database && now.table === chosen.table;
+  const { measure: _, promql: _promql, by, ...built } = isChanged ? now : chosen;
   const has = (column: string) => metric === undefined || Object.hasOwn(metric.labels, column);
   const next: Built = {
     ...built,

@@ -27,9 +27,14 @@ test('finds a counter, charts its rate by its own labels, and takes PromQL', asy
   await page.getByRole('button', { name: 'pumps', exact: true }).click();
   await page.getByLabel('Find a name').fill('read disk');
   await expect.poll(() => options('Measure')).toEqual(['all', 'disk_reads_total']);
+  // The label is chosen while the console still waits for the description of the metric.
+  await page.route('**', async (route) => {
+    if (route.request().postData()?.includes('system.metadata.metrics'))
+      await page.getByLabel('For each').selectOption('disk');
+    await route.fallback();
+  });
   await page.keyboard.press('Enter');
   await expect.poll(async () => (await options('For each')).sort()).toEqual(['disk', 'job', '–']);
-  await page.getByLabel('For each').selectOption('disk');
   await expect.poll(lines).toEqual(['sda', 'sdb']);
   const expression = page.getByRole('textbox', { name: 'PromQL' });
   expect(await expression.inputValue()).toMatch(/^sum by \(disk\) \(rate\(/);
