@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { type ApiResponse, differenceOf, matrixOf, promqlClient } from '../promql/client.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
-import { freePort } from '../support/s3-server.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
 
 const PATIENT = { timeout: 120_000, interval: 500 };
@@ -51,7 +51,7 @@ function start(command: string): ChildProcess {
   return children.at(-1)!;
 }
 
-const address = async () => `127.0.0.1:${await freePort()}`;
+const address = async () => `127.0.0.1:${(await freePorts(1))[0]}`;
 const save = (name: string, content: string) => writeFileSync(join(server.dataDir, name), content);
 
 test('the panels of a node dashboard agree with Prometheus', { timeout: 400_000 }, async () => {

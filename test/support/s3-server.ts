@@ -11,12 +11,12 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
+import { freePorts } from '../../src/cli/processes/free-ports.ts';
 
 const run = promisify(execFile);
 const START_MS_MAX = 60_000;
@@ -50,7 +50,7 @@ export interface S3Server extends S3Account {
 
 export async function startS3Server(): Promise<S3Server> {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-s3-'));
-  const [monitor, port] = [await freePort(), await freePort()];
+  const [monitor = 0, port = 0] = await freePorts(2);
   const endpoint = `http://127.0.0.1:${port}`;
   const store = new Ceph(directory, monitor);
   let gateway: ChildProcess | undefined;
@@ -206,14 +206,4 @@ function configuration(directory: string, cluster: string, monitor: string): str
     osd objectstore = memstore
   `;
   return text.trimStart().replaceAll(/^ +/gm, '');
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  await once(server, 'close');
-  if (address === null || typeof address === 'string') throw new Error('no port was given');
-  return address.port;
 }
