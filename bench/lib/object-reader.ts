@@ -22,6 +22,7 @@ export class ObjectReader {
       threads: availableParallelism(),
       tempDirectory: join(dataDir, 'bench-spill'),
       allowedDirectories: [dataDir],
+      cachesFiles: true,
     });
     return new ObjectReader(engine, objectFiles(dataDir));
   }

@@ -14,10 +14,6 @@ const TRIM = [
   MEASURE,
   'RESET GLOBAL allocator_bulk_deallocation_flush_threshold',
 ];
-const CLEAR_FILE_CACHE = [
-  'SET GLOBAL enable_external_file_cache = false',
-  'SET GLOBAL enable_external_file_cache = true',
-];
 
 export class EngineMemory {
   readonly #connection: duckdb.Connection;
@@ -25,8 +21,6 @@ export class EngineMemory {
   #isOutdated = false;
   #isStopped = false;
   #working: Promise<void> | undefined;
-  /** Set while the file cache is being cleared. No statement may start until it resolves. */
-  clearing: Promise<void> | undefined;
 
   constructor(connection: duckdb.Connection) {
     this.#connection = connection;
@@ -43,16 +37,10 @@ export class EngineMemory {
     return this.#bytes;
   }
 
-  /** The file cache may be cleared only while no statement runs, as statements refer to its entries. */
-  release(clearsFileCache: boolean): void {
+  release(): void {
     this.#start(async () => {
-      if (clearsFileCache) {
-        this.clearing = this.#run(CLEAR_FILE_CACHE);
-        await this.clearing;
-        this.clearing = undefined;
-        this.#isOutdated = true;
-      }
-      await this.#run(TRIM);
+      // A statement fails if the instance is out of memory. The last still restores the setting.
+      for (const sql of TRIM) await duckdb.query(this.#connection, sql).catch(() => {});
     });
   }
 
@@ -68,11 +56,6 @@ export class EngineMemory {
     this.#working ??= work().finally(() => {
       this.#working = undefined;
     });
-  }
-
-  async #run(statements: readonly string[]): Promise<void> {
-    // A statement fails if the instance is out of memory. The next one still restores the setting.
-    for (const sql of statements) await duckdb.query(this.#connection, sql).catch(() => {});
   }
 
   async #measure(): Promise<void> {

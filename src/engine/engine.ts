@@ -47,8 +47,8 @@ export interface Engine {
   dropScan(id: number): void;
   /** Returns the bytes that DuckDB accounts for, as measured after the previous call. */
   usedBytes(): number;
-  /** Returns free memory to the system in the background, and optionally that of cached files. */
-  releaseMemory(options: { readonly includesCache: boolean }): void;
+  /** Returns free memory to the system in the background. */
+  releaseMemory(): void;
   /** Interrupts all statements, waits for them, and frees the instance. */
   close(): Promise<void>;
 }
@@ -137,7 +137,6 @@ class DuckdbEngine implements Engine {
     this.#starting += 1;
     try {
       await this.#resources.begin(demand);
-      if (this.#memory.clearing !== undefined) await this.#memory.clearing;
       const connection = this.#idle.pop() ?? (await duckdb.connect(this.#database));
       const stream: QueryStream = new QueryStream({
         connection,
@@ -184,8 +183,8 @@ class DuckdbEngine implements Engine {
     return this.#memory.usedBytes(this.#isIdle());
   }
 
-  releaseMemory({ includesCache }: { readonly includesCache: boolean }): void {
-    this.#memory.release(includesCache && this.#isIdle());
+  releaseMemory(): void {
+    this.#memory.release();
   }
 
   #isIdle(): boolean {

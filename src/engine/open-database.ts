@@ -6,8 +6,9 @@
  *   allocator_background_threads  Memory of finished statements is returned to the system.
  *   errors_as_json                The text of an error then contains its type.
  *   TimeZone                      Results must not depend on the time zone of the machine.
- *   parquet_metadata_cache        The footer of a file is read once, as files are never changed.
- *   validate_external_file_cache  Cached files need not be checked, for the same reason.
+ *   parquet_metadata_cache,       Both caches would fill the memory limit with deleted files. All
+ *   enable_external_file_cache    files are local, so the operating system caches them.
+ *   validate_external_file_cache  Files are never changed, so cached ones need not be checked.
  *   common_subexpressions         This optimizer computes what TRY, COALESCE or CASE contain twice
  *                                 for all rows, and so fails in rows that do not need it.
  *   max_expression_depth          Our own limits on nesting apply first, with messages for users.
@@ -39,6 +40,8 @@ export interface EngineOptions {
    * The directories in which SQL may read and write files. Their files must never be overwritten.
    */
   readonly allowedDirectories: readonly string[];
+  /** Keeps footers and pages in memory. Only for an instance whose files are never deleted. */
+  readonly cachesFiles?: boolean;
 }
 
 const CHANGEABLE_SETTINGS = [
@@ -46,7 +49,6 @@ const CHANGEABLE_SETTINGS = [
   'threads',
   'memory_limit',
   'allocator_bulk_deallocation_flush_threshold',
-  'enable_external_file_cache',
 ];
 
 export async function openDatabase(
@@ -67,6 +69,7 @@ export async function openDatabase(
 }
 
 function settings(options: EngineOptions): readonly string[] {
+  const { cachesFiles = false } = options;
   const allowed = options.allowedDirectories.map(quotedText).join(', ');
   return [
     `SET GLOBAL memory_limit = '${options.memoryLimitBytes} B'`,
@@ -75,7 +78,8 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL allocator_background_threads = true`,
     `SET GLOBAL errors_as_json = true`,
     `SET GLOBAL TimeZone = 'UTC'`,
-    `SET GLOBAL parquet_metadata_cache = true`,
+    `SET GLOBAL parquet_metadata_cache = ${cachesFiles}`,
+    `SET GLOBAL enable_external_file_cache = ${cachesFiles}`,
     `SET GLOBAL validate_external_file_cache = 'NO_VALIDATION'`,
     `SET GLOBAL disabled_optimizers = 'common_subexpressions'`,
     // DuckDB would compare all pairs of rows if it estimates that the left side is small.

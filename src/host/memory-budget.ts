@@ -4,8 +4,8 @@
  *
  *   pressure   resident size     what gives way
  *   normal                       free pages that allocators retain
- *   high       from 80 %         garbage of worker threads, DuckDB's file cache, and the memory that
- *                                the object cache has borrowed
+ *   high       from 80 %         garbage of worker threads, and the memory that the object cache
+ *                                has borrowed
  *   critical   from 92 %         all caches, and garbage of the main thread
  *   sustained  critical for 1 s  the memory store, which seals earlier and throttles writes
  *

@@ -91,7 +91,7 @@ export function processMemoryLimit(): number {
 export interface ThreadConsumers {
   readonly engine?: {
     usedBytes(): number;
-    releaseMemory(options: { readonly includesCache: boolean }): void;
+    releaseMemory(): void;
   };
   readonly caches?: Partial<Record<(typeof THREAD_CACHES)[number], Cache>>;
 }
@@ -120,7 +120,7 @@ export function joinMemoryBudget(
     });
     if (evicts) for (const cache of caches) cache?.clear();
     if (collects) collectGarbageAfter(table.limitBytes * GARBAGE_COLLECTED_SHARES_MIN.worker);
-    if (trims) engine?.releaseMemory({ includesCache: collects === true });
+    if (trims) engine?.releaseMemory();
     const bytes = [
       systemMemory.heapBytes(),
       engine?.usedBytes() ?? 0,
