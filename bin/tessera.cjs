@@ -10,8 +10,10 @@ const { join } = require('node:path');
 process.env.UV_THREADPOOL_SIZE = process.env.UV_THREADPOOL_SIZE || '16';
 
 // Compiled code is kept for the next start (src/host/compiler.ts), where nobody else can write who
-// cannot change the program. Node has this since version 22.
-if (enableCompileCache) enableCompileCache(join(__dirname, '..', 'dist', 'compiled'));
+// cannot change the program. Node has this since version 22. Worker threads only follow the variable.
+const compiled = process.env.NODE_COMPILE_CACHE || join(__dirname, '..', 'dist', 'compiled');
+process.env.NODE_COMPILE_CACHE = compiled;
+if (enableCompileCache) enableCompileCache(compiled);
 
 // The memory of request bodies is kept for the next ones. Linux's malloc gives it back to the system
 // as long as it has never freed a large block: so here is one. Nobody writes to it, and it is gone with

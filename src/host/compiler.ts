@@ -8,6 +8,7 @@
 import module from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 import { HEAP_GROWTH_PERCENT_MAX } from '../base/limits/memory.ts';
+import { REGEXP_V8_FLAGS } from '../base/text/java-regexp.ts';
 
 /** Node.js has no compile cache before version 22. */
 const { flushCompileCache } = module as typeof module & { flushCompileCache?: () => void };
@@ -15,6 +16,18 @@ const { flushCompileCache } = module as typeof module & { flushCompileCache?: ()
 /** Call it before a flag is changed. Node.js also does not save the cache if a signal ends it. */
 export function saveCompileCache(): void {
   flushCompileCache?.();
+}
+
+let isBacktrackingBounded = false;
+
+/**
+ * Makes V8 use its linear engine for patterns that would take exponential time. Call it before a
+ * user's pattern is first matched, but preferably after the query workers have loaded their code.
+ */
+export function boundBacktracking(): void {
+  if (isBacktrackingBounded) return;
+  isBacktrackingBounded = true;
+  for (const flag of REGEXP_V8_FLAGS) setFlagsFromString(flag);
 }
 
 export function tuneForServing(): void {

@@ -17,6 +17,7 @@ import { assertDefined } from '../base/assert.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import type { CellDirectory } from '../cells/api.ts';
 import { memberToken, serveTableShards } from '../cluster/api.ts';
+import { boundBacktracking } from '../host/compiler.ts';
 import { replayRefusal } from '../host/config/memory-plan.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
 import type { BufferedRoute } from '../http/buffered-route.ts';
@@ -133,6 +134,8 @@ export async function startMember<L extends Listener>(
   const recovered = await recover(context, stores, writing);
   await workerPool.started();
   await warm;
+  // Statements run from here on, and this thread matches their patterns against series indexes.
+  boundBacktracking();
   await writing.begin();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
 

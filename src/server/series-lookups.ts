@@ -1,7 +1,5 @@
 /** Builds what reads objects through their series indexes, with its block cache. */
-import { setFlagsFromString } from 'node:v8';
 import { BLOCK_CACHE_SHARE } from '../base/limits/series-index.ts';
-import { REGEXP_V8_FLAGS } from '../base/text/java-regexp.ts';
 import { cacheInHeap } from '../host/memory-budget.ts';
 import type { QueryMetrics } from '../query/execute/api.ts';
 import { SeriesLookups, SIZE_THRESHOLDS } from '../scan/api.ts';
@@ -13,8 +11,6 @@ export function newSeriesLookups(
   { catalog, magnetic, rows: { memory } }: Stores,
   metrics: QueryMetrics,
 ): SeriesLookups {
-  // Users' patterns are matched against the terms of indexes in this thread.
-  for (const flag of REGEXP_V8_FLAGS) setFlagsFromString(flag);
   const blocks = magnetic.newBlockCache(config.objectCacheBytesMax * BLOCK_CACHE_SHARE);
   platform.memoryBudget.add(cacheInHeap('block_cache', blocks));
   return new SeriesLookups({

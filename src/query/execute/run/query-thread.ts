@@ -5,13 +5,12 @@
  * The thread exits only after all runs have been interrupted and closed. Exiting while a statement
  * runs would abort the whole process.
  */
-import { setFlagsFromString } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
 import { ORDINAL_CACHE_BYTES_MAX, ORDINAL_CACHE_SHARE } from '../../../base/limits/query.ts';
 import { UNLOAD_DISK_BYTES_MAX, UNLOAD_DISK_SHARE_MAX } from '../../../base/limits/unload.ts';
-import { REGEXP_V8_FLAGS } from '../../../base/text/java-regexp.ts';
 import { EngineError, openEngine } from '../../../engine/api.ts';
+import { boundBacktracking, saveCompileCache } from '../../../host/compiler.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import { systemMemory } from '../../../host/process-memory.ts';
 import { joinMemoryBudget } from '../../../host/thread-memory.ts';
@@ -52,9 +51,6 @@ const engine = await openEngine({
   spillTaken: () => files.takenBytes,
   allowedDirectories: settings.allowedDirectories,
 });
-// These flags have to be set before any pattern is compiled. Patterns that would take exponential
-// time are then matched by V8's linear engine.
-for (const flag of REGEXP_V8_FLAGS) setFlagsFromString(flag);
 registerFunctions(engine, (bytes) => {
   if (systemMemory.residentBytes() + bytes <= (ceiling[0] ?? 0)) return;
   throw new EngineError('out-of-memory', 'the process holds as much memory as it may');
@@ -142,4 +138,6 @@ async function end(run: number): Promise<void> {
 }
 
 port.on('message', (message: ToWorker) => void handle(message));
+saveCompileCache();
+boundBacktracking();
 send({ kind: 'ready' });
