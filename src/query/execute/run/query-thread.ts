@@ -11,6 +11,7 @@ import { ORDINAL_CACHE_BYTES_MAX, ORDINAL_CACHE_SHARE } from '../../../base/limi
 import { UNLOAD_DISK_BYTES_MAX, UNLOAD_DISK_SHARE_MAX } from '../../../base/limits/unload.ts';
 import { EngineError, openEngine } from '../../../engine/api.ts';
 import { boundBacktracking, saveCompileCache } from '../../../host/compiler.ts';
+import { collectGarbageAfter } from '../../../host/garbage-collection.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import { systemMemory } from '../../../host/process-memory.ts';
 import { joinMemoryBudget } from '../../../host/thread-memory.ts';
@@ -141,3 +142,5 @@ port.on('message', (message: ToWorker) => void handle(message));
 saveCompileCache();
 boundBacktracking();
 send({ kind: 'ready' });
+// Loading has nearly filled the initial heap, so the first query would pay for this collection.
+collectGarbageAfter(0);
