@@ -9,7 +9,7 @@
  *
  *     few rows, or more values than SQL could keep ────► always
  *     it reads by series, or very many columns ────────► never
- *     conditions on measures, sketches, large strings ─► if summaries or memory have most rows
+ *     filters, expressions, sketches, large strings ───► if summaries or memory have most rows
  *     otherwise ───────────────────────────────────────► until it finds too many groups
  *
  * In a cluster, the objects of a scan can be distributed over several processes:
@@ -204,9 +204,13 @@ export function scansFiles(
   if (readsBySeries(kernel) || columns > SCANNED_COLUMNS_MAX) return 'never';
   const favoursSql =
     kernel.rowFilters.length > 0 ||
-    kernel.aggregates.some(keepsValues) ||
+    kernel.aggregates.some((each) => keepsValues(each) || isComputed(each)) ||
     objects.some((object) => textBytesOf(columnsIn(object, measures)) > 0);
   return favoursSql && !looksUpTexts(kernel, objects) ? 'if-minor' : 'tentatively';
+}
+
+function isComputed(aggregate: ScanKernel['aggregates'][number]): boolean {
+  return 'column' in aggregate && aggregate.column.kind === 'computed';
 }
 
 /** Whether SQL holds all values in memory. It can spill the digests of distinct strings. */

@@ -27,7 +27,7 @@ const EVENTS: TileObject = { ...METRICS, summarySpanNanos: 0n };
 function kernelOf(kind: string, rowFilters: readonly object[] = []): ScanKernel {
   return {
     keys: [],
-    aggregates: [{ kind }],
+    aggregates: [{ kind, column: { kind: 'measure' } }],
     seriesFilters: [],
     rowFilters,
   } as unknown as ScanKernel;
@@ -59,6 +59,13 @@ test('SQL scans very many columns, and very large strings', () => {
   expect(scansFiles(kernelOf('avg'), [METRICS], { ...SCAN, measures }, LIMITS)).toBe('never');
   const logs = { ...EVENTS, largeColumns: [{ id: 4, textMib: 100 }] };
   expect(scansFiles(kernelOf('count'), [logs], SCAN, LIMITS)).toBe('never');
+});
+
+test('SQL evaluates expressions over many rows of uncached objects', () => {
+  const aggregates = [{ kind: 'sum', column: { kind: 'computed' } }];
+  const kernel = { ...kernelOf('sum'), aggregates } as unknown as ScanKernel;
+  expect(scansFiles(kernel, [METRICS], SCAN, LIMITS)).toBe('if-minor');
+  expect(scansFiles(kernel, [{ ...METRICS, rows: 3000 }], SCAN, LIMITS)).toBe('always');
 });
 
 test('a cached object with very short series is read from its file, unless rows are filtered', () => {
