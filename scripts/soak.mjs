@@ -84,7 +84,9 @@ async function runJob({ args: filters, settings: defaults, node: version }, seed
   const variables = settings.map((setting) => setting.join('=')).join(' ');
   const command = `${variables} ${relative(root, node)} node_modules/vitest/vitest.mjs run ${args.join(' ')}`;
   console.log(`soak: ${command}`);
-  const own = await runVitest(node, ['--maxWorkers=1', ...args], Object.fromEntries(settings));
+  // Unlike the flag --maxWorkers, the variable overrides the settings of projects.
+  const environment = { ...Object.fromEntries(settings), VITEST_MAX_WORKERS: '1' };
+  const own = await runVitest(node, args, environment);
   if (failuresOf(own).length > 0) report.push(`to reproduce a failure: ${command}`);
   files.push(...own);
 }
