@@ -175,6 +175,17 @@ describe('a server that refuses the login', () => {
     const server = await startServer({ greeting, onLogin: (__, raw) => end(raw) });
     expect(await refusalOf([server])).toMatch(/ rejected nats-user and nats-password: it closed/);
   });
+
+  test('is named when its acceptance of the certificate arrives late', async () => {
+    const server = await startServer({ greeting, onLogin: (socket) => void socket.end() });
+    const slowLink = await listen((client) => {
+      const inner = connect(Number(server.split(':')[1]), '127.0.0.1');
+      client.pipe(inner).on('error', () => {});
+      inner.on('data', (bytes) => setTimeout(() => client.write(bytes), LATE_MS));
+      inner.on('end', () => setTimeout(() => client.end(), LATE_MS));
+    });
+    expect(await refusalOf([slowLink])).toMatch(/ rejected nats-user and nats-password: it closed/);
+  });
 });
 
 test('a server that has no room for another client is told from one that refuses it', async () => {

@@ -143,6 +143,10 @@ class SecureTransport extends NodeTransport {
     super.setupHandlers();
     const { socket } = this;
     if (this.#step !== 'certificate') this.#step = 'login';
+    // On a slow link, the session ticket arrives after the wait for it has ended.
+    socket.once('session', () => {
+      this.#step = 'login';
+    });
     socket.once('data', (bytes) => {
       this.#response = String(bytes);
     });
