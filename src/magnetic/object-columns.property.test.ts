@@ -132,7 +132,7 @@ it('has the same values in every column, and in any range of rows', async () => 
     }),
     { numRuns: 12 },
   );
-}, 120_000);
+});
 
 it('has its footer parsed once if the summary cache has space for it', async () => {
   const path = `${bench.directory}/footer.parquet`;

@@ -142,7 +142,7 @@ test('an UPDATE is accepted exactly if a write of the resulting row is', async (
   });
   await fc.assert(property, { numRuns: 100 });
   expect(outcomes.size).toBe(2);
-}, 120_000);
+});
 
 test.each([
   ['n', "UPDATE iot.sensors SET n = 1 WHERE measure_name = 'MULTI'"],

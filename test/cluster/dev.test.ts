@@ -16,7 +16,7 @@ const START_MS_MAX = 110_000;
 let cluster: Tessera;
 beforeAll(async () => {
   cluster = await startTessera({ command: ['cluster', 'dev'], startMsMax: START_MS_MAX });
-}, 120_000);
+});
 afterAll(async () => await cluster?.dispose());
 
 const table = { DatabaseName: 'iot', TableName: 'heat' };

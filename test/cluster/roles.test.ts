@@ -56,9 +56,7 @@ async function restored(environment: Record<string, string>, ...at: readonly str
   return server;
 }
 
-test('roles divide the work, and added shards are used and backed up', {
-  timeout: 300_000,
-}, async () => {
+test('roles divide the work, and added shards are used and backed up', async () => {
   const { ingest, query, gateway, environment } = await startCell();
   await gateway.write.send(new CreateDatabaseCommand(TABLE));
   await gateway.write.send(new CreateTableCommand(TABLE));

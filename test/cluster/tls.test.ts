@@ -39,7 +39,7 @@ beforeAll(async () => {
   });
   gateway = await cluster.startGateway([...secure, ...trust]);
   stranger = await cluster.startGateway(['--zone', 'b']);
-}, 120_000);
+});
 afterAll(async () => {
   await cluster?.dispose();
   rmSync(directory, { recursive: true, force: true });

@@ -9,7 +9,7 @@ const { open } = serveConsole([
   { Time: `${Date.now()}`, Dimensions, MeasureName: 'flow', MeasureValue: '1' },
 ]);
 
-test('the tutorial gives the same results in the browser', { timeout: 300_000 }, async () => {
+test('the tutorial gives the same results in the browser', async () => {
   const page = await open();
   const drop = async (name: string, text: string, commands: string) => {
     await page.getByRole('link', { name: 'Tables' }).click();

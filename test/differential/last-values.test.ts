@@ -173,7 +173,7 @@ test('the newest rows are those of the reference after every kind of change', as
       expect(await table.explainWarm(LAST), step).toContain('last_value_cache');
   }
   database.world.clock.set(startMs + 2 * DAY_SECONDS * 1000);
-}, 120_000);
+});
 
 test('of series that are tied, all values come from the same row', async () => {
   const table = await new Table('tied').create();

@@ -80,7 +80,7 @@ describe('with samples', () => {
     ).toBe('NaN, -Infinity, ,true');
   });
 
-  test('markers follow their table', { timeout: 180_000 }, async () => {
+  test('markers follow their table', async () => {
     const expectIn = async (table: string, values = '1,NaN') =>
       expect(await ask('x[5m]', `moved/${table}`)).toBe(`{__name__=x} ${values}`);
     await client('moved/first').write([series({ __name__: 'x' }, 1, Number.NaN)]);

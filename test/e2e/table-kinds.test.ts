@@ -257,7 +257,7 @@ describe('round trips', () => {
     await expectCopy(format!, table!);
   });
 
-  test('through a backup', { timeout: 180_000 }, async () => {
+  test('through a backup', async () => {
     await cli('backup create @backup');
     await cli('backup restore @backup --database db --as restored');
     for (const table of [...TABLES, '"温度"']) await expectCopy('restored', table);

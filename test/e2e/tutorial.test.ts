@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { CommandFolder } from '../support/command-folder.ts';
 import { codeBlocks } from '../support/guide-blocks.ts';
 
-test('the tutorial shows what its commands print', { timeout: 300_000 }, async () => {
+test('the tutorial shows what its commands print', async () => {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
   await folder.start('npm start');

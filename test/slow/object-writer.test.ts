@@ -49,7 +49,7 @@ test('a table with the most labels and measures that are accepted', async () => 
   expect(canonical(await bench.rowsOf(schema, merged.objects))).toEqual(
     canonical([...rows.slice(0, 1000), ...upserts]),
   );
-}, 120_000);
+});
 
 test.each([
   ['unique measures', (at: number) => ({ d1: `h${at % 7}`, c6: `${at} `.padEnd(2000, 'x') })],
@@ -145,4 +145,4 @@ test('a row group holds a bounded amount of strings, however many columns share 
   );
   expect(Math.max(...sizes)).toBeLessThan(SEAL_PIECE_BYTES * 1.1);
   expect(objects[0]?.largeColumns).toHaveLength(19);
-}, 60_000);
+});

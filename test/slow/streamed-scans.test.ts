@@ -123,7 +123,7 @@ const JOIN =
 
 beforeAll(async () => {
   servers = await Promise.all(LIMITS.map(start));
-}, 120_000);
+});
 
 afterAll(async () => {
   for (const { server, temporary } of servers) {
@@ -187,7 +187,7 @@ test('corrections are deduplicated and then sealed', async () => {
   await same((server) => server.advance('1h'), 10);
   expect(await same((server) => server.metric('tessera_memory_rows'))).toBe(0);
   expect(await same(rows(TOTALS))).toEqual(corrected);
-}, 60_000);
+});
 
 test('rows are deleted, restored and updated', async () => {
   const before = await same(rows(TOTALS));
@@ -205,7 +205,7 @@ test('rows are deleted, restored and updated', async () => {
   await change("UPDATE $ SET x = 0.5 WHERE host = 'host-7'");
   await change("UPDATE $ SET host = 'renamed' WHERE host = 'host-8'");
   await same(rows(ALL));
-}, 60_000);
+});
 
 test('an Iceberg snapshot has all rows, and serves its files', async () => {
   const count = await same(async ({ server }) => {
@@ -226,4 +226,4 @@ test('an Iceberg snapshot has all rows, and serves its files', async () => {
     return rowCount(table);
   });
   expect(count).toBe(HOSTS * READINGS);
-}, 60_000);
+});

@@ -100,9 +100,7 @@ async function newWorld(): Promise<{
 const NAMES = Object.keys(VALUES);
 const FIRST: Line = { host: 'a', second: 13, fields: { d: '1.5', n: '7i', s: '"x"', o: 't' } };
 
-test('a point has the newest of each field, whenever its lines came', {
-  timeout: 120_000,
-}, async () => {
+test('a point has the newest of each field, whenever its lines came', async () => {
   const steps = fc.array(step, { minLength: 2, maxLength: 12 });
   await fc.assert(
     fc.asyncProperty(steps, async (all) => {

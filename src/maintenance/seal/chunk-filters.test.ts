@@ -32,7 +32,7 @@ beforeAll(async () => {
   }));
   const { objects } = await bench.seal(SCHEMA, { generations: [rows], pieceBytes: 2 ** 26 });
   events = objects[0]!;
-}, 120_000);
+});
 afterAll(() => bench.engine.close());
 
 const fileOf = ({ key }: TileObject): string => `'${bench.magnetic.path(key)}'`;
@@ -62,7 +62,7 @@ test('no value that a row group has is filtered out', async () => {
     expect(await groupsWith(events, 'state', stringOf(at))).toContain(group);
     expect(await groupsWith(events, 'count', integerOf(at))).toContain(group);
   }
-}, 60_000);
+});
 
 test('nearly all other values are filtered out', async () => {
   let falsePositives = 0;
@@ -71,7 +71,7 @@ test('nearly all other values are filtered out', async () => {
     falsePositives += (await groupsWith(events, 'count', integerOf(at))).length;
   }
   expect(falsePositives).toBeLessThan(3);
-}, 60_000);
+});
 
 test('a mutation keeps the filters of copied row groups, and builds those of the others', async () => {
   const named = { path: bench.magnetic.newStagingPath(), selection: 'others' } as const;
@@ -82,7 +82,7 @@ test('a mutation keeps the filters of copied row groups, and builds those of the
   expect(await groupsWith(objects[0]!, 'state', stringOf(130_000))).toEqual([]);
   const select = `SELECT time FROM rows WHERE c6 = ${textLiteral(stringOf(130_001))}`;
   expect(await bench.query(objects, LAYOUT, select)).toEqual([[130_001n]]);
-}, 60_000);
+});
 
 test.each<[string, (at: number) => PlainRow, Record<string, bigint>]>([
   ['gauges of metrics get no filter', (at) => ({ d1: 'h', c5: integerOf(at) >> 30n }), {}],
@@ -108,4 +108,4 @@ test('a filter that was halved for repeated values still has all of them', async
   for (let at = 0; at < GROUP_ROWS; at += 260) {
     expect(await groupsWith(objects[0]!, 'state', `v${at}`)).toEqual([0]);
   }
-}, 60_000);
+});

@@ -77,9 +77,7 @@ function standing(tiles: readonly (readonly ModelRow[])[]): ReadonlyMap<string, 
 /** Leaves out the version, which no longer matters once the counting row is known. */
 const textOf = (row: ModelRow): string => rowText({ ...row, version: 0n });
 
-test('each row appears once, in its newest version and with its amendments', {
-  timeout: 120_000,
-}, async () => {
+test('each row appears once, in its newest version and with its amendments', async () => {
   const tiles = fc.array(fc.array(run, { maxLength: 5 }), { minLength: 1, maxLength: 4 });
   await fc.assert(
     fc.asyncProperty(tiles, async (runs) => {

@@ -92,7 +92,7 @@ test('each left row is joined with the nearest right row, whatever WHERE says', 
     }),
     { numRuns: 200 },
   );
-}, 60_000);
+});
 
 const TABLES =
   "WITH a (k, t) AS (VALUES ('x', 1), ('x', 5)), b (k, t, v) AS (VALUES ('x', 1, 10), ('x', 4, 40))";

@@ -94,7 +94,7 @@ test('every series has every bin of the range, with the values of the method', a
     }),
     { numRuns: 100 },
   );
-}, 60_000);
+});
 
 const POINTS = `WITH p AS (SELECT from_nanoseconds(n) AS time, k, v
   FROM (VALUES (0, 'x', 10), (3, 'x', 20), (3, 'x', 21)) t (n, k, v))`;

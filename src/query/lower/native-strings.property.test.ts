@@ -97,7 +97,7 @@ test('regular expressions give the same results as in JavaScript', async () => {
     await expectSameRows(calls, subjects);
   }
   expect(compared).toBeGreaterThan(400);
-}, 60_000);
+});
 
 test.each([
   'a|[Aa]',

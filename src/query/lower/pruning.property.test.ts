@@ -121,7 +121,7 @@ function bag(rows: readonly (readonly unknown[])[]): readonly string[] {
   return rows.map((each) => each.map(String).join()).toSorted();
 }
 
-test('pruning by the scan plans changes no answer', { timeout: 120_000 }, async () => {
+test('pruning by the scan plans changes no answer', async () => {
   await fc.assert(
     fc.asyncProperty(queries, fc.array(row, { maxLength: 8 }), async (sql, rows) => {
       const query = lowered(sql);

@@ -80,7 +80,7 @@ function named(_: string, value: unknown): unknown {
   return `${value.constructor.name} ${Array.from(value as Int32Array).join(' ')}`;
 }
 
-test('the wire format of fragments matches its version number', { timeout: 120_000 }, async () => {
+test('the wire format of fragments matches its version number', async () => {
   const groups = await Promise.all(
     Object.entries(AGGREGATES).map(
       async ([kind, aggregate]) => `${kind}: ${JSON.stringify(await groupsOf(aggregate), named)}`,

@@ -5,7 +5,7 @@ import { scriptedCell } from './scripted-cell.ts';
 
 const DAYS = 40;
 
-test(`every bin is corrected once (seed ${testSeed})`, { timeout: 300_000 }, async () => {
+test(`every bin is corrected once (seed ${testSeed})`, async () => {
   const { random, time, run, one, pauseOne } = await scriptedCell();
   const keep = (days: number) => run(`ALTER TABLE sim.raw SET PROPERTIES retention = ${days}d`);
   const scenario = async () => {

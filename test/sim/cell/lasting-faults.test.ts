@@ -34,7 +34,7 @@ beforeEach(async () => {
   });
   await time.until(new TableClients(sdk).begin(), ANSWER_MS_MAX);
   expect(await statusOfQuery()).toBe(200);
-}, 60_000);
+});
 
 afterEach(async () => {
   cell.end();

@@ -9,7 +9,7 @@ const ROUNDS = 3;
 /** Cached objects would not be read through their series indexes. */
 const UNCACHED = '/*+ NO_FAST_PATHS(object_cache) */';
 
-test(`re-tiling loses and repeats no row (seed ${testSeed})`, { timeout: 300_000 }, async () => {
+test(`re-tiling loses and repeats no row (seed ${testSeed})`, async () => {
   const { random, time, sdk, run, one, pauseOne } = await scriptedCell();
   const scenario = async () => {
     await run('CREATE SCHEMA sim');
@@ -47,9 +47,7 @@ test(`re-tiling loses and repeats no row (seed ${testSeed})`, { timeout: 300_000
   expect(Number(read)).toBeLessThan(Number(all) / 2);
 });
 
-test(`late rows without a pause do not starve re-tiling (seed ${testSeed})`, {
-  timeout: 300_000,
-}, async () => {
+test(`late rows without a pause do not starve re-tiling (seed ${testSeed})`, async () => {
   const { time, sdk, run, one } = await scriptedCell();
   const tiles = 10;
   const at = (tile: number) => `bin(ago(5d), 1d) + ${tile}h`;

@@ -34,7 +34,7 @@ beforeEach(async () => {
   });
   clients = new TableClients(sdk);
   await within(clients.begin());
-}, 60_000);
+});
 
 afterEach(async () => {
   for (const process of joined.values()) process.kill();

@@ -51,7 +51,7 @@ const condition = fc
   )
   .map(([all, between]) => all.join(between));
 
-test('conditions choose the rows that SQL chooses', { timeout: 120_000 }, async () => {
+test('conditions choose the rows that SQL chooses', async () => {
   await fc.assert(
     fc.asyncProperty(
       data,

@@ -101,20 +101,18 @@ async function inLives<T>(
   );
 }
 
-test('groups and aggregates are the same', { timeout: 120_000 }, async () => {
+test('groups and aggregates are the same', async () => {
   await inLives(query, (world, each) => ways.expectSame(world, each));
 });
 
-test('many small parts have the groups of one', { timeout: 120_000 }, async () => {
+test('many small parts have the groups of one', async () => {
   const divided = fc.tuple(query, fc.integer({ min: 2, max: 9 }));
   await inLives(divided, (world, [each, threads]) =>
     ways.expectSameOfThreads(world, each, threads),
   );
 });
 
-test('objects that are not decoded are compared by the rows they share with others', {
-  timeout: 240_000,
-}, async () => {
+test('objects that are not decoded are compared by the rows they share with others', async () => {
   await inLives(query, async (world, each) => {
     const sql = textOf(each);
     const own = await ways.summedAnswer(world, sql);
@@ -122,16 +120,16 @@ test('objects that are not decoded are compared by the rows they share with othe
   });
 });
 
-test('results that need no SQL are in the same order', { timeout: 120_000 }, async () => {
+test('results that need no SQL are in the same order', async () => {
   await inLives(ordered, (world, sql) => ways.expectSameOrder(world, sql));
 });
 
-test('rows as they are are the same, and in the same order', { timeout: 120_000 }, async () => {
+test('rows as they are are the same, and in the same order', async () => {
   await inLives(rowQuery, (world, { sql, isOrdered }) =>
     isOrdered ? ways.expectSameOrder(world, sql) : ways.expectSameRows(world, sql),
   );
 });
 
-test('kernels inside of larger statements change no rows', { timeout: 120_000 }, async () => {
+test('kernels inside of larger statements change no rows', async () => {
   await inLives(fc.constantFrom(...AROUND), (world, sql) => ways.expectSameRows(world, sql));
 });

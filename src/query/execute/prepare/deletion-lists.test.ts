@@ -44,7 +44,7 @@ beforeAll(async () => {
   // Some of these rows were deleted with a higher version. Others lose to those that are there.
   const again = rowsOf({ from: 1000, until: 1010 });
   for (const world of [listed, without]) await write(world, again, 1);
-}, 120_000);
+});
 afterAll(() => ways.close());
 
 const bagOf = (answer: Awaited<ReturnType<BothWays['answer']>>) =>

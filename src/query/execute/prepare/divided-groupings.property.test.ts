@@ -124,7 +124,7 @@ const statement = fc
     return `SELECT ${list} FROM iot.sensors WHERE ${all} ${group}`;
   });
 
-test('groups made of smaller groups are those of SQL', { timeout: 120_000 }, async () => {
+test('groups made of smaller groups are those of SQL', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.record({ first: rows, upserts: changes }),

@@ -46,7 +46,7 @@ const STATEMENTS: readonly string[] = [
      GROUP BY host HAVING count(*) > 1`,
 ];
 
-test('rows that SQL never gets would have been left out', { timeout: 240_000 }, async () => {
+test('rows that SQL never gets would have been left out', async () => {
   await fc.assert(
     fc.asyncProperty(rows, async (all) => {
       const world = await newIngest();

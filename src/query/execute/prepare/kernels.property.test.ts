@@ -37,7 +37,7 @@ async function newWorld(first: readonly Row[], late: readonly Row[]): Promise<In
 
 const data = fc.record({ first: rows, upserts: changes, second: rows });
 
-test('a kernel and SQL give the same answers', { timeout: 120_000 }, async () => {
+test('a kernel and SQL give the same answers', async () => {
   await fc.assert(
     fc.asyncProperty(
       data,
@@ -53,7 +53,7 @@ test('a kernel and SQL give the same answers', { timeout: 120_000 }, async () =>
   );
 });
 
-test('a kernel over two tiles finds the groups that they share', { timeout: 120_000 }, async () => {
+test('a kernel over two tiles finds the groups that they share', async () => {
   await fc.assert(
     fc.asyncProperty(
       data,
@@ -78,7 +78,7 @@ test('a kernel over two tiles finds the groups that they share', { timeout: 120_
   );
 });
 
-test('a kernel over decoded objects gives the same answers', { timeout: 120_000 }, async () => {
+test('a kernel over decoded objects gives the same answers', async () => {
   await fc.assert(
     fc.asyncProperty(
       data,
@@ -96,9 +96,7 @@ test('a kernel over decoded objects gives the same answers', { timeout: 120_000 
   );
 });
 
-test('groups made of parts of the rows, merged, are those of all', {
-  timeout: 120_000,
-}, async () => {
+test('groups made of parts of the rows, merged, are those of all', async () => {
   await fc.assert(
     fc.asyncProperty(
       data,

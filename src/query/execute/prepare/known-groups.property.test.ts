@@ -29,7 +29,7 @@ const statement = fc
 /** The rows of three periods: two are objects, the last is in memory, and some of it comes late. */
 const life = fc.record({ periods: fc.tuple(rows, rows, rows), late: rows });
 
-test('numbers of rows and their times are those of the rows', { timeout: 120_000 }, async () => {
+test('numbers of rows and their times are those of the rows', async () => {
   await fc.assert(
     fc.asyncProperty(
       life,

@@ -50,7 +50,7 @@ const statement = fc
       FROM iot.sensors WHERE ${["host <> 'none'", ...conditions].join(' AND ')})${later}${group}`;
   });
 
-test('a kernel finds the same previous rows as SQL', { timeout: 120_000 }, async () => {
+test('a kernel finds the same previous rows as SQL', async () => {
   const statements = fc.array(statement, { minLength: 8, maxLength: 8 });
   await fc.assert(
     fc.asyncProperty(rows, statements, async (all, asked) => {

@@ -45,7 +45,7 @@ beforeAll(async () => {
     if (object === 0) await ways.thin(world, "d0 = 'b'");
   }
   await write(world, [{ ...rowsOf(9)[0]!, cells: [{ Name: 'd', Type: 'DOUBLE', Value: '0' }] }], 2);
-}, 60_000);
+});
 afterAll(() => ways.close());
 
 const statements = fc
@@ -74,4 +74,4 @@ test('top-N over objects returns the rows of the reference mode', async () => {
     }),
     { numRuns: 100 },
   );
-}, 120_000);
+});

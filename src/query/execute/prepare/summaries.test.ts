@@ -30,7 +30,7 @@ beforeAll(async () => {
   await ways.seal(world);
   // The newest row is in memory.
   await write(world, [{ ...FIRST, host: 'a', second: 4003 }], 1);
-}, 120_000);
+});
 afterAll(() => ways.close());
 
 const BINS = ['bin(time, 1h)', 'bin(time, 3h)', "date_trunc('day', time)"];
@@ -101,7 +101,7 @@ test('the summary of a decoded object answers, too', async () => {
   expect(await isSummed('max_by(d, time), max(time)')).toBe(true);
   expect(await isSummed('count(DISTINCT region)')).toBe(true);
   expect(await isSummed('stddev(d)')).toBe(false);
-}, 120_000);
+});
 
 test('hot rows leave an object to its summary if none of them can replace one of its rows', async () => {
   const loaded = await newIngest();
@@ -124,7 +124,7 @@ test('hot rows leave an object to its summary if none of them can replace one of
   // One row that is in the object already.
   await write(loaded, of('a').slice(1000, 1001), 2);
   await expectPlan('1 tiles merged by version');
-}, 120_000);
+});
 
 const statementOf = (bins: readonly string[], aggregates: readonly string[]) =>
   fc
@@ -163,7 +163,7 @@ test('little of an object is extracted for one statement, with the same answer',
     }),
     { numRuns: 30 },
   );
-}, 120_000);
+});
 
 test('random statements have the same answers, with late and replaced rows', async () => {
   const late = [-3000, -2500, -100].map((second): Row => ({ ...FIRST, host: 'b', second }));
@@ -177,4 +177,4 @@ test('random statements have the same answers, with late and replaced rows', asy
     }),
     { numRuns: 60 },
   );
-}, 120_000);
+});

@@ -87,7 +87,7 @@ const STATEMENTS = [
   ]),
 ];
 
-test('scans evaluate functions of strings as SQL does', { timeout: 240_000 }, async () => {
+test('scans evaluate functions of strings as SQL does', async () => {
   await fc.assert(
     fc.asyncProperty(rows, async (all) => {
       const world = await newIngest();
