@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { accessOf } from '../../../test/support/access-of.ts';
 import { compressed, request2Of, requestOf } from '../../../test/support/messages.ts';
 import { newIngest } from '../../../test/support/new-ingest.ts';
@@ -7,7 +7,9 @@ import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
 import { NO_QUERIES } from '../../../test/support/no-queries.ts';
 import { exportOf, gauge } from '../../../test/support/otlp.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { systemClock } from '../../host/clock.ts';
 import { createRegistry } from '../../host/metrics.ts';
+import { systemTimers } from '../../host/timers.ts';
 import { endpointMetrics } from './metrics.ts';
 import { ProtocolEndpoints } from './protocol-endpoints.ts';
 
@@ -134,6 +136,10 @@ describe('line protocol', () => {
 
   test('of many lines is stored whole', async () => {
     const world = await opened();
+    // Time stands still, or a slow machine would throttle the request that waits for the other.
+    vi.spyOn(systemClock, 'elapsedMs').mockReturnValue(systemClock.elapsedMs());
+    vi.spyOn(systemTimers, 'after').mockReturnValue(() => {});
+    onTestFinished(() => void vi.restoreAllMocks());
     const at = nowS(world);
     const lines = Array.from(
       { length: 4567 },
