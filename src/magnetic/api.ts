@@ -45,7 +45,7 @@ export {
   writeMicroTimes,
 } from './micro-times.ts';
 export type { StoredFile } from './object-checks.ts';
-export { type ChunkLocation, ObjectColumns, type RowGroup } from './object-columns.ts';
+export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
 export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
 export {

@@ -11,6 +11,7 @@ import {
   writeObject,
 } from '../../test/support/objects.ts';
 import { assertDefined } from '../base/assert.ts';
+import { footerOf, hasValues, pagesOf } from '../codecs/parquet/api.ts';
 import { readRows, type VectorValue, type VectorView } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { ObjectColumns, objectsRelation, SummaryCache } from './api.ts';
@@ -99,6 +100,31 @@ async function differenceInRanges(
   });
 }
 
+/** Compares the locations of the chunks with the footer as hyparquet parses it. */
+async function expectSameLocations(path: string): Promise<void> {
+  const { schema, row_groups: groups } = await footerOf(nodeDisk, path);
+  const isExact = (value: unknown) =>
+    typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Number.isFinite(value);
+  const expected = groups.map(({ columns: chunks }) =>
+    chunks.map(({ meta_data: chunk }, at) => {
+      const bounds = [chunk.statistics?.min_value, chunk.statistics?.max_value];
+      const { bloom_filter_offset: offset, bloom_filter_length: length } = chunk;
+      const location = {
+        type: chunk.type,
+        codec: chunk.codec,
+        ...pagesOf(chunk),
+        uncompressedBytes: Number(chunk.total_uncompressed_size),
+        hasValues: hasValues(chunk),
+        bounds: bounds.every(isExact) ? bounds.map(Number) : undefined,
+        bloomFilter: length && { offset: Number(offset), length },
+      };
+      return [schema[at + 1].field_id, location];
+    }),
+  );
+  const found = await ObjectColumns.with(nodeDisk, path, async (file) => file.groups);
+  expect(found.map((group) => [...group.columns])).toEqual(expected);
+}
+
 it('has the same values in every column, and in any range of rows', async () => {
   const share = fc.nat(1000).map((thousandths) => thousandths / 1000);
   const random = fc.record({
@@ -121,6 +147,7 @@ it('has the same values in every column, and in any range of rows', async () => 
       await writeObject(bench.engine, plan);
       const read = objectsRelation({ objects: [{ path, rows }], columns: heldBy(LAYOUT) });
       const expected = await readRows(bench.engine, assertDefined(read, 'a relation'));
+      await expectSameLocations(path);
       const found = await columnsOf(path);
       expect(found.length).toBe(rows);
       const differing = found.findIndex((row, at) => {

@@ -3,42 +3,21 @@
  *
  *     footer ─► where the pages of each column are ─► decompressed ─► decoded (codecs/parquet)
  */
-import { type ColumnMetaData, parquetMetadata } from 'hyparquet';
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import {
   type DecodedChunk,
   type Decompress,
   decodeChunk,
-  hasValues,
-  pagesOf,
   ROW_BYTES,
+  type RowGroup,
   type RowRange,
+  readRowGroups,
   readTail,
   zstdDecoder,
 } from '../codecs/parquet/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
 import { type ColumnContent, objectColumn } from './object-layout.ts';
-
-export interface RowGroup {
-  /** Its rows among those of the object. */
-  readonly from: number;
-  readonly until: number;
-  /** Its columns by their field ids. */
-  readonly columns: ReadonlyMap<number, ChunkLocation>;
-}
-
-/** The part of a column chunk's metadata that is kept, because an object can have many thousands. */
-export interface ChunkLocation extends Pick<ColumnMetaData, 'type' | 'codec'> {
-  readonly offset: number;
-  readonly bytes: number;
-  readonly uncompressedBytes: number;
-  /** False if all values are NULL. */
-  readonly hasValues: boolean;
-  /** The smallest and the largest value, if doubles hold them exactly. A chunk with NaN has none. */
-  readonly bounds: readonly [number, number] | undefined;
-  readonly bloomFilter: { readonly offset: number; readonly length: number } | undefined;
-}
 
 /**
  * A decode buffer that no open object is using. It is reused because touching fresh memory takes as
@@ -135,40 +114,5 @@ export class ObjectColumns {
 async function readGroups(file: DiskFile): Promise<readonly RowGroup[]> {
   const tail = await readTail(file);
   const footer = await tail.bytes(tail.footerAt, (await file.size()) - tail.footerAt);
-  const { schema, row_groups: groups } = parquetMetadata(footer, { geoparquet: false });
-  const ids = schema.filter(({ type }) => type !== undefined).map(({ field_id: id }) => id);
-  let rows = 0;
-  return groups.map(({ num_rows: count, columns }) => {
-    const from = rows;
-    rows += Number(count);
-    const byId = columns.flatMap(({ meta_data: column }, at) =>
-      column === undefined
-        ? []
-        : [[assertDefined(ids[at], 'a field id'), locationOf(column)] as const],
-    );
-    return { from, until: rows, columns: new Map(byId) };
-  });
-}
-
-function locationOf(column: ColumnMetaData): ChunkLocation {
-  const { type, codec, total_uncompressed_size: uncompressedBytes } = column;
-  const { offset, bytes } = pagesOf(column);
-  const { bloom_filter_offset: filterAt, bloom_filter_length: length } = column;
-  return {
-    type,
-    codec,
-    offset,
-    bytes,
-    uncompressedBytes: Number(uncompressedBytes),
-    hasValues: hasValues(column),
-    bounds: boundsOf(column),
-    bloomFilter: filterAt && length ? { offset: Number(filterAt), length } : undefined,
-  };
-}
-
-function boundsOf({ statistics }: ColumnMetaData): ChunkLocation['bounds'] {
-  const { min_value: min, max_value: max } = statistics ?? {};
-  const isExact = (value: unknown): boolean =>
-    typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Number.isFinite(value);
-  return isExact(min) && isExact(max) ? [Number(min), Number(max)] : undefined;
+  return readRowGroups(footer);
 }

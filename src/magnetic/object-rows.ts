@@ -9,11 +9,18 @@ import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { STREAMED_BATCH_BYTES } from '../base/limits/store.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import { decodeChunk, footerOf, pagesOf, ROW_BYTES, zstdDecoder } from '../codecs/parquet/api.ts';
+import {
+  decodeChunk,
+  footerOf,
+  pagesOf,
+  ROW_BYTES,
+  type RowGroup,
+  zstdDecoder,
+} from '../codecs/parquet/api.ts';
 import { type EncodedTexts, type VectorView, viewOf } from '../engine/api.ts';
 import { type Disk, readWhole } from '../host/disk.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
-import { ObjectColumns, type RowGroup } from './object-columns.ts';
+import { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent, KeyColumn } from './object-layout.ts';
 import type { ReadableObject } from './read-objects.ts';
 

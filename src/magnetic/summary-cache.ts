@@ -15,10 +15,11 @@
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../base/arithmetic.ts';
 import { ALL_TIMES } from '../base/types.ts';
+import type { RowGroup } from '../codecs/parquet/api.ts';
 import { CacheCounts } from '../host/cache-counts.ts';
 import type { Disk } from '../host/disk.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
-import { ObjectColumns, type RowGroup } from './object-columns.ts';
+import { ObjectColumns } from './object-columns.ts';
 import { type ObjectSummary, readSummary } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
 

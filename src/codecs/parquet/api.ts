@@ -21,6 +21,7 @@ export {
 } from './footer.ts';
 export { uniteBytes } from './packed-integers.ts';
 export { readPageHeader } from './page-header.ts';
+export { type ChunkLocation, type RowGroup, readRowGroups } from './row-groups.ts';
 export { ParquetFooter } from './streaming/footer-writer.ts';
 export { Int96Values, type PageValues, PlainValues, TextValues } from './streaming/page-values.ts';
 export { RowGroupWriter } from './streaming/row-group-writer.ts';

@@ -10,7 +10,7 @@
  */
 import type { Encoding } from 'hyparquet';
 import { AssertionError, assert, assertDefined } from '../../base/assert.ts';
-import { INTEGERS, STRUCTURE, ThriftReader } from './thrift-reader.ts';
+import { isInteger, STRUCTURE, ThriftReader } from './thrift-reader.ts';
 
 export interface PageHeader {
   /** Length of the page without compression. */
@@ -48,7 +48,7 @@ export function readPageHeader(bytes: Uint8Array, from: number): PageHeader {
     if (type === STRUCTURE && (id === DATA_PAGE || id === DICTIONARY_PAGE)) {
       kind = id === DATA_PAGE ? 'data' : 'dictionary';
       page = reader.integers();
-    } else if (INTEGERS.includes(type)) found.set(id, reader.integer());
+    } else if (isInteger(type)) found.set(id, reader.integer());
     else reader.skip(type);
   });
   return {

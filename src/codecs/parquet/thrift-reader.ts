@@ -12,12 +12,18 @@ import { THRIFT_DEPTH_MAX } from '../../base/limits/formats.ts';
 
 const [BYTE, DOUBLE, BINARY, LIST, SET, MAP] = [3, 7, 8, 9, 10, 11] as const;
 export const STRUCTURE = 12;
-/** The types of integers with 16, 32 and 64 bits. */
-export const INTEGERS = [4, 5, 6];
 /** A varint of 64 bits has at most this many bytes. */
 const VARINT_BYTES = 10;
-/** The types of `true` and `false`, which have no value besides. */
-const BOOLEANS = [1, 2];
+
+/** Whether this is the type of integers with 16, 32 or 64 bits. */
+export function isInteger(type: number): boolean {
+  return type >= 4 && type <= 6;
+}
+
+/** `true` and `false` are types, and have no value besides. */
+function isBoolean(type: number): boolean {
+  return type === 1 || type === 2;
+}
 
 export class ThriftReader {
   readonly #bytes: Uint8Array;
@@ -42,11 +48,18 @@ export class ThriftReader {
     }
   }
 
+  /** Calls back for each element of a list, which has to read or to skip it. */
+  list(read: (at: number, type: number) => void): void {
+    const head = this.#byte();
+    const length = head >> 4 === 15 ? this.#varint() : head >> 4;
+    for (let at = 0; at < length; at++) read(at, head & 15);
+  }
+
   /** Reads a structure, and returns those of its fields that are integers. */
   integers(): Map<number, number> {
     const found = new Map<number, number>();
     this.fields((id, type) => {
-      if (INTEGERS.includes(type)) found.set(id, this.integer());
+      if (isInteger(type)) found.set(id, this.integer());
       else this.skip(type);
     });
     return found;
@@ -58,22 +71,29 @@ export class ThriftReader {
   }
 
   skip(type: number): void {
-    if (BOOLEANS.includes(type)) return;
+    if (isBoolean(type)) return;
     if (type === BYTE) this.#advance(1);
     else if (type === DOUBLE) this.#advance(8);
-    else if (type === BINARY) this.#advance(this.#varint());
-    else if (INTEGERS.includes(type)) this.#varint();
+    else if (type === BINARY) this.skipBinary();
+    else if (isInteger(type)) this.#varint();
     else this.#skipContainer(type);
+  }
+
+  /** Returns the length of the value, which ends at `at`. */
+  skipBinary(): number {
+    const length = this.#varint();
+    this.#advance(length);
+    return length;
   }
 
   #skipContainer(type: number): void {
     this.#depth++;
     if (this.#depth > THRIFT_DEPTH_MAX) throw this.#errorOf('is nested too deeply');
-    if (type === LIST || type === SET) this.#skipList();
+    if (type === LIST || type === SET) this.list(this.#skipListed);
     else if (type === MAP) this.#skipMap();
     else {
       if (type !== STRUCTURE) throw this.#errorOf(`has a field of the unknown type ${type}`);
-      this.fields((_, own) => this.skip(own));
+      this.fields(this.#skipField);
     }
     this.#depth--;
   }
@@ -83,11 +103,8 @@ export class ThriftReader {
     if (this.at > this.#bytes.length) throw this.#errorOf('is truncated');
   }
 
-  #skipList(): void {
-    const head = this.#byte();
-    const length = head >> 4 === 15 ? this.#varint() : head >> 4;
-    for (let i = 0; i < length; i++) this.#skipElement(head & 15);
-  }
+  readonly #skipListed = (_at: number, type: number): void => this.#skipElement(type);
+  readonly #skipField = (_id: number, type: number): void => this.skip(type);
 
   #skipMap(): void {
     const length = this.#varint();
@@ -100,16 +117,16 @@ export class ThriftReader {
 
   /** A boolean in a list takes a byte. */
   #skipElement(type: number): void {
-    this.skip(BOOLEANS.includes(type) ? BYTE : type);
+    this.skip(isBoolean(type) ? BYTE : type);
   }
 
   /** Numbers of more than 53 bits are only skipped. */
   #varint(): number {
     let value = 0;
-    for (let length = 0; ; length++) {
+    for (let length = 0, scale = 1; ; length++, scale *= 128) {
       if (length === VARINT_BYTES) throw this.#errorOf('has a varint of more than 64 bits');
       const byte = this.#byte();
-      value += (byte & 0x7f) * 128 ** length;
+      value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
     }
   }

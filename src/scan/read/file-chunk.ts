@@ -1,12 +1,12 @@
 /** Reads and decodes the values of one column in one row group of a file. */
 import {
+  type ChunkLocation,
   type Decompress,
   decodeChunk,
   ROW_BYTES,
   type RowRange,
 } from '../../codecs/parquet/api.ts';
 import type { BlockingFile } from '../../host/blocking-file.ts';
-import type { ChunkLocation } from '../../magnetic/api.ts';
 import type { ColumnChunk, ColumnDictionary, VectorCells } from '../kernel/rows/open-tile.ts';
 import { NO_BYTES, NO_DICTIONARY } from '../kernel/rows/stored-cells.ts';
 

@@ -8,9 +8,9 @@
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
-import { type RowRange, zstdDecoder } from '../../codecs/parquet/api.ts';
+import { type RowGroup, type RowRange, zstdDecoder } from '../../codecs/parquet/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import { type RowGroup, SummaryCache } from '../../magnetic/api.ts';
+import { SummaryCache } from '../../magnetic/api.ts';
 import { extractOf } from '../decode-object.ts';
 import { rangesIn, withoutDeletedRows } from '../deletion-list.ts';
 import type { ObjectSource } from '../fragment/fragment.ts';

@@ -3,9 +3,14 @@
  * the column cache or else from the file, when an operator first asks for it. A row group in which
  * no row passes a filter therefore costs only that filter's column.
  */
-import { type Decompress, mayContain, type RowRange } from '../../codecs/parquet/api.ts';
+import {
+  type ChunkLocation,
+  type Decompress,
+  mayContain,
+  type RowGroup,
+  type RowRange,
+} from '../../codecs/parquet/api.ts';
 import { BlockingFile } from '../../host/blocking-file.ts';
-import type { ChunkLocation, RowGroup } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
 import { PackedChunk } from '../column-cache/packed-chunk.ts';
 import { PackedTexts } from '../column-cache/packed-texts.ts';
