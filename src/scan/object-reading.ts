@@ -141,8 +141,7 @@ export function searchesObjects(
   // The columns of a result are decoded one at a time.
   const fits = (object: TileObject): boolean =>
     columnsIn(object, measures).every(
-      ({ textBytes = 0 }) =>
-        textBytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / object.rows) <= textBytesMax,
+      ({ textBytes = 0 }) => textBytes * rowGroupShare(object) <= textBytesMax,
     );
   const { filtered } = columnsRead({ keys: [], aggregates: [], rowFilters });
   if (Math.min(filtered, measures.length) > SCANNED_COLUMNS_MAX || !objects.every(fits))
@@ -164,6 +163,12 @@ function countsTexts(aggregate: ScanKernel['aggregates'][number]): boolean {
   return aggregate.column.kind === 'measure' && aggregate.column.type === 'varchar';
 }
 
+/** Estimates the share of an object in one row group, which ends early if it has many strings. */
+function rowGroupShare({ rows, largeColumns = [] }: Pick<TileObject, 'rows' | 'largeColumns'>) {
+  const textBytes = sumOf(largeColumns, ({ textMib = 0 }) => textMib * 2 ** 20);
+  return Math.min(1, OBJECT_ROW_GROUP_ROWS / rows, SEAL_PIECE_BYTES / textBytes);
+}
+
 /** Estimates the memory in which one thread of the engine reads these measures of an object. */
 export function rowGroupBytes(object: TileObject, columns: CachedObject['columns']): number {
   const { rows, bytes } = object.base ?? object;
@@ -171,8 +176,9 @@ export function rowGroupBytes(object: TileObject, columns: CachedObject['columns
   const others = (bytes * (1 + read.length)) / (1 + object.columns.length);
   // The sizes of large measures are those before compression, which only half of the copies have.
   const isKnown = isDecodable(object, read, Number.MAX_VALUE);
-  const columnBytes = isKnown ? Math.min(bytes, Math.max(others, textBytesOf(read) / 2)) : bytes;
-  const groupBytes = columnBytes * Math.min(1, OBJECT_ROW_GROUP_ROWS / rows);
+  const groupBytes = isKnown
+    ? Math.max(others, textBytesOf(read) / 2) * rowGroupShare({ ...object, rows })
+    : bytes * rowGroupShare({ rows });
   return Math.min(groupBytes, SEAL_PIECE_BYTES) * PAGE_COPIES;
 }
 

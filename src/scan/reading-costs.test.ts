@@ -4,7 +4,7 @@ import type { Nanos } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import { hasShortSeries, isQuickerAsFile, scansFiles } from './object-reading.ts';
+import { hasShortSeries, isQuickerAsFile, rowGroupBytes, scansFiles, searchesObjects } from './object-reading.ts';
 import { SIZE_THRESHOLDS } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
 
@@ -59,6 +59,22 @@ test('SQL scans very many columns, and very large strings', () => {
   expect(scansFiles(kernelOf('avg'), [METRICS], { ...SCAN, measures }, LIMITS)).toBe('never');
   const logs = { ...EVENTS, largeColumns: [{ id: 4, textMib: 100 }] };
   expect(scansFiles(kernelOf('count'), [logs], SCAN, LIMITS)).toBe('never');
+});
+
+test('the strings of other columns make the row groups of a column smaller', () => {
+  const measures = [{ id: 4, type: 'varchar' }] as const;
+  const withTexts = (...sizes: number[]): TileObject => ({
+    ...EVENTS,
+    columns: sizes.map((_, at) => 4 + at),
+    largeColumns: sizes.map((textMib, at) => ({ id: 4 + at, textMib })),
+  });
+  const objects = [withTexts(120), withTexts(120, 240)];
+  expect(objects.map((object) => rowGroupBytes(object, measures) / 2 ** 20)).toEqual([24, 8]);
+  const filters = { time: {}, seriesFilters: [], rowFilters: [] };
+  const top = { column: { kind: 'time' }, count: 1, descending: true, nullsFirst: false } as const;
+  const limits = { measures, textBytesMax: 8 * 2 ** 20 };
+  const verdicts = objects.map((object) => searchesObjects({ filters, top }, [object], limits));
+  expect(verdicts).toEqual(['never', 'always']);
 });
 
 test('SQL evaluates expressions over many rows of uncached objects', () => {
