@@ -106,7 +106,8 @@ async function expectSameLocations(path: string): Promise<void> {
   const isExact = (value: unknown) =>
     typeof value === 'bigint' ? Number.isSafeInteger(Number(value)) : Number.isFinite(value);
   const expected = groups.map(({ columns: chunks }) =>
-    chunks.map(({ meta_data: chunk }, at) => {
+    chunks.map(({ meta_data: metadata }, at) => {
+      const chunk = assertDefined(metadata, 'metadata');
       const bounds = [chunk.statistics?.min_value, chunk.statistics?.max_value];
       const { bloom_filter_offset: offset, bloom_filter_length: length } = chunk;
       const location = {
@@ -118,7 +119,7 @@ async function expectSameLocations(path: string): Promise<void> {
         bounds: bounds.every(isExact) ? bounds.map(Number) : undefined,
         bloomFilter: length && { offset: Number(offset), length },
       };
-      return [schema[at + 1].field_id, location];
+      return [schema[at + 1]?.field_id, location];
     }),
   );
   const found = await ObjectColumns.with(nodeDisk, path, async (file) => file.groups);
