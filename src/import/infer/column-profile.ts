@@ -13,7 +13,7 @@ import { CLOCK, MAYBE_TIME } from '../time/time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from '../time/time-text.ts';
 import { ZoneCells } from '../time/zone-cells.ts';
 import { DistinctCount } from './distinct-count.ts';
-import { mayLackDigits, readNumber, shortDecimal, toInteger } from './number-text.ts';
+import { mayLackDigits, readNumber, shortDecimal, shortInteger, toInteger } from './number-text.ts';
 import { type Quantity, splitQuantity } from './quantity-text.ts';
 
 /** Strings that mean a missing value in any column. The import guide lists all such markers. */
@@ -28,7 +28,6 @@ const MISSING_MARK = /^-9{2,}(?:[.,][09]+)?$/;
 const BOOLEAN = /^(?:true|false|wahr|falsch)$/i;
 const NAN = /^nan$/i;
 const INFINITE = /^[-+]?inf(?:inity)?$/i;
-const SHORT_INTEGER = /^(?:0|[1-9][0-9]{0,14})$/;
 /** A number whose point can only be a decimal point. */
 const DECIMAL = /^-?(?:0\.[0-9]{1,15}|[1-9][0-9]*\.(?:[0-9]{1,2}|[0-9]{4,15}))$/;
 /** A number whose point would be a thousands separator if the decimal mark were a comma. */
@@ -157,6 +156,8 @@ export class ColumnProfile {
   /** A cache of values known to be strings, each with its number and unit if it has them. */
   readonly #plainTexts = new Map<string, Quantity | null>();
   #last = Number.NaN;
+  /** The rows of a fleet often share their timestamp. */
+  #lastTime: { readonly text: string; readonly time: WallClockTime } | undefined;
   /** Whether a further fraction is no evidence for a decimal mark, and none against a type. */
   #hasOnlyRange = false;
   /**
@@ -202,15 +203,33 @@ export class ColumnProfile {
     return true;
   }
 
+  /** The most common kinds of cell come first. They exclude each other. */
   #addText(text: string, line: number): void {
     this.shown = undefined;
-    if (isMissing(text)) {
-      countIn(this.markers, text.toLowerCase(), text, line);
+    const integer = shortInteger(text);
+    if (integer >= 0) {
+      this.#addInteger(integer, text, line);
       return;
     }
+    const known = this.text === undefined ? undefined : this.#plainTexts.get(text);
+    if (known !== undefined) {
+      this.filled++;
+      this.#takeText(text, line, known);
+    } else if (text === this.#lastTime?.text) {
+      this.filled++;
+      this.#takeTime(this.#lastTime.time, text, line);
+    } else if (isMissing(text)) countIn(this.markers, text.toLowerCase(), text, line);
+    else this.#addNew(text, line);
+  }
+
+  #count(text: string, line: number): void {
     this.filled++;
     this.first ??= { line, text };
     if (text.length > this.longest) this.longest = text.length;
+  }
+
+  #addNew(text: string, line: number): void {
+    this.#count(text, line);
     if (text.length < 20 && DECIMAL.test(text)) {
       this.numbers['.']++;
       this.marks['.'] ??= { line, text };
@@ -223,18 +242,11 @@ export class ColumnProfile {
       return;
     }
     this.#distinct.add(text);
-    if (SHORT_INTEGER.test(text)) {
-      this.#addInteger(text, line);
-      return;
-    }
     const time = readPlainTime(text);
     if (time !== undefined) {
-      this.#takeTime(time, { line, text });
-      return;
-    }
-    const cached = this.#plainTexts.get(text);
-    if (cached !== undefined) this.#takeText(text, line, cached);
-    else if (EITHER.test(text)) this.#addEither({ line, text });
+      this.#lastTime = { text, time };
+      this.#takeTime(time, text, line);
+    } else if (EITHER.test(text)) this.#addEither({ line, text });
     else if (!this.#addNumber(text, line) && !this.#addOther(text, line)) {
       this.text ??= { line, text };
       const quantity = splitQuantity(text) ?? null;
@@ -261,12 +273,13 @@ export class ColumnProfile {
     this.#widen(Number(cell.text), cell.text, cell.line);
   }
 
-  #addInteger(text: string, line: number): void {
+  #addInteger(value: number, text: string, line: number): void {
+    this.#count(text, line);
+    this.#distinct.add(text);
     this.numbers['.']++;
     this.numbers[',']++;
     this.integers['.']++;
     this.integers[',']++;
-    const value = Number(text);
     if (value > this.largestPlain) this.largestPlain = value;
     if (value === this.#last + 1) this.steps++;
     this.#last = value;
@@ -348,15 +361,15 @@ export class ColumnProfile {
   #addTime(text: string, line: number): boolean {
     const read = readWallClockTime(text, this.orders.add(text, line));
     if ('fault' in read) return false;
-    this.#takeTime(read, { line, text });
+    this.#takeTime(read, text, line);
     return true;
   }
 
-  #takeTime({ isDay, offset, seconds }: WallClockTime, cell: SampleCell): void {
+  #takeTime({ isDay, offset, seconds }: WallClockTime, text: string, line: number): void {
     this.times++;
     if (isDay) this.days++;
     if (offset !== undefined) return;
     this.shown = seconds;
-    this.zoneless ??= cell;
+    this.zoneless ??= { line, text };
   }
 }

@@ -1,6 +1,6 @@
 /** Numbers as people and spreadsheets write them. */
 import { expect, test } from 'vitest';
-import { readNumber, toInteger } from './number-text.ts';
+import { readNumber, shortInteger, toInteger } from './number-text.ts';
 
 test.each([
   ['1234.5', '1234.5', undefined],
@@ -41,4 +41,10 @@ test('integers have 64 bits, and no fraction but zero', () => {
     undefined,
     '-9223372036854775808',
   ]);
+});
+
+test('a short integer has up to 15 digits, and nothing that its value would not show', () => {
+  expect(['0', '7', '120', '999999999999999'].map(shortInteger)).toEqual([0, 7, 120, 1e15 - 1]);
+  for (const text of ['', '07', '-7', '+7', '7.0', '1e3', '7 ', '1:', '1000000000000000'])
+    expect(shortInteger(text), text).toBe(-1);
 });

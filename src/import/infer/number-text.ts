@@ -82,6 +82,20 @@ export function shortDecimal(text: string): number {
   return isCertain && scale > 1 ? (first === 0 ? digits : -digits) / scale : Number.NaN;
 }
 
+/** Returns the value of up to 15 digits without a sign or a leading zero, and otherwise -1. */
+export function shortInteger(text: string): number {
+  const { length } = text;
+  if (length === 0 || length > EXACT_DIGITS || (length > 1 && text.charCodeAt(0) === ZERO))
+    return -1;
+  let value = 0;
+  for (let at = 0; at < length; at++) {
+    const digit = text.charCodeAt(at) - ZERO;
+    if (digit < 0 || digit > 9) return -1;
+    value = 10 * value + digit;
+  }
+  return value;
+}
+
 /** Whether a number has an exponent and so few digits that a spreadsheet may have truncated it. */
 export function mayLackDigits(text: string): boolean {
   const [mantissa = '', exponent] = text.split(/[eE]/);

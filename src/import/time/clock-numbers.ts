@@ -24,9 +24,8 @@ export class ClockNumbers {
       this.isOpen = false;
       return;
     }
-    const [whole = '', fraction] = text.split(/[.,]/);
-    if (fraction === undefined) {
-      if (whole.length > 1 && whole.startsWith('0')) this.padded = whole.length;
+    if (!text.includes('.') && !text.includes(',')) {
+      if (text.length > 1 && text.startsWith('0')) this.padded = text.length;
       if (value <= 2400 && value % 100 < 60) this.pairs++;
       if (value <= 240_000 && value % 100 < 60 && Math.floor(value / 100) % 100 < 60) {
         this.triples++;
@@ -35,6 +34,7 @@ export class ClockNumbers {
       if (value === 0 || value === 1) this.fractions++;
       return;
     }
+    const [, fraction = ''] = text.split(/[.,]/);
     if (fraction.length < 3 && value <= 24 && Number(fraction.padEnd(2, '0')) < 60) {
       this.dotted++;
       if (!/^(?:00?|25|50?)$/.test(fraction)) this.hasMinutes = true;
