@@ -99,7 +99,12 @@ export class RandomMetrics {
       () =>
         `${this.#pick('topk bottomk')} ${grouping()} (${this.#pick('0 1 2 2.5 9 time()%3')}, level)`,
       () => `count_values ${grouping()} ("v", ${this.#vector(0)})`,
-      () => `${this.#pick('abs ceil floor round sgn sqrt sort absent timestamp -')}(${v()})`,
+      // Prometheus ignores the offset of a selector with `@` if it is the argument of timestamp().
+      () =>
+        `${this.#pick('abs ceil floor round sgn sqrt sort absent timestamp -')}(${v()})`.replace(
+          /^(timestamp\([\w:]*\{[^}]*\} @ \S+) offset \S+\)$/,
+          '$1)',
+        ),
       () => `${this.#pick('clamp_min clamp_max round')}(${v()}, ${s()})`,
       () => `clamp(${v()}, ${s()}, ${s()})`,
       () =>
