@@ -4,7 +4,13 @@ import type { Nanos } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import { hasShortSeries, isQuickerAsFile, rowGroupBytes, scansFiles, searchesObjects } from './object-reading.ts';
+import {
+  hasShortSeries,
+  isQuickerAsFile,
+  rowGroupBytes,
+  scansFiles,
+  searchesObjects,
+} from './object-reading.ts';
 import { SIZE_THRESHOLDS } from './size-thresholds.ts';
 import type { MemorySource } from './tile-sources.ts';
 
