@@ -1,6 +1,6 @@
 /**
  * Reads the locations of the column chunks from the footer of an object. An object with large
- * strings has thousands of chunks, so the fields that no scan needs are skipped without being built.
+ * strings has thousands of chunks, so the fields that no scan needs are skipped.
  */
 import type { CompressionCodec, ParquetType } from 'hyparquet';
 import { CompressionCodecs, ParquetTypes } from 'hyparquet/src/constants.js';
