@@ -25,7 +25,12 @@ export interface Varz {
 /** Returns undefined if the monitoring endpoint does not respond. */
 export async function fetchVarz(monitor: string, trust?: ServerTrust): Promise<Varz | undefined> {
   const body = await fetchJson<Partial<Varz>>(`${monitor}/varz`, trust);
-  return typeof body?.version === 'string' ? (body as Varz) : undefined;
+  if (typeof body?.version !== 'string') return undefined;
+  const varz = body as Varz;
+  if (varz.jetstream?.stats === undefined || varz.jetstream.config !== undefined) return varz;
+  // /varz reads the settings only at its first request, which may precede the start of JetStream.
+  const { config } = (await fetchJson<Varz['jetstream']>(`${monitor}/jsz`, trust)) ?? {};
+  return config === undefined ? varz : { ...varz, jetstream: { ...varz.jetstream, config } };
 }
 
 /** The health status of a server that does not respond. */
