@@ -19,7 +19,7 @@ export { allEnded, BlockCache, type ObjectBlocks } from './block-cache.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
-export { largeColumnsOf } from './large-columns.ts';
+export { groupTextBytes, largeColumnsOf } from './large-columns.ts';
 export type { ObjectReferences } from './live-objects.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export type { ManifestCache } from './manifest-cache.ts';

@@ -5,6 +5,7 @@
 import { sumOf } from '../base/arithmetic.ts';
 import { DECODED_KEY_BYTES_MAX, SMALL_TEXT_BYTES_MAX } from '../base/limits/store.ts';
 import { type LargeColumn, SERIES_KEYS } from '../tiles/api.ts';
+import type { StoredGroup } from './assemble-object.ts';
 import type { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent } from './object-layout.ts';
 
@@ -21,7 +22,7 @@ export function largeColumnsOf(
   series: number,
 ): readonly LargeColumn[] {
   const textBytes = (column: ColumnContent): number =>
-    Math.max(0, file.uncompressedBytes(column) - CODE_BYTES * file.rows);
+    withoutCodes(file.uncompressedBytes(column), file.rows);
   const columns = layout.map(({ holds }) => holds);
   const keys = columns.filter(
     (column) => column.kind === 'dimension' && file.uncompressedBytes(column) > 0,
@@ -39,4 +40,17 @@ export function largeColumnsOf(
     if (total > SMALL_TEXT_BYTES_MAX) large.push({ id, textMib: Math.ceil(bytes / 2 ** 20) });
   }
   return large.sort((a, b) => a.id - b.id);
+}
+
+/** Returns the size of the strings that a reader of all columns of a row group holds at once. */
+export function groupTextBytes({ rows, chunks }: StoredGroup): number {
+  return sumOf([...chunks.values()], ({ metadata }) =>
+    metadata.type === 'BYTE_ARRAY'
+      ? withoutCodes(Number(metadata.total_uncompressed_size), rows)
+      : 0,
+  );
+}
+
+function withoutCodes(uncompressedBytes: number, rows: number): number {
+  return Math.max(0, uncompressedBytes - CODE_BYTES * rows);
 }

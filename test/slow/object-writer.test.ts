@@ -128,7 +128,18 @@ test('an abandoned job leaves no temporary file', async () => {
   expect(await bench.stagingFiles()).toEqual([]);
 });
 
-test('a row group holds a bounded amount of strings, however many columns share them', async () => {
+test.each<[string, (at: number) => PlainRow]>([
+  ['distinct', (at) => ({ [`c${4 + (at % 20)}`]: `${at}`.padEnd(2000) })],
+  [
+    'repeated too rarely for a dictionary',
+    (at) => {
+      const text = `${Math.floor(at / 4)}`.padEnd(100);
+      return Object.fromEntries(
+        Array.from({ length: 20 }, (_, column) => [`c${4 + column}`, text]),
+      );
+    },
+  ],
+])('a row group holds a bounded amount of strings in many columns: %s', async (_, textsOf) => {
   const schema = TableSchema.empty.extended({
     measures: [{ name: 'cpu', type: 'multi', dimensions: ['host'] }],
     attributes: Array.from({ length: 20 }, (_, at) => ({
@@ -136,7 +147,7 @@ test('a row group holds a bounded amount of strings, however many columns share 
       type: 'varchar' as const,
     })),
   });
-  const rows = rowsBy(20_000, (at) => ({ d0: 'h', [`c${4 + (at % 20)}`]: `${at}`.padEnd(2000) }));
+  const rows = rowsBy(20_000, (at) => ({ d0: 'h', ...textsOf(at) }));
   const { objects } = await bench.seal(schema, { generations: [rows] });
   const path = bench.magnetic.path(objects[0]!.key);
   const groups = await ObjectColumns.with(nodeDisk, path, async (file) => file.groups);

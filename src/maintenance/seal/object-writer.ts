@@ -19,6 +19,7 @@ import {
   assembleObject,
   type ColumnContent,
   canWritePages,
+  groupTextBytes,
   type NamedColumn,
   OBJECT_ROW_GROUP_ROWS,
   type ObjectLayout,
@@ -114,9 +115,15 @@ export class ObjectWriter {
   async #encodeSlice(slice: Slice, read: ReadSlice): Promise<readonly StoredGroup[]> {
     const { workspace, pieceBytes } = this.#context;
     const groups = emptyGroups(slice.until - slice.from, this.#groupRows);
+    const encode = async (piece: readonly GatheredColumn[]): Promise<void> => {
+      await this.#encodePiece(piece, groups);
+      // The engine stores every copy of strings that are too varied for a dictionary.
+      if (groups.some((group) => groupTextBytes(group) > slice.stringBytesMax))
+        throw new SliceTooLarge();
+    };
     let piece: GatheredColumn[] = [];
     let engineBytes = 0;
-    // A reader holds the distinct strings of all columns of a row group at once.
+    // A reader holds at least the distinct strings of all columns of a row group at once.
     let groupStringBytes = 0;
     workspace.clear();
     for (const column of stringsFirst(this.#layout)) {
@@ -132,12 +139,12 @@ export class ObjectWriter {
       } else workspace.giveBack(buffer);
       const bytes = Math.max(engineBytes, workspace.usedBytes);
       if (bytes < pieceBytes && piece.length < PIECE_COLUMNS_MAX) continue;
-      await this.#encodePiece(piece, groups);
+      await encode(piece);
       piece = [];
       engineBytes = 0;
       workspace.clear();
     }
-    await this.#encodePiece(piece, groups);
+    await encode(piece);
     return groups;
   }
 

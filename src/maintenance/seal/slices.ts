@@ -28,7 +28,7 @@ export interface Slice {
   readonly from: number;
   readonly until: number;
   /**
-   * The limit for the strings of a column, and for the distinct strings of a row group. It is
+   * The limit for the strings of a column, and for those that a row group stores. It is
    * infinite if the slice cannot be made smaller.
    */
   readonly stringBytesMax: number;
