@@ -46,7 +46,8 @@ async function write(member: Tessera, TableName: string, values: readonly number
     Time: String(START_MS - value),
   }));
   const command = new WriteRecordsCommand({ DatabaseName, TableName, Records });
-  await vi.waitFor(() => member.write.send(command), { timeout: 10_000, interval: 100 });
+  // One attempt alone may wait for READ_BARRIER_MS_MAX while NATS elects a leader.
+  await vi.waitFor(() => member.write.send(command), { timeout: 60_000, interval: 100 });
 }
 
 async function decodedByThreads(members: readonly Tessera[]): Promise<number> {
