@@ -12,19 +12,44 @@ const maxWorkers = Math.min(availableParallelism() + 1, 8);
 const HEAP_TESTS = ['src/**/{decoder-caches,hot-tile}.test.ts'];
 
 /**
- * The first tier has ten minutes. It leaves out property tests, and most files that take over 20
- * seconds, but keeps a simulation, a crash test, a differential test and the released directories.
+ * The part of the second tier that `.ci/run` has time for: the files that just miss the ten minutes
+ * of the first tier, the released data, and a sample of the tests with third-party programs.
  */
-const SLOW = {
+const CI = {
+  server: [
+    'test/crash/marker-changes.test.ts',
+    'test/wire/{cells,routes}.test.ts',
+    'test/e2e/{released,released-backups,compatible-with,lifecycle,memory,spill}.test.ts',
+    'test/e2e/{cli,tls,promql,arrow,views,tutorial,sql-cookbook,timestream}.test.ts',
+    'test/e2e/{mutation-ids,dry-run,iceberg-changes,deletes-elsewhere,undelete-table}.test.ts',
+    'test/e2e/{late-reports,misplaced-rows,sealed-conflicts,many-columns}.test.ts',
+    'test/e2e/{create-and-insert,large-statements}.test.ts',
+  ],
+  sim: [
+    'test/differential/{top-rows,regressions}.test.ts',
+    'test/sim/cell/cells.test.ts',
+    'test/backup/deletion.test.ts',
+  ],
+  unit: ['src/query/**/{lower,wide-tables}.test.ts'],
+  integration: [
+    'test/stores/{nats,nats-monitoring,s3-store}.test.ts',
+    'test/console/welcome.test.ts',
+    'test/package/install.test.ts',
+  ],
+  cluster: ['test/cluster/{members,upgrade}.test.ts'],
+};
+
+/** Property tests, models and other long files, which only the whole second tier runs. */
+const SLOW: Partial<typeof CI> = {
   server: [
     'test/crash/crash-points.test.ts',
     'test/e2e/{statement-model,views-model,views-and-other-features,table-kinds}.test.ts',
     'test/e2e/{series-index,manifests,retiled-data,merge-tiles,request-threads}.test.ts',
     'test/e2e/{insert-rollback,change-rows,delete-permanently,alter-table,expiry}.test.ts',
-    'test/e2e/{released-backups,compatible-with,repairs}.test.ts',
+    'test/e2e/repairs.test.ts',
   ],
   sim: [
-    'test/differential/{differential,row-groups,regressions,many-texts,table-kinds}.test.ts',
+    'test/differential/{differential,row-groups,many-texts,table-kinds}.test.ts',
     'test/sim/{lifecycle,cell/inserts,cell/retiling}.test.ts',
     'test/backup/scenarios.test.ts',
   ],
@@ -38,11 +63,13 @@ function project(name: string, test: ViteUserConfig['test']) {
   return { extends: true as const, test: { name, ...test } };
 }
 
-/** Returns a project of the first tier, and `NAME-slow` with its files for the second. */
-function tiered(name: string, slow: string[], test: NonNullable<ViteUserConfig['test']>) {
+/** Returns a project without the listed files, and `NAME-ci` and `NAME-slow` with them. */
+function split(name: keyof typeof CI, test: NonNullable<ViteUserConfig['test']>) {
+  const [ci, slow] = [CI[name], SLOW[name]];
   return [
-    project(name, { ...test, exclude: [...(test.exclude ?? []), ...slow] }),
-    project(`${name}-slow`, { ...test, include: slow }),
+    project(name, { ...test, exclude: [...(test.exclude ?? []), ...ci, ...(slow ?? [])] }),
+    project(`${name}-ci`, { ...test, include: ci }),
+    ...(slow === undefined ? [] : [project(`${name}-slow`, { ...test, include: slow })]),
   ];
 }
 
@@ -64,20 +91,20 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 120_000,
     projects: [
-      ...tiered('server', SLOW.server, {
+      ...split('server', {
         include: ['test/{e2e,sql,wire,crash,fuzz}/**/*.test.ts'],
         globalSetup: 'test/harness/shared-server.ts',
       }),
-      ...tiered('sim', SLOW.sim, {
+      ...split('sim', {
         include: ['test/{sim,differential,backup}/**/*.test.ts', ...HEAP_TESTS],
         isolate: true,
       }),
-      ...tiered('unit', SLOW.unit, {
+      ...split('unit', {
         include: ['{src,console}/**/*.test.ts', 'test/{tidy,harness}/**/*.test.ts'],
         exclude: HEAP_TESTS,
         setupFiles: ['test/support/fixed-cases.ts'],
       }),
-      project('integration', {
+      ...split('integration', {
         include: ['test/{clients,console,linux,operations,package,slow,stores}/**/*.test.ts'],
         isolate: true,
         globalSetup: 'test/harness/shared-server.ts',
@@ -98,7 +125,7 @@ export default defineConfig({
           sequence: { groupOrder: 1 },
         }),
       ),
-      project('cluster', {
+      ...split('cluster', {
         include: ['test/cluster/**/*.test.ts'],
         isolate: true,
         globalSetup: 'test/harness/object-store.ts',

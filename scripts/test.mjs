@@ -5,6 +5,7 @@
  *
  *   FILTER…           only the test files whose paths contain one of these
  *   --tiers 1,2       the tiers to run
+ *   --ci              only the part of the second tier that `.ci/run` runs
  *   --may-lack A,B    the requirements (test/harness/needs.ts) for which tests may be skipped: by
  *                     default any, and none if CI is set
  */
@@ -18,14 +19,21 @@ import { runVitest } from './tests/vitest.mjs';
 
 const { prepare } = createRequire(import.meta.url)('./prepare.cjs');
 
-/** The projects of vitest.config.ts in each tier. */
-const TIERS = { 1: ['unit', 'sim', 'server'], 2: ['*-slow', 'integration', 'seed-*', 'cluster'] };
 const SLOWEST_SHOWN = 10;
 
 const { values, positionals: filters } = parseArgs({
-  options: { tiers: { type: 'string', default: '1' }, 'may-lack': { type: 'string' } },
+  options: {
+    tiers: { type: 'string', default: '1' },
+    ci: { type: 'boolean' },
+    'may-lack': { type: 'string' },
+  },
   allowPositionals: true,
 });
+/** The projects of vitest.config.ts in each tier. */
+const TIERS = {
+  1: ['unit', 'sim', 'server'],
+  2: values.ci ? ['*-ci'] : ['*-ci', '*-slow', 'integration', 'seed-*', 'cluster'],
+};
 const tiers = values.tiers.split(',');
 if (!tiers.every((tier) => tier in TIERS)) {
   console.error('--tiers is 1, 2 or 1,2');
