@@ -16,7 +16,7 @@ export class MarkedTable {
   #series = 0;
   /** The number of values that PromQL has to find for each host. */
   readonly #expected = new Map<string, number>();
-  #working: Promise<void> = Promise.resolve();
+  #working: Promise<void> | undefined;
 
   constructor(sdk: SimSdk) {
     this.#sdk = sdk;
@@ -33,9 +33,11 @@ export class MarkedTable {
     }
   }
 
-  /** Performs an action once the previous one has finished. */
+  /** Starts an action unless one is running. They take longer than a step, and would pile up. */
   act(): Promise<void> {
-    this.#working = this.#working.then(() => this.#change(`h${this.#series++}`));
+    this.#working ??= this.#change(`h${this.#series++}`).finally(() => {
+      this.#working = undefined;
+    });
     return this.#working;
   }
 

@@ -74,6 +74,6 @@ test(`late rows without a pause do not starve re-tiling (seed ${testSeed})`, asy
     }
     return await sdk.query('SHOW TILES FROM sim.fleet');
   };
-  // Only the window and the tile for future rows are left.
-  expect(await time.until(scenario(), 600_000)).toHaveLength(2);
+  // The tile for future rows is left, and one window, or two if the first settled before the rest.
+  expect((await time.until(scenario(), 600_000)).length).toBeOneOf([2, 3]);
 });
