@@ -9,8 +9,9 @@ type Type = 'DOUBLE' | 'BIGINT' | 'VARCHAR' | 'BOOLEAN' | 'TIMESTAMP';
 /** A value as an SQL expression, and as the text of a record. NULL has no text. */
 type Value = readonly [sql: string, text: string | undefined];
 
+/** One call of lpad() cannot exceed the limit. */
 const string = (length: number, letter = 'x'): Value => [
-  `lpad('', ${length}, '${letter}')`,
+  [length >> 1, length - (length >> 1)].map((half) => `lpad('', ${half}, '${letter}')`).join('||'),
   letter.repeat(length),
 ];
 const VALUES: Readonly<Record<Type, readonly Value[]>> = {
