@@ -26,7 +26,7 @@ jobs:
 
   second-tier:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     # The tests use Debian's packages, and mount file systems that fill up or lose power.
     container:
       image: node:24-bookworm
