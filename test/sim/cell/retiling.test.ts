@@ -74,6 +74,8 @@ test(`late rows without a pause do not starve re-tiling (seed ${testSeed})`, asy
     }
     return await sdk.query('SHOW TILES FROM sim.fleet');
   };
-  // The tile for future rows is left, and one window, or two if the first settled before the rest.
-  expect((await time.until(scenario(), 600_000)).length).toBeOneOf([2, 3]);
+  // Only the window and the tile for future rows are left. With some other seeds the window settles
+  // before the later tiles have joined it, and they form a second one.
+  const { length } = await time.until(scenario(), 600_000);
+  expect(length).toBeOneOf(testSeed === 1 ? [2] : [2, 3]);
 });
