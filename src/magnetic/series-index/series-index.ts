@@ -198,7 +198,7 @@ function plain<Json>(packed: Uint8Array) {
 }
 
 function termBlock(packed: Uint8Array) {
-  const value = new TermBlock(new IntegerLists(unpackBlock(packed)));
+  const value = new TermBlock(packed);
   return { value, bytes: value.bytes };
 }
 

@@ -1,10 +1,12 @@
 /** A decoded term block (index-format.ts). A lookup needs few of its strings, so they are cut late. */
-import { sumUp } from './index-format.ts';
-import type { IntegerLists } from './integer-lists.ts';
+import { sumUp, unpackBlock } from './index-format.ts';
+import { IntegerLists } from './integer-lists.ts';
 
 const [LENGTHS, COUNTS, POSTINGS] = [0, 1, 2];
-/** A string in the heap and its place in an array. */
-const STRING_BYTES = 40;
+/** A string in the heap, its place in an array, and the ends of its text and its postings. */
+const TERM_BYTES = 52;
+/** The objects of a block, however few its terms are. */
+const BLOCK_BYTES = 1600;
 
 export class TermBlock {
   /** An upper bound on its memory. */
@@ -16,12 +18,14 @@ export class TermBlock {
   #terms: readonly string[] | undefined;
   #postings: { readonly ends: Int32Array; readonly series: Int32Array } | undefined;
 
-  constructor(lists: IntegerLists) {
+  constructor(packed: Uint8Array) {
+    // zlib returns a part of a larger buffer, all of which would stay in the cache with this block.
+    const lists = new IntegerLists(Buffer.from(new Uint8Array(unpackBlock(packed)).buffer));
     this.#lists = lists;
     this.#text = lists.text();
     this.#ends = sumUp(lists.list(LENGTHS));
-    this.bytes =
-      3 * this.#text.length + STRING_BYTES * this.#ends.length + 6 * lists.lengthOf(POSTINGS);
+    const termBytes = 3 * this.#text.length + TERM_BYTES * this.#ends.length;
+    this.bytes = BLOCK_BYTES + termBytes + 6 * lists.lengthOf(POSTINGS);
   }
 
   /** All terms, in ascending order. */

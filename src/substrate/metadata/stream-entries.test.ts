@@ -74,6 +74,14 @@ describe('entries of a stream', () => {
     const more = { sequence: 7, position: at(6), append: '6', after: '5', payload };
     expect(entries.add(more)).toBe(true);
     expect(kept()).toEqual([4, 5]);
-    expect(entries.at(at(6))?.payload).toBe(payload);
+    expect(entries.at(at(6))?.payload).toHaveLength(payload.length);
+  });
+
+  it('do not keep the other messages that arrived in the same buffer', () => {
+    const entries = new StreamEntries();
+    const payload = Buffer.alloc(65_536, 'ab').subarray(101, 104);
+    entries.add({ sequence: 1, position: at(0), append: 'a', after: '', payload });
+    const kept = entries.at(at(0))!.payload!;
+    expect([Buffer.from(kept).toString(), kept.buffer.byteLength]).toEqual(['bab', 3]);
   });
 });

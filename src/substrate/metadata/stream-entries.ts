@@ -92,7 +92,8 @@ export class StreamEntries {
     }
     this.#sequence = sequence;
     if (position !== this.#next) return false;
-    this.#entries.set(position, { sequence, append, payload });
+    // The payload is a part of all that the connection has read with it, which must not be kept.
+    this.#entries.set(position, { sequence, append, payload: new Uint8Array(payload) });
     this.#next = (position + 1) as LogIndex;
     this.#cachedBytes += payload.length;
     while (this.#cachedBytes > METADATA_CACHED_BYTES_MAX) this.#dropPayload();
