@@ -1,5 +1,6 @@
 /** A single server or a cluster, with a backup, request threads and a clock that the run moves. */
 import { execFile } from 'node:child_process';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
 import { sumOf } from '../../../src/base/arithmetic.ts';
@@ -7,13 +8,16 @@ import { CLUSTER_ZONES, startCluster } from '../../support/cluster.ts';
 import { newS3Account, type S3Account } from '../../support/s3-server.ts';
 import { startTessera, type Tessera } from '../../support/tessera.ts';
 
+/** Several parts may have the same name. */
+export type Part = readonly [name: string, bytes: number];
+
 export interface Deployment {
   readonly backup: { readonly target: string; readonly environment: NodeJS.ProcessEnv };
   servers(): readonly Tessera[];
   /** Kills processes, which depend on the turn, and starts them again. */
   crash(turn: number): Promise<void>;
-  /** The size of the data directories, the streams and the bucket of the tables. */
-  storedBytes(): Promise<number>;
+  /** The size of each part of the data directories, of each stream and of the tables' bucket. */
+  stored(): Promise<readonly Part[]>;
   backupBytes(): Promise<number>;
   dispose(): Promise<void>;
 }
@@ -42,8 +46,8 @@ export const oneServer: StartDeployment = async (directory, nowMs) => {
       await server.kill();
       server = await start();
     },
-    storedBytes: () => directoryBytes(server.dataDir),
-    backupBytes: () => directoryBytes(target),
+    stored: () => directoryParts(server.dataDir),
+    backupBytes: async () => sumOf(await directoryParts(target), ([, bytes]) => bytes),
     dispose: () => server.kill(),
   };
 };
@@ -79,24 +83,28 @@ export const threeZones: StartDeployment = async (_directory, nowMs) => {
       }
       await cluster.start(zone);
     },
-    async storedBytes() {
-      const sizes = await Promise.all([
-        ...servers().map(({ dataDir }) => directoryBytes(dataDir)),
-        bucketBytes(s3, 'tessera'),
-        ...nats.monitors.map(streamBytes),
+    async stored() {
+      const parts = await Promise.all([
+        ...servers().map(({ dataDir }) => directoryParts(dataDir)),
+        ...nats.monitors.map(streamParts),
       ]);
-      return sumOf(sizes, Number);
+      return [...parts.flat(), ['bucket', await bucketBytes(s3, 'tessera')]];
     },
     backupBytes: () => bucketBytes(s3, 'backups'),
     dispose: cluster.dispose,
   };
 };
 
-/** du fails if a file vanishes meanwhile, and still prints the total. */
-function directoryBytes(directory: string): Promise<number> {
-  return new Promise((resolve) => {
-    execFile('du', ['-sk', directory], (_, output) => resolve(Number.parseInt(output, 10) * 1024));
+/** du fails if a file vanishes meanwhile, and still prints the totals. */
+async function directoryParts(directory: string): Promise<readonly Part[]> {
+  const names = await readdir(directory);
+  const output = await new Promise<string>((resolve) => {
+    execFile('du', ['-sk', ...names], { cwd: directory }, (_, text) => resolve(text));
   });
+  return [...output.matchAll(/^(\d+)\s+(.+)$/gm)].map(([, kib, name]) => [
+    name!,
+    Number(kib) * 1024,
+  ]);
 }
 
 async function bucketBytes({ endpoint, region, credentials }: S3Account, Bucket: string) {
@@ -108,7 +116,9 @@ async function bucketBytes({ endpoint, region, credentials }: S3Account, Bucket:
   return bytes;
 }
 
-async function streamBytes(monitor: string): Promise<number> {
-  const response = await fetch(new URL('/jsz', monitor));
-  return JSON.parse(await response.text()).bytes;
+async function streamParts(monitor: string): Promise<readonly Part[]> {
+  const response = await fetch(new URL('/jsz?streams=true', monitor));
+  const { account_details: accounts } = JSON.parse(await response.text());
+  const streams = accounts.flatMap(({ stream_detail = [] }) => stream_detail);
+  return streams.map(({ name, state }) => [name, state.bytes]);
 }

@@ -1,6 +1,6 @@
 /** The figures that must stop growing once retention has set in, as totals of all servers. */
 import { sumOf } from '../../../src/base/arithmetic.ts';
-import type { Deployment } from './deployment.ts';
+import type { Deployment, Part } from './deployment.ts';
 import { DAY_MS, type Fleet } from './fleet.ts';
 
 export type Vitals = Awaited<ReturnType<typeof takeVitals>>;
@@ -21,21 +21,24 @@ const SLACK = {
   backlog: 5,
 } as const;
 const GROWTH_MAX = 1.2;
+const CONSUMER = /^tessera_memory_consumer_bytes\{consumer="(\w+)"\} (.+)$/gm;
 
 export async function takeVitals(deployment: Deployment, fleet: Fleet) {
   const pages = deployment.servers().map(async ({ url }) => (await fetch(`${url}/metrics`)).text());
   const lines = (await Promise.all(pages)).flatMap((page) => page.split('\n'));
   const total = (name: string) =>
     sumOf(lines, (line) => (line.startsWith(`${name} `) ? Number(line.split(' ')[1]) : 0));
-  const megabytes = (bytes: number) => Math.round(bytes / 1e6);
+  const stored = await deployment.stored();
+  const consumers = [...lines.join('\n').matchAll(CONSUMER)].map(
+    ([, name, bytes]): Part => [name!, Number(bytes)],
+  );
   return {
     day: Math.floor((fleet.nowMs - fleet.startMs) / DAY_MS),
     residentMb: megabytes(total('tessera_process_resident_memory_bytes')),
     heapMb: megabytes(total('tessera_nodejs_heap_size_used_bytes')),
     slabsMb: megabytes(total('tessera_memory_reserved_bytes')),
-    engineMb: megabytes(total('tessera_memory_consumer_bytes{consumer="query_engine"}')),
     descriptors: total('tessera_process_open_fds'),
-    diskMb: megabytes(await deployment.storedBytes()),
+    diskMb: megabytes(sumOf(stored, ([, bytes]) => bytes)),
     backupMb: megabytes(await deployment.backupBytes()),
     tiles: total('tessera_tiles'),
     objects: total('tessera_magnetic_objects'),
@@ -43,12 +46,24 @@ export async function takeVitals(deployment: Deployment, fleet: Fleet) {
     writeMs: Math.round(median(fleet.latenciesMs.write.splice(0))),
     queryMs: Math.round(median(fleet.latenciesMs.query.splice(0))),
     retilings: total('tessera_tile_work_seconds_count{kind="retile"}'),
+    ...breakdown('memory', consumers),
+    ...breakdown('disk', stored),
   };
+}
+
+/** Adds up the parts of each name, in megabytes. They show where a total has grown. */
+function breakdown(total: string, parts: readonly Part[]): Record<`${string}: ${string}`, number> {
+  const bytesOf = (name: string) => sumOf(parts, ([each, bytes]) => (each === name ? bytes : 0));
+  return Object.fromEntries(parts.map(([name]) => [`${total}: ${name}`, megabytes(bytesOf(name))]));
+}
+
+function megabytes(bytes: number): number {
+  return Math.round(bytes / 1e5) / 10;
 }
 
 export function mediansOf(samples: readonly Vitals[]): Vitals {
   const names = Object.keys(samples[0]!) as (keyof Vitals)[];
-  const medians = names.map((name) => [name, median(samples.map((sample) => sample[name]))]);
+  const medians = names.map((name) => [name, median(samples.map((sample) => sample[name] ?? 0))]);
   return Object.fromEntries(medians);
 }
 
