@@ -58,7 +58,8 @@ test(`${name} endures`, { timeout: DURATION_MS + 3_600_000 }, async () => {
   const quarter = Math.ceil(steady.length / 4);
   const [first, last] = [mediansOf(steady.slice(0, quarter)), mediansOf(steady.slice(-quarter))];
   console.log(`${name}: ${fleet.acknowledged} rows, ${crashes} crashes, retries:`, fleet.errors);
-  const rows = Object.entries(last).map(([vital, end]) => [vital, { start: first[vital], end }]);
+  const starts = new Map(Object.entries(first));
+  const rows = Object.entries(last).map(([key, end]) => [key, { start: starts.get(key), end }]);
   console.table(Object.fromEntries(rows));
   expect(Math.min(last.residentMb, last.heapMb, last.descriptors, last.objects)).toBeGreaterThan(0);
   expect(last.retilings).toBeGreaterThan(first.retilings);

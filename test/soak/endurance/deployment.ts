@@ -119,6 +119,8 @@ async function bucketBytes({ endpoint, region, credentials }: S3Account, Bucket:
 async function streamParts(monitor: string): Promise<readonly Part[]> {
   const response = await fetch(new URL('/jsz?streams=true', monitor));
   const { account_details: accounts } = JSON.parse(await response.text());
-  const streams = accounts.flatMap(({ stream_detail = [] }) => stream_detail);
+  const streams: { name: string; state: { bytes: number } }[] = accounts.flatMap(
+    ({ stream_detail = [] }) => stream_detail,
+  );
   return streams.map(({ name, state }) => [name, state.bytes]);
 }
