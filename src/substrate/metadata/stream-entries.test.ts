@@ -63,7 +63,7 @@ describe('entries of a stream', () => {
 
   it('keep the payloads of the newest, as far as there is room', () => {
     const entries = new StreamEntries();
-    const payload = new Uint8Array(METADATA_CACHED_BYTES_MAX / 4);
+    const payload = Buffer.alloc(METADATA_CACHED_BYTES_MAX / 4, 'abc');
     for (let i = 0; i < 6; i++) {
       const [append, after] = [`${i}`, i === 0 ? '' : `${i - 1}`];
       entries.add({ sequence: i + 1, position: at(i), append, after, payload });
@@ -74,7 +74,7 @@ describe('entries of a stream', () => {
     const more = { sequence: 7, position: at(6), append: '6', after: '5', payload };
     expect(entries.add(more)).toBe(true);
     expect(kept()).toEqual([4, 5]);
-    expect(entries.at(at(6))?.payload).toHaveLength(payload.length);
+    expect(payload.equals(entries.at(at(6))!.payload!)).toBe(true);
   });
 
   it('do not keep the other messages that arrived in the same buffer', () => {
