@@ -62,6 +62,7 @@ test(`${name} endures`, { timeout: DURATION_MS + 3_600_000 }, async () => {
   const rows = Object.entries(last).map(([key, end]) => [key, { start: starts.get(key), end }]);
   console.table(Object.fromEntries(rows));
   expect(Math.min(last.residentMb, last.heapMb, last.descriptors, last.objects)).toBeGreaterThan(0);
+  expect(last.diskMb).toBeGreaterThan(0);
   expect(last.retilings).toBeGreaterThan(first.retilings);
   expect(grown(first, last, deployment.servers().length)).toEqual([]);
 });
