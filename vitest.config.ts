@@ -9,7 +9,7 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config';
 const maxWorkers = Math.min(availableParallelism() + 1, 8);
 
 /** These measure the heap, which therefore must not hold the garbage of other files. */
-const HEAP_TESTS = ['src/**/{decoder-caches,hot-tile,term-block}.test.ts'];
+const HEAP_TESTS = ['src/**/{decoder-caches,hot-tile,summary-cache,term-block}.test.ts'];
 
 /**
  * The part of the second tier that `.ci/run` has time for: the files that just miss the ten minutes

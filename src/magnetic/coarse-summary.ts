@@ -9,9 +9,15 @@
  * deterministic. Aggregated columns remain usable without the fine summary, which takes much more
  * memory.
  */
-import { floorDiv } from '../base/arithmetic.ts';
+import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
-import { bytesOfTexts, type ObjectSummary, type SeriesTexts } from './read-summary.ts';
+import {
+  bytesOfArray,
+  bytesOfStructure,
+  bytesOfTexts,
+  type ObjectSummary,
+  type SeriesTexts,
+} from './read-summary.ts';
 import type { MeasureStatistics } from './summary-cells.ts';
 
 /** A span length that covers all times since 1970. */
@@ -74,7 +80,7 @@ export class CoarseSummary implements ObjectSummary {
 
   get memoryBytes(): number {
     const own = [this.series, this.spans, ...this.#columns.values()];
-    return own.reduce((sum, { byteLength }) => sum + byteLength, this.#textBytes);
+    return bytesOfStructure(this) + this.#textBytes + sumOf(own, bytesOfArray);
   }
 
   /**

@@ -215,7 +215,7 @@ describe('the summary cache', () => {
   it('serves cached aggregates without reading the object again', async () => {
     const { path } = await summarised(relationOf(0n));
     // This has room for sums of all series, but not for those of each hour.
-    const kept = new SummaryCache(nodeDisk, 1000);
+    const kept = new SummaryCache(nodeDisk, 14_000);
     const detail = { spanNanos: ALL_TIMES_NANOS, isBySeries: true };
     const read = (statistic: 'sums' | 'maxima' | 'lasts') =>
       kept.read(path, { columns: [4], detail }, (summary) => {

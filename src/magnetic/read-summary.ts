@@ -15,7 +15,7 @@
  * reader adds them in tile index order, so that sums are deterministic.
  */
 
-import { floorDiv } from '../base/arithmetic.ts';
+import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readTail } from '../codecs/parquet/api.ts';
@@ -57,6 +57,13 @@ export interface ObjectSummary extends SummaryCells {
   readonly measureNames: SeriesTexts;
 }
 
+/** Heap memory of a summary's objects and maps, and of the accessors of each of its columns. */
+const SUMMARY_BYTES = 1500;
+const COLUMN_BYTES = 1000;
+/** Heap memory of an entry of the directory, which also lists the columns that were not read. */
+const DIRECTORY_ENTRY_BYTES = 120;
+/** Heap memory of a typed array and its name, without the elements. */
+const ARRAY_BYTES = 250;
 /** Memory overhead of a string, and of its slot in an array. */
 const TEXT_BYTES = 16;
 const SLOT_BYTES = 8;
@@ -145,9 +152,13 @@ class PackedSummary implements ObjectSummary {
   }
 
   get memoryBytes(): number {
-    const texts = this.#directory.keys.flatMap(([, own]) => own);
-    const packed = [...this.#groups.values()];
-    return packed.reduce((sum, { bytes }) => sum + bytes.length, bytesOfTexts(texts));
+    const { keys, arrays } = this.#directory;
+    return (
+      bytesOfStructure(this) +
+      bytesOfTexts(keys.flatMap(([, texts]) => texts)) +
+      Object.keys(arrays).length * DIRECTORY_ENTRY_BYTES +
+      sumOf([...this.#groups.values()], ({ bytes }) => bytesOfArray(bytes))
+    );
   }
 
   get series(): Int32Array {
@@ -240,6 +251,15 @@ class PackedSummary implements ObjectSummary {
     }
     return array as A;
   }
+}
+
+/** Estimates the memory of a summary without its data. It dominates if there are few series. */
+export function bytesOfStructure({ dimensions, measures }: ObjectSummary): number {
+  return SUMMARY_BYTES + (dimensions.size + measures.size) * COLUMN_BYTES;
+}
+
+export function bytesOfArray({ byteLength }: ArrayBufferView): number {
+  return ARRAY_BYTES + byteLength;
 }
 
 /** Estimates the memory that strings use. V8 interns short ones. */

@@ -20,7 +20,7 @@ import { CacheCounts } from '../host/cache-counts.ts';
 import type { Disk } from '../host/disk.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
 import { ObjectColumns } from './object-columns.ts';
-import { type ObjectSummary, readSummary } from './read-summary.ts';
+import { bytesOfArray, type ObjectSummary, readSummary } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
 
 interface CachedSummary {
@@ -40,25 +40,26 @@ const COUNTS = new CacheCounts('summary_cache');
 const SHARED = { maxSize: Number.MAX_SAFE_INTEGER, disposeAfter: COUNTS.disposeAfter };
 /** The largest share of the memory that coarse summaries take. */
 const COARSE_SHARE_MAX = 1 / 2;
-/** Heap memory of the location of one column chunk. */
-const CHUNK_LOCATION_BYTES = 200;
+/** Heap memory of a footer, and of the location of each of its column chunks. */
+const FOOTER_BYTES = 400;
+const CHUNK_LOCATION_BYTES = 300;
 
 export class SummaryCache {
   readonly #disk: Disk;
   readonly #bytesMax: number;
   readonly #packed = new LRUCache<string, CachedSummary>({
     ...SHARED,
-    sizeCalculation: ({ summary }) => Math.max(1, summary.memoryBytes),
+    sizeCalculation: ({ summary }) => summary.memoryBytes,
   });
   /** Arrays have the path of their object and their name in it as keys. */
   readonly #arrays = new LRUCache<string, SummaryArray>({
     ...SHARED,
-    sizeCalculation: ({ byteLength }) => Math.max(1, byteLength),
+    sizeCalculation: bytesOfArray,
   });
   readonly #footers = new LRUCache<string, readonly RowGroup[]>({
     ...SHARED,
     sizeCalculation: (groups) =>
-      1 + sumOf(groups, ({ columns }) => columns.size) * CHUNK_LOCATION_BYTES,
+      FOOTER_BYTES + sumOf(groups, ({ columns }) => columns.size) * CHUNK_LOCATION_BYTES,
   });
   /** Coarse summaries have the path of their object and their detail as keys. */
   readonly #coarse: LRUCache<string, CoarseSummary>;

@@ -37,6 +37,8 @@ export interface OverlapsOptions {
 }
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
+/** Heap memory of an entry's key and its three typed arrays, without their elements. */
+const ENTRY_BYTES = 750;
 
 const COUNTS = new CacheCounts('overlap_cache');
 
@@ -46,7 +48,7 @@ export class Overlaps {
     maxSize: SERIES_TIMES_BYTES_MAX,
     disposeAfter: COUNTS.disposeAfter,
     sizeCalculation: ({ coordinates, starts, times }) =>
-      Math.max(1, coordinates.byteLength + starts.byteLength + times.byteLength),
+      ENTRY_BYTES + coordinates.byteLength + starts.byteLength + times.byteLength,
   });
   /** Keys of objects without a summary, which are small. */
   readonly #withoutSummary = new LRUCache<string, true>({ max: OBJECTS_COUNTED_MAX });
