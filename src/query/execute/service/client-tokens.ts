@@ -35,7 +35,7 @@ const BYTES_MAX = 96 * 1024 * 1024;
 const TOKEN_BYTES = 700;
 
 export class ClientTokens {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'nowMs'>;
   /**
    * Only the size is limited. For a maximum number, the cache would allocate its memory at once.
    */
@@ -44,8 +44,12 @@ export class ClientTokens {
     sizeCalculation: (use) => use.sql.length + TOKEN_BYTES,
   });
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, 'nowMs'>) {
     this.#clock = clock;
+  }
+
+  get bytes(): number {
+    return this.#uses.calculatedSize;
   }
 
   /**
@@ -71,6 +75,8 @@ export class ClientTokens {
     const { sql, maxRows, insights } = request;
     const atMs = this.#clock.nowMs();
     this.#uses.set(keyOf(request), { sql, maxRows, insights, queryId, atMs });
+    // This frees forgotten tokens, oldest first. It ends at the new token at the latest.
+    while (atMs - this.#uses.rvalues().next().value!.atMs >= FORGOTTEN_MS) this.#uses.pop();
   }
 
   forgetAll(): void {

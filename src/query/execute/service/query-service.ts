@@ -128,6 +128,8 @@ class Queries implements LocalQueryService {
     const clientError = this.#clientError.bind(this);
     this.#pages = new StatementPages({ ...options, slabs, preparer: this.#preparer, clientError });
     this.#clientTokens = new ClientTokens(options.clock);
+    const bytes = () => this.#clientTokens.bytes;
+    options.memoryBudget?.add({ name: 'open_results', bytes, isInHeap: true });
     this.lender = new SnapshotLender({
       ...options,
       clientTokens: this.#clientTokens,
