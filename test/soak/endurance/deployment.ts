@@ -24,7 +24,8 @@ export interface Deployment {
 
 export type StartDeployment = (directory: string, nowMs: () => number) => Promise<Deployment>;
 
-const SETTINGS = '--request-threads 1 --memory-limit 2G --tile-rows 4000';
+/** The caches of objects are so small that they fill, because a growing cache would hide a leak. */
+const SETTINGS = '--request-threads 1 --memory-limit 2G --object-cache-limit 16M --tile-rows 4000';
 
 export function clockFlags(nowMs: number): readonly string[] {
   return ['--clock', 'manual', '--clock-start', String(nowMs)];
