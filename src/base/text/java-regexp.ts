@@ -204,7 +204,9 @@ class Translator {
   /** The end of the text, or the place before a final line terminator. */
   #end() {
     this.#hasDollar = true;
-    this.#raw(this.#beforeTerminator ? this.#lookaround(`(?=${LINE_BREAK}?$)`) : '$');
+    if (this.#beforeTerminator)
+      this.#nonlinear ??= '$ or \\Z, on a text that ends with a line break';
+    this.#raw(this.#beforeTerminator ? `(?=${LINE_BREAK}?$)` : '$');
   }
 
   #class() {

@@ -13,6 +13,8 @@ import { parseStatement } from '../parse/api.ts';
 import { planQuery, sqlPlan } from '../plan/api.ts';
 import { lowerQuery } from './api.ts';
 
+const LINE_END_REFUSAL = 'on a text that ends with a line break';
+
 let engine: Engine;
 
 beforeAll(async () => {
@@ -94,9 +96,20 @@ test('regular expressions give the same results as in JavaScript', async () => {
       `regexp_replace(${args}, ${quotedText(replacement)})`,
     ].filter(isNative);
     compared += calls.length;
-    await expectSameRows(calls, subjects);
+    const outcome = await readRows(engine, sqlOf(calls, ['a\n'], ['native_strings'])).catch(String);
+    const refusesLineEnds = typeof outcome === 'string' && outcome.includes(LINE_END_REFUSAL);
+    await expectSameRows(calls, refusesLineEnds ? subjects.map((text) => `${text}a`) : subjects);
   }
   expect(compared).toBeGreaterThan(400);
+});
+
+test('both refuse nested repetition with $ only for a text that ends with a line break', async () => {
+  const calls = [`regexp_like(s, '(ba+)*$')`];
+  expect(calls.every(isNative)).toBe(true);
+  await expectSameRows(calls, ['baa', 'b\na']);
+  for (const sql of [sqlOf(calls, ['ba\n']), sqlOf(calls, ['ba\n'], ['native_strings'])])
+    await expect(readRows(engine, sql)).rejects.toThrow(LINE_END_REFUSAL);
+  await expectSameRows([String.raw`regexp_like(s, '(ba+)*\n?\z')`], ['ba\n']);
 });
 
 test.each([
