@@ -19,21 +19,6 @@ export function scanSlot(scanId: number): string {
   return `${DELIMITER}${scanId}${DELIMITER}`;
 }
 
-const SPARE_KEY = -1;
-
-/**
- * Follows the only sort key of a row_number(), and is normally rendered as nothing. DuckDB turns
- * such a window with a limit into a much faster aggregate, but fails with an internal error if it
- * has left a range condition below it. A second key prevents the attempt.
- */
-export const SPARE_KEY_SLOT = scanSlot(SPARE_KEY);
-
-/** Fills these slots with a constant key. Returns undefined if there are none. */
-export function withSpareKeys(sql: SqlTemplate | string): SqlTemplate | undefined {
-  if (typeof sql === 'string' || !sql.includes(SPARE_KEY)) return undefined;
-  return sql.map((piece) => (piece === SPARE_KEY ? ', 0' : piece));
-}
-
 /** Converts SQL that was built with scanSlot() to a template. */
 export function sqlTemplate(text: string): SqlTemplate {
   const pieces = text.split(DELIMITER);
@@ -60,8 +45,5 @@ export function withRelations(
 /** Returns the SQL text. `tableOf` returns the FROM item that reads a scan. */
 export function renderSql(sql: SqlTemplate | string, tableOf: (scanId: number) => string): string {
   if (typeof sql === 'string') return sql;
-  return sql
-    .filter((piece) => piece !== SPARE_KEY)
-    .map((piece) => (typeof piece === 'string' ? piece : tableOf(piece)))
-    .join('');
+  return sql.map((piece) => (typeof piece === 'string' ? piece : tableOf(piece))).join('');
 }

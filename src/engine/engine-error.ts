@@ -115,13 +115,17 @@ interface DuckdbText {
   readonly text: string;
 }
 
-/** Errors of queries are JSON. Those of opening and connecting are plain text. */
+/**
+ * Errors of queries are JSON, which follows a prefix if they occur during planning. Those of
+ * opening and connecting are plain text.
+ */
 function readDuckdbText(message: string): DuckdbText {
   const read = readDuckdbJson(message);
   if (read !== undefined) return read;
   const prefixed = /^([A-Z][A-Za-z ]*) Error: /.exec(message);
   if (prefixed === null) return { exceptionType: undefined, text: message };
-  return { exceptionType: prefixed[1], text: message.slice(prefixed[0].length) };
+  const text = message.slice(prefixed[0].length);
+  return readDuckdbJson(text) ?? { exceptionType: prefixed[1], text };
 }
 
 function readDuckdbJson(message: string): DuckdbText | undefined {

@@ -14,7 +14,7 @@ import type { VectorView } from '../base/vector-view.ts';
 import { EngineError, interruptedError, ThrownErrors, toEngineError } from './engine-error.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { EngineResources } from './engine-resources.ts';
-import { type EngineOptions, openDatabase } from './open-database.ts';
+import { connectForStatements, type EngineOptions, openDatabase } from './open-database.ts';
 import { type AbortSignalLike, QueryStream, type ResultStream } from './query-stream.ts';
 import { readVector } from './read-vector.ts';
 import type { ScalarFunction } from './scalar-function.ts';
@@ -137,7 +137,7 @@ class DuckdbEngine implements Engine {
     this.#starting += 1;
     try {
       await this.#resources.begin(demand);
-      const connection = this.#idle.pop() ?? (await duckdb.connect(this.#database));
+      const connection = this.#idle.pop() ?? (await connectForStatements(this.#database));
       const stream: QueryStream = new QueryStream({
         connection,
         thrown: this.#thrown,

@@ -2,10 +2,12 @@
  * Opens a sandboxed DuckDB instance, with settings for a process that runs for months. The reason
  * for each setting:
  *
+ *   async_threads                 They would only wait for local files, eight in each instance.
  *   wal_autocheckpoint            Checkpoints of an instance in memory only make writers wait.
  *   allocator_background_threads  Memory of finished statements is returned to the system.
  *   errors_as_json                The text of an error then contains its type.
- *   TimeZone                      Results must not depend on the time zone of the machine.
+ *   error_on_division_by_zero     Generated SQL tests its divisors itself, to raise the error of
+ *                                 the function that divides, and to fail quietly inside TRY.
  *   parquet_metadata_cache,       Both caches would fill the memory limit with deleted files. All
  *   enable_external_file_cache    files are local, so the operating system caches them.
  *   validate_external_file_cache  Files are never changed, so cached ones need not be checked.
@@ -45,6 +47,7 @@ export interface EngineOptions {
 }
 
 const CHANGEABLE_SETTINGS = [
+  'max_streaming_buffer_size',
   'max_temp_directory_size',
   'threads',
   'memory_limit',
@@ -58,6 +61,7 @@ export async function openDatabase(
   try {
     const config = duckdb.create_config();
     duckdb.set_config(config, 'threads', String(options.threads));
+    duckdb.set_config(config, 'async_threads', '0');
     const database = await duckdb.open(':memory:', config);
     const connection = await duckdb.connect(database);
     for (const statement of settings(options)) await duckdb.query(connection, statement);
@@ -66,6 +70,16 @@ export async function openDatabase(
   } catch (error) {
     throw toEngineError(error, thrown);
   }
+}
+
+/**
+ * Opens a connection for statements. DuckDB computes their rows ahead of the reader, outside the
+ * memory limit, and by default ten times as many bytes of them.
+ */
+export async function connectForStatements(database: duckdb.Database): Promise<duckdb.Connection> {
+  const connection = await duckdb.connect(database);
+  await duckdb.query(connection, `SET max_streaming_buffer_size = '1MB'`);
+  return connection;
 }
 
 function settings(options: EngineOptions): readonly string[] {
@@ -77,7 +91,7 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL wal_autocheckpoint = '1TB'`,
     `SET GLOBAL allocator_background_threads = true`,
     `SET GLOBAL errors_as_json = true`,
-    `SET GLOBAL TimeZone = 'UTC'`,
+    `SET GLOBAL error_on_division_by_zero = false`,
     `SET GLOBAL parquet_metadata_cache = ${cachesFiles}`,
     `SET GLOBAL enable_external_file_cache = ${cachesFiles}`,
     `SET GLOBAL validate_external_file_cache = 'NO_VALIDATION'`,

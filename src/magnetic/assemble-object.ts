@@ -51,6 +51,7 @@ export async function storedGroupsOf(disk: Disk, path: string): Promise<readonly
     const chunks = columns.map(({ meta_data }, at): [number, StoredChunk] => {
       const metadata = assertDefined(meta_data, 'the metadata of a column chunk');
       const element = assertDefined(elements[at], 'the schema element of a column chunk');
+      assert(element.repetition_type === 'OPTIONAL', 'all chunks have definition levels');
       const chunk = { path, footer, element, metadata, hasValues: hasValues(metadata) };
       return [assertDefined(element.field_id, 'a field id'), chunk];
     });
@@ -104,6 +105,8 @@ async function copyPages(
   let uncompressedBytes = 0n;
   for (const [at, { path, metadata }] of chunks.entries()) {
     const { bloom_filter_offset: _offset, bloom_filter_length: _length, ...rest } = metadata;
+    // No reader of objects needs these statistics, and every query parses the footer.
+    delete rest.encoding_stats;
     const pages = pagesOf(metadata);
     const renamed = { ...rest, path_in_schema: [layout[at]!.nameInFile] };
     columns.push(

@@ -106,6 +106,21 @@ it('keeps each time with its row, for any row group layout', async () => {
   expect(found.filter((row) => nanosIn(row) !== (row['n'] as bigint) * 1001n)).toEqual([]);
 });
 
+it('joins row groups of which only some have NULL times', async () => {
+  const path = `${bench.directory}/nulls.parquet`;
+  await readRows(
+    bench.engine,
+    `COPY (SELECT make_timestamp_ns(i) AS "time", CASE WHEN i < 3000 THEN make_timestamp_ns(i * 1000) END AS seen
+       FROM range(4096) AS r(i))
+     TO '${path}' (FORMAT parquet, ROW_GROUP_SIZE 2048, FIELD_IDS {time: 1, seen: 100008})`,
+  );
+  const { found } = await joinedFile({ path, rows: 4096 }, 'nulls');
+  const seen = found.flatMap((row) => (row['seen'] as bigint | null) ?? []);
+  expect(seen.toSorted((a, b) => Number(a - b))).toEqual(
+    Array.from({ length: 3000 }, (_, at) => BigInt(at)),
+  );
+});
+
 it('lists the positions of the rows before a given time', async () => {
   const rows = [1n, 2n, 3n].map((time) => ({ d1: 'a', measure_name: 'm', time, ts_version: 1n }));
   const { path } = await written(bench, rows);

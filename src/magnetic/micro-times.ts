@@ -20,7 +20,7 @@ import { createWhole, type Disk, readWhole, removeIfThere } from '../host/disk.t
 import type { NamedColumn } from './object-layout.ts';
 import { MEASURE_FIELD_FIRST, objectColumn } from './object-layout.ts';
 import { listedRows, objectSource, objectsRelation, type ReadableObject } from './read-objects.ts';
-import { identifier, plainLiteral, timeLiteral } from './sql-text.ts';
+import { identifier, optionalColumn, plainLiteral, timeLiteral } from './sql-text.ts';
 
 /** The remainder column has the timestamp column's id and name, with this offset and prefix. */
 const REST_FIELD_FIRST = 1_000_000;
@@ -49,8 +49,8 @@ function timesStatement(
     const isCut = `CAST(r.${column.name} % 1000 < 0 AS BIGINT)`;
     const micros = `make_timestamp(r.${column.name} // 1000 - ${isCut})`;
     return [
-      `${micros} AS ${identifier(column.nameInFile)}`,
-      `CAST(${rest} AS INTEGER) AS ${identifier(restOfTime(column).nameInFile)}`,
+      optionalColumn(micros, column.nameInFile),
+      optionalColumn(`CAST(${rest} AS INTEGER)`, restOfTime(column).nameInFile),
     ];
   });
   const ids = columns

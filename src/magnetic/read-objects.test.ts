@@ -14,8 +14,15 @@ import {
 } from '../../test/support/objects.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
+import { nodeDisk } from '../host/node-disk.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
-import { type ColumnContent, objectLayout, objectsRelation } from './api.ts';
+import {
+  type ColumnContent,
+  objectLayout,
+  objectRows,
+  objectsRelation,
+  positionsStatement,
+} from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -172,3 +179,21 @@ function textOf(row: readonly unknown[]): string {
     .map((value) => (value === 0 ? 'number 0' : `${typeof value} ${value}`))
     .join(' \u0001 ');
 }
+
+describe('objectRows()', () => {
+  it('leaves out the rows of a deletion list, although the engine knows that none is NULL', async () => {
+    const rows = Array.from({ length: 50 }, (_, at) => {
+      return { d1: 'a', measure_name: 'm', time: BigInt(at), ts_version: 1n };
+    });
+    const base = await written(bench, rows);
+    const path = `${bench.directory}/list.parquet`;
+    const select = `SELECT file_row_number FROM read_parquet('${base.path}', file_row_number = true)
+      WHERE file_row_number % 10 <> 7`;
+    await readRows(bench.engine, positionsStatement(select, { path }));
+    const read = { object: { path, rows: 5, base }, columns: [TIME], where: ALL_TIME };
+    const times: bigint[] = [];
+    for await (const { columns } of objectRows(nodeDisk, read))
+      times.push(...new BigInt64Array(columns[0]!.cells.buffer));
+    expect(times).toEqual([7n, 17n, 27n, 37n, 47n]);
+  });
+});

@@ -19,7 +19,7 @@ import { assert } from '../base/assert.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn, TYPES } from './object-layout.ts';
-import { plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
+import { optionalColumn, plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 
 /** An object whose files are available locally. */
 export interface ReadableObject {
@@ -132,7 +132,8 @@ export function positionsStatement(
   const listed = list === undefined ? '' : ` UNION ALL ${listedRows(list)}`;
   // Ascending positions are delta-encoded, and take at most a byte each.
   const format = 'FORMAT parquet, PARQUET_VERSION v2, CODEC zstd';
-  return `COPY (${rows}${listed} ORDER BY position) TO ${plainLiteral(path)} (${format})`;
+  const all = `SELECT * REPLACE (${optionalColumn('position', 'position')}) FROM (${rows}${listed})`;
+  return `COPY (${all} ORDER BY position) TO ${plainLiteral(path)} (${format})`;
 }
 
 /** A SELECT of the positions in a deletion list. */

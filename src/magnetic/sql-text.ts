@@ -36,3 +36,12 @@ export function timeLiteral(nanos: bigint): string {
   assert(INT64_MIN < nanos && nanos < INT64_MAX, 'a finite time');
   return `make_timestamp_ns(CAST('${nanos}' AS BIGINT))`;
 }
+
+/**
+ * Hides from DuckDB that a value is never NULL. It would write such a column to Parquet as
+ * REQUIRED, without definition levels. Tessera decodes only OPTIONAL columns, in all releases, and
+ * joins the chunks of different files under one schema.
+ */
+export function optionalColumn(value: string, name: string): string {
+  return `CASE WHEN random() < 2 THEN ${value} END AS ${identifier(name)}`;
+}

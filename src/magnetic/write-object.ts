@@ -17,7 +17,7 @@ import { assert } from '../base/assert.ts';
 import { type Engine, readRows } from '../engine/api.ts';
 import { INT64_MAX } from './int64-range.ts';
 import type { NamedColumn, ObjectLayout } from './object-layout.ts';
-import { identifier, plainLiteral } from './sql-text.ts';
+import { identifier, optionalColumn, plainLiteral } from './sql-text.ts';
 
 /**
  * The maximum number of rows in a row group. DuckDB reads a row group as one piece of work, and
@@ -49,9 +49,7 @@ export async function writeParquet(engine: Engine, plan: WritePlan): Promise<num
 
 function copyStatement(plan: WritePlan): string {
   const { layout, relation, path, groupRows = OBJECT_ROW_GROUP_ROWS } = plan;
-  const items = layout.map(
-    (column) => `${writtenText(column)} AS ${identifier(column.nameInFile)}`,
-  );
+  const items = layout.map((column) => optionalColumn(writtenText(column), column.nameInFile));
   const fieldIds = layout.map(({ nameInFile, fieldId }) => `${identifier(nameInFile)}: ${fieldId}`);
   const parameters = [
     'FORMAT parquet',

@@ -294,8 +294,8 @@ function joined(node: ast.Join, context: FromContext): AnalysedRelation {
   const right = analyseFrom(node.right, lateral ? { ...context, left: leftScope } : context);
   const { analysis } = context.query;
   const options = { node, left, right, lateral, analysis, ...(outer && { outer }) };
-  return join(options, (condition, leftSide, rightSide) => {
-    const fields = [...leftSide.fields, ...rightSide.fields];
+  return join(options, (condition) => {
+    const fields = [...left.fields, ...right.fields];
     const scope = { fields, ...(outer && { parent: outer }) };
     const location = fromEnvironment(context, scope, 'JOIN clause');
     return analyseCondition(condition, location, 'JOIN ON clause');

@@ -6,7 +6,7 @@
  *
  *     CASE WHEN fn_text_room(strlen(a) + strlen(b)) THEN a || b END
  *
- * The overload with a second parameter stops the engine from checking only once when the size is
+ * The overload with a boolean first stops the engine from checking only once when the size is
  * the same for all rows, because the value is still copied for each row.
  */
 import { ARRAY_BYTES_MAX, TEXT_BYTES_MAX } from '../../base/limits/query.ts';
@@ -26,7 +26,8 @@ function memoryCheckFunction(
     parameters: ['bigint'],
     result: 'boolean',
     nulls: 'propagate',
-    run([sizes], rows, out) {
+    run(args, rows, out) {
+      const sizes = args.at(-1);
       if (sizes?.kind !== 'bigint') throw new TypeError('sizes are whole numbers');
       let sum = 0;
       for (let row = 0; row < rows; row++) {
@@ -56,6 +57,6 @@ export function sizeFunctions(checkMemory: CheckMemory): readonly ScalarFunction
   ];
   return functions.flatMap((each) => [
     each,
-    { ...each, parameters: ['bigint', 'boolean'] as const },
+    { ...each, parameters: ['boolean', 'bigint'] as const },
   ]);
 }

@@ -6,7 +6,6 @@
  * inside the parentheses.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
-import { SPARE_KEY_SLOT } from '../../base/sql-template.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
 import type {
@@ -92,10 +91,9 @@ function windowCallText(call: WindowCall, context: ExpressionContext): string {
 function overText(call: WindowCall, context: ExpressionContext): string {
   const partitions = call.partitionBy.map((key) => expressionText(key, context));
   const orders = call.orderBy.map((key) => sortKeyText(key, context));
-  const spare = call.overload.name === 'row_number' && orders.length === 1 ? SPARE_KEY_SLOT : '';
   return [
     partitions.length === 0 ? '' : `PARTITION BY ${partitions.join(', ')}`,
-    orders.length === 0 ? '' : `ORDER BY ${orders.join(', ')}${spare}`,
+    orders.length === 0 ? '' : `ORDER BY ${orders.join(', ')}`,
     call.frame === undefined ? '' : frameText(call.frame, context),
   ]
     .filter((text) => text !== '')

@@ -23,7 +23,6 @@ import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
 import { columnName } from '../plan/api.ts';
 import { addedUpText } from './added-up.ts';
-import { Captures } from './captures.ts';
 import { coalesceInTry, holdsFailingConstant, quietText } from './guards.ts';
 import { nativeStringText } from './native-strings.ts';
 import { type Item, inSteps } from './select.ts';
@@ -41,8 +40,6 @@ export interface ExpressionContext {
    * Takes the text of a sub-query, and returns it or the name under which it is computed elsewhere.
    */
   readonly hoist: (text: string) => string;
-  /** Returns a column's placeholder name, if it is captured (captures.ts). */
-  readonly captured?: (name: string) => string;
   readonly inLambda?: true;
   /** Whether the expression is inside a TRY, and not inside a lambda in it. */
   readonly inTry?: true;
@@ -65,7 +62,7 @@ function textOf(expression: Expression, context: ExpressionContext): string {
     case 'literal':
       return literalText(expression.value, expression.type);
     case 'column':
-      return context.captured?.(columnName(expression.column)) ?? columnName(expression.column);
+      return columnName(expression.column);
     case 'argument':
       return argumentName(expression.argument);
     case 'parameter':
@@ -204,21 +201,19 @@ function coalesceOf({ values }: ExpressionOf<'coalesce'>, context: ExpressionCon
 function tryText(value: Expression, context: ExpressionContext): string {
   const hoisted: Item[] = [];
   const calls: { readonly name: string; readonly text: string }[] = [];
-  const captures = new Captures(context.newName);
   const inner: ExpressionContext = {
-    ...capturing(captures, context),
+    ...context,
     inTry: true,
     hoist: (text) => {
-      const own = captures.released(text);
-      const column = context.hoist(own);
-      if (column !== own) return captures.nameOf(column);
+      const column = context.hoist(text);
+      if (column !== text) return column;
       const name = context.newName();
       hoisted.push({ name, text });
       return name;
     },
     hoistVolatile: (text) => {
       // The call is moved out of all the TRYs around it.
-      if (context.inTry) return context.hoistVolatile(captures.released(text));
+      if (context.inTry) return context.hoistVolatile(text);
       const bind = (call: string): string => {
         const name = context.newName();
         calls.push({ name, text: call });
@@ -237,9 +232,8 @@ function tryText(value: Expression, context: ExpressionContext): string {
     (body, call) => `list_transform([${call.text}], lambda ${call.name}: ${body})[1]`,
     tried,
   );
-  if (hoisted.length === 0) return captures.released(text);
-  const columns = captures.items.map(({ name, text: column }) => `${column} AS ${name}`);
-  const outer = `(SELECT ${['1 AS z', ...columns].join(', ')}) AS ${context.newName()}`;
+  if (hoisted.length === 0) return text;
+  const outer = `(SELECT 1 AS z) AS ${context.newName()}`;
   const source = inSteps(hoisted).reduce((from, items) => {
     const list = items.map((item) => `${item.text} AS ${item.name}`);
     return `(SELECT *, ${list.join(', ')} FROM ${from}) AS ${context.newName()}`;
@@ -269,30 +263,18 @@ function lambdaText(lambda: ExpressionOf<'lambda'>, context: ExpressionContext):
   return `lambda ${names.join(', ')}: ${made}`;
 }
 
-/** A context that captures columns, and those that sub-queries become, for one expression. */
-function capturing(captures: Captures, context: ExpressionContext): ExpressionContext {
-  return {
-    ...context,
-    captured: (column) => captures.nameOf(context.captured?.(column) ?? column),
-    hoist: (text) => captures.nameOf(context.hoist(captures.released(text))),
-  };
-}
-
 function quantifiedOf(expression: ExpressionOf<'quantified'>, context: ExpressionContext): string {
-  const captures = new Captures(context.newName);
-  const outer = capturing(captures, context);
   // The comparison is hoisted out of a TRY with all its inputs. The TRY is still NULL if the value
   // fails.
-  const within = context.inTry ? { ...outer, hoistVolatile: outer.hoist } : outer;
+  const within = context.inTry ? { ...context, hoistVolatile: context.hoist } : context;
   const value = expressionText(expression.value, within);
   const fails = context.inTry && expression.value.kind !== 'column';
   const compared = fails ? `TRY(${value})` : value;
-  // The value may be written inside the sub-query, where its columns are outer ones.
-  const texts = { value: captures.inline(compared), query: subqueryText(expression, context) };
+  const texts = { value: compared, query: subqueryText(expression, context) };
   const text = quantifiedText(expression, texts, context);
   const result = context.hoist(text);
   if (!fails) return result;
-  return `(CASE WHEN ${captures.released(value)} IS NULL THEN ${result} ELSE ${result} END)`;
+  return `(CASE WHEN ${value} IS NULL THEN ${result} ELSE ${result} END)`;
 }
 
 function inListText(

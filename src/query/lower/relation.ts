@@ -3,9 +3,7 @@
  *
  *     scan          <slot of the scan> AS t1      its columns already have the right names
  *     unnest        joined plainly: SELECT *, unnest(…) FROM left; otherwise a lateral sub-query
- *     with          WITH w1 AS (…), which DuckDB inlines or materialises as it decides. What uses
- *                   columns of an outer query is written where it is read, because DuckDB mixes up
- *                   its columns when a sub-query further in reads it
+ *     with          WITH w1 AS (…), which DuckDB inlines or materialises as it decides
  *     everything    a clause of the current SELECT, or a new SELECT around it (select.ts)
  *
  * Tables are named t1, t2 …, CTEs w1 …, columns c1 …, and internal values u1 …, so that no name
@@ -18,8 +16,6 @@ import { anyWithin, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
   Column,
   ColumnId,
-  Cte,
-  CteId,
   Expression,
   Relation,
   RelationOf,
@@ -36,7 +32,6 @@ import {
 } from '../plan/api.ts';
 import { asofConditionText } from './asof-condition.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
-import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
 import { asJoinCondition, holdsFailingConstant } from './guards.ts';
 import { ParsedColumns } from './parsed-columns.ts';
@@ -69,7 +64,6 @@ export class RelationLowering {
   /** The number of sub-queries and lateral joins around the current relation. */
   #depth = 0;
   #subqueries = 0;
-  readonly #correlated = new Map<CteId, Cte>();
   readonly #passes: PlannedPasses | undefined;
   /** The input of the pass that is being lowered, and the condition that selects its rows. */
   #pass: { readonly input: Relation; readonly condition: string } | undefined;
@@ -182,19 +176,7 @@ export class RelationLowering {
 
   /** Lowers an expression in a position where no column can be added to the input. */
   #text(expression: Expression): string {
-    const captures = this.#captures();
-    const text = expressionText(expression, this.#capturing(captures));
-    return captures?.inline(text) ?? text;
-  }
-
-  /** Outside of sub-queries no column is an outer one. */
-  #captures(): Captures | undefined {
-    return this.#depth === 0 ? undefined : new Captures(() => this.#name('u'));
-  }
-
-  #capturing(captures: Captures | undefined): ExpressionContext {
-    if (captures === undefined) return this.#context;
-    return { ...this.#context, captured: (column) => captures.nameOf(column) };
+    return expressionText(expression, this.#context);
   }
 
   #within(lower: () => string): string {
@@ -225,30 +207,22 @@ export class RelationLowering {
   /**
    * Applies `lower` to expressions over the Select's columns. Anything that DuckDB does not accept
    * inside an expression becomes a column first: deeply nested sub-queries, because the surrounding
-   * SQL may bind its operands in a lambda, and possibly outer columns in SQL that contains lambdas.
+   * SQL may bind its operands in a lambda.
    */
   #over(
     input: Select,
     lower: (context: ExpressionContext, deep: ExpressionContext) => readonly string[],
   ): { readonly select: Select; readonly texts: readonly string[] } {
-    const captures = this.#captures();
     const hoisted: Item[] = [];
     const hoist = (text: string): string => {
       const name = this.#name('u');
       hoisted.push({ name, text });
       return name;
     };
-    const context = this.#capturing(captures);
-    const lowered = lower(context, { ...context, hoist });
-    const isCaptured = [...lowered, ...hoisted.map(({ text }) => text)].some(hasLambda);
-    const released = (text: string) => (isCaptured ? text : (captures?.released(text) ?? text));
-    const texts = lowered.map(released);
-    const items = isCaptured ? (captures?.items ?? []) : [];
-    const source = items.length === 0 ? input : this.#wrapped({ ...input, items });
-    const computed = hoisted.map(({ name, text }) => ({ name, text: released(text) }));
+    const texts = lower(this.#context, { ...this.#context, hoist });
     const extended = (select: Select, more: readonly Item[]) =>
       this.#wrapped({ ...select, items: more });
-    return { select: inSteps(computed).reduce(extended, source), texts };
+    return { select: inSteps(hoisted).reduce(extended, input), texts };
   }
 
   #texts(
@@ -292,19 +266,13 @@ export class RelationLowering {
   #cteScan({ cte, columns }: RelationOf<'cte-scan'>): Select {
     const sources = columns.map(({ source }) => columnName(source));
     const items = itemsOf(columns, sources);
-    const written = this.#correlated.get(cte);
-    const from = written
-      ? `(${this.query(written.relation, written.columns)}) AS ${this.#name('t')}`
-      : `w${cte}`;
-    return this.#wrapped({ ...selectFrom(from), star: false, items });
+    return this.#wrapped({ ...selectFrom(`w${cte}`), star: false, items });
   }
 
   #with({ ctes, input }: RelationOf<'with'>): Select {
-    const texts: string[] = [];
-    for (const each of ctes) {
-      if (each.correlated) this.#correlated.set(each.cte, each);
-      else texts.push(`w${each.cte} AS (${this.query(each.relation, each.columns)})`);
-    }
+    const texts = ctes.map(
+      ({ cte, relation, columns }) => `w${cte} AS (${this.query(relation, columns)})`,
+    );
     const select = this.#select(input);
     return { ...select, ctes: [...texts, ...select.ctes] };
   }
@@ -325,8 +293,8 @@ export class RelationLowering {
     const groups = this.#wrapped({ ...select, star: false, items, groupBy: groupByText(relation) });
     const { keys, sets } = relation;
     if (keys.length > 0 || sets.length === 1) return groups;
-    // DuckDB computes aggregates without keys from Parquet statistics, and then returns one row
-    // regardless of the number of grouping sets. So the row of one set is repeated.
+    // DuckDB computes aggregates without keys from statistics, and then returns one row regardless
+    // of the number of grouping sets. So the row of one set is repeated.
     const copies = `(SELECT unnest(range(${sets.length})) AS ${this.#name('u')}) AS ${this.#name('t')}`;
     return selectFrom(`${groups.from} CROSS JOIN ${copies}`);
   }

@@ -202,7 +202,7 @@ const extremes = aggregates({
 
 /**
  * The variance, computed as the covariance of the values with themselves. DuckDB uses the same
- * steps as for its own variance, which fails when the result is not finite. Random values differ at
+ * steps as for its own variance, which is 0 for a single infinity or NaN. Random values differ at
  * each occurrence in the SQL, and are finite.
  */
 function variancePart(population: 'pop' | 'samp', x: string): AggregatePart {
@@ -255,19 +255,15 @@ const OF_BOTH_VALUES = {
   meanX: 'regr_avgx',
 } as const;
 
-/**
- * DISTINCT applies to the arguments of each part, so here every part has to take both values. These
- * aggregates fail for values that are not finite, for which the covariance is NaN anyway.
- */
+/** DISTINCT applies to the arguments of each part, so here every part has to take both values. */
 function overDistinctPairs(
   { y, x }: { readonly y: string; readonly x: string },
   moments: readonly PairMoment[],
   finish: (covariance: string, ...moments: readonly string[]) => string,
 ): AggregateText {
-  const filter = `(isfinite(${y}) AND isfinite(${x}))`;
   const names = ['regr_count', ...moments.map((name) => OF_BOTH_VALUES[name])];
   return {
-    parts: [part('covar_pop', y, x), ...names.map((name) => ({ ...part(name, y, x), filter }))],
+    parts: [part('covar_pop', y, x), ...names.map((name) => part(name, y, x))],
     finish: ([covariance = '', count, ...rest]) => {
       const values = rest.map((text, at) =>
         moments[at]?.startsWith('variance') ? `(${text} / ${count})` : text,

@@ -93,14 +93,20 @@ export function withMemoryCheckFor(
   return sizes.length === 0 ? text : withMemoryCheck(sizes.join(' + '), text, type);
 }
 
+/** Matches checks that do not depend on an element yet, and the quoted texts to be skipped. */
+const PLAIN_CHECKS = /'[^']*'|"[^"]*"|\bfn_(?:text|array)_room\((?!\w+ IS NULL, )/g;
+
 /**
  * Checks the memory for a lambda's result. Small results are checked too, because there is one per
- * element.
+ * element. The checks inside the body also get the element as an argument. DuckDB would otherwise
+ * compute a large constant once, and copy it for each element without asking.
  */
 export function withMemoryCheckEach(parameter: string, body: string, type: SqlType): string {
   if (!hasAnySize(type)) return body;
-  return bound(body, (made) => {
-    const hasMemory = `${memoryCheckName(type)}(coalesce(${sizeText(made, type)}, 0), ${parameter} IS NULL)`;
+  const element = `${parameter} IS NULL, `;
+  const each = body.replace(PLAIN_CHECKS, (word) => (word.endsWith('(') ? word + element : word));
+  return bound(each, (made) => {
+    const hasMemory = `${memoryCheckName(type)}(${element}coalesce(${sizeText(made, type)}, 0))`;
     return `(CASE WHEN ${hasMemory} THEN ${made} END)`;
   });
 }

@@ -11,7 +11,7 @@
 
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import { renderSql, withSpareKeys } from '../../../base/sql-template.ts';
+import { renderSql } from '../../../base/sql-template.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { movableCopy } from '../../../host/thread-messages.ts';
 import { nextTurn } from '../../../host/timers.ts';
@@ -170,14 +170,7 @@ export class ThreadRun {
     const tableOf = (scanId: number) =>
       engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text'));
     const options = { signal: this.#reading.signal, isLarge, threadBytes };
-    try {
-      return await engine.run(renderSql(sql, tableOf), options);
-    } catch (error) {
-      const isInternal = error instanceof EngineError && error.kind === 'internal';
-      const plain = isInternal ? withSpareKeys(sql) : undefined;
-      if (plain === undefined) throw error;
-      return await engine.run(renderSql(plain, tableOf), options);
-    }
+    return await engine.run(renderSql(sql, tableOf), options);
   }
 
   async #source(part: Fragment): Promise<ScanSource> {

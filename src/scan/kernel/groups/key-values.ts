@@ -43,7 +43,7 @@ export class KeyValues {
   ofCell(low: number, high: number): number {
     this.#cell[0] = low;
     this.#cell[1] = high;
-    if (this.#type === 'double') normalize(this.#cell);
+    if (this.#type === 'double') normalizeDouble(this.#cell);
     const slot = this.#cells.slotOf(this.#cell);
     if (slot === this.#highs.length) this.#highs.push(high);
     return slot + 1;
@@ -101,7 +101,7 @@ const SIGN = 1 << 31;
 const INFINITY = 0x7ff00000;
 
 /** Canonicalizes a double, so that both zeros share one cell, and so do all NaNs. */
-function normalize(cell: Int32Array): void {
+export function normalizeDouble(cell: Int32Array): void {
   const low = cell[0]!;
   const high = cell[1]!;
   const size = high & ~SIGN;

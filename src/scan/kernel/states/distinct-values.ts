@@ -11,6 +11,7 @@
  */
 
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
+import { normalizeDouble } from '../groups/key-values.ts';
 import { countColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
@@ -22,6 +23,8 @@ const RECENT = 1024;
 const LEVELS = 33;
 /** With more values, of some 30 bytes each, a block of results is complete. */
 const HELD_MAX = 2 ** 20;
+
+const CELL = new Int32Array(2);
 
 type DistinctState = {
   readonly levels: Int32Array;
@@ -82,10 +85,12 @@ export class DistinctValues implements MergingAccumulator {
     }
   }
 
-  #add(slot: number, low: number, high: number): void {
-    // Zeros are equal, whatever their sign.
-    const isNegativeZero = this.#isDouble && low === 0 && high === -(2 ** 31);
-    const cell = isNegativeZero ? 0 : high;
+  #add(slot: number, lowBits: number, highBits: number): void {
+    CELL[0] = lowBits;
+    CELL[1] = highBits;
+    if (this.#isDouble) normalizeDouble(CELL);
+    const low = CELL[0];
+    const cell = CELL[1];
     const hash = hashOf(low, cell);
     const level = Math.clz32(hash);
     if (level < this.#levels[slot]!) return;
