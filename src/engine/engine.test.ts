@@ -235,10 +235,10 @@ describe('errors', () => {
 
 describe('openEngine()', () => {
   test('sets what it was told and what it insists on', async () => {
-    const names = ['memory_limit', 'threads', 'async_threads', 'wal_autocheckpoint'];
+    const names = ['memory_limit', 'threads', 'error_on_division_by_zero', 'wal_autocheckpoint'];
     const settings = names.map((name) => `current_setting('${name}')::VARCHAR`);
     expect(await readRows(engine, `SELECT ${settings.join(', ')}`)).toEqual([
-      ['128.0 MiB', '2', '0', '931.3 GiB'],
+      ['128.0 MiB', '2', 'false', '931.3 GiB'],
     ]);
   });
 });

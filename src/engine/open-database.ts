@@ -2,7 +2,6 @@
  * Opens a sandboxed DuckDB instance, with settings for a process that runs for months. The reason
  * for each setting:
  *
- *   async_threads                 They would only wait for local files, eight in each instance.
  *   wal_autocheckpoint            Checkpoints of an instance in memory only make writers wait.
  *   allocator_background_threads  Memory of finished statements is returned to the system.
  *   errors_as_json                The text of an error then contains its type.
@@ -61,7 +60,6 @@ export async function openDatabase(
   try {
     const config = duckdb.create_config();
     duckdb.set_config(config, 'threads', String(options.threads));
-    duckdb.set_config(config, 'async_threads', '0');
     const database = await duckdb.open(':memory:', config);
     const connection = await duckdb.connect(database);
     for (const statement of settings(options)) await duckdb.query(connection, statement);

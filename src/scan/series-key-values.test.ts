@@ -1,6 +1,6 @@
 /** Tests that sketches over many series and rows stay in a kernel if their groups are few. */
-import { expect, test } from 'vitest';
-import { newIngest } from '../../test/support/new-ingest.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { Database } from '../../test/differential/database.ts';
 import { FIRST, write } from '../../test/support/random-statements.ts';
 import { assertDefined } from '../base/assert.ts';
 import { ALL_TIMES } from '../base/types.ts';
@@ -28,12 +28,14 @@ function objectOf(regions: readonly string[] | undefined): TileObject {
 }
 
 test('counts the values of a key in hot series and in objects, and NULL', async () => {
-  const world = await newIngest();
+  const database = await Database.open();
+  onTestFinished(() => database.close());
+  const { world } = database;
   const regions = ['eu', 'us', undefined];
   const rows = Array.from({ length: 30 }, (_, at) => {
     return { ...FIRST, host: `h${at}`, region: regions[at % 3] };
   });
-  await write(world, rows, 1);
+  await write(database, rows, 1);
   const [tile] = world.catalog.state.tiles.within(world.table().id);
   const hot = [world.memory.snapshot(assertDefined(tile?.active, 'a generation'), ALL_TIMES)];
   const count = (...objects: TileObject[]) =>

@@ -15,6 +15,8 @@ export interface SizeThresholds {
   readonly fileShareMax: number;
   /** Minimum number of cells for which a second query worker joins a scan. */
   readonly parallelCellsMin: number;
+  /** Cost of merging one column of a group, in cell reads. */
+  readonly mergedCells: number;
   /** Distinct strings of a key in one object from which merging groups costs more than reading. */
   readonly manyTextsMin: number;
   /** Series of a local object from which lookups in its index beat the query workers. */
@@ -29,6 +31,7 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   extractedRowsMax: EXTRACTED_ROWS_MAX,
   fileShareMax: 1 / 2,
   parallelCellsMin: FRAGMENT_CELLS_MIN,
+  mergedCells: 20,
   manyTextsMin: 8192,
   manySeriesMin: 5000,
   lookupShareMax: 1 / 8,

@@ -1,16 +1,19 @@
 /**
  * Compares the results of generated queries. The expected result is that of the reference mode over
- * the table whose rows are all hot, or that of Trino.
+ * the table whose rows are all hot, or that of Trino. The reference mode is itself compared with an
+ * evaluator that does not use DuckDB.
  *
- *     query ─┬ on every layout, by a random executor, sometimes with fast paths disabled
+ *     query ─┬ by the evaluator
+ *            ├ on every layout, by a random executor, sometimes with fast paths disabled
  *            ├ again with other constants, which the plan cache may serve
  *            └ again after the clock has moved, if it reads the clock
  */
 import { FAST_PATHS, type FastPath } from '../../src/base/fast-paths.ts';
 import { Random } from '../fuzz/random.ts';
 import { type ChoiceTree, emptyTree, shrink } from './choices.ts';
-import { Database, EXECUTORS, type Executor } from './database.ts';
+import { Database, EXECUTORS, type Executor, REFERENCE_HINT } from './database.ts';
 import { type Dataset, datasetOf } from './dataset.ts';
+import { Evaluator } from './evaluator/evaluate.ts';
 import { type Statement, statementOf } from './grammar/statements.ts';
 import { LAYOUTS, type Layout, loadLayouts } from './layouts.ts';
 import { difference, type Result } from './results.ts';
@@ -35,6 +38,8 @@ export interface Report {
   /** Queries whose expected result is an error, or has no rows. They test little. */
   readonly rejected: readonly string[];
   readonly empty: number;
+  /** What the evaluator lacks, for each query that it could not run. */
+  readonly unevaluated: readonly string[];
   readonly fastPaths: ReadonlyMap<FastPath, number>;
   /** A description of each difference, with the shrunk query. */
   readonly findings: readonly string[];
@@ -53,7 +58,6 @@ interface Round {
   readonly nowMs: number;
 }
 
-const REFERENCE_HINT = '/*+ NO_FAST_PATHS */ ';
 const REFERENCE: Route = { layout: 'hot', executor: 'default', hint: REFERENCE_HINT };
 
 export async function runCampaign(options: CampaignOptions): Promise<Report> {
@@ -79,7 +83,9 @@ interface Systems {
 class Campaign {
   readonly #systems: Systems;
   readonly #options: CampaignOptions;
+  readonly #evaluator: Evaluator;
   readonly #rejected: string[] = [];
+  readonly #unevaluated: string[] = [];
   #rounds = 0;
   #comparisons = 0;
   #empty = 0;
@@ -87,6 +93,7 @@ class Campaign {
   constructor(systems: Systems, options: CampaignOptions) {
     this.#systems = systems;
     this.#options = options;
+    this.#evaluator = new Evaluator(systems.dataset);
   }
 
   async run(): Promise<Report> {
@@ -106,6 +113,7 @@ class Campaign {
       comparisons: this.#comparisons,
       rejected: this.#rejected,
       empty: this.#empty,
+      unevaluated: this.#unevaluated,
       fastPaths: await this.#systems.database.fastPathCounts(),
     };
   }
@@ -128,7 +136,11 @@ class Campaign {
         continue;
       const expected = await this.#expected(tree, round);
       this.#rounds += 1;
-      if (round === first) this.#count(expected, tree, round);
+      if (round === first) {
+        this.#count(expected, tree, round);
+        const finding = trino ? undefined : await this.#evaluate(tree, round, expected);
+        if (finding !== undefined) return finding;
+      }
       for (const route of round === first ? routes : routes.slice(0, 2)) {
         this.#comparisons += 1;
         const found = await this.#compare(tree, round, route, expected);
@@ -136,6 +148,27 @@ class Campaign {
       }
     }
     return undefined;
+  }
+
+  /** Compares the result of the reference mode with the evaluator's, and shrinks a difference. */
+  async #evaluate(tree: ChoiceTree, round: Round, result: Result): Promise<string | undefined> {
+    const textOf = (each: ChoiceTree) => this.#render(each, round, 'hot').sql;
+    const differenceOf = (each: ChoiceTree, actual: Result) => {
+      const statement = this.#render(each, round, 'hot');
+      const expected = this.#evaluator.query(statement.sql, round.nowMs);
+      if (!('lacks' in expected)) return difference(expected, actual, statement);
+      if (each === tree) this.#unevaluated.push(expected.lacks);
+      return undefined;
+    };
+    let found = differenceOf(tree, result);
+    if (found === undefined) return undefined;
+    const shrunk = await shrink(tree, textOf, async (each) => {
+      const again = differenceOf(each, await this.#run(each, round, REFERENCE));
+      const isSameFailure = again !== undefined && kindOf(again) === kindOf(found!);
+      if (isSameFailure) found = again;
+      return isSameFailure;
+    });
+    return `the reference mode differs from the evaluator\n  ${textOf(shrunk)}\n  ${found}`;
   }
 
   #routes(random: Random): readonly Route[] {
@@ -195,7 +228,6 @@ class Campaign {
   ): Promise<string> {
     const { first, round, route } = failure;
     let { found } = failure;
-    const kindOf = (text: string) => /the error "[^:]*/.exec(text)?.[0];
     const textOf = (each: ChoiceTree) => route.hint + this.#render(each, round, route.layout).sql;
     const shrunk = await shrink(tree, textOf, async (each) => {
       if (round !== first) await this.#run(each, first, route);
@@ -214,6 +246,11 @@ class Campaign {
   }
 }
 
+/** Tells errors apart, so that shrinking does not turn one failure into another. */
+function kindOf(difference: string): string | undefined {
+  return /the error "[^:]*/.exec(difference)?.[0];
+}
+
 /** Returns the totals of a report, and a line for each fast path. */
 export function summaryOf({
   queries,
@@ -221,9 +258,10 @@ export function summaryOf({
   comparisons,
   rejected,
   empty,
+  unevaluated,
   fastPaths,
 }: Report): string {
-  const totals = `${queries} queries in ${rounds} rounds, ${comparisons} comparisons; ${rejected.length} queries rejected, ${empty} without rows`;
+  const totals = `${queries} queries in ${rounds} rounds, ${comparisons} comparisons; ${rejected.length} queries rejected, ${empty} without rows, ${unevaluated.length} not evaluated`;
   const lines = FAST_PATHS.map((path) => `  ${path.padEnd(24)}${fastPaths.get(path) ?? 0}`);
   return [totals, 'statements that took each fast path:', ...lines].join('\n');
 }

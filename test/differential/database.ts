@@ -1,6 +1,15 @@
+/**
+ * The one driver of all differential tests: a database in this process, with the real write path,
+ * sealer and query service. Its executors are query services with other thresholds and caches, so
+ * that small tables take the paths of large ones.
+ */
+import { endpointMetrics } from '../../src/api/common/metrics.ts';
+import { ProtocolEndpoints } from '../../src/api/common/protocol-endpoints.ts';
+import type { GenerationId, LogIndex, ShardId } from '../../src/base/brand.ts';
 import { ServiceError } from '../../src/base/errors.ts';
 import type { FastPath } from '../../src/base/fast-paths.ts';
-import type { Engine } from '../../src/engine/api.ts';
+import { ALL_TIMES } from '../../src/base/types.ts';
+import { type Engine, openEngine } from '../../src/engine/api.ts';
 import type { Logger } from '../../src/host/logger.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -23,10 +32,14 @@ import {
   queryMetrics,
   SmallQueries,
 } from '../../src/query/execute/api.ts';
+import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
+  type ClusterSnapshotDeps,
+  decodableObject,
   FragmentRunner,
   fragmentRunnerMetrics,
   LastValueCache,
+  measuresOf,
   ObjectCache,
   Overlaps,
   type RemoteReaders,
@@ -35,12 +48,19 @@ import {
   SIZE_THRESHOLDS,
   type SizeThresholds,
 } from '../../src/scan/api.ts';
+import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 import { InPlaceSealer } from '../sim/in-place-sealer.ts';
+import { accessOf } from '../support/access-of.ts';
 import { InProcessWorkers, withManyRows } from '../support/in-process-workers.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../support/new-ingest.ts';
+import { newMagnetic } from '../support/new-magnetic.ts';
+import { NO_AUDIT_LOG } from '../support/no-audit-log.ts';
+import { NO_QUERIES } from '../support/no-queries.ts';
+import { SPILL_FOLDER } from '../support/spill-folder.ts';
 import { type Result, resultOfPages } from './results.ts';
-import { openStore, otherMembers, type Store } from './store.ts';
+
+export const REFERENCE_HINT = '/*+ NO_FAST_PATHS */ ';
 
 const MB = 1024 * 1024;
 const LOWERED: SizeThresholds = {
@@ -49,10 +69,14 @@ const LOWERED: SizeThresholds = {
   extractedRowsMax: 1000,
   fileShareMax: 1,
   parallelCellsMin: 200,
+  mergedCells: SIZE_THRESHOLDS.mergedCells,
   manyTextsMin: 3,
   manySeriesMin: 1,
   lookupShareMax: 1,
 };
+
+/** Divides every scan among the query workers, however few rows it has. */
+const DIVIDED: SizeThresholds = { ...SIZE_THRESHOLDS, parallelCellsMin: 1, mergedCells: 0 };
 
 interface ExecutorSettings {
   readonly thresholds: SizeThresholds;
@@ -72,6 +96,7 @@ interface ExecutorSettings {
 const EXECUTOR_SETTINGS = {
   default: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB },
   large: { thresholds: LOWERED, cacheBytes: 64 * MB },
+  divided: { thresholds: DIVIDED, cacheBytes: 64 * MB },
   cold: { thresholds: LOWERED, cacheBytes: 1 },
   'cold-default': { thresholds: SIZE_THRESHOLDS, cacheBytes: 1 },
   remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
@@ -102,6 +127,39 @@ const logger = {
   },
 } as unknown as Logger;
 
+interface Store {
+  readonly engine: Engine;
+  readonly magnetic: MagneticStore;
+  /** Reads the same objects through a disk cache that is smaller than each of them. */
+  readonly uncached: MagneticStore;
+}
+
+async function openStore(memoryLimitBytes: number): Promise<Store> {
+  // Nothing stays in the manifest cache, so every statement loads what it needs.
+  const manifestLimits = { idleBytesMax: 0, heldBytesMax: 64 * MB };
+  const shared = { objects: new InMemoryObjects(nodeDisk), manifestLimits };
+  const magnetic = await newMagnetic(shared);
+  const uncached = await newMagnetic({ ...shared, fileBytesMax: 1 });
+  const engine = await openEngine({
+    memoryLimitBytes,
+    threads: 1,
+    tempDirectory: SPILL_FOLDER,
+    allowedDirectories: [...magnetic.engineDirs, ...uncached.engineDirs],
+  });
+  registerFunctions(engine);
+  return { engine, magnetic, uncached };
+}
+
+/** Runs `work` on a new database, which has the empty table `iot.sensors`. */
+export async function withDatabase(work: (database: Database) => Promise<unknown>): Promise<void> {
+  const database = await Database.open();
+  try {
+    await work(database);
+  } finally {
+    await database.close();
+  }
+}
+
 export class Database {
   readonly world: IngestWorld;
   readonly #engine: Engine;
@@ -118,10 +176,12 @@ export class Database {
   /** Updates of the last-value caches wait for this promise. */
   #updates = Promise.resolve();
 
-  static async open(): Promise<Database> {
-    // Nothing stays in the manifest cache, so every statement loads what it needs.
-    const manifestLimits = { idleBytesMax: 0, heldBytesMax: 64 * MB };
-    const store = await openStore({ memoryLimitBytes: 1024 * MB, threads: 1 }, manifestLimits);
+  /** Runs while the next response of another process is in flight. */
+  #meanwhile: (() => Promise<unknown>) | undefined;
+  #cluster: ReturnType<typeof clusterOf> | undefined;
+
+  static async open({ engineBytes = 1024 * MB } = {}): Promise<Database> {
+    const store = await openStore(engineBytes);
     const { magnetic } = store;
     const world: IngestWorld = await newIngest({
       inlineManifest: (manifest) => inlineManifest({ catalog: world.catalog, magnetic }, manifest),
@@ -166,9 +226,7 @@ export class Database {
     table: string,
     { cut, slots }: { readonly cut: boolean; readonly slots?: readonly string[] },
   ): Promise<void> {
-    const { catalog } = this.world;
-    const { id } = catalog.own.table({ database: 'iot', table });
-    for (const tile of catalog.state.tiles.resident(id)) {
+    for (const tile of this.#tilesOf(table)) {
       if (tile.active === undefined) continue;
       await this.#maintenance.between((work) =>
         cut ? work.flushHotRows(tile.id) : work.seal(tile.id, { roll: true, slots }),
@@ -176,11 +234,34 @@ export class Database {
     }
   }
 
+  /** Starts a new generation in each tile, and leaves the earlier ones in the memory store. */
+  async roll(table: string): Promise<void> {
+    for (const { id: tile } of this.#tilesOf(table)) {
+      await this.world.catalog.changeTiles(({ next }) => {
+        return {
+          v: 1,
+          kind: 'generation-opened',
+          tile,
+          generation: next.tile as number as GenerationId,
+        };
+      });
+    }
+  }
+
+  /** Starts a new tile above the newest row, and leaves all rows in the memory store. */
+  async cut(table: string): Promise<void> {
+    const { id } = this.#tilesOf(table).at(-1)!;
+    await this.#maintenance.between((work) => work.run(id, { kind: 'cut', parts: 1 }));
+  }
+
+  #tilesOf(table: string) {
+    const { catalog } = this.world;
+    return catalog.state.tiles.resident(catalog.own.table({ database: 'iot', table }).id);
+  }
+
   /** Rewrites or re-tiles the objects of each tile, which also applies their deletion lists. */
   async compact(table: string, slots?: readonly string[]): Promise<void> {
-    const { catalog } = this.world;
-    const { id } = catalog.own.table({ database: 'iot', table });
-    for (const tile of catalog.state.tiles.resident(id)) {
+    for (const tile of this.#tilesOf(table)) {
       const keys = tile.objects.map(({ key }) => key);
       if (keys.length === 0) continue;
       const task = slots
@@ -251,6 +332,30 @@ export class Database {
     await this.objectCache(executor).settled();
   }
 
+  /** Decodes the objects of a table into the caches of these executors. */
+  async cacheObjects(name: string, executors: readonly Executor[] = ['default']): Promise<void> {
+    const table = this.world.catalog.own.table({ database: 'iot', table: name });
+    const deps = { table, columns: measuresOf(table), magnetic: this.#magnetic };
+    const objects = this.#tilesOf(name).flatMap((tile) => tile.objects);
+    const decodable = objects.map((object) => decodableObject(object, deps));
+    for (const executor of executors) {
+      for (const rows of await this.objectCache(executor).open(decodable, ALL_TIMES))
+        rows.release();
+    }
+  }
+
+  /** Runs `change` while the next response to the executor `remote`, or to cluster(), is in flight. */
+  duringNextFetch(change: () => Promise<unknown>): void {
+    this.#meanwhile = change;
+  }
+
+  /** Returns what a member needs to fetch the hot rows, all of which another member holds. */
+  cluster(): ClusterSnapshotDeps {
+    const { catalog, memory, clock } = this.world;
+    const stores = { catalog, memory, clock, magnetic: this.#magnetic };
+    return { ...stores, ...this.#cluster!, timers: systemTimers, logger };
+  }
+
   objectCache(executor: Executor): ObjectCache {
     return this.#caches.get(executor) as ObjectCache;
   }
@@ -265,6 +370,24 @@ export class Database {
     if (!('hasThread' in EXECUTOR_SETTINGS[executor])) return result;
     // A thread attempts only statements that it has seen before, and whose plan is cached by now.
     return (await this.#inThread(sql, service)) ?? (await this.#inThread(sql, service)) ?? result;
+  }
+
+  /** Runs a statement, and also resolves with the fast paths that it has taken. */
+  async trace(sql: string, executor: Executor = 'default') {
+    const before = await this.fastPathCounts();
+    const result = await this.query(sql, executor);
+    const after = [...(await this.fastPathCounts())];
+    return {
+      result,
+      fastPaths: after.flatMap(([path, count]) => (count === before.get(path) ? [] : path)),
+    };
+  }
+
+  /** Resolves with the lines of the statement's plan. */
+  async explain(sql: string, executor: Executor = 'default'): Promise<string> {
+    const result = await this.query(`EXPLAIN ${sql}`, executor);
+    if ('error' in result) throw new Error(`${sql}: ${result.error}`);
+    return result.rows.join('\n');
   }
 
   async #inThread(sql: string, { lender }: QueryService): Promise<Result | undefined> {
@@ -309,6 +432,26 @@ export class Database {
     const request = { DatabaseName: 'iot', TableName, CommonAttributes: { Version }, Records };
     const response = JSON.stringify(await this.world.post(JSON.stringify(request)));
     if (!response.includes('RecordsIngested')) throw new Error(response);
+  }
+
+  /** Writes lines of line protocol with times in milliseconds, which have to be accepted. */
+  async writeLines(table: string, lines: readonly string[]): Promise<void> {
+    const metrics = endpointMetrics(createRegistry());
+    const protocols = new ProtocolEndpoints({ access: accessOf(), metrics });
+    protocols.open({
+      ...this.world,
+      queries: NO_QUERIES,
+      auditLog: NO_AUDIT_LOG,
+      region: 'us-east-1',
+    });
+    const route = protocols.routes.find(({ path }) => path === '/write')!;
+    const head = {
+      query: new URLSearchParams({ db: 'iot', rp: table, precision: 'ms' }),
+      headers: {},
+    };
+    const { signal } = new AbortController();
+    const response = await route.handle(Buffer.from(lines.join('\n')), head, () => signal);
+    if (response.status !== 204) throw new Error(JSON.stringify(response));
   }
 
   /** Runs a statement that has to succeed. */
@@ -375,6 +518,15 @@ export class Database {
     });
     const readFragments: RemoteReaders['readHere'] = (request, signal) =>
       runner.run(request, signal);
+    if (isRemote) {
+      this.#cluster = clusterOf(async (request, signal) => {
+        const response = await readFragments(request, signal);
+        const change = this.#meanwhile;
+        this.#meanwhile = undefined;
+        await change?.();
+        return response;
+      });
+    }
     const alone = { ...stores, olderMembers: () => [], catalogBarrier: async () => {} };
     return createQueryService({
       ...stores,
@@ -404,7 +556,7 @@ export class Database {
         isOwned: () => true,
         reached: () => {},
       }),
-      ...(isRemote && { shared: clusterOf(readFragments) }),
+      ...(isRemote && { shared: this.#cluster! }),
     });
   }
 }
@@ -412,7 +564,14 @@ export class Database {
 /** A cluster in which this member holds no hot rows, and two other processes read for it. */
 function clusterOf(read: RemoteReaders['readHere']) {
   const readers = ['first', 'second'];
-  const others = otherMembers(read, readers);
+  const others: RemoteReaders = {
+    readers,
+    pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
+    isHeld: () => false,
+    holdersOf: () => readers,
+    send: (_name, request, signal) => read(request, signal),
+    readHere: read,
+  };
   const sharing = { readers: () => readers, cellsMax: 1, groupsBytesMax: 64 * MB };
   return { others, sharing, metrics: remoteFragmentMetrics(createRegistry()) };
 }

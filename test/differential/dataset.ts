@@ -4,7 +4,8 @@
  * The values are chosen so that a query has exactly one right result. No two rows have the same
  * time, so `max_by(x, time)` and `ORDER BY time` have no ties. The doubles of `d` and `e` are
  * multiples of 1/4, so their sums are exact in any order. Extreme values have columns of their own,
- * which the grammar compares and counts but never adds up.
+ * which the grammar compares and counts but never adds up. `odd` has NaN and infinity, and `lot` is
+ * a random number by which queries take a part of the rows.
  */
 import { Random } from '../fuzz/random.ts';
 
@@ -25,16 +26,25 @@ export const MEASURES = {
   ts: 'TIMESTAMP',
   huge: 'DOUBLE',
   big: 'BIGINT',
+  odd: 'DOUBLE',
+  lot: 'BIGINT',
 } as const;
 
 export type MeasureName = keyof typeof MEASURES;
+
+/** Returns a value as a batch of records holds it. A timestamp is given in milliseconds. */
+export function typedValue(type: string, text: string): number | bigint | boolean | string {
+  if (type === 'DOUBLE') return Number(text);
+  if (type === 'BOOLEAN') return text === 'true';
+  return type === 'VARCHAR' ? text : BigInt(text) * (type === 'TIMESTAMP' ? 1_000_000n : 1n);
+}
 
 export interface Row {
   readonly host: string;
   readonly region: string | undefined;
   readonly measureName: string;
   readonly timeMs: number;
-  /** Values as WriteRecords takes them; timestamps in milliseconds. */
+  /** Timestamps are in milliseconds. */
   readonly measures: { readonly [name in MeasureName]?: string };
   /** The value of a single-measure record, which has no other measures. */
   readonly value?: string;
@@ -81,6 +91,8 @@ export const BIG_INTEGERS = [
   '0',
 ];
 
+const ODD_DOUBLES = ['NaN', '1.5', '-2', '0', '7.25', 'NaN', '1.5', 'Infinity'];
+
 /** An object gets a summary only if a series has about 200 rows in each span. */
 const ROWS_PER_SPAN = 250;
 const SPANS = 3;
@@ -94,18 +106,30 @@ const SERIES = [
   { host: 'a', region: 'us', measureName: 'load' },
 ] as const;
 
+/** The further series of a fleet. Each has few rows, and so have all others then. */
+const FLEET = Array.from({ length: 396 }, (_, at) => ({
+  host: `h${at >> 1}`,
+  region: ['eu', undefined, 'us', 'eu'][at % 4],
+  measureName: 'cpu',
+}));
+
+/** Consecutive seeds give long series with three lengths of spans, and then a fleet. */
+export const DATASET_KINDS = 4;
+
 export function datasetOf(seed: number): Dataset {
   const random = new Random(seed);
-  const spanMs = [HOUR_MS, 5 * MINUTE_MS, DAY_MS][seed % 3] as number;
+  const spanMs = [HOUR_MS, 5 * MINUTE_MS, DAY_MS, HOUR_MS][seed % DATASET_KINDS] as number;
+  const isFleet = seed % DATASET_KINDS === 3;
   const startMs = NEW_YEAR_MS - 2 * spanMs;
   const rows: Row[] = [];
-  for (const [index, series] of SERIES.entries()) {
+  for (const [index, series] of [...SERIES, ...(isFleet ? FLEET : [])].entries()) {
     let counter = 0;
     for (let step = 0; step < SPANS * ROWS_PER_SPAN; step++) {
       const timeMs = startMs + (step * spanMs) / ROWS_PER_SPAN + index;
       counter = random.chance(0.02) ? 0 : counter + random.below(5);
       // Every series but the first has gaps.
       if (index > 0 && random.chance(0.05)) continue;
+      if (isFleet && !random.chance(index < SERIES.length ? 0.1 : 0.009)) continue;
       if (series.measureName === 'load') {
         rows.push({ ...series, timeMs, measures: {}, value: String(random.below(40) / 4) });
       } else {
@@ -128,7 +152,9 @@ function randomMeasures(random: Random, timeMs: number, series: number): Row['me
     ts: String(timeMs - (timeMs % HOUR_MS) - random.below(3) * HOUR_MS),
     huge: random.pick(HUGE_DOUBLES),
     big: random.pick(BIG_INTEGERS),
+    odd: random.pick(ODD_DOUBLES),
   };
   const present = Object.entries(optional).filter(() => random.chance(0.85));
-  return { d: String((random.below(400) - 40) / 4), ...Object.fromEntries(present) };
+  const [d, lot] = [String((random.below(400) - 40) / 4), String(random.below(600))];
+  return { d, lot, ...Object.fromEntries(present) };
 }

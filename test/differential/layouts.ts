@@ -2,11 +2,25 @@
  * Stores the same rows in several tables, each of which has another history. A query has to return
  * the same result from all of them.
  */
+import {
+  BatchWriter,
+  DimensionSet,
+  DOUBLE,
+  MeasureShape,
+  SCALAR_SHAPES,
+  typeCode,
+} from '../../src/ingest/api.ts';
 import { type Tile, UNSPLIT } from '../../src/tiles/api.ts';
+import { ACCOUNT } from '../support/new-catalog.ts';
 import type { Database } from './database.ts';
-import { type Dataset, DIMENSIONS, MEASURES, type MeasureName, type Row } from './dataset.ts';
-
-const RECORDS_PER_REQUEST = 100;
+import {
+  type Dataset,
+  DIMENSIONS,
+  MEASURES,
+  type MeasureName,
+  type Row,
+  typedValue,
+} from './dataset.ts';
 
 class TableWriter {
   readonly #database: Database;
@@ -20,16 +34,37 @@ class TableWriter {
   /** `names` has the columns that are written under another name. */
   async write(rows: readonly Row[], { version = 1, names = {} as Record<string, string> } = {}) {
     const nameOf = (name: string): string => names[name] ?? name;
-    for (let from = 0; from < rows.length; from += RECORDS_PER_REQUEST) {
-      const Records = rows
-        .slice(from, from + RECORDS_PER_REQUEST)
-        .map((row) => recordOf(row, nameOf));
-      const request = { DatabaseName: 'iot', TableName: this.#table, Records };
-      const answer = await this.#database.world.post(
-        JSON.stringify({ ...request, CommonAttributes: { Version: version } }),
-      );
-      if (!('RecordsIngested' in (answer as object))) throw new Error(JSON.stringify(answer));
+    // WriteRecords would refuse NaN, so the rows are written as INSERT and imports write them.
+    const writer = new BatchWriter({
+      database: 'iot',
+      table: this.#table,
+      version: BigInt(version),
+      write: async (batch) => {
+        const outcome = await this.#database.world.ingest.write(batch, ACCOUNT);
+        if (outcome.kind !== 'ingested') throw new Error(outcome.rejected[0]?.reason);
+      },
+    });
+    for (const [at, row] of rows.entries()) {
+      addRow(writer, row, nameOf, at);
+      // The columns of a table are in the order in which they first arrive.
+      if (writer.batch.records === 0) await writer.settled();
     }
+    await writer.settled();
+  }
+
+  /** Writes these measures of the rows in line protocol, which amends the rows that exist. */
+  amend(rows: readonly Row[], names: readonly MeasureName[]): Promise<void> {
+    const lines = rows.flatMap(({ host, region, measureName, timeMs, measures }) => {
+      const fields = names.flatMap((name) => {
+        const text = measures[name];
+        if (text === undefined) return [];
+        if (MEASURES[name] === 'VARCHAR') return `${name}=${JSON.stringify(text)}`;
+        return `${name}=${text}${MEASURES[name] === 'BIGINT' ? 'i' : ''}`;
+      });
+      const tags = `host=${host}${region ? `,region=${region}` : ''}`;
+      return fields.length === 0 ? [] : `${measureName},${tags} ${fields.join()} ${timeMs}`;
+    });
+    return this.#database.writeLines(this.#table, lines);
   }
 
   seal(options: Parameters<Database['seal']>[1] = { cut: true }): Promise<void> {
@@ -53,19 +88,24 @@ class TableWriter {
   }
 }
 
-function recordOf(row: Row, nameOf: (name: string) => string): object {
+const SHAPES = new Map<string, MeasureShape>();
+
+function addRow(writer: BatchWriter, row: Row, nameOf: (name: string) => string, at: number): void {
   const { host, region, measureName, timeMs, measures, value } = row;
-  const dimensions = Object.entries({ host, ...(region && { region }) });
-  const record = {
-    Dimensions: dimensions.map(([name, Value]) => ({ Name: nameOf(name), Value })),
-    MeasureName: measureName,
-    Time: String(timeMs),
-  };
-  if (value !== undefined) return { ...record, MeasureValueType: 'DOUBLE', MeasureValue: value };
-  const MeasureValues = Object.entries(measures).map(([name, Value]) => {
-    return { Name: nameOf(name), Value, Type: MEASURES[name as MeasureName] ?? 'BIGINT' };
-  });
-  return { ...record, MeasureValueType: 'MULTI', MeasureValues };
+  const dimensions = { [nameOf('host')]: host, ...(region && { region }) };
+  const set = DimensionSet.of(Object.keys(dimensions), Object.values(dimensions));
+  const typeOf = (name: string) => MEASURES[name as MeasureName] ?? 'BIGINT';
+  const { batch } = writer;
+  batch.time.i64[batch.records] = BigInt(timeMs) * 1_000_000n;
+  if (value !== undefined) batch.addValue(Number(value));
+  for (const [name, text] of Object.entries(measures))
+    batch.addValue(typedValue(typeOf(name), text));
+  const names = Object.keys(measures);
+  const key = names.map(nameOf).join();
+  if (!SHAPES.has(key))
+    SHAPES.set(key, new MeasureShape(names.map(nameOf), names.map(typeOf).map(typeCode)));
+  const shape = value === undefined ? SHAPES.get(key)! : SCALAR_SHAPES[DOUBLE]!;
+  writer.add(set.seriesOf(measureName), shape, at);
 }
 
 function bySpan({ rows, startMs, spanMs }: Dataset): readonly (readonly Row[])[] {
@@ -256,28 +296,54 @@ const HISTORIES = {
       { version: 2 },
     );
   },
+
+  /**
+   * Lines add measures to some rows and correct others: to rows in an object, in the same
+   * generation, and to rows that earlier lines have amended.
+   */
+  async amended(table, { rows }) {
+    const isAmended = (row: Row, at: number): boolean => row.value === undefined && at % 7 < 2;
+    const incomplete = rows.map((row, at): Row => {
+      const { n: _n, s: _s, b: _b, ...others } = row.measures;
+      return isAmended(row, at) ? { ...row, measures: { ...others, d: '-1000' } } : row;
+    });
+    const [amended, half] = [rows.filter(isAmended), rows.length >> 1];
+    await table.write(incomplete.slice(0, half));
+    await table.seal({ cut: false });
+    await table.write(incomplete.slice(half));
+    await table.amend(amended, ['n', 'b']);
+    await table.seal({ cut: false });
+    await table.amend(amended, ['s']);
+    await table.amend(amended.toReversed(), ['d', 'b']);
+  },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
 
 /** The name of a layout is also that of its table in the database `iot`. */
 export type Layout = keyof typeof HISTORIES;
 export const LAYOUTS = Object.keys(HISTORIES) as readonly Layout[];
 
-export async function loadLayouts(database: Database, dataset: Dataset): Promise<void> {
+export async function loadLayouts(
+  database: Database,
+  dataset: Dataset,
+  layouts = LAYOUTS,
+): Promise<void> {
   const { catalog, clock } = database.world;
   clock.set(dataset.endMs);
-  for (const [index, layout] of LAYOUTS.entries()) {
+  for (const layout of layouts) {
     await catalog.own.createTable({
       database: 'iot',
       table: layout,
       retention: { memoryHours: 30 * 24, magneticDays: 365 },
-      ...(index % 2 === 1 && { partitionKey: { kind: 'dimension', name: 'host' } }),
+      ...(LAYOUTS.indexOf(layout) % 2 === 1 && {
+        partitionKey: { kind: 'dimension', name: 'host' },
+      }),
     });
     await HISTORIES[layout](new TableWriter(database, layout), dataset);
   }
   await database.settle();
   const isDivided = ({ objects }: Tile): boolean =>
     objects.filter(({ series }) => series && series.slot !== UNSPLIT).length > 1;
-  for (const table of ['retiled', 'corrected'] satisfies Layout[]) {
+  for (const table of layouts.filter((each) => each === 'retiled' || each === 'corrected')) {
     const { id } = catalog.own.table({ database: 'iot', table });
     if (!catalog.state.tiles.resident(id).some(isDivided))
       throw new Error(`${table} is not divided by series`);

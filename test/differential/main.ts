@@ -35,7 +35,7 @@ for (let seed = numberOf('seed'); seed < numberOf('seed') + numberOf('seeds'); s
   const report = await runCampaign({ ...options, seed, findingsMax: 10 });
   const lines = [
     `seed ${seed}: ${summaryOf(report)}`,
-    ...(values.verbose ? report.rejected : []),
+    ...(values.verbose ? [...report.rejected, ...new Set(report.unevaluated)] : []),
     ...report.findings,
   ];
   process.stdout.write(`${lines.join('\n')}\n`);

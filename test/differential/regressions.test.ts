@@ -1,10 +1,10 @@
 /** Runs queries that have had wrong results on every layout and executor. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { FAST_PATHS } from '../../src/base/fast-paths.ts';
+import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf, HOUR_MS } from './dataset.ts';
 import { LAYOUTS, loadLayouts } from './layouts.ts';
-import { difference } from './results.ts';
 
 const dataset = datasetOf(0);
 const LAG = 'lag(counter) OVER (PARTITION BY host, region, measure_name ORDER BY time)';
@@ -17,15 +17,10 @@ beforeAll(async () => {
 afterAll(() => database.close());
 
 async function expectSameEverywhere(sql: string): Promise<void> {
-  const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql.replace('$table', 'iot.hot')}`);
-  expect(expected, JSON.stringify(expected)).toHaveProperty('rows');
-  const how = { isOrdered: false, approximate: [true, true] };
-  for (const layout of LAYOUTS) {
-    for (const executor of EXECUTORS) {
-      const actual = await database.query(sql.replace('$table', `iot.${layout}`), executor);
-      expect(difference(expected, actual, how), `${layout}, ${executor}`).toBeUndefined();
-    }
-  }
+  const reference = sql.replaceAll('$table', 'iot.hot');
+  const how = { reference, executors: EXECUTORS, approximate: [true, true] };
+  for (const layout of LAYOUTS)
+    await expectReferenceResult(database, sql.replaceAll('$table', `iot.${layout}`), how);
 }
 
 test.each([

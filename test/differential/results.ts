@@ -49,6 +49,8 @@ export interface Comparison {
   readonly approximate: readonly boolean[];
   /** The relative error that those columns may have. */
   readonly tolerance?: number;
+  /** Whether each column has to have the same sign of zero. */
+  readonly signed?: readonly boolean[];
 }
 
 const TOLERANCE = 1e-7;
@@ -66,7 +68,11 @@ export function difference(expected: Result, actual: Result, how: Comparison): s
   const { tolerance = TOLERANCE } = how;
   const isSameRow = (a: readonly Value[], b: readonly Value[] = []) =>
     a.length === b.length &&
-    a.every((value, at) => isSame(value, b[at], how.approximate[at] ? tolerance : 0));
+    a.every(
+      (value, at) =>
+        isSame(value, b[at], how.approximate[at] ? tolerance : 0) &&
+        !(how.signed?.[at] && value === 0 && !Object.is(value, b[at])),
+    );
   if (expected.rows.every((row, at) => isSameRow(row, actual.rows[at]))) return undefined;
   const [left, right] = how.isOrdered
     ? [expected.rows, actual.rows]

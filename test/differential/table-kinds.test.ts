@@ -1,6 +1,7 @@
 /** Compares queries on tables with traits, and on calendar views, with the reference mode. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TableSchema, type TableTraits } from '../../src/catalog/api.ts';
+import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 
 let database: Database;
@@ -56,10 +57,7 @@ beforeAll(async () => {
 afterAll(() => database.close());
 
 async function expectSame(sql: string, reference = sql): Promise<void> {
-  const expected = await database.query(`/*+ NO_FAST_PATHS */ ${reference}`);
-  expect(expected, reference).toHaveProperty('rows');
-  for (const executor of EXECUTORS)
-    expect(await database.query(sql, executor), `${sql}, ${executor}`).toEqual(expected);
+  await expectReferenceResult(database, sql, { reference, executors: EXECUTORS, isOrdered: true });
 }
 
 const JOINS = ['', 'LEFT', 'RIGHT', 'FULL'].flatMap((type) =>

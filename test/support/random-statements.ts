@@ -1,12 +1,12 @@
 /**
- * Random rows and statements, for comparing the ways in which a statement can be computed
- * (both-ways.test-support.ts).
+ * Small random tables, and statements that a kernel has to compute. Unlike the grammar of the
+ * differential test, they have late rows, several layouts and extreme values in few rows.
  */
 import fc from 'fast-check';
-import { expect } from 'vitest';
 import { assertDefined } from '../../src/base/assert.ts';
+import { type Expectation, expectReferenceResult, KERNEL } from '../differential/compare.ts';
+import type { Database, Executor } from '../differential/database.ts';
 import { START_MS } from './new-catalog.ts';
-import type { IngestWorld } from './new-ingest.ts';
 
 // --- rows ---
 
@@ -70,7 +70,7 @@ export function changed(
   });
 }
 
-function recordOf({ host, region, measure, second, cells: values }: Row, version: number): object {
+function recordOf({ host, region, measure, second, cells: values }: Row): object {
   const dimensions = [
     { Name: 'host', Value: host },
     ...(region === undefined ? [] : [{ Name: 'region', Value: region }]),
@@ -81,7 +81,6 @@ function recordOf({ host, region, measure, second, cells: values }: Row, version
     MeasureValueType: 'MULTI',
     MeasureValues: values,
     Time: `${START_MS - 4_000_000 + second * 1000}`,
-    Version: version,
   };
 }
 
@@ -95,17 +94,13 @@ export const FIRST: Row = {
 };
 
 export async function write(
-  world: IngestWorld,
+  database: Database,
   all: readonly Row[],
   version: number,
   table = 'sensors',
 ): Promise<void> {
-  for (let from = 0; from < all.length; from += 100) {
-    const records = all.slice(from, from + 100).map((each) => recordOf(each, version));
-    const request = { DatabaseName: 'iot', TableName: table, Records: records };
-    const answered = (await world.post(JSON.stringify(request))) as object;
-    expect(Object.keys(answered)).toEqual(['RecordsIngested']);
-  }
+  for (let from = 0; from < all.length; from += 100)
+    await database.write(table, all.slice(from, from + 100).map(recordOf), version);
 }
 
 // --- statements ---
@@ -348,10 +343,39 @@ export const query: fc.Arbitrary<Query> = fc
     conditions: ["host <> 'none'", ...conditions],
   }));
 
-export function textOf({ keys, aggregates, conditions }: Query): string {
+function textOf({ keys, aggregates, conditions }: Query): string {
   const group = keys.length === 0 ? '' : ` GROUP BY ${keys.join(', ')}`;
   const list = [...keys, ...aggregates].join(', ');
   return `SELECT ${list} FROM iot.sensors WHERE ${conditions.join(' AND ')}${group}`;
+}
+
+/**
+ * Fails unless a kernel computes the groups of the reference mode. The order in which rows are read
+ * decides the last digits of a moment, and whether an extreme is 0 or -0.
+ */
+export async function expectSameGroups(
+  database: Database,
+  query: Query,
+  executors: readonly Executor[] = ['default'],
+): Promise<void> {
+  const columns = [...query.keys.map(() => ''), ...query.aggregates];
+  const approximate = columns.map((text) => /^(stddev|var|corr|covar|regr)/.test(text));
+  await expectReferenceResult(database, textOf(query), {
+    executors,
+    approximate,
+    tolerance: 1e-9,
+    signed: columns.map(
+      (text, at) => !approximate[at] && !/^(min|max|approx_percentile)\(d/.test(text),
+    ),
+    mayFail: true,
+    // Without a cache, SQL may be the better way to read the objects.
+    ...(!executors.includes('cold-default') && { takes: KERNEL }),
+  });
+}
+
+/** Fails unless a kernel or a search returns the rows of the reference mode. */
+export function expectSameRows(database: Database, sql: string, how: Expectation = {}) {
+  return expectReferenceResult(database, sql, { takes: KERNEL, ...how });
 }
 
 /** Group keys are unique, so ordering by all of them is deterministic. */

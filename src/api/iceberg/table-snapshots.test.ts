@@ -1,9 +1,9 @@
 /** How long snapshots live, and what they leave on the disk. */
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { BothWays } from '../../../test/differential/both-ways.ts';
+import { Database } from '../../../test/differential/database.ts';
 import { InPlaceSealer } from '../../../test/sim/in-place-sealer.ts';
-import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
+import type { IngestWorld } from '../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../test/support/new-magnetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -17,6 +17,7 @@ const AGE_MS = 1000;
 
 let magnetic: MagneticStore;
 let engine: Engine;
+let database: Database;
 let world: IngestWorld;
 let options: TableSnapshotsOptions;
 let snapshots: TableSnapshots;
@@ -38,7 +39,8 @@ beforeAll(async () => {
 afterAll(() => engine.close());
 
 beforeEach(async () => {
-  world = await newIngest();
+  database = await Database.open();
+  world = database.world;
   const { memory, catalog, clock } = world;
   const sealer = new InPlaceSealer(engine, memory.slabs);
   isLate = false;
@@ -79,6 +81,7 @@ beforeEach(async () => {
 afterEach(async () => {
   snapshots.close();
   await expect.poll(filesLeft).toBe(0);
+  await database.close();
 });
 
 const write = (value: number) =>
@@ -169,15 +172,10 @@ test('metadata keeps its snapshots when the earlier ones expire, until its own d
 });
 
 describe('with hot rows on another member', () => {
-  let ways: BothWays;
-  beforeAll(async () => {
-    ways = await BothWays.open();
-  });
-  afterAll(() => ways.close());
-
   /** `meanwhile` runs while the first response of the other member is in flight. */
   function joinCluster(meanwhile: () => Promise<unknown> = async () => {}): void {
-    snapshots = new TableSnapshots({ ...options, shared: ways.cluster(world, meanwhile) });
+    database.duringNextFetch(meanwhile);
+    snapshots = new TableSnapshots({ ...options, shared: database.cluster() });
   }
 
   test('a snapshot has the dimensions that were added after its request arrived', async () => {

@@ -3,22 +3,10 @@
  * or in several, and wherever the rest of the point is by then. Kernels and SQL read the same.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../test/differential/both-ways.ts';
-import { accessOf } from '../../../test/support/access-of.ts';
+import { expect, test } from 'vitest';
+import { REFERENCE_HINT, withDatabase } from '../../../test/differential/database.ts';
 import { START_MS } from '../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
-import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
-import { NO_QUERIES } from '../../../test/support/no-queries.ts';
-import { createRegistry } from '../../host/metrics.ts';
-import { endpointMetrics } from '../common/metrics.ts';
-import { ProtocolEndpoints } from '../common/protocol-endpoints.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
+import { expectSameRows } from '../../../test/support/random-statements.ts';
 
 type Fields = Readonly<Record<string, string>>;
 
@@ -29,10 +17,10 @@ interface Line {
 }
 
 /** The text of each value in line protocol, and as queries show it. */
-const VALUES: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
+const VALUES: Readonly<Record<string, readonly (readonly [string, string | number])[]>> = {
   d: [
-    ['1.5', '1.5'],
-    ['-2', '-2.0'],
+    ['1.5', 1.5],
+    ['-2', -2],
   ],
   n: [
     ['7i', '7'],
@@ -71,31 +59,12 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constant('seal' as const) },
 );
 
-/** A world in which lines can be written. */
-async function newWorld(): Promise<{
-  readonly world: IngestWorld;
-  write(lines: readonly Line[]): Promise<void>;
-}> {
-  const world = await newIngest();
-  const metrics = endpointMetrics(createRegistry());
-  const protocols = new ProtocolEndpoints({ access: accessOf(), metrics });
-  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
-  const route = protocols.routes.find(({ path }) => path === '/write')!;
-  const query = new URLSearchParams('db=iot&rp=sensors&precision=s');
-  return {
-    world,
-    async write(lines) {
-      const texts = lines.map(({ host, second, fields: own }) => {
-        const cells = Object.entries(own).map(([name, text]) => `${name}=${text}`);
-        return `m,host=${host} ${cells.join(',')} ${Math.floor(START_MS / 1000) - 60 + second}`;
-      });
-      const head = { query, headers: {} };
-      const signal = () => new AbortController().signal;
-      const answer = await route.handle(Buffer.from(texts.join('\n')), head, signal);
-      expect(answer).toMatchObject({ status: 204 });
-    },
-  };
+function textOf({ host, second, fields: own }: Line): string {
+  const cells = Object.entries(own).map(([name, text]) => `${name}=${text}`);
+  return `m,host=${host} ${cells.join(',')} ${START_MS + (second - 60) * 1000}`;
 }
+
+const textsOf = (rows: readonly unknown[]) => rows.map((row) => JSON.stringify(row)).sort();
 
 const NAMES = Object.keys(VALUES);
 const FIRST: Line = { host: 'a', second: 13, fields: { d: '1.5', n: '7i', s: '"x"', o: 't' } };
@@ -104,38 +73,35 @@ test('a point has the newest of each field, whenever its lines came', async () =
   const steps = fc.array(step, { minLength: 2, maxLength: 12 });
   await fc.assert(
     fc.asyncProperty(steps, async (all) => {
-      const { world, write } = await newWorld();
-      const points = new Map<string, Fields>();
-      for (const one of [[FIRST], ...all, [FIRST]]) {
-        if (typeof one === 'string') {
-          // A tile's generations are sealed in their order, and its objects share no row.
-          const { catalog, memory, table } = world;
-          const { active, frozen, objects } = catalog.state.tiles.within(table().id)[0]!;
-          const rows = active === undefined ? 0 : (memory.usageOf(active)?.rows ?? 0);
-          const isSealed = one === 'seal' && rows > 0 && frozen.length + objects.length === 0;
-          await (isSealed ? ways.seal(world) : ways.roll(world));
-          continue;
+      await withDatabase(async (database) => {
+        const points = new Map<string, Fields>();
+        for (const one of [[FIRST], ...all, [FIRST]]) {
+          if (typeof one === 'string') {
+            await (one === 'seal'
+              ? database.seal('sensors', { cut: false })
+              : database.roll('sensors'));
+            continue;
+          }
+          await database.writeLines('sensors', one.map(textOf));
+          for (const { host, second, fields: own } of one) {
+            const key = `${host} ${second}`;
+            points.set(key, { ...points.get(key), ...own });
+          }
         }
-        await write(one);
-        for (const { host, second, fields: own } of one) {
-          const key = `${host} ${second}`;
-          points.set(key, { ...points.get(key), ...own });
-        }
-      }
-      const expected = [...points].map(([key, own]) =>
-        JSON.stringify([
+        const expected = [...points].map(([key, own]) => [
           key.split(' ')[0],
           ...NAMES.map((name) => (own[name] === undefined ? null : SHOWN.get(own[name]))),
-        ]),
-      );
-      const sql = `SELECT host, ${NAMES.join(', ')} FROM iot.sensors`;
-      for (const kernels of [true, false]) {
-        const answer = await ways.answer(world, sql, { kernels });
-        const rows = 'rows' in answer ? answer.rows.map((row) => JSON.stringify(row)) : [answer];
-        expect({ kernels, rows: rows.toSorted() }).toEqual({ kernels, rows: expected.toSorted() });
-      }
-      const aggregates = 'count(*), sum(n), max_by(s, time), count(o)';
-      await ways.expectSameRows(world, `SELECT host, ${aggregates} FROM iot.sensors GROUP BY host`);
+        ]);
+        await database.cacheObjects('sensors');
+        for (const hint of ['', REFERENCE_HINT]) {
+          const result = await database.query(
+            `${hint}SELECT host, ${NAMES.join(', ')} FROM iot.sensors`,
+          );
+          expect('rows' in result ? textsOf(result.rows) : result, hint).toEqual(textsOf(expected));
+        }
+        const aggregates = 'count(*), sum(n), max_by(s, time), count(o)';
+        await expectSameRows(database, `SELECT host, ${aggregates} FROM iot.sensors GROUP BY host`);
+      });
     }),
     { numRuns: 40 },
   );

@@ -1,6 +1,5 @@
 /**
- * Generates calls of aggregate and window functions whose results do not depend on the order in
- * which rows are read.
+ * Generates calls of aggregates whose results do not depend on the order in which rows are read.
  */
 import type { Context, ScalarType, Scope, Term, Type } from './context.ts';
 import { Expressions } from './expressions.ts';
@@ -48,61 +47,6 @@ export class Aggregates {
     const filter = choices.chance(25) ? ` FILTER (WHERE ${this.#values.predicate(0)})` : '';
     const sql = `${call.name}(${distinct}${call.args})${filter}`;
     return { sql: call.wrap?.(sql) ?? sql, type: call.type };
-  }
-
-  /** Needs a unique time in scope, which makes the order of each partition total. */
-  window(): Term {
-    const { choices } = this.#context;
-    const { uniqueTime, series } = this.#scope;
-    const partitions = [series, series, series.slice(0, 1), series.slice(0, 2), []];
-    const keys = this.#context.isPlain ? series : choices.pick(partitions);
-    const partition = keys.length === 0 ? '' : `PARTITION BY ${keys.join(', ')} `;
-    const order = `${partition}ORDER BY ${uniqueTime}${choices.chance(10) ? ' DESC' : ''}`;
-    const over = (call: string, type: Type, frame = ''): Term => ({
-      sql: `${call} OVER (${order}${frame})`,
-      type,
-    });
-    const frame = () =>
-      choices.pick([
-        '',
-        ' ROWS 2 PRECEDING',
-        ' ROWS BETWEEN 1 FOLLOWING AND 3 FOLLOWING',
-        ' ROWS BETWEEN 5 PRECEDING AND 1 PRECEDING',
-      ]);
-    const number = choices.pick(['int', 'double'] as const);
-    const shifted = (): Term => {
-      const { sql, type } = this.#values.any(0);
-      const name = choices.pick(['lag', 'lead']);
-      const offset = choices.pick(['', ', 2', ', 0', `, 1, ${sql}`]);
-      return over(
-        `${name}(${sql}${offset})${choices.chance(20) && offset !== ', 0' ? ' IGNORE NULLS' : ''}`,
-        type,
-      );
-    };
-    const edge = (): Term => {
-      const { sql, type } = this.#values.any(0);
-      return over(
-        choices.pick([`first_value(${sql})`, `last_value(${sql})`, `nth_value(${sql}, 2)`]),
-        type,
-        frame(),
-      );
-    };
-    return choices.oneOf('window', [
-      [this.#context.isPlain ? 100 : 12, () => over(`lag(${this.#values.column(number)})`, number)],
-      [3, shifted],
-      [1, edge],
-      [2, () => over(choices.pick(['row_number()', 'rank()', 'dense_rank()', 'ntile(7)']), 'int')],
-      [
-        2,
-        () =>
-          over(
-            `${choices.pick(['sum', 'min', 'max'])}(${this.#values.of(number)})`,
-            number,
-            frame(),
-          ),
-      ],
-      [1, () => ({ sql: `count(*) OVER (${partition})`, type: 'int' })],
-    ]);
   }
 
   #common(): Call {
@@ -217,7 +161,7 @@ export class Aggregates {
       wrap: (call: string) => string,
     ): Call => ({ name, args, type, wrap });
     const anyValue = () => this.#values.any().sql;
-    const key = () => this.#values.of(choices.pick(['string', 'int']));
+    const key = () => this.#values.of(choices.pick(['string', 'int', 'real']));
     const entries = (call: string) => `cardinality(${call})`;
     const byTime = uniqueTime ? 1 : 0;
     return choices.oneOf<Call>('rare aggregate', [
@@ -257,7 +201,7 @@ export class Aggregates {
             (call) => `(${call} IS NULL)`,
           ),
       ],
-      [1, () => wrapped('histogram', key(), 'opaque', (call) => `array_sort(map_values(${call}))`)],
+      [3, () => wrapped('histogram', key(), 'opaque', (call) => `array_sort(map_values(${call}))`)],
       [
         1,
         () =>

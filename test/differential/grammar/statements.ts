@@ -15,10 +15,12 @@ import {
   type Scope,
   type Term,
 } from './context.ts';
+import { correlatedQuery } from './correlated.ts';
 import { Expressions } from './expressions.ts';
 import { lastRowsQuery } from './last-rows.ts';
 import { TABLE, TABLE_COLUMNS } from './table.ts';
 import { asofSource, filledQuery } from './time-series.ts';
+import { Windows, windowQuery } from './windows.ts';
 
 export interface Statement extends Comparison {
   readonly sql: string;
@@ -79,6 +81,8 @@ class Statements {
       [this.#context.sqlWeight(4 * nested), () => this.#setOperation(depth - 1)],
       [this.#context.sqlWeight(3 * nested), () => this.#withClause(depth - 1)],
       [1, () => this.#constants()],
+      [this.#context.sqlWeight(12), () => windowQuery(this.#context)],
+      [this.#context.ownWeight(this.#context.sqlWeight(16)), () => correlatedQuery(this.#context)],
     ]);
   }
 
@@ -141,7 +145,7 @@ class Statements {
 
   #withWindow(source: Source): Source {
     if (source.uniqueTime === undefined) return source;
-    const term = new Aggregates(this.#context, source).window();
+    const term = new Windows(this.#context, source).common();
     return this.#extended(source, term, (name) => this.#testOf(source, { ...term, sql: name }));
   }
 

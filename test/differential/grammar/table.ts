@@ -1,5 +1,5 @@
 /** The columns of the table that all statements read (dataset.ts). */
-import type { Scope, Term } from './context.ts';
+import type { Context, Scope, Term } from './context.ts';
 
 export const TABLE_COLUMNS: readonly Term[] = [
   { sql: 'd', type: 'double' },
@@ -16,6 +16,7 @@ export const TABLE_COLUMNS: readonly Term[] = [
   { sql: 'ts', type: 'time' },
   { sql: 'huge', type: 'huge' },
   { sql: 'big', type: 'big' },
+  { sql: 'odd', type: 'real' },
 ];
 
 export const TABLE: Scope = {
@@ -23,3 +24,8 @@ export const TABLE: Scope = {
   uniqueTime: 'time',
   series: ['host', 'region', 'measure_name'],
 };
+
+/** Returns about one of `share` rows, for queries whose cost grows with the square of their rows. */
+export function sampledTable({ choices, options }: Context, share: number): string {
+  return `(SELECT * FROM ${options.table} WHERE lot % ${share} = ${choices.below(5)})`;
+}

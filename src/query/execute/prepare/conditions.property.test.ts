@@ -3,16 +3,14 @@
  * many rows of a series. Their values change slowly, so that whole blocks of rows pass or do not.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { newIngest } from '../../../../test/support/new-ingest.ts';
-import { FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
+import { test } from 'vitest';
+import { withDatabase } from '../../../../test/differential/database.ts';
+import {
+  expectSameRows,
+  FIRST,
+  type Row,
+  write,
+} from '../../../../test/support/random-statements.ts';
 
 const ROWS = 2500;
 /** Some of them lie between two numbers of single precision, or beyond all of them. */
@@ -57,30 +55,32 @@ test('conditions choose the rows that SQL chooses', async () => {
       data,
       fc.array(condition, { minLength: 12, maxLength: 12 }),
       async ({ doubles, integers }, conditions) => {
-        const world = await newIngest();
-        const rows = Array.from({ length: ROWS }, (_, second): Row => {
-          const [d, b] = [doubles[second], integers[second]];
-          const cells = [
-            ...(d === undefined ? [] : [{ Name: 'd', Type: 'DOUBLE', Value: d }]),
-            ...(b === undefined ? [] : [{ Name: 'b', Type: 'BIGINT', Value: b }]),
-            { Name: 'o', Type: 'BOOLEAN', Value: 'true' },
-          ];
-          return { host: 'a', region: undefined, measure: 'm', second, cells };
+        await withDatabase(async (database) => {
+          const rows = Array.from({ length: ROWS }, (_, second): Row => {
+            const [d, b] = [doubles[second], integers[second]];
+            const cells = [
+              ...(d === undefined ? [] : [{ Name: 'd', Type: 'DOUBLE', Value: d }]),
+              ...(b === undefined ? [] : [{ Name: 'b', Type: 'BIGINT', Value: b }]),
+              { Name: 'o', Type: 'BOOLEAN', Value: 'true' },
+            ];
+            return { host: 'a', region: undefined, measure: 'm', second, cells };
+          });
+          await write(database, [FIRST, ...rows], 1);
+          await database.seal('sensors', { cut: false });
+          await database.cacheObjects('sensors', ['default', 'divided']);
+          for (const where of conditions) {
+            await expectSameRows(
+              database,
+              `SELECT count(*), max(time) FROM iot.sensors WHERE ${where}`,
+            );
+            const all = `SELECT time, d, b FROM iot.sensors WHERE ${where}`;
+            await expectSameRows(database, all, { executors: ['divided'] });
+            // SQL gets the rows that are left, and decides the rest.
+            const other = `SELECT count(*) FROM iot.sensors WHERE d = -7.3e0 OR ${where}`;
+            const rest = `SELECT time, d FROM iot.sensors WHERE (${where}) AND d % 2 <> (${other})`;
+            await expectSameRows(database, rest, { executors: ['divided'] });
+          }
         });
-        await write(world, [FIRST, ...rows], 1);
-        await ways.seal(world);
-        for (const where of conditions) {
-          await ways.expectSameRows(
-            world,
-            `SELECT count(*), max(time) FROM iot.sensors WHERE ${where}`,
-          );
-          const all = `SELECT time, d, b FROM iot.sensors WHERE ${where}`;
-          await ways.expectSameRows(world, all, { threads: 2 });
-          // SQL gets the rows that are left, and decides the rest.
-          const other = `SELECT count(*) FROM iot.sensors WHERE d = -7.3e0 OR ${where}`;
-          const rest = `SELECT time, d FROM iot.sensors WHERE (${where}) AND d % 2 <> (${other})`;
-          await ways.expectSameRows(world, rest, { threads: 2 });
-        }
       },
     ),
     { numRuns: 6 },

@@ -4,28 +4,22 @@
  * and with other measures.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays, expectSame } from '../../../../test/differential/both-ways.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { expect, test } from 'vitest';
+import { type Database, withDatabase } from '../../../../test/differential/database.ts';
 import {
   AROUND,
   changed,
   changes,
+  expectSameGroups,
+  expectSameRows,
   FIRST,
   ordered,
   query,
   type Row,
   rowQuery,
   rows,
-  textOf,
   write,
 } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
 
 const VERSIONS = [1, 2, 3];
 
@@ -52,21 +46,21 @@ const life: fc.Arbitrary<Life> = fc.record({
   isAllHot: fc.boolean(),
 });
 
-async function live({ first, objectRows, rounds, versions, isAllHot }: Life): Promise<IngestWorld> {
-  const world = await newIngest();
+async function live(database: Database, { first, objectRows, rounds, versions, isAllHot }: Life) {
   let written = 0;
   const writeAll = async (all: readonly Row[]): Promise<void> => {
     const numbered = all.map((row) => ({ row, version: versions[written++ % versions.length] }));
     for (const version of VERSIONS) {
       const own = numbered.filter((each) => each.version === version);
       await write(
-        world,
+        database,
         own.map(({ row }) => row),
         version,
       );
     }
   };
-  const end = () => (isAllHot ? ways.roll(world) : ways.seal(world));
+  const end = () =>
+    isAllHot ? database.roll('sensors') : database.seal('sensors', { cut: false });
   await writeAll([FIRST, ...first.slice(0, objectRows)]);
   await end();
   if (objectRows < first.length) {
@@ -79,57 +73,54 @@ async function live({ first, objectRows, rounds, versions, isAllHot }: Life): Pr
     const free = added.filter(({ second }) => !taken.has(second));
     for (const { second } of free) taken.add(second);
     await writeAll([FIRST, ...changed(first, upserts), ...free]);
-    await ways.roll(world);
+    await database.roll('sensors');
   }
-  return world;
+  await database.cacheObjects('sensors', ['default', 'divided']);
 }
 
 /** Checks random statements against random histories of a table. */
 async function inLives<T>(
   statements: fc.Arbitrary<T>,
-  check: (world: IngestWorld, statement: T) => Promise<unknown>,
+  check: (database: Database, statement: T) => Promise<unknown>,
 ): Promise<void> {
   const some = fc.array(statements, { minLength: 8, maxLength: 8 });
   await fc.assert(
     fc.asyncProperty(life, some, async (one, all) => {
-      const world = await live(one);
-      const plan = await ways.explain(world, 'SELECT count(*) FROM iot.sensors');
-      expect(plan.join('\n')).toMatch(/Tile kernel 1: .*; 1 tiles merged by version; /);
-      for (const statement of all) await check(world, statement);
+      await withDatabase(async (database) => {
+        await live(database, one);
+        const plan = await database.explain('SELECT count(*) FROM iot.sensors');
+        expect(plan).toMatch(/Tile kernel 1: .*; 1 tiles merged by version; /);
+        for (const statement of all) await check(database, statement);
+      });
     }),
     { numRuns: 6, interruptAfterTimeLimit: 60_000 },
   );
 }
 
 test('groups and aggregates are the same', async () => {
-  await inLives(query, (world, each) => ways.expectSame(world, each));
+  await inLives(query, (database, each) => expectSameGroups(database, each));
 });
 
 test('many small parts have the groups of one', async () => {
-  const divided = fc.tuple(query, fc.integer({ min: 2, max: 9 }));
-  await inLives(divided, (world, [each, threads]) =>
-    ways.expectSameOfThreads(world, each, threads),
-  );
+  await inLives(query, (database, each) => expectSameGroups(database, each, ['divided']));
 });
 
 test('objects that are not decoded are compared by the rows they share with others', async () => {
-  await inLives(query, async (world, each) => {
-    const sql = textOf(each);
-    const own = await ways.summedAnswer(world, sql);
-    expectSame(sql, each, [own, await ways.answer(world, sql, { kernels: false })]);
-  });
+  await inLives(query, (database, each) => expectSameGroups(database, each, ['cold-default']));
 });
 
 test('results that need no SQL are in the same order', async () => {
-  await inLives(ordered, (world, sql) => ways.expectSameOrder(world, sql));
+  await inLives(ordered, (database, sql) => expectSameRows(database, sql, { isOrdered: true }));
 });
 
 test('rows as they are are the same, and in the same order', async () => {
-  await inLives(rowQuery, (world, { sql, isOrdered }) =>
-    isOrdered ? ways.expectSameOrder(world, sql) : ways.expectSameRows(world, sql),
+  await inLives(rowQuery, (database, { sql, isOrdered }) =>
+    expectSameRows(database, sql, { isOrdered }),
   );
 });
 
 test('kernels inside of larger statements change no rows', async () => {
-  await inLives(fc.constantFrom(...AROUND), (world, sql) => ways.expectSameRows(world, sql));
+  await inLives(fc.constantFrom(...AROUND), (database, sql) =>
+    expectSameRows(database, sql, { mayFail: true }),
+  );
 });

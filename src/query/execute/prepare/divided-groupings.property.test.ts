@@ -3,23 +3,17 @@
  * answers of SQL over all rows. The rows and the statements are random.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { newIngest } from '../../../../test/support/new-ingest.ts';
+import { expect, test } from 'vitest';
+import { withDatabase } from '../../../../test/differential/database.ts';
 import {
   at,
   changed,
   changes,
+  expectSameRows,
   FIRST,
   rows,
   write,
 } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
 
 /** The rows are of 67 minutes from 20:00 on. */
 const KEYS = [
@@ -130,11 +124,12 @@ test('groups made of smaller groups are those of SQL', async () => {
       fc.record({ first: rows, upserts: changes }),
       fc.array(statement, { minLength: 10, maxLength: 10 }),
       async ({ first, upserts }, statements) => {
-        const world = await newIngest();
-        await write(world, [FIRST], 1);
-        await write(world, first, 1);
-        await write(world, changed(first, upserts), 2);
-        for (const sql of statements) await ways.expectSameRows(world, sql);
+        await withDatabase(async (database) => {
+          await write(database, [FIRST], 1);
+          await write(database, first, 1);
+          await write(database, changed(first, upserts), 2);
+          for (const sql of statements) await expectSameRows(database, sql);
+        });
       },
     ),
     { numRuns: 20 },
@@ -142,16 +137,17 @@ test('groups made of smaller groups are those of SQL', async () => {
 });
 
 test('nothing overflows in rows that a condition of SQL leaves out', async () => {
-  const world = await newIngest();
-  const row = (host: string, Value: string) => ({
-    ...FIRST,
-    host,
-    cells: [{ Name: 'big', Type: 'BIGINT', Value }],
+  await withDatabase(async (database) => {
+    const row = (host: string, Value: string) => ({
+      ...FIRST,
+      host,
+      cells: [{ Name: 'big', Type: 'BIGINT', Value }],
+    });
+    await write(database, [row('a', '1'), row('b', '9223372036854775807')], 1);
+    const sql = "SELECT region, sum(big * 2) FROM iot.sensors WHERE upper(host) = 'A' GROUP BY 1";
+    const answer = await database.query(sql);
+    expect(answer).toEqual({ rows: [[FIRST.region, '2']] });
   });
-  await write(world, [row('a', '1'), row('b', '9223372036854775807')], 1);
-  const sql = "SELECT region, sum(big * 2) FROM iot.sensors WHERE upper(host) = 'A' GROUP BY 1";
-  const answer = await ways.summedAnswer(world, sql);
-  expect(answer).toEqual({ rows: [[FIRST.region, '2']] });
 });
 
 test.each([
@@ -163,13 +159,14 @@ test.each([
   ["bin(time, 1h, 'Africa/Monrovia')", "time > '1970-01-01'", false],
   ["bin(time, 1h, 'Africa/Monrovia')", 'true', false],
 ])('%s where %s is made of smaller bins: %s', async (bin, condition, isDivided) => {
-  const world = await newIngest();
-  await write(
-    world,
-    Array.from({ length: 100 }, (_, index) => ({ ...FIRST, second: index * 40 })),
-    1,
-  );
-  const sql = `SELECT ${bin} AS t, count(*) FROM iot.sensors WHERE ${condition} GROUP BY t`;
-  expect((await ways.explain(world, sql)).join().includes('Tile kernel')).toBe(isDivided);
-  if (isDivided) expect(await ways.expectSameRows(world, sql)).toHaveProperty('rows');
+  await withDatabase(async (database) => {
+    await write(
+      database,
+      Array.from({ length: 100 }, (_, index) => ({ ...FIRST, second: index * 40 })),
+      1,
+    );
+    const sql = `SELECT ${bin} AS t, count(*) FROM iot.sensors WHERE ${condition} GROUP BY t`;
+    expect((await database.explain(sql)).includes('Tile kernel')).toBe(isDivided);
+    if (isDivided) expect(await expectSameRows(database, sql)).toHaveProperty('rows');
+  });
 });

@@ -3,16 +3,9 @@
  * them. Conditions must not be moved to where they would hold for other rows.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { newIngest } from '../../../../test/support/new-ingest.ts';
-import { FIRST, rows, write } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
+import { test } from 'vitest';
+import { withDatabase } from '../../../../test/differential/database.ts';
+import { expectSameRows, FIRST, rows, write } from '../../../../test/support/random-statements.ts';
 
 /** A kernel makes these groups, as is expected of all statements that are compared. */
 const SOME = '(SELECT count(*) FROM iot.sensors) > 0';
@@ -49,9 +42,11 @@ const STATEMENTS: readonly string[] = [
 test('rows that SQL never gets would have been left out', async () => {
   await fc.assert(
     fc.asyncProperty(rows, async (all) => {
-      const world = await newIngest();
-      await write(world, [FIRST, ...all], 1);
-      for (const sql of STATEMENTS) await ways.expectSameRows(world, sql, { threads: 2 });
+      await withDatabase(async (database) => {
+        await write(database, [FIRST, ...all], 1);
+        for (const sql of STATEMENTS)
+          await expectSameRows(database, sql, { executors: ['divided'] });
+      });
     }),
     { numRuns: 8 },
   );

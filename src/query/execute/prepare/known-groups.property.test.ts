@@ -1,15 +1,9 @@
 /** Tests that questions answered without reading objects have the answers of their rows. */
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { newIngest } from '../../../../test/support/new-ingest.ts';
+import { expect, test } from 'vitest';
+import { expectReferenceResult } from '../../../../test/differential/compare.ts';
+import { withDatabase } from '../../../../test/differential/database.ts';
 import { at, FIRST, type Row, rows, write } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
 
 const second = fc.integer({ min: -100, max: 4100 });
 const condition = fc.oneof(
@@ -35,25 +29,21 @@ test('numbers of rows and their times are those of the rows', async () => {
       life,
       fc.array(statement, { minLength: 8, maxLength: 8 }),
       async ({ periods, late }, statements) => {
-        const world = await newIngest();
-        const within = (all: readonly Row[], period: number): readonly Row[] =>
-          all.map((row) => ({ ...row, second: period * 1300 + row.second / 4 }));
-        for (const [period, own] of periods.entries()) {
-          await write(
-            world,
-            [{ ...FIRST, second: period * 1300 + 1 / 8 }, ...within(own, period)],
-            1,
-          );
-          if (period < 2) await ways.seal(world);
-        }
-        await write(world, within(late.slice(0, 3), 1), 2);
-        for (const sql of statements) {
-          const own = await ways.answer(world, sql, { kernels: true, isCold: true });
-          expect({ sql, own }).toEqual({
-            sql,
-            own: await ways.answer(world, sql, { kernels: false }),
-          });
-        }
+        await withDatabase(async (database) => {
+          const within = (all: readonly Row[], period: number): readonly Row[] =>
+            all.map((row) => ({ ...row, second: period * 1300 + row.second / 4 }));
+          for (const [period, own] of periods.entries()) {
+            await write(
+              database,
+              [{ ...FIRST, second: period * 1300 + 1 / 8 }, ...within(own, period)],
+              1,
+            );
+            if (period < 2) await database.seal('sensors', { cut: false });
+          }
+          await write(database, within(late.slice(0, 3), 1), 2);
+          for (const sql of statements)
+            await expectReferenceResult(database, sql, { executors: ['cold-default'] });
+        });
       },
     ),
     { numRuns: 25 },
@@ -61,10 +51,14 @@ test('numbers of rows and their times are those of the rows', async () => {
 });
 
 test('a question about all rows opens no object', async () => {
-  const world = await newIngest();
-  await write(world, [FIRST], 1);
-  await ways.seal(world);
-  const plan = await ways.explainCold(world, 'SELECT count(*), max(time) FROM iot.sensors');
-  expect(plan.join('\n')).toContain('1 objects answered without reading their rows');
-  expect(plan.join('\n')).toContain('Tile kernel');
+  await withDatabase(async (database) => {
+    await write(database, [FIRST], 1);
+    await database.seal('sensors', { cut: false });
+    const plan = await database.explain(
+      'SELECT count(*), max(time) FROM iot.sensors',
+      'cold-default',
+    );
+    expect(plan).toContain('1 objects answered without reading their rows');
+    expect(plan).toContain('Tile kernel');
+  });
 });

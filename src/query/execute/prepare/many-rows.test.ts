@@ -1,8 +1,8 @@
 /** Tests what kernels do only with more rows than the random tables of other tests have. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
-import { type Row, write } from '../../../../test/support/random-statements.ts';
+import { expectReferenceResult } from '../../../../test/differential/compare.ts';
+import { Database } from '../../../../test/differential/database.ts';
+import { expectSameRows, type Row, write } from '../../../../test/support/random-statements.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd', 'e'];
 const EDGES = [-(2 ** 31) - 1, -(2 ** 31), -1, 0, 7, 2 ** 31 - 1, 2 ** 31, 2 ** 32 + 7];
@@ -18,16 +18,15 @@ const ROWS = Array.from({ length: 20_000 }, (_, at): Row => {
   return { host: `${HOSTS[at % HOSTS.length]}`, region: undefined, measure: 'm', second, cells };
 });
 
-let ways: BothWays;
-let world: IngestWorld;
+let database: Database;
 beforeAll(async () => {
-  ways = await BothWays.open();
-  world = await newIngest();
-  await write(world, ROWS.slice(0, 12_000), 1);
-  await ways.seal(world);
-  await write(world, ROWS.slice(12_000), 1);
+  database = await Database.open();
+  await write(database, ROWS.slice(0, 12_000), 1);
+  await database.seal('sensors', { cut: false });
+  await write(database, ROWS.slice(12_000), 1);
+  await database.cacheObjects('sensors');
 });
-afterAll(() => ways.close());
+afterAll(() => database.close());
 
 test.each([
   'SELECT v, count(*) FROM iot.sensors GROUP BY v',
@@ -36,19 +35,19 @@ test.each([
   'SELECT host, count(DISTINCT b) FROM iot.sensors GROUP BY host',
   'SELECT host, round(stddev(d), 6), round(corr(d, b), 9) FROM iot.sensors GROUP BY host',
 ])('a kernel and SQL agree on %s', async (sql) => {
-  expect(await ways.expectSameRows(world, sql)).toHaveProperty('rows');
+  expect(await expectSameRows(database, sql)).toHaveProperty('rows');
 });
 
 test.each(['<', '<=', '=', '<>', '>=', '>'])('integers at the edges of 32 bits, %s', async (is) => {
   const counts = EDGES.map((edge) => `count_if(b ${is} ${edge}), count_if(NOT b ${is} ${edge})`);
-  const answer = await ways.expectSameRows(world, `SELECT ${counts} FROM iot.sensors`);
+  const answer = await expectSameRows(database, `SELECT ${counts} FROM iot.sensors`);
   expect(answer).toHaveProperty('rows');
 });
 
 test('a key with a value for nearly each row is left to SQL', async () => {
   const isKernel = async (key: string) => {
-    const lines = await ways.explain(world, `SELECT ${key}, count(*) FROM iot.sensors GROUP BY 1`);
-    return lines.some((line) => line.includes('Tile kernel'));
+    const plan = await database.explain(`SELECT ${key}, count(*) FROM iot.sensors GROUP BY 1`);
+    return plan.includes('Tile kernel');
   };
   expect([await isKernel('d'), await isKernel('floor(d / 100)')]).toEqual([false, true]);
 });
@@ -60,11 +59,9 @@ test.each([
 ])('ORDER BY %s LIMIT %d sees all rows that share the last time', async (order, limit) => {
   for (const condition of ['true', "v = 'error'", 'b = 7 AND sin(d) > 0']) {
     const rows = `SELECT time, host, d FROM iot.sensors WHERE ${condition} ORDER BY ${order}`;
-    const all = await ways.answer(world, rows, { kernels: false });
-    const first = await ways.answer(world, `${rows} LIMIT ${limit}`, {
-      kernels: true,
-      isCold: true,
+    await expectReferenceResult(database, `${rows} LIMIT ${limit}`, {
+      executors: ['default', 'cold-default'],
+      isOrdered: true,
     });
-    expect(first).toEqual({ rows: 'rows' in all ? all.rows.slice(0, limit) : all });
   }
 });

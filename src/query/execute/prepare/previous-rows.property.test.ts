@@ -4,16 +4,15 @@
  * late or a second time.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { newIngest } from '../../../../test/support/new-ingest.ts';
-import { at, FIRST, rows, write } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
+import { expect, test } from 'vitest';
+import { withDatabase } from '../../../../test/differential/database.ts';
+import {
+  at,
+  expectSameRows,
+  FIRST,
+  rows,
+  write,
+} from '../../../../test/support/random-statements.ts';
 
 const OVER = 'OVER (PARTITION BY host, region, measure_name ORDER BY time)';
 const statement = fc
@@ -54,29 +53,32 @@ test('a kernel finds the same previous rows as SQL', async () => {
   const statements = fc.array(statement, { minLength: 8, maxLength: 8 });
   await fc.assert(
     fc.asyncProperty(rows, statements, async (all, asked) => {
-      const world = await newIngest();
-      const first = { ...FIRST, second: 0 };
-      const isLate = (at_: number): boolean => at_ % 5 === 0;
-      const old = all.filter(({ second }, at_) => second < 2000 && !isLate(at_));
-      await write(world, [first, ...old], 1);
-      await ways.seal(world);
-      const recent = all.filter(({ second }, at_) => second >= 2000 || isLate(at_));
-      await write(world, [...recent, ...old.slice(0, 3)], 2);
-      for (const sql of asked) await ways.expectSameRows(world, sql);
+      await withDatabase(async (database) => {
+        const first = { ...FIRST, second: 0 };
+        const isLate = (at_: number): boolean => at_ % 5 === 0;
+        const old = all.filter(({ second }, at_) => second < 2000 && !isLate(at_));
+        await write(database, [first, ...old], 1);
+        await database.seal('sensors', { cut: false });
+        await database.cacheObjects('sensors');
+        const recent = all.filter(({ second }, at_) => second >= 2000 || isLate(at_));
+        await write(database, [...recent, ...old.slice(0, 3)], 2);
+        for (const sql of asked) await expectSameRows(database, sql);
+      });
     }),
     { numRuns: 8 },
   );
 });
 
 test('SQL sorts the rows of a partition in which two series alternate', async () => {
-  const world = await newIngest();
-  const second = (host: string, at_: number) => ({ ...FIRST, host, second: at_ });
-  await write(world, [second('a', 1), second('b', 2), second('a', 3)], 1);
-  const explained = async (partition: string) => {
-    const sql = `SELECT max(step) FROM (
+  await withDatabase(async (database) => {
+    const second = (host: string, at_: number) => ({ ...FIRST, host, second: at_ });
+    await write(database, [second('a', 1), second('b', 2), second('a', 3)], 1);
+    const explained = async (partition: string) => {
+      const sql = `SELECT max(step) FROM (
       SELECT d - lag(d) OVER (PARTITION BY ${partition} ORDER BY time) AS step FROM iot.sensors)`;
-    return (await ways.explain(world, sql)).join('\n');
-  };
-  expect(await explained('host')).toContain('Tile kernel');
-  expect(await explained('measure_name')).not.toContain('Tile kernel');
+      return await database.explain(sql);
+    };
+    expect(await explained('host')).toContain('Tile kernel');
+    expect(await explained('measure_name')).not.toContain('Tile kernel');
+  });
 });

@@ -1,8 +1,8 @@
 /** Tests that a bound on the first sort key never removes a row of the result. */
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { afterAll, beforeAll, test } from 'vitest';
+import { expectReferenceResult } from '../../../../test/differential/compare.ts';
+import { Database } from '../../../../test/differential/database.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 
 /** The doubles of each object. The last ones stay in the memory store. */
@@ -32,21 +32,23 @@ function rowsOf(object: number): readonly Row[] {
   });
 }
 
-let ways: BothWays;
-let world: IngestWorld;
+let database: Database;
 beforeAll(async () => {
-  ways = await BothWays.open();
-  world = await newIngest();
-  await write(world, [FIRST], 1);
+  database = await Database.open();
+  await write(database, [FIRST], 1);
   for (const object of DOUBLES.keys()) {
-    await write(world, rowsOf(object), 1);
-    if (object < DOUBLES.length - 1) await ways.seal(world);
+    await write(database, rowsOf(object), 1);
+    if (object < DOUBLES.length - 1) await database.seal('sensors', { cut: false });
     // The statistics of the first object still have its deleted and its replaced value.
-    if (object === 0) await ways.thin(world, "d0 = 'b'");
+    if (object === 0) await database.execute("DELETE FROM iot.sensors WHERE host = 'b'");
   }
-  await write(world, [{ ...rowsOf(9)[0]!, cells: [{ Name: 'd', Type: 'DOUBLE', Value: '0' }] }], 2);
+  await write(
+    database,
+    [{ ...rowsOf(9)[0]!, cells: [{ Name: 'd', Type: 'DOUBLE', Value: '0' }] }],
+    2,
+  );
 });
-afterAll(() => ways.close());
+afterAll(() => database.close());
 
 const statements = fc
   .record({
@@ -68,9 +70,10 @@ const statements = fc
 test('top-N over objects returns the rows of the reference mode', async () => {
   await fc.assert(
     fc.asyncProperty(statements, async (sql) => {
-      const expected = await ways.answer(world, sql, { kernels: false, isCold: true });
-      expect(expected).toHaveProperty('rows');
-      expect(await ways.summedAnswer(world, sql)).toEqual(expected);
+      await expectReferenceResult(database, sql, {
+        executors: ['cold-default', 'files'],
+        isOrdered: true,
+      });
     }),
     { numRuns: 100 },
   );

@@ -1,12 +1,11 @@
 /** Tests that summaries of objects give the answers of their rows. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { expectReferenceResult } from '../../../../test/differential/compare.ts';
+import { Database, withDatabase } from '../../../../test/differential/database.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 
-let ways: BothWays;
-let world: IngestWorld;
+let database: Database;
 
 /** Five rows a second for an hour; quarters, so that sums are exact in any order. */
 function rowsFrom(start: number): readonly Row[] {
@@ -22,29 +21,26 @@ function rowsFrom(start: number): readonly Row[] {
 }
 
 beforeAll(async () => {
-  ways = await BothWays.open();
-  world = await newIngest();
-  await write(world, [FIRST, ...rowsFrom(-3600)], 1);
-  await ways.seal(world);
-  await write(world, rowsFrom(0), 1);
-  await ways.seal(world);
+  database = await Database.open();
+  await write(database, [FIRST, ...rowsFrom(-3600)], 1);
+  await database.seal('sensors', { cut: false });
+  await write(database, rowsFrom(0), 1);
+  await database.seal('sensors', { cut: false });
   // The newest row is in memory.
-  await write(world, [{ ...FIRST, host: 'a', second: 4003 }], 1);
+  await write(database, [{ ...FIRST, host: 'a', second: 4003 }], 1);
 });
-afterAll(() => ways.close());
+afterAll(() => database.close());
 
 const BINS = ['bin(time, 1h)', 'bin(time, 3h)', "date_trunc('day', time)"];
 const CHOSEN = ["sum(IF(measure_name = 'm', d))", "count(CASE WHEN host = 'a' THEN b END)"];
 const SUMS = 'count(*), count(b), sum(d), avg(d), min(d), max(b), sum(b), min(time), max(time)';
 
-const bagOf = (answer: Awaited<ReturnType<BothWays['answer']>>) =>
-  'rows' in answer ? answer.rows.map((row) => JSON.stringify(row)).toSorted() : answer.error;
+/** This executor has no cache, so it reads either the summary or the file of each object. */
+const COLD = { executors: ['cold-default'] } as const;
 
 async function expectSummed(sql: string, isSummed = true): Promise<void> {
-  const own = await ways.summedAnswer(world, sql);
-  const read = await ways.answer(world, sql, { kernels: false });
-  expect({ sql, rows: bagOf(own) }).toEqual({ sql, rows: bagOf(read) });
-  const plan = (await ways.explainCold(world, sql, true)).join('\n');
+  await expectReferenceResult(database, sql, COLD);
+  const plan = await database.explain(sql, 'cold-default');
   expect({ sql, isSummed: plan.includes('without reading their rows') }).toEqual({ sql, isSummed });
 }
 
@@ -81,49 +77,47 @@ test.each([
 
 test('a statement is planned once even if a summary cannot answer it', async () => {
   const sql = 'SELECT measure_name, max_by(b, time) FROM iot.sensors GROUP BY 1';
-  const plan = await ways.explainCold(world, sql, true);
-  expect(plan.join()).toContain('without reading their rows');
-  const read = await ways.answer(world, sql, { kernels: false });
-  expect(bagOf(await ways.summedAnswer(world, sql))).toEqual(bagOf(read));
+  await expectSummed(sql);
 });
 
 test('the summary of a decoded object answers, too', async () => {
-  const large = await newIngest();
-  const hours = Array.from({ length: 6 }, (_, hour) => rowsFrom(-3600 * hour));
-  await write(large, hours.flat(), 1);
-  await ways.seal(large);
-  const isSummed = async (items: string) => {
-    const sql = `SELECT host, ${items} FROM iot.sensors GROUP BY host`;
-    const plan = await ways.explain(large, sql, true);
-    return plan.join().includes('without reading their rows');
-  };
-  expect(await isSummed('sum(d), max(time)')).toBe(true);
-  expect(await isSummed('max_by(d, time), max(time)')).toBe(true);
-  expect(await isSummed('count(DISTINCT region)')).toBe(true);
-  expect(await isSummed('stddev(d)')).toBe(false);
+  await withDatabase(async (large) => {
+    const hours = Array.from({ length: 6 }, (_, hour) => rowsFrom(-3600 * hour));
+    await write(large, hours.flat(), 1);
+    await large.seal('sensors', { cut: false });
+    await large.cacheObjects('sensors');
+    const isSummed = async (items: string) => {
+      const sql = `SELECT host, ${items} FROM iot.sensors GROUP BY host`;
+      return (await large.explain(sql)).includes('without reading their rows');
+    };
+    expect(await isSummed('sum(d), max(time)')).toBe(true);
+    expect(await isSummed('max_by(d, time), max(time)')).toBe(true);
+    expect(await isSummed('count(DISTINCT region)')).toBe(true);
+    expect(await isSummed('stddev(d)')).toBe(false);
+  });
 });
 
 test('hot rows leave an object to its summary if none of them can replace one of its rows', async () => {
-  const loaded = await newIngest();
-  const of = (hosts: string) => rowsFrom(0).filter(({ host }) => hosts.includes(host));
-  const [early, late] = [of('b'), of('b')].map((rows, at) =>
-    rows.filter(({ second }) => second < 1800 === (at === 0)),
-  );
-  await write(loaded, [FIRST, ...of('a'), ...early!], 1);
-  await ways.seal(loaded);
-  const sql = 'SELECT host, count(*), sum(d) FROM iot.sensors GROUP BY host';
-  const expectPlan = async (words: string): Promise<void> => {
-    const plan = (await ways.explainCold(loaded, sql, true)).join('\n');
-    expect(plan).toContain(words);
-    const own = await ways.summedAnswer(loaded, sql);
-    expect(bagOf(own)).toEqual(bagOf(await ways.answer(loaded, sql, { kernels: false })));
-  };
-  // The rest of one host, and another host as a whole.
-  await write(loaded, [...late!, ...of('c')], 1);
-  await expectPlan('1 objects answered without reading their rows');
-  // One row that is in the object already.
-  await write(loaded, of('a').slice(1000, 1001), 2);
-  await expectPlan('1 tiles merged by version');
+  await withDatabase(async (loaded) => {
+    const of = (hosts: string) => rowsFrom(0).filter(({ host }) => hosts.includes(host));
+    const [early, late] = [of('b'), of('b')].map((rows, at) =>
+      rows.filter(({ second }) => second < 1800 === (at === 0)),
+    );
+    await write(loaded, [FIRST, ...of('a'), ...early!], 1);
+    await loaded.seal('sensors', { cut: false });
+    const sql = 'SELECT host, count(*), sum(d) FROM iot.sensors GROUP BY host';
+    const expectPlan = async (words: string): Promise<void> => {
+      await loaded.settle();
+      expect(await loaded.explain(sql, 'cold-default')).toContain(words);
+      await expectReferenceResult(loaded, sql, COLD);
+    };
+    // The rest of one host, and another host as a whole.
+    await write(loaded, [...late!, ...of('c')], 1);
+    await expectPlan('1 objects answered without reading their rows');
+    // One row that is in the object already.
+    await write(loaded, of('a').slice(1000, 1001), 2);
+    await expectPlan('1 tiles merged by version');
+  });
 });
 
 const statementOf = (bins: readonly string[], aggregates: readonly string[]) =>
@@ -153,13 +147,11 @@ const OF_ROWS = ['count(DISTINCT d)', 'min(d)', 'max_by(d, time)'];
 
 test('little of an object is extracted for one statement, with the same answer', async () => {
   const one = `SELECT bin(time, 1m), max(d) FROM iot.sensors WHERE host = 'c' GROUP BY 1`;
-  const plan = await ways.explainCold(world, one, true);
-  expect(plan.join()).toContain('divided into 2 fragments');
+  const plan = await database.explain(one, 'cold-default');
+  expect(plan).toContain('divided into 2 fragments');
   await fc.assert(
     fc.asyncProperty(statementOf(['bin(time, 1m)', 'bin(time, 7s)'], OF_ROWS), async (sql) => {
-      const read = bagOf(await ways.answer(world, sql, { kernels: false }));
-      const own = await ways.summedAnswer(world, sql);
-      expect({ sql, rows: bagOf(own) }).toEqual({ sql, rows: read });
+      await expectReferenceResult(database, sql, COLD);
     }),
     { numRuns: 30 },
   );
@@ -168,12 +160,10 @@ test('little of an object is extracted for one statement, with the same answer',
 test('random statements have the same answers, with late and replaced rows', async () => {
   const late = [-3000, -2500, -100].map((second): Row => ({ ...FIRST, host: 'b', second }));
   const replaced = rowsFrom(-3600).slice(40, 60);
-  await write(world, [...late, ...replaced.map((row) => ({ ...row, cells: FIRST.cells }))], 2);
+  await write(database, [...late, ...replaced.map((row) => ({ ...row, cells: FIRST.cells }))], 2);
   await fc.assert(
     fc.asyncProperty(statementOf(BINS, [...SUMS.split(', '), ...CHOSEN]), async (sql) => {
-      const read = await ways.answer(world, sql, { kernels: false });
-      const own = await ways.summedAnswer(world, sql);
-      expect({ sql, rows: bagOf(own) }).toEqual({ sql, rows: bagOf(read) });
+      await expectReferenceResult(database, sql, COLD);
     }),
     { numRuns: 60 },
   );

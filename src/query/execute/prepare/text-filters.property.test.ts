@@ -3,16 +3,14 @@
  * them once for each dictionary entry as when SQL evaluates them for each row.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { newIngest } from '../../../../test/support/new-ingest.ts';
-import { FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
-
-let ways: BothWays;
-beforeAll(async () => {
-  ways = await BothWays.open();
-});
-afterAll(() => ways.close());
+import { test } from 'vitest';
+import { withDatabase } from '../../../../test/differential/database.ts';
+import {
+  expectSameRows,
+  FIRST,
+  type Row,
+  write,
+} from '../../../../test/support/random-statements.ts';
 
 const TEXTS = [
   'https://shop.example.com/a%20b/c?source=mail&page=2#top',
@@ -90,15 +88,21 @@ const STATEMENTS = [
 test('scans evaluate functions of strings as SQL does', async () => {
   await fc.assert(
     fc.asyncProperty(rows, async (all) => {
-      const world = await newIngest();
-      await write(world, [FIRST, ...all.slice(0, 100)], 1);
-      await ways.seal(world);
-      await write(world, all.slice(100), 1);
-      for (const sql of STATEMENTS) await ways.expectSameRows(world, sql, { threads: 2 });
-      // These newer versions hide strings that the sealed rows have.
-      const replaced = all.slice(0, 20).map((row, at) => ({ ...row, cells: all[at + 50]!.cells }));
-      await write(world, replaced, 2);
-      for (const sql of STATEMENTS) await ways.expectSameRows(world, sql, { threads: 2 });
+      await withDatabase(async (database) => {
+        await write(database, [FIRST, ...all.slice(0, 100)], 1);
+        await database.seal('sensors', { cut: false });
+        await database.cacheObjects('sensors', ['divided']);
+        await write(database, all.slice(100), 1);
+        for (const sql of STATEMENTS)
+          await expectSameRows(database, sql, { executors: ['divided'] });
+        // These newer versions hide strings that the sealed rows have.
+        const replaced = all
+          .slice(0, 20)
+          .map((row, at) => ({ ...row, cells: all[at + 50]!.cells }));
+        await write(database, replaced, 2);
+        for (const sql of STATEMENTS)
+          await expectSameRows(database, sql, { executors: ['divided'] });
+      });
     }),
     { numRuns: 1, endOnFailure: true },
   );

@@ -1,14 +1,12 @@
 /** Tests that strings and names which look like generated SQL reach the engine unchanged. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { Database, REFERENCE_HINT } from '../../../../test/differential/database.ts';
 import { type Row, write } from '../../../../test/support/random-statements.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 
 const SCAN = 'tile_scan(0)';
 
-let ways: BothWays;
-let world: IngestWorld;
+let database: Database;
 
 function row(second: number): Row {
   const cells = [{ Name: SCAN, Type: 'VARCHAR', Value: SCAN }];
@@ -16,15 +14,14 @@ function row(second: number): Row {
 }
 
 beforeAll(async () => {
-  ways = await BothWays.open();
-  world = await newIngest();
-  await write(world, [row(1), row(2)], 1);
-  await ways.seal(world);
-  await write(world, [row(2), row(3)], 2);
+  database = await Database.open();
+  await write(database, [row(1), row(2)], 1);
+  await database.seal('sensors', { cut: false });
+  await write(database, [row(2), row(3)], 2);
 });
-afterAll(() => ways.close());
+afterAll(() => database.close());
 
-const run = (sql: string) => ways.answer(world, sql, { kernels: false, isCold: true });
+const run = (sql: string) => database.query(REFERENCE_HINT + sql, 'cold-default');
 
 test('a column and a value may be called like a scan, in hot rows and in objects', async () => {
   const sql = `SELECT "${SCAN}", count(*) FROM iot.sensors WHERE host = '${SCAN}' GROUP BY 1`;

@@ -1,7 +1,6 @@
 /** Tests SQL over a table with 1,000 sparse columns, on an engine with little memory. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { Database } from '../../../../test/differential/database.ts';
 import { type Row, write } from '../../../../test/support/random-statements.ts';
 
 const ROWS = 10;
@@ -17,19 +16,17 @@ function rowOf(at: number, value: number): Row {
 }
 
 const ALL = Array.from({ length: ROWS }, (_, at) => rowOf(at, 1));
-let small: BothWays;
-let world: IngestWorld;
+let database: Database;
 beforeAll(async () => {
-  small = await BothWays.open(32 * 1024 * 1024);
-  world = await newIngest();
-  await write(world, ALL, 1);
+  database = await Database.open({ engineBytes: 32 * 1024 * 1024 });
+  await write(database, ALL, 1);
 });
-afterAll(() => small.close());
+afterAll(() => database.close());
 
 async function expectRows(firstValue: string): Promise<void> {
   for (const end of ['', 'ORDER BY time LIMIT 3']) {
     const sql = `SELECT f0 + 1, * FROM iot.sensors ${end}`;
-    const result = await small.answer(world, sql, { kernels: true, isCold: true });
+    const result = await database.query(sql, 'cold-default');
     if ('error' in result) return expect.fail(result.error);
     expect(result.rows).toHaveLength(end === '' ? ROWS : 3);
     expect(result.rows.flatMap(([value]) => value ?? [])).toEqual([firstValue]);
@@ -41,8 +38,8 @@ async function expectRows(firstValue: string): Promise<void> {
 
 test('all columns can be selected from hot, sealed and rewritten rows', async () => {
   await expectRows('2');
-  await small.withAmpleMemory(() => small.seal(world));
+  await database.seal('sensors', { cut: false });
   await expectRows('2');
-  await write(world, [rowOf(0, 5)], 2);
+  await write(database, [rowOf(0, 5)], 2);
   await expectRows('6');
 });

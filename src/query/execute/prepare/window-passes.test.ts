@@ -4,9 +4,9 @@
  * lack.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BothWays } from '../../../../test/differential/both-ways.ts';
+import { expectReferenceResult } from '../../../../test/differential/compare.ts';
+import { Database, withDatabase } from '../../../../test/differential/database.ts';
 import { OWNER } from '../../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import { FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 import { prepareStatement } from './prepare-statement.ts';
@@ -20,19 +20,17 @@ function rowOf(at: number, value = (at * 37) % 101): Row {
   return { host: `h${at % 11}`, region, measure: at % 4 === 0 ? 'm' : 'n', second: at, cells };
 }
 
-let ways: BothWays;
-let world: IngestWorld;
+let database: Database;
 beforeAll(async () => {
-  ways = await BothWays.open();
-  world = await newIngest();
+  database = await Database.open();
   const all = Array.from({ length: 900 }, (_, at) => rowOf(at));
   const isSealed = ({ second }: Row): boolean => second < 600 && second % 17 !== 0;
-  await write(world, [FIRST, ...all.filter(isSealed)], 1);
-  await ways.seal(world);
-  await ways.thin(world, "d0 = 'h3'");
-  await write(world, [...all.filter((row) => !isSealed(row)), rowOf(1, -5), rowOf(300, -7)], 2);
+  await write(database, [FIRST, ...all.filter(isSealed)], 1);
+  await database.seal('sensors', { cut: false });
+  await database.execute("DELETE FROM iot.sensors WHERE host = 'h3'");
+  await write(database, [...all.filter((row) => !isSealed(row)), rowOf(1, -5), rowOf(300, -7)], 2);
 });
-afterAll(() => ways.close());
+afterAll(() => database.close());
 
 const HOST = 'OVER (PARTITION BY host ORDER BY time';
 const STEPS = `SELECT host, time, b - lag(b) ${HOST}) AS step FROM iot.sensors`;
@@ -58,14 +56,7 @@ test.each([
   `WITH s AS (${STEPS}) SELECT time, (SELECT max(step) FROM s WHERE s.host = o.host) FROM s o`,
   `${STEPS} UNION ALL ${STEPS} WHERE region IS NULL`,
 ])('passes give the rows of %s', async (sql) => {
-  const bag = async (way: Parameters<BothWays['answer']>[2]) => {
-    const result = await ways.answer(world, sql, way);
-    if ('error' in result) return expect.fail(result.error);
-    return result.rows.map((row) => JSON.stringify(row)).toSorted();
-  };
-  expect(await bag({ kernels: true, isCold: true, engineBytesMax: 3000 })).toEqual(
-    await bag({ kernels: false }),
-  );
+  await expectReferenceResult(database, sql, { executors: ['cold'], takes: ['window_passes'] });
 });
 
 const NUMBERED = `SELECT b, row_number() ${HOST} DESC) AS n FROM iot.sensors`;
@@ -78,12 +69,13 @@ test.each([
   [false, 'SELECT lag(b) OVER (PARTITION BY b ORDER BY time) FROM iot.sensors'],
   [false, `/*+ NO_FAST_PATHS */ ${STEPS}`],
 ])('whether passes are planned is %s for %s', async (expected, sql) => {
-  const hot = await newIngest();
-  await write(hot, [FIRST, rowOf(1), rowOf(2)], 1);
-  const { catalog, memory, clock } = hot;
-  const deps = { catalog: catalog.own, caller: OWNER, memory, clock, engineBytesMax: 1 };
-  const prepared = prepareStatement(sql, { ...deps, magnetic: await newMagnetic() });
-  if (prepared.kind !== 'query') return expect.fail('no query');
-  prepared.release();
-  expect(prepared.planned.fastPaths.used.has('window_passes')).toBe(expected);
+  await withDatabase(async (hot) => {
+    await write(hot, [FIRST, rowOf(1), rowOf(2)], 1);
+    const { catalog, memory, clock } = hot.world;
+    const deps = { catalog: catalog.own, caller: OWNER, memory, clock, engineBytesMax: 1 };
+    const prepared = prepareStatement(sql, { ...deps, magnetic: await newMagnetic() });
+    if (prepared.kind !== 'query') return expect.fail('no query');
+    prepared.release();
+    expect(prepared.planned.fastPaths.used.has('window_passes')).toBe(expected);
+  });
 });

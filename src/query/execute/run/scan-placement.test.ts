@@ -224,7 +224,7 @@ describe('a search with a limit', () => {
     }
     const searchFor = (value: number) =>
       prepared(`SELECT * FROM iot.sensors WHERE ${VALUE} = ${value} ORDER BY time LIMIT 5`, ids);
-    const readers = { threads: 2, groupsBytesMax: 2 ** 20, cellsMin: 100 };
+    const readers = { threads: 2, groupsBytesMax: 2 ** 20, cellsMin: 100, mergedCells: 20 };
     expect(takeLocalFragments(searchFor(500).statement, readers).own).toHaveLength(0);
 
     const whole = searchFor(500_003).statement;

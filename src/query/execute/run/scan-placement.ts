@@ -37,6 +37,7 @@ import {
   overlapCells,
   type RowsFragment,
   rowsOf,
+  SIZE_THRESHOLDS,
   sampledSeriesGroups,
   splitFragment,
   summedCells,
@@ -50,8 +51,6 @@ import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
 
 /** Approximate encoded size of one column of a group in a fragment result. */
 const MERGED_BYTES = 10;
-/** Cost of merging one column of a group, in cell reads. */
-const MERGED_CELLS = 20;
 /** Cells of summaries that have the same series or the same span, in objects of some hours. */
 const CELLS_PER_GROUP = 8;
 
@@ -92,7 +91,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       const groups = groupsIn(scan) * outputs.length + merged;
       if (Math.min(groups, Number(limit) * outputs.length) > IN_PLACE_RESULT_CELLS_MAX)
         return false;
-      return readCells(scan, result) + merged * MERGED_CELLS <= IN_PLACE_CELLS_MAX;
+      return readCells(scan, result) + merged * SIZE_THRESHOLDS.mergedCells <= IN_PLACE_CELLS_MAX;
     }
   }
 }
@@ -137,6 +136,8 @@ export interface LocalReaders {
   readonly groupsBytesMax: number;
   /** Minimum number of cells for which a second worker is used. */
   readonly cellsMin: number;
+  /** Cost of merging one column of a group, in cell reads. */
+  readonly mergedCells: number;
   /** The memory of the tiles, for samples of their rows. */
   readonly slabs?: Slabs;
 }
@@ -213,7 +214,7 @@ export function searchFragments(
  */
 function groupFragments(
   part: GroupsFragment,
-  { threads, groupsBytesMax, cellsMin, slabs }: LocalReaders,
+  { threads, groupsBytesMax, cellsMin, mergedCells, slabs }: LocalReaders,
 ): readonly GroupsFragment[] {
   const { kernel, sources } = part;
   const { keys, aggregates } = kernel;
@@ -233,7 +234,7 @@ function groupFragments(
       series: Math.min(each.series, seriesMax),
     }));
     const merged = groupsMax(kernel, extents) * times * (keys.length + aggregates.length);
-    return cells === 0 || merged * MERGED_CELLS < cells / 2;
+    return cells === 0 || merged * mergedCells < cells / 2;
   };
   return isWorthIt() || (slabs && isWorthIt(sampledSeriesGroups(kernel, tiles, slabs)))
     ? fragments

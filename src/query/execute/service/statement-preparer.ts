@@ -126,7 +126,7 @@ export class StatementPreparer {
   constructor(options: PreparerOptions) {
     this.#options = options;
     const { shared, workerPool, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
-    const cellsMin = thresholds.parallelCellsMin;
+    const { parallelCellsMin: cellsMin, mergedCells } = thresholds;
     const { planCache } = this;
     options.memoryBudget?.add(cacheInHeap('plan_cache', planCache));
     this.#deps = {
@@ -142,7 +142,13 @@ export class StatementPreparer {
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
       readers: groupsBytesMax
-        ? { threads: workerPool.workers, groupsBytesMax, cellsMin, slabs: options.memory.slabs }
+        ? {
+            threads: workerPool.workers,
+            groupsBytesMax,
+            cellsMin,
+            mergedCells,
+            slabs: options.memory.slabs,
+          }
         : undefined,
     };
   }
