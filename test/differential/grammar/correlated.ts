@@ -57,14 +57,29 @@ class Correlations {
       return (choices.chance(30) ? sides.reverse() : sides).join(` ${operator} `);
     };
     const any = () => new Expressions(this.#context, scopeOf(table, ...others)).predicate();
-    const conjuncts = choices.list('correlation', 1, 3, () =>
-      choices.oneOf('correlation kind', [
-        [12, comparison],
-        [1, () => `(${comparison()} OR ${comparison()})`],
-        [1, any],
-      ]),
-    );
-    return conjuncts.join(' AND ');
+    const other = choices.pick(others);
+    const of = (column: string, operator: string) =>
+      `${table}.${column} ${operator} ${other}.${column}`;
+    // Most such queries look for earlier or different rows of the same series.
+    const usual = () => [
+      ...(choices.chance(80) ? [of(choices.pick(['host', 'region']), '=')] : []),
+      ...(choices.chance(50) ? [of('time', choices.pick(['<', '>=']))] : []),
+      of(choices.pick(['s', 'n', 'b', 'region', 'odd']), choices.pick(['<>', '<>', '<', '='])),
+    ];
+    const random = () =>
+      choices.list('correlation', 1, 3, () =>
+        choices.oneOf('correlation kind', [
+          [12, comparison],
+          [1, () => `(${comparison()} OR ${comparison()})`],
+          [1, any],
+        ]),
+      );
+    return choices
+      .oneOf('conjuncts', [
+        [1, usual],
+        [1, random],
+      ])
+      .join(' AND ');
   }
 
   /** Two small parts of the table. Their condition may have a sub-query, or outer columns. */

@@ -44,7 +44,8 @@ export class Windows {
       [1, () => this.#overTime(ranking(), 'int')],
       [3, () => framed(this.#aggregate())],
       [3, () => this.#overTies()],
-      [2, () => this.#unordered()],
+      [3, () => this.#unordered()],
+      [2, () => this.#difference()],
     ]);
   }
 
@@ -85,6 +86,7 @@ export class Windows {
     const frame = choices.pick([
       '',
       'ROWS BETWEEN CURRENT ROW AND CURRENT ROW',
+      'ROWS BETWEEN CURRENT ROW AND CURRENT ROW',
       'ROWS BETWEEN 0 PRECEDING AND 0 FOLLOWING',
       'ROWS BETWEEN 1 PRECEDING AND 3 PRECEDING',
       'ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING',
@@ -92,7 +94,18 @@ export class Windows {
     ]);
     const isWhole = /^$|UNBOUNDED|RANGE/.test(frame);
     const { sql, type } = !isWhole && choices.chance(60) ? this.#edge() : this.#aggregate();
-    return { sql: `${sql} OVER (${this.#partition()}${frame})`, type };
+    return { sql: `${sql} OVER (${choices.chance(50) ? this.#partition() : ''}${frame})`, type };
+  }
+
+  /** Calls that differ only in their partitions, which the engine must not take for the same. */
+  #difference(): Term {
+    const { choices } = this.#context;
+    const { sql, type } = this.#aggregate();
+    const { series } = this.#scope;
+    const over = () => `OVER (PARTITION BY ${choices.pick(series)}, ${choices.pick(series)})`;
+    return series.length === 0
+      ? this.#unordered()
+      : { sql: `(${sql} ${over()} - ${sql} ${over()})`, type };
   }
 
   /** Returns any frame for a sort key of this type. It may end before it starts. */
