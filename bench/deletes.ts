@@ -64,6 +64,7 @@ async function measure(path: string, name: string, condition: string): Promise<v
     objects: [{ key: name, path, rows: ROWS, weight: ROWS }],
     named,
     generations: [],
+    budget: { objectsMax: 1, listedBytesMax: 8192, rewritesMax: 0 },
     sortFirst: { kind: 'measure' },
     objectRowsMax: ROWS,
     staging: [join(directory, `${name}.parquet`)],

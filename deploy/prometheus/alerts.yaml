@@ -43,7 +43,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tile maintenance is failing on {{ $labels.instance }}, so rows may not be flushed from memory"
-          runbook: docs/guides/runbooks.md#memory-short
+          runbook: docs/guides/runbooks.md#tile-work-failing
+      - alert: TesseraTileStuck
+        expr: tessera_tiles_failing > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "Maintenance of {{ $labels.table }} has been failing on {{ $labels.instance }} for 10 minutes"
+          runbook: docs/guides/runbooks.md#tile-work-failing
       - alert: TesseraTileWorkBehind
         expr: tessera_tile_work_due > 100
         for: 1h

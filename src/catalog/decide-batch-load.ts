@@ -1,4 +1,5 @@
 /** Validates requests on batch load tasks and builds their records; see decide-database.ts. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { ServiceError, validation } from '../base/errors.ts';
 import {
@@ -6,6 +7,7 @@ import {
   BATCH_LOADS_KEPT_MAX,
   BATCH_LOADS_PER_TABLE_MAX,
 } from '../base/limits/batch-load.ts';
+import { RECORDED_MESSAGE_CHARS_MAX } from '../base/limits/substrate.ts';
 import {
   type BatchLoadEntry,
   type BatchLoadStep,
@@ -95,7 +97,14 @@ export function decideBatchLoadStep(
 ): Decision {
   const task = state.batchLoads.get(id);
   if (task === undefined || isFinished(task)) return undefined;
-  return { v: 1, kind: 'batch-load-moved', id, step, atMs };
+  const message = step.message?.slice(0, RECORDED_MESSAGE_CHARS_MAX);
+  return {
+    v: 1,
+    kind: 'batch-load-moved',
+    id,
+    step: { ...step, ...(message && { message }) },
+    atMs,
+  };
 }
 
 export function missingBatchLoad(id: string): ServiceError {

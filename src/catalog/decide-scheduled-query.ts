@@ -1,6 +1,8 @@
 /** Validates requests on scheduled queries and builds their records; see decide-database.ts. */
+
 import { ServiceError, validation } from '../base/errors.ts';
 import { SCHEDULED_QUERIES_MAX } from '../base/limits/catalog.ts';
+import { RECORDED_MESSAGE_CHARS_MAX } from '../base/limits/substrate.ts';
 import { nextRun, parseSchedule } from '../base/schedule.ts';
 import type { CreateScheduledQuery, FinishedRun } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
@@ -92,5 +94,7 @@ export function decideScheduledRun(
   if (query === undefined) return undefined;
   const isRecorded = query.scheduledMs !== scheduledMs && query.scheduledMs >= run.run.invocationMs;
   if (isRecorded && run.run.runStatus.startsWith('AUTO')) return undefined;
-  return { v: 1, kind: 'scheduled-query-ran', id, ...run };
+  const failureReason = run.run.failureReason?.slice(0, RECORDED_MESSAGE_CHARS_MAX);
+  const recorded = { ...run.run, ...(failureReason !== undefined && { failureReason }) };
+  return { v: 1, kind: 'scheduled-query-ran', id, ...run, run: recorded };
 }

@@ -9,8 +9,14 @@
 
 import type { ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
+import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';
 import type { Clock } from '../host/clock.ts';
-import { type Metadata, MetadataContended, OutcomeUnknown } from '../substrate/metadata/api.ts';
+import {
+  type Metadata,
+  MetadataContended,
+  OutcomeUnknown,
+  RecordTooLarge,
+} from '../substrate/metadata/api.ts';
 import type { AccountCatalog, Catalog, CatalogChange } from './catalog.ts';
 import { changeOf } from './catalog-change.ts';
 import type { CatalogState } from './catalog-state.ts';
@@ -231,6 +237,12 @@ function withReadSet(state: CatalogState, record: TileRecord | undefined): TileR
 /** Clients resolve an unknown outcome by retrying, because requests are idempotent. */
 function clientError(error: unknown): unknown {
   if (error instanceof OutcomeUnknown) return error.cause;
+  if (error instanceof RecordTooLarge) {
+    const message =
+      `The change takes ${error.bytes} bytes to describe, and the limit is ` +
+      `${METADATA_RECORD_BYTES_MAX}. Nothing was changed.`;
+    return new ServiceError('ValidationException', message, { cause: error });
+  }
   if (!(error instanceof MetadataContended)) return error;
   const message = 'Too many changes are being made at once. Retry the request.';
   return new ServiceError('ThrottlingException', message, { cause: error });

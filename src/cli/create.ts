@@ -1,7 +1,7 @@
 /** `tessera create plant.sensors`: creates a database and a table, unless they already exist. */
 import { CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { findServer, printTarget, writeClient } from './client.ts';
-import { ensureDatabase, unlessExists } from './demo/write.ts';
+import { ensureDatabase, unlessExists } from './ensure-database.ts';
 import { exitWith } from './exit.ts';
 import { explainFailure } from './explain-failure.ts';
 import type { EndpointFlags } from './flags.ts';

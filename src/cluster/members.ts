@@ -75,6 +75,8 @@ export class Members {
   readonly #startMs: number;
   #isStarting = true;
   #isLeaving = false;
+  /** Returns the trusted time of this member, which is 0 until it has one. */
+  trustedMs = (): number => 0;
 
   constructor(options: MembersOptions) {
     this.#options = options;
@@ -96,6 +98,7 @@ export class Members {
         holds: options.held().join(','),
         applied: [...this.#applied].map((each) => each.join(':')).join(','),
         time: options.clock.nowMs(),
+        trusted: this.trustedMs(),
       },
     });
     this.#presence = new Presence({ ...options, role: MEMBER_ROLE, self });
@@ -164,6 +167,11 @@ export class Members {
   /** This member's clock offset from the majority (negative if behind); 0 if no majority agrees. */
   get clockAheadMs(): number {
     return this.#presence.clockDifferences.get(this.self.name) ?? 0;
+  }
+
+  /** The trusted times that the running members have announced. Older versions announce none. */
+  get trustedTimes(): readonly number[] {
+    return this.#presence.present.flatMap(({ status }) => Number(status['trusted']) || []);
   }
 
   /** Names of the members whose clocks are skewed from the majority. */

@@ -18,11 +18,12 @@
  * Without this check, conflicting rows are stored and then dropped when their tile is compacted. If
  * the tile is sealed during the check, its new objects are checked too, so no conflict is missed.
  */
+import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { RowOfBatch, RowOutcome, WouldMerge } from '../memory/api.ts';
-import type { Tile, TileObject } from '../tiles/api.ts';
+import type { Tile, TileIndex, TileObject } from '../tiles/api.ts';
 import type { WriteSettings } from './batch/record-batch.ts';
 import type { RoutedSeries } from './fill-batch.ts';
 import { DELETED_MEANWHILE, versionRejection } from './reasons.ts';
@@ -48,8 +49,15 @@ export interface EarlierSources {
 
 /** Ingest's interface for reading rows that are sealed or being sealed. */
 export interface EarlierRows {
+  snapshot(): EarlierSnapshot;
+}
+
+/** The tiles at one moment. Their objects stay readable until the snapshot is released. */
+export interface EarlierSnapshot {
+  readonly tiles: Pick<TileIndex, 'tile'>;
   /** Resolves with the outcome of each row, in order. */
   outcomesOf(rows: readonly CheckedRow[], sources: EarlierSources): Promise<readonly RowOutcome[]>;
+  release(): void;
 }
 
 /** Returns the series of the record with this index. */
@@ -86,14 +94,28 @@ export class ConflictChecker {
    * are no unchecked sources.
    */
   check(rows: RecordStates, table: TableEntry, seriesOf: SeriesOf): Promise<void> | undefined {
+    const earlier = this.#earlier.snapshot();
+    let checking: Promise<void> | undefined;
+    try {
+      const open = this.#openBatches(rows, table, earlier);
+      if (open.length > 0) checking = this.#check(rows, { open, earlier }, seriesOf);
+      return checking?.finally(() => earlier.release());
+    } finally {
+      if (checking === undefined) earlier.release();
+    }
+  }
+
+  /** Pairs each batch with the sources that it has not been checked against. */
+  #openBatches(rows: RecordStates, table: TableEntry, { tiles }: EarlierSnapshot): OpenBatch[] {
     const { isReported, isSentAgain } = this.#mode;
     let orderOf: ReturnType<WriteAttempts['orderOf']> | undefined;
-    const open = rows.batches.used.flatMap(({ tile, generation: active, batch }): OpenBatch[] => {
+    return rows.batches.used.flatMap(({ tile: { id }, generation: active, batch }): OpenBatch[] => {
+      const tile = assertDefined(tiles.tile(id), 'the tile that the rows were routed to');
       const opened = (objects: Tile['objects'], frozen: Tile['frozen'], order?: AttemptOrder) => {
         const left = objects.filter(({ key }) => !this.#checked.has(key));
-        const generations = frozen.filter((id) => !this.#checked.has(id));
+        const generations = frozen.filter((each) => !this.#checked.has(each));
         if (left.length + generations.length === 0) return [];
-        const sources = { table, tile: tile.id, objects: left, generations, active };
+        const sources = { table, tile: id, objects: left, generations, active };
         return [{ batch, sources, order }];
       };
       const appends = tile.deleted && batch.version.i64.subarray(0, batch.rows).some(isRowId);
@@ -111,11 +133,13 @@ export class ConflictChecker {
         }),
       ];
     });
-    if (open.length === 0) return undefined;
-    return this.#check(rows, open, seriesOf);
   }
 
-  async #check(rows: RecordStates, open: readonly OpenBatch[], seriesOf: SeriesOf): Promise<void> {
+  async #check(
+    rows: RecordStates,
+    { open, earlier }: { readonly open: readonly OpenBatch[]; readonly earlier: EarlierSnapshot },
+    seriesOf: SeriesOf,
+  ): Promise<void> {
     const doubtful: number[] = [];
     for (const { batch, sources, order } of open) {
       const candidates: CheckedRow[] = [];
@@ -125,7 +149,7 @@ export class ConflictChecker {
         const series = seriesOf(batch.recordIndex[row]!);
         candidates.push({ batch, row, series });
       }
-      const outcomes = await this.#earlier.outcomesOf(candidates, sources);
+      const outcomes = await earlier.outcomesOf(candidates, sources);
       for (const [at, outcome] of outcomes.entries()) {
         const { row } = candidates[at]!;
         if (amends(batch, row) || (order === undefined && !this.#mode.isReported)) continue;
@@ -165,7 +189,7 @@ function hasLoads({ columns }: TileObject): boolean {
  * the tile has outside the active generation. The amendment belongs to that row then.
  */
 export async function losesElsewhere(
-  earlier: EarlierRows,
+  earlier: EarlierSnapshot,
   merges: WouldMerge['merges'],
   target: Pick<RowOfBatch, 'batch'> & {
     readonly seriesOf: SeriesOf;

@@ -42,6 +42,7 @@ import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
+import type { Tile } from '../tiles/api.ts';
 import { admitRecords } from './admit.ts';
 import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import type { EarlierRows } from './conflict-checker.ts';
@@ -80,6 +81,8 @@ export interface IngestOptions {
   readonly losses?: LateLosses;
   /** Checks rows against sealed rows, for callers that request exact per-record outcomes. */
   readonly earlier?: EarlierRows;
+  /** Throws ServiceError if the tile must not get more rows. */
+  readonly checkTile?: (tile: Tile) => void;
   readonly inlineManifest?: RowStoreOptions['inlineManifest'];
   /** The disk that holds the WAL, or those of the NATS servers. If absent, space is not checked. */
   readonly disk?: LogDisk;
@@ -118,6 +121,7 @@ export class Ingest {
   readonly #metrics: IngestMetrics | undefined;
   readonly #losses: LateLosses | undefined;
   readonly #earlier: EarlierRows | undefined;
+  readonly #checkTile: IngestOptions['checkTile'];
   readonly #inlineManifest: RowStoreOptions['inlineManifest'];
   readonly #disk: LogDisk | undefined;
   readonly #hasOlderMembers: (format: number) => boolean;
@@ -139,6 +143,7 @@ export class Ingest {
     this.#metrics = options.registry && ingestMetrics(options.registry, () => this.#inFlight.total);
     this.#losses = options.losses;
     this.#earlier = options.earlier;
+    this.#checkTile = options.checkTile;
     this.#inlineManifest = options.inlineManifest;
     this.#disk = options.disk;
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
@@ -357,6 +362,7 @@ export class Ingest {
         holds: this.#holds,
         attempts: this.#attempts,
         earlier: this.#earlier,
+        checkTile: this.#checkTile,
         inlineManifest: this.#inlineManifest,
         fence: this.#others,
       },

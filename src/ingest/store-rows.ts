@@ -62,6 +62,8 @@ export interface RowStoreOptions {
   readonly fence?: Fence | undefined;
   /** Absent if no caller needs conflict checks against sealed rows. */
   readonly earlier?: EarlierRows | undefined;
+  /** Throws ServiceError if the tile must not get more rows. */
+  readonly checkTile?: ((tile: Tile) => void) | undefined;
   /** Makes the tiles of a manifest resident. Absent if no tiles are ever offloaded. */
   readonly inlineManifest?: ((manifest: Manifest) => Promise<void>) | undefined;
 }
@@ -120,6 +122,7 @@ export async function storeRows(
       continue;
     }
     const { used } = rows.batches;
+    if (!isPartlyStored) for (const { tile } of used) store.checkTile?.(tile);
     for (const { batch } of used) batch.lockedLoads = lockedLoads;
     if (earlier !== undefined && (settings.isReported || settings.isSentAgain || lockedLoads))
       checker ??= new ConflictChecker(earlier, attempts, settings);
@@ -149,21 +152,22 @@ export async function storeRows(
       const { tile, generation, batch } = used[at]!;
       if (outcome.reason instanceof WouldMerge && earlier !== undefined) {
         const { merges } = outcome.reason;
-        const current = catalog.state.tiles.tile(tile.id);
-        if (current === undefined) continue;
-        if (
-          await losesElsewhere(earlier, merges, {
-            seriesOf,
-            table,
-            tile: current,
-            generation,
-            batch,
-          })
-        )
-          await openGeneration(catalog, tile.id, generation);
-        // A seal may have moved rows out of reach of the check, which is then repeated.
-        else if (catalog.state.tiles.tile(tile.id)?.objects === current.objects)
-          mergeable = new Set([...mergeable, ...merges.map(({ row }) => batch.recordIndex[row]!)]);
+        const snapshot = earlier.snapshot();
+        const current = snapshot.tiles.tile(tile.id);
+        const target = current && { seriesOf, table, tile: current, generation, batch };
+        try {
+          if (target === undefined) continue;
+          if (await losesElsewhere(snapshot, merges, target))
+            await openGeneration(catalog, tile.id, generation);
+          // A seal may have moved rows out of reach of the check, which is then repeated.
+          else if (catalog.state.tiles.tile(tile.id)?.objects === target.tile.objects)
+            mergeable = new Set([
+              ...mergeable,
+              ...merges.map(({ row }) => batch.recordIndex[row]!),
+            ]);
+        } finally {
+          snapshot.release();
+        }
       } else if (outcome.reason instanceof WouldReplace)
         await openGeneration(catalog, tile.id, generation);
       else if (!shouldReroute(outcome.reason)) throw outcome.reason;

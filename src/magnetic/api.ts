@@ -47,6 +47,7 @@ export {
 export type { StoredFile } from './object-checks.ts';
 export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
+export type { MagneticSnapshot, ObjectHold } from './object-holds.ts';
 export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
 export {
   type ColumnContent,

@@ -69,7 +69,7 @@ export class BlockCache {
     this.#entries.clear();
   }
 
-  /** The caller must hold the object (MagneticStore.hold()) until it has closed the result. */
+  /** The caller must hold the object (object-holds.ts) until it has closed the result. */
   open(object: StoredFile): ObjectBlocks {
     return new ObjectBlocks(object, this.#source, this.#entries, this.#reads);
   }

@@ -1,8 +1,10 @@
 /** Objects that no tile has any more: how long they stay, over several processes. */
+
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { Registry } from 'prom-client';
 import { afterEach, describe, expect, it } from 'vitest';
+import { pinOf } from '../../test/support/new-magnetic.ts';
 import { newObject } from '../../test/support/tile-history.ts';
 import type { TableId } from '../base/brand.ts';
 import { SPARE_OBJECT_KEPT_MS, UNIQUE_OBJECT_KEPT_MS } from '../base/limits/store.ts';
@@ -176,7 +178,7 @@ describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, creat
         world.end();
         const next = await world.start({ isTableGone: () => isGone });
         expect(next.orphans).toBe(0);
-        const pin = next.store.pin([object]);
+        const pin = pinOf(next.store, [object]);
         expect(await world.after(SPARE_OBJECT_KEPT_MS, next.store)).toEqual([object.key]);
         pin.release();
         await world.after(1, next.store);

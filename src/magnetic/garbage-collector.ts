@@ -5,7 +5,7 @@
  *   a table            neither the newest metadata nor one of their manifests names it
  *   a running commit   a record has removed it, or its table's commits were fenced after it was seen
  *   the backup         has copied the metadata up to the time at which the object was set aside
- *   a reader           here it has no pin; readers elsewhere have had its grace period, or have
+ *   a reader           here it has no hold; readers elsewhere have had its grace period, or have
  *                      reported to an erasure that they are done
  *
  * During the grace period, objects are set aside. Local files are moved, so that other programs do

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { Registry } from 'prom-client';
 import { afterEach, expect, it } from 'vitest';
+import { pinOf } from '../../test/support/new-magnetic.ts';
 import {
   heldBy,
   LAYOUT,
@@ -103,7 +104,7 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
   };
   const newer = await sealed(parts, mergedRelation(merge));
 
-  const pin = store.pin([older]);
+  const pin = pinOf(store, [older]);
   store.retire([older.key]);
   await store.settled();
   expect(await cells(relationOf([older]))).toEqual([

@@ -1,9 +1,11 @@
 /** How long objects live: drafts, puts, pins, retirement, orphans. */
+
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { crc32 } from 'node:zlib';
 import { Registry } from 'prom-client';
 import { afterEach, describe, expect, it } from 'vitest';
+import { pinOf } from '../../test/support/new-magnetic.ts';
 import type { TableId } from '../base/brand.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
@@ -112,8 +114,8 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     const { store, objects, registry } = parts;
     const stored = await Promise.all(['a', 'b', 'c', 'd'].map((text) => put(parts, text)));
     const [free, once, twice, kept] = stored.map(({ key }) => key);
-    const first = store.pin(stored.slice(1));
-    const second = store.pin(stored.slice(2, 3));
+    const first = pinOf(store, stored.slice(1));
+    const second = pinOf(store, stored.slice(2, 3));
     store.retire([free!, once!, twice!]);
     await store.settled();
     expect(await keysOf(objects)).toEqual([once, twice, kept].toSorted());
@@ -134,9 +136,9 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     const parts = await open(create);
     const { store, objects } = parts;
     const stored = await put(parts, 'a');
-    const { release } = store.hold([stored]);
+    const { release, pin: pinHeld } = store.borrow([stored]);
     store.retire([stored.key]);
-    const pin = store.pin([stored]);
+    const pin = pinHeld([stored]);
     await pin.fetch?.();
     expect(await readFile(store.path(stored.key), 'utf8')).toBe('a');
     pin.release();
@@ -148,19 +150,53 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(release).toThrow('released once');
   });
 
+  it('keeps what is retired during a snapshot, but does not wait for later snapshots', async () => {
+    const parts = await open(create);
+    const { store, objects } = parts;
+    const [early, late] = [await put(parts, 'a'), await put(parts, 'b')];
+    const first = store.snapshot({ state: [early, late] });
+    store.retire([early.key]);
+    const second = store.snapshot({ state: [late] });
+    store.retire([late.key]);
+    await store.settled();
+    const pin = first.pin(first.state);
+    await pin.fetch?.();
+    expect(await readFile(store.path(early.key), 'utf8')).toBe('a');
+    pin.release();
+    first.release();
+    await store.settled();
+    expect(await keysOf(objects)).toEqual([late.key]);
+    second.release();
+    await store.settled();
+    expect(await keysOf(objects)).toEqual([]);
+  });
+
+  it('gives no objects from a released snapshot, or from a hold on others', async () => {
+    const parts = await open(create);
+    const [kept, other] = [await put(parts, 'a'), await put(parts, 'b')];
+    const snapshot = parts.store.snapshot({ state: [kept, other] });
+    const held = snapshot.hold([kept]);
+    snapshot.release();
+    expect(() => snapshot.pin([kept])).toThrow('a hold that is in force');
+    expect(() => held.pin([other])).toThrow('only objects that are held');
+    parts.store.retire([kept.key, other.key]);
+    await parts.store.settled();
+    expect(await keysOf(parts.objects)).toEqual([kept.key]);
+  });
+
   it('verifies an object again if its file has changed or verification is forced', async () => {
     const { store, warnings } = await open(create);
     const stored = await put({ store }, 'abc');
-    expect(store.pin([stored]).fetch).toBeUndefined();
-    await store.pin([stored], { forceVerify: true }).fetch?.();
+    expect(pinOf(store, [stored]).fetch).toBeUndefined();
+    await pinOf(store, [stored], { forceVerify: true }).fetch?.();
     await writeFile(store.path(stored.key), 'abd');
     expect(store.isAvailableLocally(stored)).toBe(false);
-    const fetched = store.pin([stored]).fetch?.();
+    const fetched = pinOf(store, [stored]).fetch?.();
     // Copies are fetched again; an object that is a local file is lost.
     if (!store.path(stored.key).includes('/objects/')) return await fetched;
     await expect(fetched).rejects.toThrow('Stored rows are damaged');
     await writeFile(store.path(stored.key), 'abc');
-    await store.pin([stored]).fetch?.();
+    await pinOf(store, [stored]).fetch?.();
     expect(warnings).toHaveLength(2);
   });
 

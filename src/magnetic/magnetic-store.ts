@@ -12,11 +12,11 @@
  *
  * An object is durable when put() resolves. The caller must then either commit a record that refers
  * to it, or retire it. A crash in between leaves an orphan, which collectGarbage() finds at the
- * next start. A retired object is set aside (garbage-collector.ts) when its last hold is released,
- * and must not be held again. A pin is a hold that also keeps the object's file readable.
+ * next start. A retired object is set aside (garbage-collector.ts) when its last reader has
+ * released it. Readers get their objects from snapshot(), already held (object-holds.ts).
  */
 import { crc32 } from 'node:zlib';
-import { assert, assertDefined } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import {
   KEYS_PER_TURN,
@@ -53,8 +53,14 @@ import {
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
 import { ObjectFiles } from './object-files.ts';
+import {
+  type MagneticSnapshot,
+  type ObjectHold,
+  ObjectHolds,
+  type PinOptions,
+} from './object-holds.ts';
 import { getEvenIfSetAside, OBJECTS, tableOfKey } from './object-keys.ts';
-import type { ObjectPin, PinObject } from './object-pins.ts';
+import type { ObjectPin } from './object-pins.ts';
 import { ObjectScrubber } from './object-scrubber.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { addSummary } from './read-summary.ts';
@@ -104,9 +110,11 @@ export class MagneticStore {
   readonly #checks: ObjectChecks;
   #scrubber: ObjectScrubber | undefined;
   readonly #collector: GarbageCollector;
-  readonly #pins = new Map<string, number>();
-  /** Why each retired object was retired, by key. They wait for their last pin to be released. */
-  readonly #retired = new Map<string, SetAsideReason>();
+  readonly #holds = new ObjectHolds({
+    pinFiles: (objects, options) => this.#pinFiles(objects, options),
+    fits: (objects) => this.fits(objects),
+    onUnheld: (key, reason) => this.#setAside(key, reason),
+  });
   /**
    * Keys of objects that this process has put and not retired, until collectGarbage() has ended.
    */
@@ -251,43 +259,39 @@ export class MagneticStore {
   }
 
   /**
-   * Protects the objects from deletion until the pin is released, and keeps their files, even
-   * beyond the limit of the cache. fetch() throws ServiceError if one is corrupt or missing. With
-   * `forceVerify`, every file's checksum is verified, which is required before its rows are
-   * rewritten. Otherwise only files that were never verified, or have changed since, are checked.
+   * Returns the catalog's state with its objects held. The snapshot delays the garbage collection of
+   * all tables, so a reader that may last for long takes a hold on its own objects and releases it.
    */
-  pin(pinned: readonly StoredFile[], { forceVerify = false } = {}): ObjectPin {
-    const objects = pinned.flatMap(withBase);
-    const files = this.#files?.pin(objects, { forceVerify });
-    const unverified =
-      files === undefined
-        ? objects.filter((one) => forceVerify || !this.isAvailableLocally(one))
-        : [];
-    const hold = this.hold(pinned);
-    return {
-      fetch: unverified.length === 0 ? files?.fetch : () => this.#check(unverified),
-      release: () => {
-        files?.release();
-        hold.release();
-      },
-    };
+  snapshot<State>(catalog: { readonly state: State }): MagneticSnapshot<State> {
+    return this.#holds.snapshot(catalog.state);
+  }
+
+  /** Runs `read` with a snapshot, and releases it afterwards. */
+  async reading<State, T>(
+    catalog: { readonly state: State },
+    read: (snapshot: MagneticSnapshot<State>) => Promise<T>,
+  ): Promise<T> {
+    const snapshot = this.snapshot(catalog);
+    try {
+      return await read(snapshot);
+    } finally {
+      snapshot.release();
+    }
   }
 
   /**
-   * Protects the objects and their bases from deletion until the hold is released, without
-   * reserving or fetching their files. They may be pinned meanwhile, even if they are retired.
+   * Returns a hold on objects that another process has listed and is holding. They may be retired
+   * here already. A shared store keeps them in place during their grace period.
    */
-  hold(held: readonly StoredFile[]): { release(): void } {
-    const objects = held.flatMap(withBase);
-    for (const { key } of objects) this.#pins.set(key, (this.#pins.get(key) ?? 0) + 1);
-    let isHeld = true;
-    return {
-      release: () => {
-        assert(isHeld, 'a hold is released once');
-        isHeld = false;
-        this.#unpin(objects);
-      },
-    };
+  borrow(objects: readonly StoredFile[]): ObjectHold {
+    return this.#holds.hold(objects);
+  }
+
+  #pinFiles(objects: readonly StoredFile[], { forceVerify = false }: PinOptions): ObjectPin {
+    if (this.#files !== undefined) return this.#files.pin(objects, { forceVerify });
+    const unverified = objects.filter((one) => forceVerify || !this.isAvailableLocally(one));
+    const fetch = unverified.length === 0 ? undefined : () => this.#check(unverified);
+    return { fetch, release: () => {} };
   }
 
   /**
@@ -301,33 +305,6 @@ export class MagneticStore {
   /** Whether the disk cache has room to pin all of these objects now. */
   fits(objects: readonly StoredFile[]): boolean {
     return this.#files?.fits(objects.flatMap(withBase)) ?? true;
-  }
-
-  /**
-   * Lets a reader pin objects one at a time, which the caller must hold meanwhile. With each pin,
-   * the next object in the list is fetched ahead if it fits.
-   */
-  pinInTurn(objects: readonly StoredFile[], { forceVerify = false } = {}): PinObject {
-    const places = new Map(objects.map(({ key }, at) => [key, at]));
-    return (key) => {
-      const at = assertDefined(places.get(key), 'an object of the reader');
-      const pin = this.pin([objects[at]!], { forceVerify });
-      const next = objects.slice(at + 1, at + 2);
-      if (!this.fits(next)) return pin;
-      const ahead = this.pin(next);
-      return {
-        fetch: async () => {
-          const fetched = pin.fetch?.();
-          // The reader gets the error when it pins that object.
-          ahead.fetch?.().catch(() => {});
-          await fetched;
-        },
-        release: () => {
-          pin.release();
-          ahead.release();
-        },
-      };
-    };
   }
 
   async #check(objects: readonly StoredFile[]): Promise<void> {
@@ -344,9 +321,8 @@ export class MagneticStore {
       this.#put?.delete(key);
       if (isManifestKey(key)) this.manifests.forget(key);
       this.#metrics.objectsRetired.inc();
-      this.#retired.set(key, reason);
     }
-    this.#setAsideUnpinned(keys);
+    this.#holds.retire(keys, reason);
   }
 
   /** The number of unreferenced objects that are in their grace period. */
@@ -365,7 +341,7 @@ export class MagneticStore {
       ...references,
       live: async (tables) => {
         const live = await references.live(tables);
-        return { ...live, keys: new Set([...live.keys, ...this.#pins.keys()]) };
+        return { ...live, keys: new Set([...live.keys, ...this.#holds.held.keys()]) };
       },
     };
     const found = await reconcileObjects({
@@ -374,7 +350,7 @@ export class MagneticStore {
       collector,
       checks: this.#checks,
       files: this.#files,
-      isInUse: (key) => this.#put?.has(key) === true || this.#pins.has(key),
+      isInUse: (key) => this.#put?.has(key) === true || this.#holds.held.has(key),
       signal: this.#closing.signal,
     });
     this.#put = undefined;
@@ -398,10 +374,10 @@ export class MagneticStore {
    * the table no longer contains.
    */
   watchReaders(table: TableId): () => boolean {
-    const keys = [...this.#retired.keys()].filter((key) => tableOfKey(key) === table);
+    const keys = [...this.#holds.retired.keys()].filter((key) => tableOfKey(key) === table);
     const leases = [...this.#leases].filter((lease) => lease.table === table);
     return () =>
-      !keys.some((key) => this.#retired.has(key)) &&
+      !keys.some((key) => this.#holds.retired.has(key)) &&
       !leases.some((lease) => this.#leases.has(lease));
   }
 
@@ -452,7 +428,7 @@ export class MagneticStore {
         yield* objectsInManifests(get, manifests, () => {});
       },
       isRetired: (key) =>
-        this.#retired.has(key) ||
+        this.#holds.retired.has(key) ||
         this.#collector.has(key) ||
         this.#collector.references.isTableGone?.(tableOfKey(key)) === true,
       onError: (err) => logger.warn({ err }, 'scrubbing objects failed'),
@@ -480,25 +456,10 @@ export class MagneticStore {
     await this.settled();
   }
 
-  #unpin(objects: readonly StoredFile[]): void {
-    for (const { key } of objects) {
-      const left = (this.#pins.get(key) ?? 0) - 1;
-      if (left > 0) this.#pins.set(key, left);
-      else this.#pins.delete(key);
-    }
-    this.#setAsideUnpinned(objects.map(({ key }) => key));
-  }
-
-  /** Sets aside those of the objects that are retired and not pinned. */
-  #setAsideUnpinned(keys: readonly string[]): void {
-    for (const key of keys) {
-      const reason = this.#retired.get(key);
-      if (reason === undefined || this.#pins.has(key)) continue;
-      this.#retired.delete(key);
-      this.#checks.forget(this.path(key), key);
-      this.#files?.drop(key);
-      this.#collector.add([key], reason);
-    }
+  #setAside(key: string, reason: SetAsideReason): void {
+    this.#checks.forget(this.path(key), key);
+    this.#files?.drop(key);
+    this.#collector.add([key], reason);
   }
 
   #localPath(key: string): string {

@@ -2,6 +2,7 @@
 export { CRASH_POINTS, type CrashPoint, type ReachCrashPoint } from './crash-points.ts';
 export { Erasures } from './erasures.ts';
 export { trustedClock } from './expiry-clock.ts';
+export { FailingTiles } from './failing-tiles.ts';
 export { inlineManifest } from './inline-manifest.ts';
 export { waitForRepair } from './misplaced-rows.ts';
 export { planSeal } from './plan-seal.ts';

@@ -27,6 +27,8 @@ import type { Catalog } from '../catalog/api.ts';
 import {
   fetchObject,
   type MagneticStore,
+  type ObjectHold,
+  type ObjectPin,
   objectsRelation,
   type RowSelector,
 } from '../magnetic/api.ts';
@@ -52,6 +54,8 @@ export interface ChangedObjectsOptions {
   readonly keepsDeleted: boolean;
 }
 
+type HeldInput = StepInput & { readonly held: ObjectHold };
+
 const UNCHANGED: StepOutcome = { isChanged: false, rows: 0, added: [], deleted: [], written: [] };
 
 export class ChangedObjects {
@@ -74,32 +78,34 @@ export class ChangedObjects {
    * Resolves with undefined if other work has replaced the object meanwhile. Throws
    * ValidationException if a precondition fails, or if an updated row is invalid.
    */
-  async outcomeOf(input: StepInput): Promise<StepOutcome | undefined> {
-    const { magnetic } = this.#options;
-    const { step, object } = input;
-    const all = [object, ...input.others, ...input.newer];
-    const held = [magnetic.hold(all)];
+  async outcomeOf(input: HeldInput): Promise<StepOutcome | undefined> {
+    const { step, object, held } = input;
+    const pins: ObjectPin[] = [];
+    const fetch = async (objects: readonly TileObject[]) => {
+      const pin = held.pin(objects);
+      pins.push(pin);
+      await pin.fetch?.();
+    };
     try {
       let own = input;
-      if (!magnetic.fits(all)) {
-        const pin = magnetic.pin([object]);
-        held.push(pin);
-        await pin.fetch?.();
-        const others = await this.#sharingKeys(object, input.others);
-        own = { ...input, others, newer: await this.#sharingKeys(object, input.newer) };
+      if (!this.#options.magnetic.fits([object, ...input.others, ...input.newer])) {
+        await fetch([object]);
+        const others = await this.#sharingKeys(input, input.others);
+        own = { ...input, others, newer: await this.#sharingKeys(input, input.newer) };
       }
-      const pin = magnetic.pin([object, ...own.others, ...own.newer]);
-      held.push(pin);
-      await pin.fetch?.();
+      await fetch([object, ...own.others, ...own.newer]);
       return await (step.kind === 'check' ? this.#check(own, step) : this.#apply(own, step));
     } finally {
-      for (const { release } of held) release();
+      for (const { release } of pins) release();
     }
   }
 
   /** Reads overlapping objects one at a time, and returns those that have a key of the object. */
-  async #sharingKeys(object: TileObject, others: readonly TileObject[]): Promise<TileObject[]> {
-    const pinObject = this.#options.magnetic.pinInTurn(others);
+  async #sharingKeys(
+    { object, held }: HeldInput,
+    others: readonly TileObject[],
+  ): Promise<TileObject[]> {
+    const pinObject = held.pinInTurn(others);
     const sharing: TileObject[] = [];
     for (const other of others) {
       const sql = sharedKeyQuery(this.#fileOf(object), [this.#fileOf(other)]);
@@ -119,7 +125,7 @@ export class ChangedObjects {
     throw step.errorFor(String(found[0] ?? ''));
   }
 
-  async #apply(input: StepInput, step: SelectedRows): Promise<StepOutcome | undefined> {
+  async #apply(input: HeldInput, step: SelectedRows): Promise<StepOutcome | undefined> {
     const { magnetic } = this.#options;
     const { object } = input;
     const { kind, isPermanent } = step;
@@ -190,11 +196,11 @@ export class ChangedObjects {
     step: SelectedRows,
     object: TileObject,
     path: string,
-    rivals?: Pick<StepInput, 'others' | 'newer'>,
+    competing?: Pick<StepInput, 'others' | 'newer'>,
   ): Promise<number> {
-    const files = rivals && {
-      others: rivals.others.map((other) => this.#fileOf(other)),
-      newer: rivals.newer.map((other) => this.#fileOf(other)),
+    const files = competing && {
+      others: competing.others.map((other) => this.#fileOf(other)),
+      newer: competing.newer.map((other) => this.#fileOf(other)),
     };
     const sql = step.sqlFor(this.#fileOf(object), path, files);
     const [[rows] = []] = await this.#change.execute(sql, ['bigint']);
@@ -261,10 +267,10 @@ export class ChangedObjects {
 
   /** Resolves with undefined if the object has been replaced. */
   async #write(
-    input: StepInput,
+    input: HeldInput,
     selection: RowSelector,
   ): Promise<readonly TileObject[] | undefined> {
-    const { step, object } = input;
+    const { step, object, held } = input;
     const isReturning = step.kind === 'undelete' && selection.selection === 'these';
     const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
     // A DELETE's positions include the existing deletion list, so they refer to the base.
@@ -272,7 +278,11 @@ export class ChangedObjects {
     const source = isOfBase ? (object.base ?? object) : object;
     return await this.#options.scheduler.between(async (work) => {
       if (!this.#isPending(input)) return undefined;
-      return await work.objects.rewrite(this.#table(), { ...source, columns }, selection);
+      return await work.objects.rewrite(
+        { table: this.#table(), held },
+        { ...source, columns },
+        selection,
+      );
     });
   }
 

@@ -50,6 +50,8 @@ export interface DueTilesOptions {
   readonly isOwned: (tile: TileId) => boolean;
   /** Whether some members would undo re-tiling, or misread the expiry of a view's source. */
   readonly hasOlderMembers?: () => boolean;
+  /** Called for a tile that is gone, or has no task for this process. */
+  readonly onIdle: (tile: TileId) => void;
   /** Called if the policy throws. The tile is examined again only after an event or a backoff. */
   readonly onError: (tile: TileId, error: unknown) => void;
 }
@@ -261,7 +263,7 @@ export class DueTiles {
 
   /** Moves the tile to the queue where it belongs. Returns its task, if that may run now. */
   #examine(id: TileId, times: Times): TileTask | undefined {
-    const { catalog, onError } = this.#options;
+    const { catalog, onIdle, onError } = this.#options;
     const tile = catalog.state.tiles.tile(id);
     const table = tile && catalog.tableById(tile.table);
     this.#flushes.weigh(id);
@@ -275,6 +277,7 @@ export class DueTiles {
       const task = isOpen ? this.#taskOf(tile, this.#factsOf(table, times)) : undefined;
       if (tile === undefined || task === undefined) this.#tasks.delete(id);
       else this.#tasks.add(id, tile.table, task.kind);
+      if (task === undefined && !this.#backoffs.has(id)) onIdle(id);
       return task;
     } catch (error) {
       onError(id, error);

@@ -39,7 +39,7 @@ export interface ErasuresOptions {
   readonly catalog: Catalog;
   readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'releaseEntries' | 'isOwned'>;
   readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesOf' | 'beginErasure'>;
-  readonly scheduler: Pick<TileScheduler, 'between'>;
+  readonly scheduler: Pick<TileScheduler, 'between' | 'isFailing'>;
   readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
   /** The name of this member. */
   readonly member: string;
@@ -167,6 +167,8 @@ export class Erasures {
     const isTruncated = await this.#until(async () => {
       for (const tile of this.#hotTiles()) {
         if (this.#isStopped || !generationsOf(tile).some((each) => old.has(each))) continue;
+        // The scheduler retries such a tile. Meanwhile its rows are only in the WAL, which must stay.
+        if (scheduler.isFailing(tile.id)) continue;
         await scheduler.between((work) => work.flushHotRows(tile.id));
       }
       await memory.trimLogs();

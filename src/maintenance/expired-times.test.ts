@@ -5,10 +5,10 @@ import { expiredTimes } from './expired-times.ts';
 const DAY_MS = 86_400_000;
 
 function timesAfter(error: Error) {
-  const magnetic = { pin: () => ({ fetch: () => Promise.reject(error), release() {} }) };
-  const deps = { catalog: { state: {} }, magnetic, sealer: { select: async () => [] } };
+  const held = { pin: () => ({ fetch: () => Promise.reject(error), release() {} }) };
+  const deps = { catalog: { state: {} }, sealer: { select: async () => [] } };
   const object = { rows: 2, minTime: 0n, maxTime: BigInt(DAY_MS) * 1_000_000n };
-  return expiredTimes(deps as never, {} as never, object as never);
+  return expiredTimes(deps as never, { table: {}, held } as never, object as never);
 }
 
 test('a damaged object expires with its whole span', async () => {

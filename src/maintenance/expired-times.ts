@@ -7,7 +7,7 @@ import { ServiceError } from '../base/errors.ts';
 import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import { allViewsOf, type Catalog, type TableEntry } from '../catalog/api.ts';
-import { type ObjectPin, objectTimes } from '../magnetic/api.ts';
+import { type ObjectHold, type ObjectPin, objectTimes } from '../magnetic/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { timesBefore } from './tile-policy.ts';
 import type { WritingDeps } from './write-objects.ts';
@@ -22,7 +22,7 @@ const FUTURE_BIN_MS = 3_600_000;
 /** Returns ranges that contain all rows of the object before this time. */
 export async function expiredTimes(
   { catalog, magnetic, sealer }: Deps,
-  table: TableEntry,
+  { table, held }: { readonly table: TableEntry; readonly held: ObjectHold },
   object: TileObject,
   before = object.maxTime + 1n,
 ): Promise<readonly MsRange[]> {
@@ -38,7 +38,7 @@ export async function expiredTimes(
   if (select === undefined || span[1] - span[0] <= gapMs) return [span];
   let pin: ObjectPin | undefined;
   try {
-    pin = magnetic.pin([object], { forceVerify: true });
+    pin = held.pin([object], { forceVerify: true });
     await pin.fetch?.();
     const request = { before, gapMs, rangesMax: EXPIRED_RANGES_MAX };
     return await objectTimes(select, magnetic.readable(object), request);

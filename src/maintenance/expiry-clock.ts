@@ -3,7 +3,8 @@
  * warning is logged while the guard holds back the expiry of rows.
  *
  * The trusted time is persisted in the data directory for the next process. Without that file, it
- * starts from the newest stored timestamp.
+ * starts from a time that a server's clock has shown before. The times of rows are never used,
+ * because clients choose them, and they may lie far in the future.
  *
  *   clock.json   { "believedMs": 1767225600000, "clockMs": 1767225600000, "steadyMs": 0 }
  *
@@ -38,13 +39,14 @@ export class ExpiryClock {
     this.#options = options;
   }
 
-  /** Loads the persisted time, falling back to the newest stored timestamp. */
-  async open(newestStoredMs: () => number | undefined): Promise<void> {
+  /** Loads the persisted time, or else starts from `lastKnownMs`, or else from the clock. */
+  async open(lastKnownMs?: () => Promise<number | undefined> | number | undefined): Promise<void> {
     const { clock } = this.#options;
     if (clock.isManual) return;
     const persisted = await this.#read();
+    const knownMs = persisted?.believedMs ?? (await lastKnownMs?.());
     const clockMs = clock.nowMs();
-    const believedMs = persisted?.believedMs ?? newestStoredMs() ?? clockMs;
+    const believedMs = knownMs ?? clockMs;
     this.#updatedMs = clock.elapsedMs();
     const last = persisted ?? { believedMs, clockMs: believedMs, steadyMs: 0 };
     this.#time = advanceTrustedTime(last, { clockMs, passedMs: 0 });

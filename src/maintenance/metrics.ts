@@ -6,6 +6,9 @@ import type { TileTask } from './tile-policy.ts';
 
 export type WorkKind = TileTask['kind'] | 'relieve';
 
+/** When the object store is unavailable, the tiles of all tables fail. */
+const FAILING_TABLES_MAX = 100;
+
 export interface TileTaskMetrics {
   done(kind: WorkKind, seconds: number): void;
   failed(kind: WorkKind): void;
@@ -30,9 +33,24 @@ export interface TileTaskUsage {
   readonly oldestMs: number;
 }
 
-export function tileTaskMetrics(registry: Registry, usage: () => TileTaskUsage): TileTaskMetrics {
+export function tileTaskMetrics(
+  registry: Registry,
+  usage: () => TileTaskUsage,
+  failing: () => ReadonlyMap<string, number>,
+): TileTaskMetrics {
   const registers = [registry];
   usageGauges(registers, usage);
+  new Gauge({
+    name: 'tessera_tiles_failing',
+    help: `Tiles whose last maintenance task has failed, by table; for at most ${FAILING_TABLES_MAX} tables.`,
+    labelNames: ['table'],
+    registers,
+    collect() {
+      this.reset();
+      for (const [table, tiles] of [...failing()].slice(0, FAILING_TABLES_MAX))
+        this.set({ table }, tiles);
+    },
+  });
   const duration = new Histogram({
     name: 'tessera_tile_work_seconds',
     help: 'Duration of tile maintenance tasks, by kind.',

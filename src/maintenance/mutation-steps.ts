@@ -153,11 +153,11 @@ function inputsOf(
   const isSplit = spaceLo !== WHOLE_PLANE.spaceLo || spaceHi !== WHOLE_PLANE.spaceHi;
   return candidatesOf(tile, step, moved)
     .filter(({ object }) => canHold(object, step.request))
-    .map(({ object, deletion, ...rivals }) => {
+    .map(({ object, deletion, ...competing }) => {
       const overlaps = ({ minTime, maxTime }: TileObject) =>
         minTime <= object.maxTime && object.minTime <= maxTime;
-      const others = rivals.others.filter(overlaps);
-      const newer = rivals.newer?.filter(overlaps) ?? [];
+      const others = competing.others.filter(overlaps);
+      const newer = competing.newer?.filter(overlaps) ?? [];
       // An object keeps its key when all its rows are deleted or restored.
       const role = deletion === undefined ? 'current' : 'deleted';
       const keys = [others, newer].map((objects) => objects.map(({ key }) => key).join());

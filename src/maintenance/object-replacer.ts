@@ -5,6 +5,7 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
+import { ServiceError } from '../base/errors.ts';
 import { REPLACING_LOADS_MAX } from '../base/limits/write.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import type { Catalog, TableEntry } from '../catalog/api.ts';
@@ -22,7 +23,7 @@ import type { CrashPoint } from './crash-points.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
 import type { SealJob, SealResult } from './seal-protocol.ts';
-import type { SealRecord, TileCommits, TileRead } from './tile-commits.ts';
+import type { HeldTile, SealRecord, TileCommits } from './tile-commits.ts';
 import type { TileSettings } from './tile-settings.ts';
 import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
 
@@ -35,7 +36,7 @@ export interface ObjectReplacerOptions extends WritingDeps {
   readonly metrics: TileTaskMetrics | undefined;
 }
 
-export type SealSources = TileRead & {
+export type SealSources = HeldTile & {
   readonly snapshots: readonly TileSnapshot[];
   /** Rows before `keptFrom` have expired, and are left out. They have these times. */
   readonly expiry?: { readonly keptFrom: Nanos; readonly times: readonly MsRange[] };
@@ -61,7 +62,7 @@ export class ObjectReplacer {
     points: readonly [written: CrashPoint, put: CrashPoint],
   ): Promise<boolean> {
     const { magnetic, settings, metrics } = this.#options;
-    const { table, snapshots } = sources;
+    const { table, held, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
     const job = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
@@ -71,6 +72,7 @@ export class ObjectReplacer {
       {
         table,
         objects: plan.objects,
+        held,
         job: job && {
           ...job,
           keptFrom: sources.expiry?.keptFrom,
@@ -94,24 +96,32 @@ export class ObjectReplacer {
    * must commit or retire them. `table` must not be older than the object.
    */
   async rewrite(
-    table: TableEntry,
+    { table, held }: Pick<HeldTile, 'table' | 'held'>,
     object: TileObject,
     named: RowSelector,
   ): Promise<readonly TileObject[]> {
     const columns = [...object.columns, ...(named.changed ?? [])];
     const source = { objects: [{ ...object, columns }], frozen: [] };
     const plan = planSeal({ table, tile: source, snapshots: [] });
-    return await this.#writeUnreferenced({ table, objects: [object], plan }, { named });
+    return await this.#writeUnreferenced({ table, objects: [object], held, plan }, { named });
   }
 
   /** Like rewrite(), but for rows that are in no generation. */
   writeRows(table: TableEntry, rows: TileSnapshot): Promise<readonly TileObject[]> {
     const plan = planSeal({ table, tile: { objects: [], frozen: [] }, snapshots: [rows] });
-    return this.#writeUnreferenced({ table, objects: [], plan }, {});
+    const { magnetic, catalog } = this.#options;
+    return magnetic.reading(catalog, (held) =>
+      this.#writeUnreferenced({ table, objects: [], held, plan }, {}),
+    );
   }
 
   async #writeUnreferenced(
-    { table, objects, plan }: { table: TableEntry; objects: readonly TileObject[]; plan: SealPlan },
+    {
+      table,
+      objects,
+      held,
+      plan,
+    }: Pick<HeldTile, 'table' | 'held'> & { objects: readonly TileObject[]; plan: SealPlan },
     selection: Pick<SealJob, 'named'>,
   ): Promise<readonly TileObject[]> {
     const { magnetic, settings, metrics } = this.#options;
@@ -123,7 +133,7 @@ export class ObjectReplacer {
     let added: readonly TileObject[] = [];
     await writeObjects(
       this.#options,
-      { table, objects, job: { ...job, ...selection } },
+      { table, objects, held, job: { ...job, ...selection } },
       points,
       (put) => {
         added = put.added;
@@ -161,9 +171,16 @@ export class ObjectReplacer {
       ...(loads.length > 0 && { replacing: { loads: loads.slice(-REPLACING_LOADS_MAX), atMs } }),
       ...(snapshots.length > 0 && { changed: changedTimes(this.#options, read.table, snapshots) }),
     };
-    const isCommitted = await this.#commits.commit(owned, (state) =>
-      expiry === undefined ? record : this.#commits.asExpiry(state, record, expiry.times),
-    );
+    const isCommitted = await this.#commits
+      .commit(owned, (state) =>
+        expiry === undefined ? record : this.#commits.asExpiry(state, record, expiry.times),
+      )
+      .catch((error: unknown) => {
+        // The catalog has refused the record. After any other error it may be in the log, and the
+        // next start finds out whether the objects are orphans.
+        if (error instanceof ServiceError) this.retire([...added, ...displaced]);
+        throw error;
+      });
     if (!isCommitted) this.retire([...added, ...displaced]);
     return isCommitted;
   }

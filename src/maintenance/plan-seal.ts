@@ -14,6 +14,7 @@ import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic
 import type { TileSnapshot } from '../memory/api.ts';
 import { type Slot, type Tile, type TileObject, UNSPLIT } from '../tiles/api.ts';
 import { objectsFor, objectWeight } from './object-size.ts';
+import { recordBudget } from './record-budget.ts';
 import { slotOf } from './retiling.ts';
 import type { SealJob } from './seal-protocol.ts';
 
@@ -61,34 +62,40 @@ export function planSeal({
           ...magnetic.readable(object),
         };
       });
-      const weight =
-        sumOf(snapshots, ({ statistics }) => statistics.rows) +
-        sumOf(inputs, (input) => input.weight);
-      if (weight === 0) return undefined;
+      const hotRows = sumOf(snapshots, ({ statistics }) => statistics.rows);
+      if (hotRows + sumOf(inputs, ({ weight }) => weight) === 0) return undefined;
       const columns = [
         ...snapshots.flatMap((snapshot) => snapshot.columns()),
         ...objects.flatMap((object) => object.columns),
       ];
       const layout = layoutOf(table, columns);
-      const files =
-        slots?.length ??
-        objectsFor(weight, objectRowsMax) +
-          inputs.filter(({ slot }) => slot).length +
-          Number(boundary !== undefined);
+      const withLoads = keepsReplaced ? snapshots.filter(hasLoads) : [];
+      const displacedLayout = layoutOf(table, [...columns, REPLACED_COLUMN_ID]);
+      // A seal rewrites each re-tiled object by itself.
+      const merged = inputs.filter(({ slot }) => snapshots.length === 0 || slot === undefined);
+      const weight = hotRows + sumOf(merged, (input) => input.weight);
+      const budget = recordBudget({
+        layout: displacedLayout,
+        inputs: inputs.length,
+        retiledInputs: inputs.length - merged.length,
+        outputs: slots?.length ?? objectsFor(weight, objectRowsMax),
+        loadGenerations: withLoads.length,
+      });
+      const files = budget.objectsMax + budget.rewritesMax + Number(boundary !== undefined);
       const newStagingPaths = () => Array.from({ length: files }, () => magnetic.newStagingPath());
-      const displaced = keepsReplaced &&
-        snapshots.some(hasLoads) && {
-          layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
-          staging: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
-        };
+      const displaced = withLoads.length > 0 && {
+        layout: displacedLayout,
+        staging: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
+      };
       return {
         layout,
         objects: inputs,
         generations: snapshots.map(({ descriptor }) => descriptor),
         sortFirst: sortKeyOf(table),
-        slots,
+        slots: slots && evenlyChosen(slots, budget.objectsMax),
         boundary,
         objectRowsMax,
+        budget,
         staging: newStagingPaths(),
         ...(displaced && { displaced }),
       };
@@ -106,6 +113,11 @@ function overlapping(
       return first !== undefined && last !== undefined && minTime <= last && first <= maxTime;
     }),
   );
+}
+
+function evenlyChosen(slots: readonly Slot[], countMax: number): readonly Slot[] {
+  const length = Math.min(slots.length, countMax);
+  return Array.from({ length }, (_, at) => slots[Math.floor((at * slots.length) / length)]!);
 }
 
 function hasLoads(snapshot: TileSnapshot): boolean {

@@ -17,6 +17,7 @@ import { assertDefined } from '../base/assert.ts';
 import type { TileId } from '../base/brand.ts';
 import { lockedByInsert, ServiceError, validation } from '../base/errors.ts';
 import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
+import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';
 import {
   CHANGE_BYTES_MAX,
   CHANGE_REPEATED_MS_MAX,
@@ -38,6 +39,7 @@ import {
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
+import type { MagneticSnapshot } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import {
   type ChangeRows,
@@ -45,7 +47,7 @@ import {
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
-import { RunFailure, TableSnapshot } from '../scan/api.ts';
+import { RunFailure } from '../scan/api.ts';
 import {
   generationsOf,
   type LoadedManifests,
@@ -64,7 +66,7 @@ import {
   type StepOutcome,
   tilesOf,
 } from './mutation-steps.ts';
-import { residentTiles, sealHotRows } from './seal-hot-rows.ts';
+import { hasHotRows, residentTiles, sealHotRows } from './seal-hot-rows.ts';
 import { checkTypeChange, hasGenerations, keptWritingError } from './type-change.ts';
 import { checkReplacement, withReplacement } from './view-replacement.ts';
 
@@ -225,18 +227,22 @@ class Mutation {
 
   /** Computes outcomes until no input is pending. */
   async #computeOutcomes(): Promise<void> {
-    for (;;) {
-      this.#checkSignal();
-      const { state } = this.#options.catalog;
-      if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
-      this.#refreshRead(state);
-      const [next] = this.#pending(state);
-      if (next === undefined) return;
-      const outcome = await this.#objects.outcomeOf(next);
-      if (outcome === undefined) continue;
-      this.#outcomes.set(next.basis, outcome);
-      if (outcome.isChanged) this.#measure(outcome);
-    }
+    const { magnetic, catalog } = this.#options;
+    while (await magnetic.reading(catalog, (snapshot) => this.#computeNext(snapshot)));
+  }
+
+  /** Resolves with false if no input is pending. */
+  async #computeNext(snapshot: MagneticSnapshot<CatalogState>): Promise<boolean> {
+    this.#checkSignal();
+    const { state } = snapshot;
+    if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
+    this.#refreshRead(state);
+    const [next] = this.#pending(state);
+    if (next === undefined) return false;
+    const outcome = await this.#objects.outcomeOf({ ...next, held: snapshot });
+    if (outcome !== undefined) this.#outcomes.set(next.basis, outcome);
+    if (outcome?.isChanged) this.#measure(outcome);
+    return true;
   }
 
   /** After a fence the garbage collector may delete all objects that were written so far. */
@@ -249,11 +255,11 @@ class Mutation {
     this.#read = readSetOf(state, { table: this.#change.table.id, tiles: [] });
   }
 
-  /** Throws ValidationException if the change is too large for one record. */
+  /** Throws ValidationException as soon as the change is clearly too large for one record. */
   #measure({ added, deleted }: StepOutcome): void {
     const objects = [...added, ...deleted].map(tileObjectToJson);
     this.#recordBytes +=
-      JSON.stringify(objects).length + TILE_BYTES + deleted.length * DELETION_BYTES;
+      Buffer.byteLength(JSON.stringify(objects)) + TILE_BYTES + deleted.length * DELETION_BYTES;
     if (this.#recordBytes > CHANGE_BYTES_MAX) throw tooLargeError();
   }
 
@@ -268,10 +274,13 @@ class Mutation {
       offloaded = this.#manifestsChangedBy(decision?.record, state);
       if (offloaded.length > 0) decision = undefined;
       const record = decision?.record;
-      this.#isCommitting = record !== undefined;
       if (record === undefined) return undefined;
       const tiles = record.tiles.map(({ tile }) => tile);
-      return { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
+      const whole = { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
+      if (Buffer.byteLength(JSON.stringify(whole)) > METADATA_RECORD_BYTES_MAX)
+        throw tooLargeError();
+      this.#isCommitting = true;
+      return whole;
     });
     this.#isCommitting = false;
     for (const manifest of offloaded) await inlineManifest(this.#options, manifest);
@@ -300,16 +309,15 @@ class Mutation {
     const earlier = this.#earlierResult(state);
     if (earlier !== undefined) return { result: earlier, record: undefined };
     if (this.#pending(state).length > 0) return undefined;
-    const { droppedMeasure, request, typeChange } = this.#change;
+    const { droppedMeasure, typeChange } = this.#change;
     if (typeChange !== undefined && hasGenerations(state, typeChange)) return undefined;
     const isWritten = () => residentTiles(state, this.#change).flatMap(generationsOf).length > 0;
     if (this.#change.excludesWriters && isWritten()) throw keptWritingError();
     if (droppedMeasure !== undefined) {
-      const snapshot = new TableSnapshot(this.#options);
       const owned = residentTiles(state, this.#change).filter(({ id }) =>
         this.#options.isOwned(id),
       );
-      if (owned.some((tile) => snapshot.hasHotRows(tile, request)))
+      if (owned.some((tile) => hasHotRows(this.#options.memory, tile, this.#change)))
         throw measureInUse(droppedMeasure);
     }
     const atMs = this.#options.clock.nowMs();

@@ -2,13 +2,15 @@
 import type { GenerationId, TileId } from '../base/brand.ts';
 import type { Catalog, CatalogState, TileRecord } from '../catalog/api.ts';
 import type { Timers } from '../host/timers.ts';
+import type { MemoryStore } from '../memory/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
-import { prunedEntries, type SnapshotDeps, TableSnapshot } from '../scan/api.ts';
+import { prunedEntries } from '../scan/api.ts';
 import { generationsOf, type Tile } from '../tiles/api.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
 
-interface SealingDeps extends SnapshotDeps {
+interface SealingDeps {
   readonly catalog: Catalog;
+  readonly memory: Pick<MemoryStore, 'snapshot'>;
   readonly scheduler: Pick<TileScheduler, 'between'>;
   readonly isOwned: (tile: TileId) => boolean;
   readonly timers: Pick<Timers, 'sleep'>;
@@ -22,6 +24,19 @@ export function residentTiles(
   { table, request }: RowsChange,
 ): readonly Tile[] {
   return prunedEntries(tiles, table, request).tiles;
+}
+
+/** Whether the memory store, which must hold the tile, has rows of it that may be changed. */
+export function hasHotRows(
+  memory: Pick<MemoryStore, 'snapshot'>,
+  tile: Tile,
+  { request }: RowsChange,
+): boolean {
+  return generationsOf(tile).some((generation) => {
+    const rows = memory.snapshot(generation, request);
+    rows.release();
+    return rows.statistics.rows > 0;
+  });
 }
 
 /**
@@ -38,11 +53,10 @@ export async function sealHotRows(
   const endsAll = change.typeChange !== undefined || change.excludesWriters;
   const onlyRestores = change.steps.every(({ kind }) => kind === 'undelete');
   const hot = new Set<GenerationId>();
-  const snapshot = new TableSnapshot(deps);
   for (const tile of residentTiles(catalog.state, change)) {
     // UNDELETE only affects tiles that have deleted rows.
     if (onlyRestores && tile.deleted === undefined) continue;
-    if (!endsAll && isOwned(tile.id) && !snapshot.hasHotRows(tile, change.request)) continue;
+    if (!endsAll && isOwned(tile.id) && !hasHotRows(deps.memory, tile, change)) continue;
     for (const generation of generationsOf(tile)) hot.add(generation);
   }
   for (;;) {

@@ -20,6 +20,7 @@ import type {
 import type { SlabHandle, SnapshotDescriptor } from '../memory/api.ts';
 import type { DecodedObject } from '../scan/api.ts';
 import type { Slot } from '../tiles/api.ts';
+import type { RecordBudget } from './record-budget.ts';
 
 /** An object of the tile that overlaps the generations in time. */
 export interface SealedObject extends ReadableObject {
@@ -49,6 +50,8 @@ export interface SealJob {
   /** Divides the output by series key, into one object for each slot, instead of by time. */
   readonly slots?: readonly Slot[] | undefined;
   readonly objectRowsMax: number;
+  /** Limits that keep the metadata record of the result small enough. */
+  readonly budget: RecordBudget;
   /** Staging paths for the output files, enough for the worst case. */
   readonly staging: readonly string[];
   /** Whether the job only speeds up queries, so that it may be abandoned when memory fills. */

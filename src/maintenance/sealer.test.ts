@@ -14,6 +14,7 @@ test('a seal fails when its thread cannot start, and so does the next one', asyn
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 20 });
   const sealer = new ThreadSealer({ settings, memory });
   const job: SealJob = {
+    budget: { objectsMax: 1, listedBytesMax: 0, rewritesMax: 0 },
     layout: [],
     objects: [],
     generations: [],

@@ -2,6 +2,7 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { TileId } from '../base/brand.ts';
+import { RECORD_ITEMS_MAX } from '../base/limits/substrate.ts';
 import { type MsRange, unionOf } from '../base/ms-ranges.ts';
 import {
   type Catalog,
@@ -15,10 +16,12 @@ import {
   type TileRecord,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
+import type { MagneticStore, ObjectHold } from '../magnetic/api.ts';
 import { shardOf, type Tile } from '../tiles/api.ts';
 
 export interface TileCommitOptions {
   readonly catalog: Catalog;
+  readonly magnetic: Pick<MagneticStore, 'reading'>;
   readonly clock: Pick<Clock, 'nowMs'>;
   /**
    * Whether this process may work on the tile; by default it may work on all. It may if its memory
@@ -39,6 +42,11 @@ export interface TileRead {
   readonly owned?: TileId;
 }
 
+/** A tile whose objects may be read. */
+export interface HeldTile extends TileRead {
+  readonly held: ObjectHold;
+}
+
 export type SealRecord = Extract<TileRecord, { kind: 'tile-sealed' }>;
 
 export class TileCommits {
@@ -54,6 +62,14 @@ export class TileCommits {
       const current = this.read(id, state);
       const record = current && decide(state);
       return record && { read: current.read, ...record };
+    });
+  }
+
+  /** Runs `work` while the tile's objects are held, unless read() would return nothing. */
+  reading(id: TileId, work: (tile: HeldTile) => Promise<unknown>): Promise<void> {
+    return this.#options.magnetic.reading(this.#options.catalog, async (held) => {
+      const found = this.read(id, held.state);
+      if (found !== undefined) await work({ ...found, held });
     });
   }
 
@@ -81,14 +97,15 @@ export class TileCommits {
   ): SealRecord | undefined {
     const table = this.read(record.tile, state)?.table;
     if (table === undefined || this.awaitsUpgrade(table)) return undefined;
-    const expired = unionOf(times);
+    const exact = unionOf(times);
     const horizonMs = retentionHorizonMs(
       storedRetention(state, table),
       this.#options.clock.nowMs(),
     );
     const mustStay = (range: MsRange) =>
       range[1] > horizonMs + 1 || isNeededByView(state, table, range);
-    return expired.some(mustStay) ? undefined : { ...record, v: table.dependents ? 2 : 1, expired };
+    if (exact.some(mustStay)) return undefined;
+    return { ...record, v: table.dependents ? 2 : 1, expired: unionOf(exact, RECORD_ITEMS_MAX) };
   }
 
   awaitsUpgrade({ dependents }: TableEntry): boolean {

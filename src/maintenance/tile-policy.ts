@@ -15,6 +15,7 @@
 
 import { smaller } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { RECORD_ITEMS_MAX } from '../base/limits/substrate.ts';
 import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import {
   expiryGraceNanos,
@@ -134,7 +135,7 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
   if (rectangle.timeHi <= kept && !isEmpty && !facts.views?.needs(tile, timesOf(tile)))
     return { kind: 'expire' };
   const expired = expiredDeletions(tile, facts);
-  if (expired.length > 0) return { kind: 'forget', keys: expired };
+  if (expired.length > 0) return { kind: 'forget', keys: expired.slice(0, RECORD_ITEMS_MAX) };
   if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
   const overdue = overdueTask(tile, facts);
   if (overdue !== undefined) return overdue;
@@ -342,7 +343,7 @@ function coldTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const { settings } = facts;
   // Deleted rows stay in the rectangle of their tile, which is therefore not divided.
   const cuts = tile.deleted ? [] : divisionOf(tile, facts);
-  if (cuts.length > 0) return { kind: 'divide', cuts };
+  if (cuts.length > 0) return { kind: 'divide', cuts: cuts.slice(0, RECORD_ITEMS_MAX) };
   const byTime = tile.objects.filter(
     (object) => slotOf(object) === UNSPLIT && !(facts.windows && awaitsRetiling(object, settings)),
   );

@@ -5,7 +5,7 @@
  *
  * A flush under memory pressure precedes all other tasks. Those that only speed up queries (divide,
  * merge, join, compact, retile) are limited to a 50% duty cycle. After a failure, a tile is skipped
- * for a while; its rows stay where they are, so nothing is lost.
+ * for a while; its rows stay where they are, so nothing is lost (failing-tiles.ts).
  */
 
 import type { Nanos, TileId } from '../base/brand.ts';
@@ -16,9 +16,10 @@ import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import { RunFailure } from '../scan/api.ts';
-import { generationsOf, type TileObject } from '../tiles/api.ts';
+import type { TileObject } from '../tiles/api.ts';
 import { DueTiles } from './due-tiles.ts';
 import { ExpiryClock, type ExpiryClockOptions } from './expiry-clock.ts';
+import { FailingTiles } from './failing-tiles.ts';
 import { type TileTaskMetrics, tileTaskMetrics, type WorkKind } from './metrics.ts';
 import { JoinAbandoned, TileWork, type TileWorkOptions } from './tile-work.ts';
 
@@ -29,6 +30,10 @@ export interface TileSchedulerOptions
   readonly timers: Timers;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
   readonly registry?: Registry;
+  /** Shared with ingest, which asks it before a write. */
+  readonly failing?: FailingTiles;
+  /** Resolves with a time that is known to have passed, for a process that has not kept its own. */
+  readonly lastKnownMs?: () => Promise<number | undefined>;
 }
 
 /** Pause while there is no work. */
@@ -49,6 +54,7 @@ export class TileScheduler {
   readonly #metrics: TileTaskMetrics | undefined;
   readonly #expiry: ExpiryClock;
   readonly #due: DueTiles;
+  readonly #failing: FailingTiles;
   #throttledUntilMs = 0;
   #stopWatching: (() => void) | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -59,10 +65,12 @@ export class TileScheduler {
   constructor(options: TileSchedulerOptions) {
     this.#options = options;
     this.#expiry = new ExpiryClock(options);
+    this.#failing = options.failing ?? new FailingTiles(options);
     this.#due = new DueTiles({
       ...options,
       expiry: this.#expiry,
       isOwned: options.isOwned ?? (() => true),
+      onIdle: (tile) => this.#failing.forget(tile),
       onError: (tile, err) => {
         this.#due.backOff(tile, RETRY_MS);
         options.logger.error({ err, tile }, 'tile maintenance pass failed');
@@ -79,7 +87,8 @@ export class TileScheduler {
       kept: this.#expiry.keptTiles,
       clockAheadMs: this.#expiry.aheadMs(),
     });
-    this.#metrics = options.registry && tileTaskMetrics(options.registry, usage);
+    this.#metrics =
+      options.registry && tileTaskMetrics(options.registry, usage, () => this.#failing.byTable());
     this.#work = new TileWork({ ...options, metrics: this.#metrics });
   }
 
@@ -89,7 +98,7 @@ export class TileScheduler {
       // The hot rows of a deleted table are never sealed, so no seal truncates the WAL.
       if (kind === 'table-deleted') this.#trimInBackground();
     });
-    void this.#queue(() => this.#expiry.open(() => this.#newestStoredMs()));
+    void this.#queue(() => this.#expiry.open(this.#options.lastKnownMs));
     // A crash between a seal and the WAL truncation leaves obsolete entries.
     this.#trimInBackground();
     this.#passes.start();
@@ -151,6 +160,11 @@ export class TileScheduler {
     });
   }
 
+  /** Whether the last task of the tile has failed. It is retried in the background. */
+  isFailing(tile: TileId): boolean {
+    return this.#failing.has(tile);
+  }
+
   /** Retires objects that no tile references. */
   retire(objects: readonly TileObject[]): void {
     this.#work.objects.retire(objects);
@@ -203,21 +217,6 @@ export class TileScheduler {
     return true;
   }
 
-  /** Returns the newest time of a stored row or of a change of a table. */
-  #newestStoredMs(): number | undefined {
-    const { catalog, memory } = this.#options;
-    const times: number[] = [];
-    for (const { id, updatedMs } of catalog.state.tables.values()) {
-      times.push(updatedMs);
-      for (const tile of catalog.state.tiles.resident(id)) {
-        const hot = generationsOf(tile).map((one) => memory.extentOf(one)?.newest);
-        const newest = [...hot, ...tile.objects.map(({ maxTime }) => maxTime)];
-        times.push(...newest.map((nanos) => (nanos === undefined ? 0 : Number(nanos) / 1e6)));
-      }
-    }
-    return times.reduce<number | undefined>((a, b) => Math.max(a ?? b, b), undefined);
-  }
-
   async #runTask(
     tile: TileId,
     kind: WorkKind,
@@ -231,6 +230,7 @@ export class TileScheduler {
       await work();
       // Back off after a task that changed nothing, or it would be picked again in a busy loop.
       if (catalog.state.tiles.tile(tile) === before) this.#due.backOff(tile, PASS_MS);
+      else this.#failing.succeeded(tile, kind);
       const tookMs = clock.elapsedMs() - startMs;
       this.#metrics?.done(kind, tookMs / 1000);
       logger.info({ tile, kind, ms: Math.round(tookMs) }, 'tile work done');
@@ -239,7 +239,10 @@ export class TileScheduler {
       this.#due.backOff(tile, RETRY_MS);
       if (error instanceof JoinAbandoned) return logger.warn({ tile }, error.message);
       this.#metrics?.failed(kind);
-      logger.error({ err: error, tile, kind }, 'tile work failed; retrying later');
+      this.#failing.failed(tile, kind);
+      const entry = before && catalog.tableById(before.table);
+      const table = entry && `${entry.database}.${entry.name}`;
+      logger.error({ err: error, table, tile, kind }, 'tile work failed; retrying later');
     }
   }
 }

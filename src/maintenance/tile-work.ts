@@ -21,6 +21,7 @@
 
 import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { RECORD_ITEMS_MAX } from '../base/limits/substrate.ts';
 import { JOIN_HOLD_MS_MAX } from '../base/limits/write.ts';
 import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import { ALL_TIMES } from '../base/types.ts';
@@ -33,19 +34,22 @@ import { expiredTimes } from './expired-times.ts';
 import { inlineManifest } from './inline-manifest.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { ObjectReplacer, type ObjectReplacerOptions, type SealSources } from './object-replacer.ts';
+import { generationsPerSeal } from './record-budget.ts';
 import { isWide, sealedSlots } from './retiling.ts';
 import { SealAbandoned } from './seal-protocol.ts';
 import {
+  type HeldTile,
   type SealRecord,
   type TileCommitOptions,
   TileCommits,
-  type TileRead,
 } from './tile-commits.ts';
 import { cutRecord, cutTimeOf } from './tile-cut.ts';
 import type { TileTask } from './tile-policy.ts';
 import { spanMax } from './tile-times.ts';
 
-export interface TileWorkOptions extends ObjectReplacerOptions, TileCommitOptions {
+export interface TileWorkOptions
+  extends ObjectReplacerOptions,
+    Omit<TileCommitOptions, 'magnetic'> {
   readonly ingest: Ingest;
   readonly timers: Pick<Timers, 'after'>;
 }
@@ -84,7 +88,7 @@ export class TileWork {
       case 'expire':
         return await this.#expire(id);
       case 'trim':
-        return await this.#trim(id, task);
+        return await this.#commits.reading(id, (found) => this.#trim(found, task));
       case 'forget':
         return await this.#forget(id, task.keys);
       case 'compact':
@@ -114,8 +118,7 @@ export class TileWork {
     if (found !== undefined && deferred >= 0) {
       // WAL replay has not read all of the tile's rows, so the position of a cut is unknown. Only
       // older generations can be sealed, because the version rule depends on the order.
-      const frozen = generations.slice(0, deferred);
-      return await this.#sealFrozen({ ...found, tile: { ...found.tile, frozen } });
+      return await this.#sealFrozen(id, generations.slice(0, deferred));
     }
     await this.#cut(id, 1);
     await this.seal(id, { roll: cutTimeOf(catalog.state.tiles.tile(id), memory) !== undefined });
@@ -124,50 +127,68 @@ export class TileWork {
   /** Writes a tile's hot rows as objects. */
   async seal(id: TileId, options: SealOptions = {}): Promise<void> {
     let drained = await this.#freeze(id, options.roll ?? false);
-    let found = this.#commits.read(id);
     // Another member may have frozen a further generation, whose writes are still in flight.
-    while (found?.tile.frozen.some((generation) => !drained.includes(generation))) {
+    while (this.#commits.read(id)?.tile.frozen.some((generation) => !drained.includes(generation)))
       drained = await this.#drain(id);
-      found = this.#commits.read(id);
-    }
-    if (found !== undefined) await this.#sealFrozen(found, options);
+    await this.#sealFrozen(id, drained, options);
   }
 
-  /** Writes the frozen generations, which have no writes in flight, as objects. */
-  async #sealFrozen(found: TileRead, options: SealOptions = {}): Promise<void> {
-    const { memory } = this.#options;
-    const { id, frozen, rectangle } = found.tile;
-    if (frozen.length === 0) return;
-    const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
-    if (hasMisplaced) {
-      if (!(await this.#moveMisplacedRows(found))) return;
-      // A mutation may have replaced objects meanwhile. The next attempt then reads the new ones.
-      if (this.#commits.read(id)?.tile.objects !== found.tile.objects) return;
+  /**
+   * Writes those of the generations that the tile still has as objects, the oldest first, and as
+   * many at a time as one record can describe. No writes to them are in flight.
+   */
+  async #sealFrozen(
+    id: TileId,
+    drained: readonly GenerationId[],
+    options: SealOptions = {},
+  ): Promise<void> {
+    for (let hasMore = true; hasMore; ) {
+      hasMore = false;
+      await this.#commits.reading(id, async (found) => {
+        const all = found.tile.frozen.filter((generation) => drained.includes(generation));
+        const frozen = all.slice(0, generationsPerSeal(found.table.schema));
+        const isSealed = await this.#sealHeld(
+          { ...found, tile: { ...found.tile, frozen } },
+          options,
+        );
+        hasMore = isSealed && frozen.length < all.length;
+      });
     }
+  }
+
+  /** Resolves with whether the tile's frozen generations have become objects. */
+  async #sealHeld(found: HeldTile, options: SealOptions): Promise<boolean> {
+    const { memory } = this.#options;
+    const { frozen, rectangle } = found.tile;
+    if (frozen.length === 0) return false;
+    const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
+    if (hasMisplaced && !(await this.#moveMisplacedRows(found))) return false;
     const snapshots = frozen.map((generation) =>
       hasMisplaced
         ? memory.snapshotWithin(generation, rectangle)
         : memory.snapshot(generation, ALL_TIMES),
     );
+    let isSealed: boolean;
     try {
       const { boundary } = options;
       const isFirst =
         frozen.length === 1 && found.tile.objects.length === 0 && boundary === undefined;
       const slots = isFirst && (options.slots ?? this.#slotsOf(found, snapshots[0]!));
-      await this.objects.replace({ ...found, snapshots, boundary, ...(slots && { slots }) }, [
-        'seal: written',
-        'seal: put all',
-      ]);
+      isSealed = await this.objects.replace(
+        { ...found, snapshots, boundary, ...(slots && { slots }) },
+        ['seal: written', 'seal: put all'],
+      );
     } finally {
       for (const snapshot of snapshots) snapshot.release();
     }
     this.#options.reached('seal: recorded');
     await memory.trimLogs();
     this.#options.reached('seal: trimmed');
+    return isSealed;
   }
 
   /** Returns slots if the first rows of a tile are to be divided by series instead of by time. */
-  #slotsOf({ table }: TileRead, { statistics }: TileSnapshot) {
+  #slotsOf({ table }: HeldTile, { statistics }: TileSnapshot) {
     const { settings, hasOlderMembers } = this.#options;
     if (hasOlderMembers?.() || !isWide(statistics, settings.objectRowsMax)) return undefined;
     const fitsWindow = statistics.maxTime! - statistics.minTime! <= spanMax(table.retention);
@@ -179,7 +200,7 @@ export class TileWork {
    * Releases before the commit protocol could write such rows after an unacknowledged cut.
    * Resolves with false after a conflict. Moving the same rows twice changes nothing.
    */
-  async #moveMisplacedRows({ table, tile }: TileRead): Promise<boolean> {
+  async #moveMisplacedRows({ table, tile, held }: HeldTile): Promise<boolean> {
     const { catalog, memory } = this.#options;
     const { spaceLo, spaceHi, timeHi: timeLo } = tile.rectangle;
     const newest = tile.frozen
@@ -191,13 +212,18 @@ export class TileWork {
       return await inlineManifest(this.#options, manifest).then(() => false);
     const { state } = catalog;
     for (const target of state.tiles.within(table.id, reached)) {
-      // Pinning the target's objects below requires that none of them has been retired.
-      if (catalog.state.tiles.tile(target.id)?.objects !== target.objects) return false;
       if (this.#commits.read(tile.id) === undefined) return false;
       const all = tile.frozen.map((each) => memory.snapshotWithin(each, target.rectangle));
       const snapshots = all.filter(({ statistics }) => statistics.rows > 0);
       const read = readSetOf(state, { table: table.id, tiles: [target.id] });
-      const sources = { table, tile: { ...target, frozen: [] }, read, snapshots, owned: tile.id };
+      const sources = {
+        table,
+        tile: { ...target, frozen: [] },
+        read,
+        held,
+        snapshots,
+        owned: tile.id,
+      };
       try {
         const points = ['seal: written', 'seal: put all'] as const;
         if (snapshots.length > 0 && !(await this.objects.replace(sources, points))) return false;
@@ -245,20 +271,20 @@ export class TileWork {
     reached('cut: recorded');
   }
 
+  /** The policy picks the task again if the tile has more than one record can remove. */
   async #expire(id: TileId): Promise<void> {
     const { memory, reached } = this.#options;
     await this.#freeze(id, false);
-    const found = this.#commits.read(id);
-    if (found === undefined || this.#commits.awaitsUpgrade(found.table)) return;
     const known = new Map<string, readonly MsRange[]>();
-    for (const object of found.tile.objects) {
-      // An object that has left the tile meanwhile must not be pinned.
-      if (!this.#commits.read(id)?.tile.objects.includes(object)) continue;
-      known.set(object.key, await expiredTimes(this.#options, found.table, object));
-    }
+    await this.#commits.reading(id, async (found) => {
+      if (this.#commits.awaitsUpgrade(found.table)) return;
+      for (const object of firstItemsOf(found.tile).objects)
+        known.set(object.key, await expiredTimes(this.#options, found, object));
+    });
     await this.#commits.commit(id, (state) => {
-      const tile = state.tiles.tile(id);
-      if (tile === undefined) return undefined;
+      const whole = state.tiles.tile(id);
+      if (whole === undefined) return undefined;
+      const tile = firstItemsOf(whole);
       const removed = storedIn(tile).map(({ key }) => key);
       const generations = tile.frozen;
       if (removed.length + generations.length === 0) return undefined;
@@ -281,12 +307,14 @@ export class TileWork {
     await memory.trimLogs();
   }
 
-  async #trim(id: TileId, { key, before }: Extract<TileTask, { kind: 'trim' }>): Promise<void> {
-    const found = this.#commits.read(id);
-    const object = found?.tile.objects.find((each) => each.key === key);
-    if (found === undefined || object === undefined || this.#commits.awaitsUpgrade(found.table))
-      return;
-    const times = await expiredTimes(this.#options, found.table, object, before);
+  async #trim(
+    found: HeldTile,
+    { key, before }: Extract<TileTask, { kind: 'trim' }>,
+  ): Promise<void> {
+    const { id, objects } = found.tile;
+    const object = objects.find((each) => each.key === key);
+    if (object === undefined || this.#commits.awaitsUpgrade(found.table)) return;
+    const times = await expiredTimes(this.#options, found, object, before);
     if (object.maxTime >= before)
       return await this.#compact(id, [key], { expiry: { keptFrom: before, times } });
     const record: SealRecord = {
@@ -321,23 +349,22 @@ export class TileWork {
     keys: readonly string[],
     changes?: Pick<SealSources, 'expiry' | 'slots' | 'boundary'>,
   ): Promise<void> {
-    const found = this.#commits.read(id);
-    if (found === undefined) return;
-    const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
-    if (objects.length < keys.length) return;
-    const tile = { ...found.tile, objects, frozen: [] };
     const kind = changes?.slots ? 'retile' : 'compact';
     try {
-      await this.objects.replace({ ...found, ...changes, tile, snapshots: [] }, [
-        `${kind}: written`,
-        `${kind}: put`,
-      ]);
+      await this.#commits.reading(id, async (found) => {
+        const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
+        if (objects.length < keys.length) return;
+        const tile = { ...found.tile, objects, frozen: [] };
+        await this.objects.replace({ ...found, ...changes, tile, snapshots: [] }, [
+          `${kind}: written`,
+          `${kind}: put`,
+        ]);
+        this.#options.reached(`${kind}: recorded`);
+      });
     } catch (error) {
       // The policy picks the compaction again after the flush.
-      if (error instanceof SealAbandoned) return;
-      throw error;
+      if (!(error instanceof SealAbandoned)) throw error;
     }
-    this.#options.reached(`${kind}: recorded`);
   }
 
   /** Resolves with whether the tile was divided. */
@@ -404,4 +431,10 @@ export class TileWork {
 
 function objectsAcross(tile: Tile | undefined, at: Nanos): Tile['objects'] {
   return tile?.objects.filter(({ minTime, maxTime }) => minTime < at && at <= maxTime) ?? [];
+}
+
+/** Returns the part of a tile that one record can remove. */
+function firstItemsOf({ objects, deleted = [], frozen, ...tile }: Tile): Tile {
+  const first = <T>(items: readonly T[]) => items.slice(0, RECORD_ITEMS_MAX);
+  return { ...tile, objects: first(objects), deleted: first(deleted), frozen: first(frozen) };
 }

@@ -84,7 +84,7 @@ export function formWindow(low: Tile, high: Tile, facts: WindowFacts): boolean {
     joins(high) &&
     isWindow([...low.objects, ...high.objects], facts) &&
     storedIn(low).length + storedIn(high).length <= WINDOW_OBJECTS_MAX &&
-    // One metadata record may have to replace all objects of a window.
+    // A window must fit into a manifest, and one seal should be able to rewrite all its objects.
     charsOf(low) + charsOf(high) <= MANIFEST_CHARS_MAX
   );
 }

@@ -1,6 +1,6 @@
 /** Runs a seal job, and puts the files that it has written into the magnetic store. */
 import type { TableEntry } from '../catalog/api.ts';
-import type { MagneticStore } from '../magnetic/api.ts';
+import type { MagneticStore, ObjectHold } from '../magnetic/api.ts';
 import type { ObjectCache } from '../scan/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
@@ -22,12 +22,13 @@ export interface PutObjects {
   readonly displaced: readonly TileObject[];
 }
 
-/** Runs a seal job. `use` receives the new objects while the old ones are still held. */
+/** Runs a seal job. `use` receives the new objects while the staging files still exist. */
 export async function writeObjects(
   deps: WritingDeps,
   work: {
     readonly table: TableEntry;
     readonly objects: readonly TileObject[];
+    readonly held: ObjectHold;
     /** Undefined if there are no rows to write. */
     readonly job: SealJob | undefined;
   },
@@ -35,16 +36,15 @@ export async function writeObjects(
   use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
 ): Promise<void> {
   const { magnetic, reached, objectCache, sealer } = deps;
-  const { table, objects, job } = work;
+  const { table, objects, held, job } = work;
   const bytesMax = objectCache?.objectBytesMax ?? 0;
   // The objects of a large fleet are read through their series indexes, or by column.
   const decoded =
     bytesMax > 0 && job?.slots === undefined ? { table: table.id, bytesMax } : undefined;
   // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
   const verified = { forceVerify: true };
-  const pin = magnetic.fits(objects) ? magnetic.pin(objects, verified) : undefined;
-  const pinObject = pin ? undefined : magnetic.pinInTurn(objects, verified);
-  const { release } = pin ?? magnetic.hold(objects);
+  const pin = magnetic.fits(objects) ? held.pin(objects, verified) : undefined;
+  const pinObject = pin ? undefined : held.pinInTurn(objects, verified);
   try {
     await pin?.fetch?.();
     const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }, pinObject));
@@ -59,7 +59,7 @@ export async function writeObjects(
   } finally {
     const staging = [job?.staging ?? [], ...(job?.displaced?.staging ?? [])].flat();
     for (const staged of staging) await magnetic.discard(staged);
-    release();
+    pin?.release();
   }
 }
 

@@ -13,8 +13,8 @@ import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
-import type { TableEntry } from '../catalog/api.ts';
-import type { MagneticStore } from '../magnetic/api.ts';
+import type { CatalogState, TableEntry } from '../catalog/api.ts';
+import type { MagneticStore, ObjectHold } from '../magnetic/api.ts';
 import {
   type MemoryStore,
   mayHaveRow,
@@ -40,6 +40,7 @@ const TEXT_GROWTH = 5;
 const LOAD_COLUMN = { id: LOAD_COLUMN_ID, type: 'varchar' } as const;
 
 export interface EarlierRowsOptions {
+  readonly catalog: { readonly state: Pick<CatalogState, 'tiles'> };
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   readonly objectCache: ObjectCache;
@@ -71,29 +72,37 @@ export class EarlierRows {
     this.#options = options;
   }
 
+  /** Returns the current tiles, whose objects can be checked against until it is released. */
+  snapshot() {
+    const held = this.#options.magnetic.snapshot(this.#options.catalog);
+    return {
+      tiles: held.state.tiles,
+      outcomesOf: (rows: readonly CheckedRow[], sources: Sources) =>
+        this.#outcomesOf(rows, sources, held),
+      release: held.release,
+    };
+  }
+
   /** Resolves with the outcome of each row, in input order. Rejects if an object is unreadable. */
-  async outcomesOf(rows: readonly CheckedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
-    const { memory, magnetic } = this.#options;
+  async #outcomesOf(
+    rows: readonly CheckedRow[],
+    sources: Sources,
+    held: ObjectHold,
+  ): Promise<readonly RowOutcome[]> {
+    const { memory } = this.#options;
     const outcomes: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
-    const objects = overlapping(times, sources.objects);
-    // Hold the objects now, because they may be replaced in the tile while this call waits.
-    const hold = objects.length === 0 ? undefined : magnetic.hold(objects);
-    try {
-      for (const object of objects) {
-        const candidates = await this.#conflictCandidates({ rows, times }, object, sources.tile);
-        if (candidates.length === 0) continue;
-        const pin = magnetic.pin([object]);
-        try {
-          await pin.fetch?.();
-          const check = { rows, met: candidates, outcomes, table: sources.table };
-          await this.#checkAgainstObject(object, check);
-        } finally {
-          pin.release();
-        }
+    for (const object of overlapping(times, sources.objects)) {
+      const candidates = await this.#conflictCandidates({ rows, times }, object, sources.tile);
+      if (candidates.length === 0) continue;
+      const pin = held.pin([object]);
+      try {
+        await pin.fetch?.();
+        const check = { rows, met: candidates, outcomes, table: sources.table };
+        await this.#checkAgainstObject(object, check);
+      } finally {
+        pin.release();
       }
-    } finally {
-      hold?.release();
     }
     for (const generation of sources.generations) {
       // Wait for writes that are still in flight to the frozen generation.

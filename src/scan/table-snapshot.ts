@@ -7,8 +7,8 @@
  *
  * A single server has all hot rows, so it only opens the snapshot. Opening is synchronous: a seal
  * moves rows from a generation to an object, so a reader that yielded between taking its sources
- * could see a row twice or not at all. A snapshot owns the hot rows and the object pins that were
- * taken through it until it is released.
+ * could see a row twice or not at all. All objects are held while the snapshot opens. Afterwards it
+ * keeps only the hot rows, holds and pins that were taken through it, until it is released.
  *
  * Reading offloaded tiles throws ManifestsNeeded, so callers open snapshots in
  * ManifestCache.reading().
@@ -27,7 +27,7 @@ import {
   retentionHorizon,
   type TableEntry,
 } from '../catalog/api.ts';
-import type { MagneticStore, ObjectPin } from '../magnetic/api.ts';
+import type { MagneticSnapshot, MagneticStore, ObjectHold, ObjectPin } from '../magnetic/api.ts';
 import type { MemoryStore, RowsPerSeries, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
 import {
   canHold,
@@ -43,7 +43,7 @@ import { prunedTiles, type SourcesDeps, type TileSources, tileSources } from './
 export interface SnapshotDeps {
   readonly catalog: { readonly state: Pick<CatalogState, 'tables' | 'tiles'> };
   readonly memory: Pick<MemoryStore, 'snapshot'>;
-  readonly magnetic: Pick<MagneticStore, 'pin' | 'hold' | 'manifests'>;
+  readonly magnetic: Pick<MagneticStore, 'snapshot' | 'manifests'>;
 }
 
 /** What a cluster member needs to fetch the hot rows that other members hold. */
@@ -100,18 +100,42 @@ export function withinRetention(
 
 export class TableSnapshot {
   readonly tiles: TileIndex;
-  readonly #tables: CatalogState['tables'];
+  readonly #magnetic: MagneticSnapshot<SnapshotDeps['catalog']['state']>;
   readonly #deps: SnapshotDeps;
   readonly #remoteRows: RemoteRows | undefined;
   readonly #held = new Set<Resource>();
 
-  /** Without `remoteRows`, the snapshot has only the hot rows of the local memory store. */
-  constructor(deps: SnapshotDeps, remoteRows?: RemoteRows) {
-    const { tiles, tables } = deps.catalog.state;
-    this.tiles = deps.magnetic.manifests.view(tiles);
-    this.#tables = tables;
+  private constructor(
+    deps: SnapshotDeps,
+    magnetic: MagneticSnapshot<SnapshotDeps['catalog']['state']>,
+    remoteRows: RemoteRows | undefined,
+  ) {
+    this.tiles = deps.magnetic.manifests.view(magnetic.state.tiles);
+    this.#magnetic = magnetic;
     this.#deps = deps;
     this.#remoteRows = remoteRows;
+  }
+
+  /**
+   * Calls `open`, whose result is responsible for releasing the snapshot. It is released here if
+   * there is no result. Without `remoteRows`, it has only the hot rows of the local memory store.
+   */
+  static take<T>(
+    deps: SnapshotDeps,
+    open: SnapshotReader<T>['open'],
+    remoteRows?: RemoteRows,
+  ): T | undefined {
+    const magnetic = deps.magnetic.snapshot(deps.catalog);
+    let snapshot: TableSnapshot | undefined;
+    let result: T | undefined;
+    try {
+      snapshot = new TableSnapshot(deps, magnetic, remoteRows);
+      result = open(snapshot);
+      return result;
+    } finally {
+      magnetic.release();
+      if (result === undefined) snapshot?.release();
+    }
   }
 
   /**
@@ -119,7 +143,7 @@ export class TableSnapshot {
    * because they may have dimensions that were added after a scan was planned.
    */
   table(id: TableId): TableEntry {
-    return assertDefined(this.#tables.get(id), 'the table of a snapshot');
+    return assertDefined(this.#magnetic.state.tables.get(id), 'the table of a snapshot');
   }
 
   /** Returns the tiles that can have requested rows. */
@@ -165,15 +189,6 @@ export class TableSnapshot {
     return [...objects].every((object) => present.has(object));
   }
 
-  /** Whether the local memory store, which must hold the tile, has requested rows of it. */
-  hasHotRows(tile: Tile, request: SnapshotRequest): boolean {
-    return generationsOf(tile).some((generation) => {
-      const rows = this.#deps.memory.snapshot(generation, request);
-      rows.release();
-      return rows.statistics.rows > 0;
-    });
-  }
-
   /** Whether an object of the table has rows at or after this time. */
   hasSealedRowsFrom(table: TableId, time: Nanos): boolean {
     const { tiles, manifests } = this.tiles.entries(table, { timeLo: time });
@@ -193,14 +208,14 @@ export class TableSnapshot {
     return this.#remoteRows?.groupsOf(scanId);
   }
 
-  /** Protects objects and their deletion lists from garbage collection, without their files. */
-  hold(objects: readonly TileObject[]): Resource {
-    return this.#hold(this.#deps.magnetic.hold(objects));
+  /** Keeps objects until the snapshot is released. It must be called while the snapshot opens. */
+  hold(objects: readonly TileObject[]): ObjectHold {
+    return this.#hold(this.#magnetic.hold(objects));
   }
 
   /** Like hold(), and keeps their files readable. */
   pin(objects: readonly TileObject[]): ObjectPin {
-    return this.#hold(this.#deps.magnetic.pin(objects));
+    return this.#hold(this.#magnetic.pin(objects));
   }
 
   /** Releases the resource together with the snapshot. */
@@ -240,13 +255,7 @@ export class TableSnapshot {
 
 /** Opens a snapshot in a process that has all hot rows. It is released if `open` throws. */
 export function takeLocalSnapshot<T>(deps: SnapshotDeps, open: SnapshotReader<T>['open']): T {
-  const snapshot = new TableSnapshot(deps);
-  try {
-    return assertDefined(open(snapshot), 'a reader of local rows');
-  } catch (error) {
-    snapshot.release();
-    throw error;
-  }
+  return assertDefined(TableSnapshot.take(deps, open), 'a reader of local rows');
 }
 
 /**
@@ -310,7 +319,6 @@ async function fetchAndOpen<T>(
 ): Promise<Attempt<T>> {
   const { catalog, memory } = deps;
   const remoteRows = new RemoteRows(memory);
-  let snapshot: TableSnapshot | undefined;
   let result: T | undefined;
   try {
     // Generations can start and shards can move during a fetch, so it repeats until none is missing.
@@ -332,11 +340,9 @@ async function fetchAndOpen<T>(
     if (reads.some((read) => remoteRows.hasOutdatedGroups(read, tiles))) {
       return { kind: 'needs-rows' };
     }
-    snapshot = new TableSnapshot(deps, remoteRows);
-    result = reader.open(snapshot);
+    result = TableSnapshot.take(deps, (snapshot) => reader.open(snapshot), remoteRows);
     return result === undefined ? { kind: 'needs-rows' } : { kind: 'opened', result };
   } finally {
-    if (snapshot === undefined) remoteRows.drop();
-    else if (result === undefined) snapshot.release();
+    if (result === undefined) remoteRows.drop();
   }
 }

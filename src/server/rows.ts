@@ -78,6 +78,10 @@ export interface Rows {
    * a single server.
    */
   readonly clockAheadMs: (() => number) | undefined;
+  /** Exchanges the trusted time with the other members; undefined for a single server. */
+  readonly trustedTime:
+    | { announce(nowMs: () => number): void; ofMembers(): readonly number[] }
+    | undefined;
   /** The end positions of all shards' WALs; undefined for a single server. */
   readonly written: WrittenRows | undefined;
   /** The ids of all queries that this process runs begin with this. */
@@ -141,6 +145,7 @@ export async function ownRows(
     runsSchedules: () => isFirst(memory),
     members: () => [report],
     clockAheadMs: undefined,
+    trustedTime: undefined,
     written: undefined,
     idPrefix: '',
     async recover(options) {
@@ -212,6 +217,12 @@ export async function shareRows(
     runsSchedules: () => runsSchedules(members, memory),
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
+    trustedTime: {
+      announce(nowMs) {
+        members.trustedMs = nowMs;
+      },
+      ofMembers: () => members.trustedTimes,
+    },
     written: { changeToken: () => changeTokenOf(members, clock), ends: pass },
     peers: new Peers({ members, catalog, timers, fence, post, takeHere }),
     idPrefix: memberTag(self.name),

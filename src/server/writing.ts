@@ -2,6 +2,7 @@
  * Builds the write path, and the background work: maintenance, scheduled queries, loads and
  * erasures.
  */
+
 import { AuditLog, type Callers } from '../access/api.ts';
 import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
@@ -20,6 +21,7 @@ import {
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
 import {
   Erasures,
+  FailingTiles,
   inlineManifest,
   type ReachCrashPoint,
   rowChanges,
@@ -43,6 +45,7 @@ import {
 import { EarlierRows, type ObjectCache, type Overlaps } from '../scan/api.ts';
 import { shardOf } from '../tiles/api.ts';
 import type { ServerDeps } from './deps.ts';
+import { lastKnownMs } from './last-known-time.ts';
 import type { Notifying } from './notifications.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
 import { isFirst, runningMembers } from './rows.ts';
@@ -91,9 +94,18 @@ export function startWriting(
   const sink = bucketReports({ ...context, ...storage, buckets: stores.buckets });
   const reports = newReports(context, sink, stores);
   const losses = new ReportQueue(reports, context.platform.timers);
-  const ingest = newIngest(context, storage, { ...stores, losses });
+  const failing = new FailingTiles({ catalog, memory, settings: tileSettingsOf(context, stores) });
+  const ingest = newIngest(context, storage, { ...stores, losses, failing });
   const sealer = newSealer(context, storage, stores);
-  const scheduler = newTileScheduler(context, { ...stores, memory, ingest, reports, sealer });
+  const scheduler = newTileScheduler(context, storage, {
+    ...stores,
+    memory,
+    ingest,
+    reports,
+    sealer,
+    failing,
+  });
+  rows.trustedTime?.announce(() => Number(scheduler.trustedNow() / 1_000_000n));
   limitSeriesCaches();
   const isOurs = (): boolean => isFirst(memory);
   const hasOlderMembers = (): boolean => rows.olderMembers(EXPIRY_FORMAT).length > 0;
@@ -201,6 +213,7 @@ function newIngest(
   stores: Stores & {
     readonly disk: DiskUsage;
     readonly losses: ReportQueue;
+    readonly failing: FailingTiles;
     readonly objectCache: ObjectCache;
     readonly overlapFinder: Overlaps;
   },
@@ -209,6 +222,7 @@ function newIngest(
   const { memory, peers: others, olderMembers } = rows;
   const logDisk = cluster ? natsDisk(cluster) : config.inMemory ? undefined : disk;
   const earlier = new EarlierRows({
+    catalog,
     memory,
     magnetic,
     objectCache,
@@ -224,6 +238,7 @@ function newIngest(
     logger,
     losses,
     earlier,
+    checkTile: (tile) => stores.failing.checkWrite(tile),
     inlineManifest: (manifest) => inlineManifest(stores, manifest),
     hasOlderMembers: (format) => olderMembers(format).length > 0,
     newOrigin: () => randomHex(platform.random, 8),
@@ -294,12 +309,14 @@ export function tileSettingsOf({ config }: ServerDeps, { catalog }: Stores): Til
 
 function newTileScheduler(
   context: ServerDeps,
+  storage: Storage,
   stores: Stores & {
     readonly memory: MemoryStore;
     readonly ingest: Ingest;
     readonly reports: RejectedReports;
     readonly objectCache: ObjectCache;
     readonly sealer: ObjectWriter;
+    readonly failing: FailingTiles;
   },
 ): TileScheduler {
   const { config, clock, logger, registry } = context;
@@ -311,6 +328,7 @@ function newTileScheduler(
     hasOlderMembers: () => stores.rows.olderMembers(EXPIRY_FORMAT).length > 0,
     settings: tileSettingsOf(context, stores),
     reached: crashingAt(context),
+    lastKnownMs: () => lastKnownMs(context, storage, stores),
     clock,
     timers: context.platform.timers,
     logger,

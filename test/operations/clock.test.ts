@@ -2,7 +2,7 @@
  * Tests clock skew and paused servers. Neither causes data to be deleted, and the server recovers
  * without intervention.
  */
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -75,6 +75,26 @@ describe('a clock that is ahead', () => {
     const after = await startAhead({ dataDir });
     expect(await after.rows(COUNT)).toEqual([['118']]);
     expect(await after.metric('tessera_clock_ahead_seconds')).toBe(0);
+  });
+
+  test('at the first start deletes nothing, although some rows are from the future', async () => {
+    const right = await startAhead({});
+    await writeHour(right, 'kept');
+    await right.rows('CREATE TABLE life.hosts (host varchar PRIMARY KEY, site varchar)');
+    await right.rows("INSERT INTO life.hosts VALUES ('a', 'north')");
+    await right.rows(
+      'CREATE TABLE life.plans (time timestamp, v bigint) WITH (future_window = 100d)',
+    );
+    await right.rows('INSERT INTO life.plans VALUES (now() + 90d, 1)');
+    expect(await right.server.stop()).toBe(0);
+
+    // A restored directory lacks this file too.
+    const { dataDir } = right.server;
+    await rm(join(dataDir, 'clock.json'), { force: true });
+    const ahead = await startAhead({ dataDir, aheadMs: 60 * DAY });
+    await expect.poll(() => keptTiles(ahead)).toBeGreaterThan(0);
+    expect(await ahead.server.stop()).toBe(0);
+    expect(await (await startAhead({ dataDir })).rows(COUNT)).toEqual([['118']]);
   });
 
   test('for some time while the server runs deletes nothing', async () => {

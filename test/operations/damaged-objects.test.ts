@@ -2,10 +2,11 @@
  * Tests corrupt object files. Queries that need them fail with the reason, other queries still
  * work, and late rows are not compacted with them.
  */
-import { copyFile, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
+import { copyFile, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Life, point, retention, startLife } from '../support/life.ts';
+import { runCommand } from '../support/tessera.ts';
 
 const HOUR = 3_600_000;
 const ROWS = 300;
@@ -128,9 +129,24 @@ describe('an object', () => {
     expect(count).toBe(String(ROWS + 1));
     expect(await life.metric('tessera_memory_rows')).toBe(1);
 
+    // The failing seal is reported, leaves no files, and does not hold up the other table.
+    const doctor = () => runCommand(['doctor', '--data', life.server.dataDir]);
+    await expect.poll(async () => (await doctor()).stdout).toContain('Background work on life.harmed is failing.');
+    expect(await life.metric('tessera_tiles_failing')).toBe(1);
+    const files = await life.objects('');
+    for (let retry = 0; retry < 3; retry++) await life.advance('1m');
+    expect(await life.objects('')).toEqual(files);
+    expect(await readdir(join(life.server.dataDir, 'magnetic', 'drafts'))).toEqual([]);
+    await life.write('other', [point('erased', await life.now(), 1)]);
+    await life.rows("DELETE FROM life.other WHERE host = 'erased' PERMANENTLY");
+    expect((await life.rows(SUM.replace('harmed', 'other')))[0]?.[0]).toBe(String(ROWS + 1));
+
     await writeFile(paths[0]!, harmed);
     await life.advance('1h');
     expect(await life.metric('tessera_memory_rows')).toBe(0);
     expect((await life.rows(SUM))[0]?.[0]).toBe(String(ROWS + 1));
+    await expect(life.metric('tessera_tiles_failing')).rejects.toThrow('there is no metric');
+    await expect.poll(() => life.server.log()).toContain('are in no file any more');
+    expect(life.server.log()).not.toContain('could not be erased');
   });
 });

@@ -232,3 +232,13 @@ test('an unfinished restore stays invisible, and malformed uploads are rejected'
   await call('DeleteTableRestore', { RestoreId });
   await expect(call('CompleteTableRestore', { RestoreId })).rejects.toThrow('does not exist');
 });
+
+test('a table is restored into a database whose name is too short for CreateDatabase', async () => {
+  await life.rows('CREATE SCHEMA k6');
+  await life.rows('CREATE TABLE k6.runs (time timestamp, v bigint)');
+  await life.rows('INSERT INTO k6.runs VALUES (now(), 1)');
+  for (const name of ['k6.again', 'k7.runs']) {
+    expect(await restore('--table', 'k6.runs', '--as', name)).toMatchObject({ code: 0 });
+    expect(await life.rows(`SELECT v FROM ${name}`)).toEqual([['1']]);
+  }
+});

@@ -8,7 +8,7 @@ import { testSetting } from '../harness/environment.ts';
 import { type CellRunOptions, runCell } from '../sim/cell/cell-run.ts';
 import { type BugName, INJECTED_BUGS } from '../sim/cell/injected-bugs.ts';
 
-interface Detection extends Pick<CellRunOptions, 'steps' | 'faults' | 'mutates'> {
+interface Detection extends Pick<CellRunOptions, 'steps' | 'faults' | 'mutates' | 'writesLate'> {
   readonly violation: RegExp;
   /** The first seed to try, which skips seeds that do not trigger the bug. */
   readonly seed?: number;
@@ -46,6 +46,7 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
     mutates: true,
     violation: /e\d-\d+\. \d+ is there twice/,
   },
+  'late-hold': { steps: 15, seed: 2, writesLate: true, violation: /retired before it was held/ },
   'erasure-skips-objects': { steps: 10, mutates: true, violation: /is logged as erased, but/ },
   'statement-not-idempotent': { steps: 6, mutates: true, violation: /rows are changed|wrong rows/ },
   'early-ack': { steps: 30, faults: [KILL, 'streams change their leaders'], violation: LOST_ROWS },

@@ -8,6 +8,8 @@ import {
   MagneticStore,
   type MagneticStoreOptions,
   magneticMetrics,
+  type ObjectHold,
+  type ObjectPin,
 } from '../../src/magnetic/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 
@@ -26,4 +28,14 @@ export async function newMagnetic(
     logger: { warn: () => {} },
     ...options,
   });
+}
+
+/** Pins objects in a store that has no catalog. */
+export function pinOf(magnetic: MagneticStore, ...args: Parameters<ObjectHold['pin']>): ObjectPin {
+  const held = magnetic.borrow(args[0]);
+  try {
+    return held.pin(...args);
+  } finally {
+    held.release();
+  }
 }

@@ -19,7 +19,7 @@ import type { WrittenFile } from '../../src/maintenance/seal-protocol.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../../src/memory/api.ts';
 import { InMemoryLogs } from '../../src/substrate/wal/api.ts';
 import type { TileObject } from '../../src/tiles/api.ts';
-import { newMagnetic } from './new-magnetic.ts';
+import { newMagnetic, pinOf } from './new-magnetic.ts';
 import type { PlainRow } from './objects.ts';
 
 const TABLE = 1 as TableId;
@@ -83,7 +83,7 @@ export class SealBench {
       snapshots,
       keepsReplaced: true,
     });
-    const pin = this.magnetic.pin(objects);
+    const pin = pinOf(this.magnetic, objects);
     try {
       await pin.fetch?.();
       const job = {
@@ -115,7 +115,7 @@ export class SealBench {
     layout: ObjectLayout,
     select: string,
   ): Promise<VectorValue[][]> {
-    const pin = this.magnetic.pin(objects);
+    const pin = pinOf(this.magnetic, objects);
     await pin.fetch?.();
     const columns = layout.map(({ holds }) => holds);
     const readable = objects.map((object) => this.magnetic.readable(object));

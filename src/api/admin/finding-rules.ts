@@ -23,6 +23,7 @@ const FSYNC_SECONDS_MAX = 0.05;
 /** Minimum number of fsyncs in ten minutes for their mean to be meaningful. */
 const FSYNCS_MIN = 100;
 const FAILURES_MAX = 3;
+const TABLES_NAMED_MAX = 5;
 const WEEK_SECONDS = 7 * 86_400;
 const BACKUP_LAG_SECONDS_MAX = 60;
 const DAY_SECONDS = 86_400;
@@ -99,11 +100,19 @@ const SERVER_RULES: readonly Rule[] = [
   },
   {
     name: 'tile-work-fails',
-    runbook: 'memory-short',
-    find: (values) =>
-      values.growth('tessera_tile_work_failed_total') > FAILURES_MAX
-        ? [['Rows cannot be flushed from memory.', 'Search the log for “tile work”.']]
-        : NOTHING,
+    runbook: 'tile-work-failing',
+    find(values) {
+      const advice = 'Search the log for “tile work failed”.';
+      const tables = values.labelled('tessera_tiles_failing', 'table', (tiles) => tiles > 0);
+      if (tables.length > 0) {
+        const more = tables.length > TABLES_NAMED_MAX ? ' and other tables' : '';
+        const names = tables.slice(0, TABLES_NAMED_MAX).join(', ');
+        return [[`Background work on ${names}${more} is failing.`, advice]];
+      }
+      return values.growth('tessera_tile_work_failed_total') > FAILURES_MAX
+        ? [['Background work on tiles has failed repeatedly in the last ten minutes.', advice]]
+        : NOTHING;
+    },
   },
   {
     name: 'objects-lost',

@@ -33,6 +33,7 @@ import { randomId } from '../../host/random-id.ts';
 import {
   type JoinedFile,
   type MagneticStore,
+  type ObjectHold,
   type ObjectPin,
   omittedRowsFacts,
   omittedRowsStatement,
@@ -109,13 +110,14 @@ interface TakenTable {
 interface TakenTile extends TileContents {
   /** A fingerprint that changes whenever the tile's hot rows or objects do. */
   readonly state: string;
+  readonly held: ObjectHold;
 }
 
 interface Written extends ReadableObject {
   readonly minTime: bigint;
   readonly maxTime: bigint;
   /** Absent for a staging file. */
-  readonly stored?: TileObject;
+  readonly stored?: { readonly object: TileObject; readonly held: ObjectHold };
 }
 
 /** A file together with its producer. */
@@ -279,7 +281,7 @@ export class TableFiles {
     });
     const objects = contents.flatMap(({ tile }) => tile.objects);
     checkFileCount(objects.length + contents.length);
-    snapshot.hold(objects);
+    const held = snapshot.hold(objects);
     const tiles = contents.map(({ tile, hot }) => {
       // Changes to remote rows cannot be detected, so they count as new every time.
       const states = generationsOf(tile).map((generation) =>
@@ -288,7 +290,7 @@ export class TableFiles {
           : memory.usageOf(generation)?.state,
       );
       const state = [...states, ...tile.objects.map(({ key }) => key)].join(' ');
-      return { tile, state, hot };
+      return { tile, state, hot, held };
     });
     const bins = isMaterialized(table) ? liveBins(catalog.state, table) : [];
     const untilMs = this.#period === WHOLE_TABLE ? Infinity : floorMs(this.#period.untilTime);
@@ -302,17 +304,18 @@ export class TableFiles {
     const merged = earlier?.state === state ? earlier : await this.#merged(table, taken);
     this.#ofTiles.set(tile.id, merged);
     yield* merged.files;
-    for (const stored of tile.objects) {
-      if (merged.replaced.includes(stored.key)) continue;
-      const { minTime, maxTime } = stored;
-      const written = { ...this.#deps.magnetic.readable(stored), minTime, maxTime, stored };
-      yield [this.#ofObjects.get(stored.key) ?? (await this.#ofObject(table, written)), written];
+    for (const object of tile.objects) {
+      if (merged.replaced.includes(object.key)) continue;
+      const { key, minTime, maxTime } = object;
+      const stored = { object, held: taken.held };
+      const written = { ...this.#deps.magnetic.readable(object), minTime, maxTime, stored };
+      yield [this.#ofObjects.get(key) ?? (await this.#ofObject(table, written)), written];
     }
   }
 
   /** Runs `read` while the file is on this machine. */
   async #pinned<T>({ stored }: Written, read: () => Promise<T>): Promise<T> {
-    const pin = stored && this.#deps.magnetic.pin([stored]);
+    const pin = stored?.held.pin([stored.object]);
     try {
       await pin?.fetch?.();
       return await read();
@@ -338,12 +341,16 @@ export class TableFiles {
   }
 
   /** Writes the tile's hot rows. */
-  async #merged(table: TableEntry, { tile, state, hot }: TakenTile): Promise<MergedTile> {
+  async #merged(table: TableEntry, { tile, state, hot, held }: TakenTile): Promise<MergedTile> {
     const snapshots = hot.filter(({ statistics }) => statistics.rows > 0);
-    return { state, ...(await this.#sealed({ table, tile, snapshots })) };
+    return { state, ...(await this.#sealed({ table, tile, snapshots }, held)) };
   }
 
-  async #sealed(sources: Parameters<typeof planSeal>[0]): Promise<Omit<MergedTile, 'state'>> {
+  /** `held` is needed if the tile has objects. */
+  async #sealed(
+    sources: Parameters<typeof planSeal>[0],
+    held?: ObjectHold,
+  ): Promise<Omit<MergedTile, 'state'>> {
     const { magnetic, sealer, objectRowsMax } = this.#deps;
     const { table, snapshots } = sources;
     const plan = snapshots.length > 0 ? planSeal(sources) : undefined;
@@ -352,7 +359,7 @@ export class TableFiles {
     const unused = new Set(job.staging);
     const files: MadeFile[] = [];
     try {
-      const { written, replaced } = await sealer.seal(job, magnetic.pinInTurn(plan.objects));
+      const { written, replaced } = await sealer.seal(job, held?.pinInTurn(plan.objects));
       for (const { staged: path, rows, minTime, maxTime } of written) {
         const about = { path, rows, minTime, maxTime };
         const drop = () => this.#discard([path]);
@@ -367,12 +374,12 @@ export class TableFiles {
 
   /** The file holds the object. */
   async #ofObject(table: TableEntry, written: Required<Pick<Written, 'stored'>> & Written) {
-    const { magnetic } = this.#deps;
-    const { stored } = written;
-    const file = await this.#pinned(written, () =>
-      this.#withTimes(table, written, magnetic.hold([stored]).release),
-    );
-    this.#ofObjects.set(stored.key, file);
+    const { object, held } = written.stored;
+    const file = await this.#pinned(written, () => {
+      const own = held.hold([object]);
+      return this.#withTimes(table, { ...written, stored: { object, held: own } }, own.release);
+    });
+    this.#ofObjects.set(object.key, file);
     return file;
   }
 
@@ -390,7 +397,7 @@ export class TableFiles {
       const requested = { columns: timesIn(table), path: times };
       const joined = await writeMicroTimes({ disk, run }, { path, rows }, requested);
       const { stored } = written;
-      const pin = stored && { pin: () => magnetic.pin([stored.base ?? stored]) };
+      const pin = stored && { pin: () => stored.held.pin([stored.object.base ?? stored.object]) };
       return this.#new({ ...joined, ...pin, rows, paths: [path, times] }, { drop: dropAll });
     } catch (error) {
       dropAll();

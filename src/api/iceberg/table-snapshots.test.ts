@@ -11,6 +11,7 @@ import { SNAPSHOT_TTL_MS } from '../../base/limits/requests.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
+import { TableSnapshot } from '../../scan/api.ts';
 import { TableSnapshots, type TableSnapshotsOptions } from './table-snapshots.ts';
 
 const AGE_MS = 1000;
@@ -202,7 +203,7 @@ describe('with hot rows on another member', () => {
   test('a rejected snapshot releases the rows that it has fetched', async () => {
     await write(1);
     joinCluster();
-    vi.spyOn(magnetic, 'hold').mockImplementationOnce(() => {
+    vi.spyOn(TableSnapshot.prototype, 'hold').mockImplementationOnce(() => {
       throw new ServiceError('ServiceQuotaExceededException', 'The table has too many files.');
     });
     await expect(rowsOf()).rejects.toMatchObject({ name: 'ServiceQuotaExceededException' });

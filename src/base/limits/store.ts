@@ -59,10 +59,9 @@ export const DECODED_TEXT_SHARE_MAX = 1 / 8;
 export const OBJECT_VALUES_LISTED_MAX = 16;
 /** Bytes of the listed values of one dimension together. */
 export const OBJECT_VALUES_LISTED_BYTES_MAX = 1024;
-/**
- * Dimensions for which an object's entry lists values. This keeps the entry far smaller than a
- * metadata record, even if Prometheus has given the table many more dimensions.
- */
+/** JSON bytes of all listed values and key ranges in an object's entry together. */
+export const OBJECT_LISTED_BYTES_MAX = 8192;
+/** Dimensions for which an object's entry lists values. */
 export const OBJECT_DIMENSIONS_LISTED_MAX = 128;
 /**
  * Pairs of a cell and a measure for which one summary has statistics, at 44 bytes each. That is

@@ -78,9 +78,19 @@ export const OBJECT_SILENCE_MS_MAX = 20_000;
 /** Time for which a request to the object store is retried. A store restarts within 20 s. */
 export const OBJECT_RETRY_MS_MAX = 60_000;
 /**
- * Size of a metadata record, which describes a small change. Larger data belongs into an object.
+ * Size of a metadata record, which describes one change of the catalog. A request whose change is
+ * larger is refused. Background work divides its changes to fit. @public
  */
 export const METADATA_RECORD_BYTES_MAX = 1024 * 1024;
+/**
+ * The part of a seal's record that describes objects. The rest has room for REPLACING_LOADS_MAX ids
+ * of loads, the changed times and the read set.
+ */
+export const SEAL_ENTRIES_BYTES_MAX = 900 * 1024;
+/** Objects or generations that one record removes unread, and cuts with which one divides a tile. */
+export const RECORD_ITEMS_MAX = 2048;
+/** Characters of an error message that a record keeps of a failed run or task. */
+export const RECORDED_MESSAGE_CHARS_MAX = 2048;
 /**
  * Number of metadata records after which a snapshot is written. They are replayed in well under a
  * second.

@@ -3,10 +3,7 @@
  *
  *   restore point ─► rows of the WAL sealed ─► all objects uploaded ─► the tables become visible
  */
-import {
-  CreateDatabaseCommand,
-  type TimestreamWriteClient,
-} from '@aws-sdk/client-timestream-write';
+import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { createTableRequest } from '../../api/api.ts';
 import { type UploadedTable, uploadTable } from '../../backup/api.ts';
 import { isMarkerTable } from '../../base/metric-names.ts';
@@ -16,6 +13,7 @@ import { type SealedTables, sealTables } from '../../server/sealed-tables.ts';
 import { storedIn } from '../../tiles/api.ts';
 import { callOperation } from '../call-operation.ts';
 import { findServer, printTarget, type ServerAddress, writeClient } from '../client.ts';
+import { ensureDatabase } from '../ensure-database.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { RestoreFlags } from '../flags.ts';
@@ -103,9 +101,9 @@ async function createDatabase(
 ): Promise<void> {
   const source = sealed.state.accounts.get(account)?.databases.get(database);
   const Tags = [...(source?.tags ?? [])].map(([Key, Value]) => ({ Key, Value }));
-  const command = new CreateDatabaseCommand({ DatabaseName, Tags, KmsKeyId: source?.kmsKeyArn });
-  await client.send(command).catch((error: Error) => {
-    if (error.name !== 'ConflictException') throw explain(error, server);
+  const properties = { Tags, KmsKeyId: source?.kmsKeyArn };
+  await ensureDatabase(client, DatabaseName, properties).catch((error: Error) => {
+    throw explain(error, server);
   });
 }
 

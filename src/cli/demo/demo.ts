@@ -8,13 +8,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { OWN_COMMAND } from '../../host/own-command.ts';
 import { findServer, printTarget, writeClient } from '../client.ts';
+import { ensureDatabase } from '../ensure-database.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { DemoFlags } from '../flags.ts';
 import { HOST_TABLE, HostSampler } from './host-sampler.ts';
 import { loadTables } from './load-tables.ts';
 import { SAMPLE_DATABASE, sampleTables } from './sample-tables.ts';
-import { ensureDatabase, ensureTable, writeAll } from './write.ts';
+import { ensureTable, writeAll } from './write.ts';
 
 const HOURS_MAX = 24;
 const SAMPLE_INTERVAL_MS = 1000;

@@ -1,7 +1,5 @@
-/** SDK helpers that create missing databases and tables, and write records in batches of 100. */
+/** SDK helpers that create missing tables, and write records in batches of 100. */
 import {
-  ConflictException,
-  CreateDatabaseCommand,
   CreateTableCommand,
   type Dimension,
   type _Record as Record,
@@ -10,6 +8,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
+import { unlessExists } from '../ensure-database.ts';
 import { CommandError, EXIT } from '../exit.ts';
 
 export type { Record };
@@ -32,14 +31,6 @@ const RETENTION = {
   MagneticStoreRetentionPeriodInDays: 365,
 };
 
-/** Returns whether the database was created. */
-export async function ensureDatabase(
-  client: TimestreamWriteClient,
-  name: string,
-): Promise<boolean> {
-  return await unlessExists(client.send(new CreateDatabaseCommand({ DatabaseName: name })));
-}
-
 export async function ensureTable(client: TimestreamWriteClient, name: TableName): Promise<void> {
   const command = new CreateTableCommand({
     DatabaseName: name.database,
@@ -47,17 +38,6 @@ export async function ensureTable(client: TimestreamWriteClient, name: TableName
     RetentionProperties: RETENTION,
   });
   await unlessExists(client.send(command));
-}
-
-/** Returns true if the resource was created, and false if it already existed. */
-export async function unlessExists(creation: Promise<unknown>): Promise<boolean> {
-  try {
-    await creation;
-    return true;
-  } catch (error) {
-    if (!(error instanceof ConflictException)) throw error;
-    return false;
-  }
 }
 
 export async function writeAll(client: TimestreamWriteClient, input: Records): Promise<void> {

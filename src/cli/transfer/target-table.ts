@@ -24,7 +24,8 @@ import {
 } from '../../import/api.ts';
 import { callOperation } from '../call-operation.ts';
 import { datumText } from '../datum.ts';
-import { ensureDatabase, type TableName } from '../demo/write.ts';
+import type { TableName } from '../demo/write.ts';
+import { ensureDatabase } from '../ensure-database.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { replaceBody } from '../replace-body.ts';
 import type { TableSettings } from './export-manifest.ts';

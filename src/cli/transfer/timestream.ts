@@ -17,7 +17,8 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { replaceFile } from '../../host/replace-file.ts';
 import { findServer, printTarget, queryClient, writeClient } from '../client.ts';
-import { ensureDatabase, type TableName } from '../demo/write.ts';
+import type { TableName } from '../demo/write.ts';
+import { ensureDatabase } from '../ensure-database.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { TimestreamFlags } from '../flags.ts';

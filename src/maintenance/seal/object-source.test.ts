@@ -1,5 +1,7 @@
 /** An object that is rewritten with a position file has the rows that SQL selects with that file. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { pinOf } from '../../../test/support/new-magnetic.ts';
 import { LAYOUT, SCHEMA, writeObject } from '../../../test/support/objects.ts';
 import { SealBench } from '../../../test/support/seal-bench.ts';
 import { assertDefined } from '../../base/assert.ts';
@@ -55,7 +57,7 @@ async function positionFile(
 /** Compares all rows and their order. Returns the number of rows in each row group. */
 async function rewritten(source: TileObject, named?: RowSelector): Promise<readonly number[]> {
   const { added } = await bench.seal(SCHEMA, { objects: [source], ...(named && { named }) });
-  const pin = bench.magnetic.pin([source, ...added]);
+  const pin = pinOf(bench.magnetic, [source, ...added]);
   await pin.fetch?.();
   const objects = [bench.magnetic.readable(source)];
   const expected = objectsRelation({

@@ -1,6 +1,6 @@
 /** Tests which objects a seal replaces, and what is in the new ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { newMagnetic } from '../../../test/support/new-magnetic.ts';
+import { newMagnetic, pinOf } from '../../../test/support/new-magnetic.ts';
 import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../../base/brand.ts';
 import { type TableEntry, TableSchema } from '../../catalog/api.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
@@ -90,7 +90,7 @@ async function seal(rows: Rows, objects: readonly TileObject[], objectRowsMax = 
     frozen: [generation],
     objects,
   };
-  const pin = magnetic.pin(objects);
+  const pin = pinOf(magnetic, objects);
   await pin.fetch?.();
   const job = planSeal({ table, tile, snapshots }).job(magnetic, objectRowsMax);
   const { written, replaced, rejected } = await writeSealJob(engine, memory.slabs, job!);
@@ -105,7 +105,7 @@ async function seal(rows: Rows, objects: readonly TileObject[], objectRowsMax = 
 
 /** Returns for each host the number of its rows and the sum of their values. */
 async function sums(objects: readonly TileObject[]): Promise<readonly unknown[][]> {
-  const pin = magnetic.pin(objects);
+  const pin = pinOf(magnetic, objects);
   await pin.fetch?.();
   const paths = objects.map(({ key }) => `'${magnetic.path(key)}'`);
   const rows = await readRows(

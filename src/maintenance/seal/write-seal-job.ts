@@ -40,6 +40,7 @@ import {
 import type { Slabs } from '../../memory/api.ts';
 import { type Slot, UNSPLIT } from '../../tiles/api.ts';
 import { objectsFor } from '../object-size.ts';
+import { withinListedBytes } from '../record-budget.ts';
 import type { SealJob, SealResult, WrittenFile } from '../seal-protocol.ts';
 import { Workspace } from './column-buffer.ts';
 import { LOAD_COLUMN, RejectedRows, replacedByLoads } from './conflicts.ts';
@@ -66,7 +67,7 @@ import {
   timeSpans,
 } from './time-spans.ts';
 
-/** The objects of a window are many and have few values each, and must fit in one metadata record. */
+/** The objects of a window are many and have few values each. */
 const RETILED_LISTED_CHARS_MAX = 512;
 
 export async function writeSealJob(
@@ -144,7 +145,7 @@ class SealRun {
 
   /** Opens the objects that share a key with the generations, or all if there are no generations. */
   async #openObjects(pinObject: PinObject | undefined): Promise<void> {
-    const { objects, named, keptFrom } = this.#job;
+    const { objects, named, keptFrom, budget } = this.#job;
     const isSeal = this.#generations.length > 0 && objects.length > 0;
     const hotKeys = isSeal ? await RowKeys.of(this.#generations, this.#keys) : undefined;
     for (const object of objects) {
@@ -159,7 +160,7 @@ class SealRun {
       this.#objects.set(object.key, source);
       if (hotKeys === undefined) continue;
       if (await hotKeys.sharesKeyWith(source)) {
-        if (object.slot === undefined) continue;
+        if (object.slot === undefined || this.#replaced.length === budget.rewritesMax) continue;
         await this.#mergeOwnKeys(source, object.slot);
         this.#replaced.push(object.key);
       }
@@ -189,7 +190,12 @@ class SealRun {
   }
 
   async #spansOf(sources: readonly RowSource[], count: number): Promise<readonly TimeSpan[]> {
-    return await dividedAt(this.#job.boundary, sources, await timeSpans(sources, count));
+    const { boundary, budget } = this.#job;
+    return await dividedAt(
+      boundary,
+      sources,
+      await timeSpans(sources, Math.min(count, budget.objectsMax)),
+    );
   }
 
   async #writeByKey(slots: readonly Slot[]): Promise<void> {
@@ -299,13 +305,13 @@ class SealRun {
     { slot, series: count }: { readonly slot: Slot; readonly series: number },
     fill: (writer: ObjectWriter) => Promise<void>,
   ): Promise<void> {
-    const { layout, staging, decoded, objectRowsMax } = this.#job;
+    const { layout, staging, decoded, objectRowsMax, budget } = this.#job;
     const path = assertDefined(staging[part], 'a staging path for each object');
     const isRetiled = slot !== UNSPLIT;
     const target = { layout, path, isRetiled, series: count };
     if (!(await ObjectWriter.write(this.#context, target, fill))) return;
     await ObjectColumns.with(nodeDisk, path, async (file) => {
-      const listedCharsMax = isRetiled ? RETILED_LISTED_CHARS_MAX : undefined;
+      const listedCharsMax = isRetiled ? RETILED_LISTED_CHARS_MAX : budget.listedBytesMax;
       const statistics = await objectContents(file, layout, listedCharsMax);
       const starts = await seriesStarts(file, keyColumnsOf(statistics.dimensions));
       const largeColumns = largeColumnsOf(file, layout, starts.length - 1);
@@ -338,7 +344,7 @@ class SealRun {
       const summary = await summariseObject(file, { contents, layout, sink, starts });
       if (summary !== undefined) this.#decodedBytes += sink?.bytes ?? 0;
       this.#written.push({
-        ...contents,
+        ...withinListedBytes(contents, budget.listedBytesMax),
         staged: path,
         summary,
         decoded: summary && sink?.decoded(),
@@ -362,9 +368,10 @@ class SealRun {
     const fill = (writer: ObjectWriter) => writer.addRows({ from: 0, until: earlier.rows }, read);
     if (!(await ObjectWriter.write(this.#context, { layout, path }, fill))) return;
     const contents = await ObjectColumns.with(nodeDisk, path, (file) =>
-      objectContents(file, layout),
+      objectContents(file, layout, 0),
     );
-    this.#displaced.push({ ...contents, staged: path, summary: undefined });
+    // Only UNDO IMPORT and UNDELETE read these rows, so the entry lists no values.
+    this.#displaced.push({ ...withinListedBytes(contents, 0), staged: path, summary: undefined });
   }
 }
 

@@ -30,7 +30,7 @@ import {
 import { Semaphore } from '../../base/semaphore.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
-import type { MagneticStore, PinObject } from '../../magnetic/api.ts';
+import type { MagneticStore, ObjectPin, PinObject } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { extentsOf, fitsKernel } from '../kernel-extents.ts';
@@ -241,19 +241,16 @@ export class FragmentRunner {
     const { magnetic, objectCache, metrics } = this.#options;
     signal.throwIfAborted();
     const files = objects.map(({ file }) => file);
-    const pin = magnetic.fits(files) ? magnetic.pin(files) : undefined;
-    const { release } = pin ?? magnetic.hold(files);
+    const held = magnetic.borrow(files);
+    let pin: ObjectPin | undefined;
     try {
+      pin = magnetic.fits(files) ? held.pin(files) : undefined;
       await pin?.fetch?.();
       const rows = await this.#objects.run(async () => {
         signal.throwIfAborted();
         const own = objects.map((object) => withLocalPaths(object, magnetic));
         if (pin === undefined) {
-          return await this.#inThread(
-            { ...part, sources: own },
-            reading,
-            magnetic.pinInTurn(files),
-          );
+          return await this.#inThread({ ...part, sources: own }, reading, held.pinInTurn(files));
         }
         // All objects of a fragment have the same row request and read mode.
         const { rows: requested, reading: mode } = assertDefined(own[0], 'an object');
@@ -274,7 +271,8 @@ export class FragmentRunner {
       metrics.objectFragments.inc({ outcome: signal.aborted ? 'cancelled' : 'failed' });
       throw error;
     } finally {
-      release();
+      pin?.release();
+      held.release();
     }
   }
 }

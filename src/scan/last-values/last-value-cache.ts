@@ -20,9 +20,9 @@ import {
   OBJECTS_COUNTED_MAX,
 } from '../../base/limits/query.ts';
 import { ALL_TIMES } from '../../base/types.ts';
-import type { Catalog, CatalogChange, TableEntry } from '../../catalog/api.ts';
+import type { Catalog, CatalogChange, CatalogState, TableEntry } from '../../catalog/api.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
-import type { MagneticStore } from '../../magnetic/api.ts';
+import type { MagneticStore, ObjectHold } from '../../magnetic/api.ts';
 import type { MemoryStore, SnapshotRequest, TileImage } from '../../memory/api.ts';
 import type { TileIndex, TileObject } from '../../tiles/api.ts';
 import type { FragmentResult } from '../fragment/fragment.ts';
@@ -37,7 +37,7 @@ type Columns = CachedObject['columns'];
 export interface LastValueCacheOptions {
   readonly catalog: Pick<Catalog, 'state' | 'onChange'>;
   readonly memory: Pick<MemoryStore, 'adoptImage'>;
-  readonly magnetic: Pick<MagneticStore, 'isAvailableLocally' | 'pin' | 'readable'>;
+  readonly magnetic: Pick<MagneticStore, 'isAvailableLocally' | 'reading' | 'readable'>;
   /** Runs the request in a query worker. Settles once the worker has stopped reading. */
   readonly read: (
     request: LastRowsRequest,
@@ -165,8 +165,10 @@ export class LastValueCache {
         const [next] = this.#wanted;
         if (next === undefined) return;
         this.#wanted.delete(next[0]);
-        const update = this.#plan(...next);
-        if (update !== undefined) await this.#run(update);
+        await this.#options.magnetic.reading(this.#options.catalog, async (held) => {
+          const update = this.#plan(held.state, ...next);
+          if (update !== undefined) await this.#run(update, held);
+        });
       } while (this.#wanted.size > 0);
     } finally {
       this.#working = undefined;
@@ -174,8 +176,11 @@ export class LastValueCache {
   }
 
   /** Returns undefined if nothing has changed. Objects beyond one batch are queued again. */
-  #plan(id: TableId, wanted: Wanted): Update | undefined {
-    const { tables, tiles } = this.#options.catalog.state;
+  #plan(
+    { tables, tiles }: Pick<CatalogState, 'tables' | 'tiles'>,
+    id: TableId,
+    wanted: Wanted,
+  ): Update | undefined {
     const table = tables.get(id);
     const entry = this.#entries.peek(id);
     if (table === undefined) return undefined;
@@ -198,12 +203,12 @@ export class LastValueCache {
     return { table, columns, previous, kept, added };
   }
 
-  async #run(update: Update): Promise<void> {
+  async #run(update: Update, held: ObjectHold): Promise<void> {
     const { catalog, memory, bytesMax, onFailed } = this.#options;
     const { table, columns, previous, kept, added } = update;
     const objects = [...kept, ...added];
     try {
-      const image = await this.#read(update);
+      const image = await this.#read(update, held);
       const tile = image && (await memory.adoptImage(image));
       if (image === undefined || tile === undefined) return this.#giveUp(table.id);
       const entry = new LastValueEntry(table.id, tile, image.statistics, { columns, objects });
@@ -215,7 +220,7 @@ export class LastValueCache {
       tile.drop();
       this.#giveUp(table.id);
     } catch (error) {
-      // An object that is not pinned may have been replaced, or evicted from the local disk.
+      // An object that is not pinned may have been evicted from the local disk.
       this.#entries.delete(table.id);
       if (this.#stopping.signal.aborted || !this.#areReadable(table.id, objects)) return;
       this.#giveUp(table.id);
@@ -223,12 +228,15 @@ export class LastValueCache {
     }
   }
 
-  async #read({ table, columns, previous, kept, added }: Update): Promise<TileImage | undefined> {
+  async #read(
+    { table, columns, previous, kept, added }: Update,
+    held: ObjectHold,
+  ): Promise<TileImage | undefined> {
     const { magnetic, read, bytesMax } = this.#options;
     const described = (object: TileObject): CachedObject =>
       decodableObject(object, { table, columns, magnetic }).resident;
     const removed = previous?.spansWithout(kept) ?? [];
-    const pin = magnetic.pin(added);
+    const pin = held.pin(added);
     const rows = previous?.tile.snapshot(ALL_TIMES);
     try {
       await pin.fetch?.();

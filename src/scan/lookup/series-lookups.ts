@@ -10,7 +10,7 @@
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../memory/api.ts';
-import { canHold, type TileObject, UNSPLIT } from '../../tiles/api.ts';
+import { canHold, type TileIndex, type TileObject, UNSPLIT } from '../../tiles/api.ts';
 import { needsLastRowsOnly } from '../last-values/last-rows-rule.ts';
 import type { LastValueCache } from '../last-values/last-value-cache.ts';
 import { columnsIn } from '../object-cache/cached-object.ts';
@@ -24,7 +24,7 @@ import { type LookupDeps, ScanLookup } from './scan-lookup.ts';
 
 export interface SeriesLookupsOptions extends LookupDeps {
   readonly catalog: { readonly state: Pick<CatalogState, 'tiles'> };
-  readonly magnetic: Pick<MagneticStore, 'hold' | 'isAvailableLocally' | 'manifests' | 'path'>;
+  readonly magnetic: Pick<MagneticStore, 'reading' | 'isAvailableLocally' | 'manifests' | 'path'>;
   /** Counts the objects that are read through their index. */
   readonly counter?: { inc(objects: number): void };
 }
@@ -35,7 +35,7 @@ export interface LookupCaches {
   readonly lastValueCache?: Pick<LastValueCache, 'find'> | undefined;
 }
 
-/** Must be called before the next await. The caller drops the result (dropLookups()). */
+/** The caller drops the result (dropLookups()). */
 export type StartLookups = (isCancelled: () => boolean) => Promise<Lookups>;
 
 export class SeriesLookups {
@@ -53,32 +53,35 @@ export class SeriesLookups {
 
   /** Returns undefined if the scan has nothing to look up. Throws ManifestsNeeded. */
   plan(request: LookupRequest, caches: LookupCaches): StartLookups | undefined {
+    const { catalog, magnetic } = this.#options;
     const { rows, seriesFilters, kernel } = request;
     const column = kernel && distinctColumn(kernel, rows);
     const isFiltered = seriesFilters.some(isSearchable);
     const isNarrowed = (rows.dimensions?.size ?? 0) > 0 || rows.measureNames !== undefined;
     if (!(column || isFiltered || isNarrowed)) return undefined;
-    const indexed = this.#indexedObjects(request, (object) =>
-      column
-        ? isRequestedWhole(object, rows, kernel)
-        : isFiltered || !hasOnlyRequested(object, rows),
-    );
-    // A cached object finds equal values as quickly, but tests other conditions on every series.
-    const objects = column || isFiltered ? indexed : this.#uncached(indexed, request, caches);
-    if (objects.length === 0) return undefined;
-    return async (isCancelled) => {
-      const hold = this.#options.magnetic.hold(objects);
-      try {
+    const objectsIn = (index: TileIndex) => {
+      const view = magnetic.manifests.view(index);
+      const indexed = this.#indexedObjects(view, request, (object) =>
+        column
+          ? isRequestedWhole(object, rows, kernel)
+          : isFiltered || !hasOnlyRequested(object, rows),
+      );
+      // A cached object finds equal values as quickly, but tests other conditions on every series.
+      return column || isFiltered ? indexed : this.#uncached(view, indexed, request, caches);
+    };
+    const { tiles } = catalog.state;
+    const planned = objectsIn(tiles);
+    if (planned.length === 0) return undefined;
+    return (isCancelled) =>
+      magnetic.reading(catalog, async ({ state }) => {
+        const objects = state.tiles === tiles ? planned : objectsIn(state.tiles);
         const lookup = new ScanLookup(this.#options, request, new Pacer(isCancelled));
         const found = await (column
           ? lookup.terms(objects, { kernel, column })
           : lookup.rows(objects));
         this.#options.counter?.inc(found.groups?.objects.length ?? found.rows.size);
         return found;
-      } finally {
-        hold.release();
-      }
-    };
+      });
   }
 
   /** Whether the object is made for lookups, which then leave the object cache alone. */
@@ -88,11 +91,12 @@ export class SeriesLookups {
   }
 
   #indexedObjects(
+    index: TileIndex,
     { table, rows }: LookupRequest,
     isSuitable: (object: TileObject) => boolean,
   ): readonly TileObject[] {
-    const { catalog, magnetic } = this.#options;
-    const { tiles } = prunedTiles(magnetic.manifests.view(catalog.state.tiles), table, rows);
+    const { magnetic } = this.#options;
+    const { tiles } = prunedTiles(index, table, rows);
     const indexed = tiles.flatMap(({ objects }) =>
       objects.filter((one) => one.index && !one.base && canHold(one, rows) && isSuitable(one)),
     );
@@ -102,19 +106,15 @@ export class SeriesLookups {
   }
 
   #uncached(
+    index: TileIndex,
     objects: readonly TileObject[],
     { table, rows, measures, kernel }: LookupRequest,
     { objectCache, lastValueCache }: LookupCaches,
   ): readonly TileObject[] {
-    const { catalog, magnetic } = this.#options;
+    const { magnetic } = this.#options;
     const lastValues =
       objects.length > 0 && kernel && needsLastRowsOnly(kernel, rows)
-        ? lastValueCache?.find(
-            magnetic.manifests.view(catalog.state.tiles),
-            table.id,
-            rows,
-            measures,
-          )
+        ? lastValueCache?.find(index, table.id, rows, measures)
         : undefined;
     return objects.filter((object) => {
       const columns = columnsIn(object, measures);

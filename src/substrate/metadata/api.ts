@@ -16,6 +16,7 @@ export {
   MetadataContended,
   MetadataDamaged,
   OutcomeUnknown,
+  RecordTooLarge,
   UnknownRecord,
 } from './metadata.ts';
 export { guardOwnLog, type OpenMetadataOptions, openMetadata } from './metadata-log.ts';

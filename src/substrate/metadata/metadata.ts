@@ -172,3 +172,14 @@ export class MetadataDamaged extends Error {
 export class MetadataContended extends Error {
   override readonly name = 'MetadataContended';
 }
+
+/** Thrown before anything is appended, for a record of more than METADATA_RECORD_BYTES_MAX. */
+export class RecordTooLarge extends Error {
+  override readonly name = 'RecordTooLarge';
+  readonly bytes: number;
+
+  constructor(kind: string, bytes: number) {
+    super(`a ${kind} record of ${bytes} B`);
+    this.bytes = bytes;
+  }
+}

@@ -10,7 +10,6 @@
  * object listing. It occupies a position in the log but does not change the state.
  */
 import { crc32 } from 'node:zlib';
-import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { jsonPieces } from '../../base/lazy-json.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../../base/limits/substrate.ts';
@@ -19,6 +18,7 @@ import {
   MetadataDamaged,
   type MetadataModel,
   type MetadataRecord,
+  RecordTooLarge,
   type SnapshotCodec,
   UnknownRecord,
 } from './metadata.ts';
@@ -44,9 +44,10 @@ export function isMark(record: MetadataRecord): record is SnapshotMark {
   return record.kind === MARK_KIND;
 }
 
+/** Throws RecordTooLarge. */
 export function encodeRecord(record: MetadataRecord): Uint8Array {
   const bytes = new TextEncoder().encode(JSON.stringify(record));
-  assert(bytes.length <= METADATA_RECORD_BYTES_MAX, `a ${record.kind} record of ${bytes.length} B`);
+  if (bytes.length > METADATA_RECORD_BYTES_MAX) throw new RecordTooLarge(record.kind, bytes.length);
   return bytes;
 }
 

@@ -14,6 +14,8 @@ import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
 import type { SimRequestThread } from './sim-request-thread.ts';
 
 const TARGET = 'x-amz-target';
+/** The clients of this table stand for those that ask how many of their records were stored before. */
+const REPORTED_TABLE = '"TableName":"late"';
 export const CONTEXT = {
   requestId: '',
   caller: OWNER,
@@ -38,13 +40,20 @@ export function apiRoute(handlers: MemberHandlers & { thread?: SimRequestThread 
         throw new ServiceError('ServiceUnavailableException', 'The server is starting.');
       }
       const fencingTokens = fencingTokensOf(headers);
+      // Such writes are checked against the stored rows, like those of INSERT and of imports.
+      const reportRepeated = Buffer.from(body).includes(REPORTED_TABLE) ? () => {} : undefined;
       const inThread =
-        ++requests % 2 === 0
+        ++requests % 2 === 0 && reportRepeated === undefined
           ? await handlers.thread?.(operation.name, body, fencingTokens)
           : undefined;
       const answer =
         inThread ??
-        (await operation.run(body, { ...CONTEXT, signal, fencingTokens } satisfies RequestContext));
+        (await operation.run(body, {
+          ...CONTEXT,
+          signal,
+          fencingTokens,
+          reportRepeated,
+        } satisfies RequestContext));
       return { status: 200, contentType: '', body: bytesOf(answer) };
     },
     formatError: (thrown) => ({ contentType: '', ...errorResponse(thrown) }),

@@ -15,8 +15,10 @@ import { seededRandom } from '../../support/seeded-random.ts';
 import { ArchivedTable } from './archived-table.ts';
 import { CellFaults, JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
+import { UNHELD_READ } from './hold-auditor.ts';
 import type { BugName } from './injected-bugs.ts';
 import { InsertedTable } from './inserted-table.ts';
+import { LateTable } from './late-table.ts';
 import { MarkedTable } from './marked-table.ts';
 import { MutationWorkload } from './mutation-workload.ts';
 import { RepairedTable } from './repaired-table.ts';
@@ -59,6 +61,8 @@ export interface CellReport {
   readonly markerChanges: number;
   readonly insertedRows: number;
   readonly repairs: number;
+  /** Requests with late rows for several tiles. */
+  readonly lateRequests: number;
 }
 
 export interface CellRunOptions {
@@ -73,6 +77,8 @@ export interface CellRunOptions {
   readonly scales?: boolean | undefined;
   /** Whether clients create tables, insert rows, and change types and dimensions with SQL. */
   readonly inserts?: boolean | undefined;
+  /** Whether agents send late rows for several tiles at once. */
+  readonly writesLate?: boolean | undefined;
   /** Receives the event trace, line by line. */
   readonly trace?: (line: string) => void;
 }
@@ -115,6 +121,7 @@ class CellRun {
   readonly #inserted: InsertedTable | undefined;
   readonly #marked: MarkedTable | undefined;
   readonly #repaired: RepairedTable | undefined;
+  readonly #late: LateTable | undefined;
   readonly #auditor: StoreAuditor;
   readonly #scaling: Scaling | undefined;
   readonly #violations: string[] = [];
@@ -135,6 +142,7 @@ class CellRun {
     this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
     this.#marked = options.inserts ? new MarkedTable(sdk) : undefined;
     this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
+    this.#late = options.writesLate ? new LateTable(sdk) : undefined;
     this.schedule = new ScheduleWatcher(sdk);
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
@@ -146,9 +154,14 @@ class CellRun {
 
   get #clients() {
     const always = [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
-    return [...always, this.#archived, this.#inserted, this.#repaired, this.#marked].filter(
-      (client) => client !== undefined,
-    );
+    return [
+      ...always,
+      this.#archived,
+      this.#inserted,
+      this.#repaired,
+      this.#marked,
+      this.#late,
+    ].filter((client) => client !== undefined);
   }
 
   onLog({ member, level, what, text = '' }: LogLine): void {
@@ -156,7 +169,8 @@ class CellRun {
     this.#trace(`${member} ${level}: ${text} ${fields}`);
     // A member that was cut off during an erasure finds the metadata log truncated, and restarts.
     const isBehind = Object.values(what ?? {}).some((value) => value instanceof LogTrimmed);
-    if ((level === 'fatal' && !isBehind) || FORBIDDEN_ERRORS.test(text + fields)) {
+    const isForbidden = text === UNHELD_READ || FORBIDDEN_ERRORS.test(text + fields);
+    if ((level === 'fatal' && !isBehind) || isForbidden) {
       this.#violations.push(`${member}: ${text} ${fields}`);
     }
     if (text === ERASED_MESSAGE) this.#inBackground(this.#auditor.onErasureLogged(member));
@@ -207,6 +221,7 @@ class CellRun {
       markerChanges: this.#marked?.changes ?? 0,
       insertedRows: this.#inserted?.rowsCompared ?? 0,
       repairs: this.#repaired?.repairs ?? 0,
+      lateRequests: this.#late?.requests ?? 0,
       stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
       addedShardEntries: this.#scaling?.addedShardEntries ?? 0,
     };
@@ -226,6 +241,7 @@ class CellRun {
     if (this.#inserted) await this.#within(this.#inserted.check());
     if (this.#marked) await this.#within(this.#marked.check());
     if (this.#repaired) await this.#within(this.#repaired.check());
+    if (this.#late) await this.#within(this.#late.check());
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -295,6 +311,7 @@ class CellRun {
       ...(inserted && this.#random.integer(2) === 0 ? [() => inserted.act()] : []),
       ...(this.#marked ? [() => this.#marked!.act()] : []),
       ...(repaired ? [() => repaired.act()] : []),
+      ...(this.#late ? [() => this.#late!.act()] : []),
     ];
     for (const act of acts) {
       this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));

@@ -36,6 +36,10 @@ export const COMMIT_BUGS = {
       });
     },
   },
+  'late-hold': {
+    description: 'a write lists the objects of all its tiles, but holds each only in its turn',
+    afterStart: holdObjectsLate,
+  },
   'erasure-skips-objects': {
     description: 'an erasure is logged as complete without deleting the replaced objects',
     afterStart({ member }) {
@@ -43,6 +47,22 @@ export const COMMIT_BUGS = {
     },
   },
 } as const satisfies Record<string, InjectedBug>;
+
+/** Conflict checks are the only readers that wait with a snapshot that is not from reading(). */
+function holdObjectsLate({ member }: StartedMember): void {
+  const { magnetic } = member.stores;
+  const snapshot = magnetic.snapshot.bind(magnetic);
+  magnetic.reading = magnetic.reading.bind({ snapshot });
+  magnetic.snapshot = (catalog) => ({
+    ...snapshot(catalog),
+    pin(objects) {
+      const late = snapshot(catalog);
+      const pin = late.pin(objects);
+      late.release();
+      return pin;
+    },
+  });
+}
 
 function editRecords(
   { stores: { catalog } }: Member,
@@ -83,12 +103,12 @@ function rewriteWithPlannedSchema({ member }: StartedMember): void {
   Object.assign(writing, { changeRows: remembering });
   void tileScheduler.between(async (work) => {
     const rewrite = work.objects.rewrite.bind(work.objects);
-    work.objects.rewrite = (table, object, named) => {
-      const stale = [...planned].findLast((change) => change.table.id === table.id)?.table;
-      if (stale === undefined || named.selection !== 'all') return rewrite(table, object, named);
+    work.objects.rewrite = (source, object, named) => {
+      const stale = [...planned].findLast(({ table }) => table.id === source.table.id)?.table;
+      if (stale === undefined || named.selection !== 'all') return rewrite(source, object, named);
       // The newer dimensions are hidden from the assertion that would catch this bug.
       const dimensions = object.dimensions.filter((id) => id < stale.schema.dimensions.length);
-      return rewrite(stale, { ...object, dimensions }, named);
+      return rewrite({ ...source, table: stale }, { ...object, dimensions }, named);
     };
   });
   editRecords(member, (record) => {

@@ -67,7 +67,9 @@ for (let seed = first; seed < first + lives; seed++) {
     const startMs = process.cpuUsage().user / 1000;
     // Injected bugs are tuned to cells without roles, which also keep every fourth seed.
     const scales = bug === undefined && seed % 4 !== 0;
-    const report = await runCell({ seed, steps, bug, faults: options.fault, scales, trace });
+    const writesLate = bug === undefined || bug === 'late-hold';
+    const faults = options.fault;
+    const report = await runCell({ seed, steps, bug, faults, scales, writesLate, trace });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
     write(`seed ${seed}: no violation, in ${seconds} s of CPU time`);
     write(textOf(report));

@@ -24,6 +24,7 @@ import type { Storage } from '../../../src/server/storage.ts';
 import { STATE_UNKNOWN } from '../../../src/substrate/nats/api.ts';
 import { ACCOUNT } from '../../support/new-catalog.ts';
 import { apiRoute } from './api-route.ts';
+import { auditHolds, UNHELD_READ } from './hold-auditor.ts';
 import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import type { SimPlace } from './sim-network.ts';
@@ -68,6 +69,7 @@ export async function openMember(
     cells: singleCell(),
     listen: async (deps) => listenAt(place, { name, parts, deps }),
   });
+  auditHolds(member.stores.magnetic, (key) => parts.logger.error({ key }, UNHELD_READ));
   ground.bug?.afterStart?.({ member, parts, storage });
   return { ...member, name };
 }

@@ -18,6 +18,7 @@ import { openS3Buckets, RestrictedBuckets } from '../../../src/substrate/buckets
 import { openS3Objects, type S3Objects } from '../../../src/substrate/objects/api.ts';
 import { contentOf, describeBuckets } from '../../support/buckets-contract.ts';
 import { type Fate, openLossyGateway } from '../../support/lossy-gateway.ts';
+import { pinOf } from '../../support/new-magnetic.ts';
 import { describeObjects, listed, text } from '../../support/objects-contract.ts';
 import { LISTED_MAX } from '../../support/s3-server.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
@@ -235,10 +236,10 @@ describe('magnetic stores that share a bucket', () => {
     one.retire([stored.key]);
     await one.settled();
 
-    const pin = other.pin([stored]);
+    const pin = pinOf(other, [stored]);
     await pin.fetch?.();
     expect(Buffer.from(body).equals(await readWhole(nodeDisk, other.path(stored.key)))).toBe(true);
     pin.release();
-    expect(other.pin([stored]).fetch).toBeUndefined();
+    expect(pinOf(other, [stored]).fetch).toBeUndefined();
   });
 });

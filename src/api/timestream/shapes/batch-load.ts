@@ -7,7 +7,7 @@ import type {
 } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { epochSeconds } from './epoch-seconds.ts';
-import { NEW_NAME } from './names.ts';
+import { TARGET_NAME } from './names.ts';
 import { choice, flag, list, long, readRequest, required, structure, text } from './shape.ts';
 import { keptForm, wireForm } from './stored-form.ts';
 
@@ -95,8 +95,8 @@ export const DEFINITION = {
       }),
     }),
   ),
-  TargetDatabaseName: NEW_NAME,
-  TargetTableName: NEW_NAME,
+  TargetDatabaseName: TARGET_NAME,
+  TargetTableName: TARGET_NAME,
   RecordVersion: long,
 };
 

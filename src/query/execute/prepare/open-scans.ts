@@ -269,8 +269,7 @@ export class OpenScans {
   /** Returns the function with which `streams` pin their objects, if there are any. */
   pinInTurn(): PinObject | undefined {
     if (this.#streamed.length === 0) return undefined;
-    this.#snapshot.hold(this.#streamed);
-    return this.#deps.magnetic.pinInTurn(this.#streamed);
+    return this.#snapshot.hold(this.#streamed).pinInTurn(this.#streamed);
   }
 
   /** Whether the statement can pin these objects too. */

@@ -97,9 +97,7 @@ export class SnapshotLender {
     const scan = { scanId: 0, table, request, measures, needsLastRowsOnly };
     if (shared && due && !hasLocalRows({ ...this.#options, ...shared, due }, scan))
       return undefined;
-    const snapshot = new TableSnapshot(this.#options);
-    let isLent = false;
-    try {
+    const lend = (snapshot: TableSnapshot): LentSnapshot | undefined => {
       const fastPaths: FastPath[] = [];
       const { sources } = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
       const { hot, objects, overlaps } = sources;
@@ -109,13 +107,13 @@ export class SnapshotLender {
       const bytesScanned = sumOf(hot, ({ object, statistics }) => (object ?? statistics).bytes);
       if (token !== undefined) clientTokens.remember(token, queryId);
       this.#loans.set(queryId, { snapshot, uses, bytesScanned, waiting: [] });
-      isLent = true;
       return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned, fastPaths };
+    };
+    try {
+      return TableSnapshot.take(this.#options, lend);
     } catch (error) {
       if (error instanceof ManifestsNeeded) return undefined;
       throw error;
-    } finally {
-      if (!isLent) snapshot.release();
     }
   }
 
