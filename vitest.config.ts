@@ -1,6 +1,9 @@
 /**
- * The test projects. CONTRIBUTING.md describes the tiers that they form. All but `unit` and `sim`
- * run the built program, so they need `npm run build` first, which `npm test` does.
+ * The test projects. CONTRIBUTING.md describes the tiers that they form. The directory and the suffix
+ * of a file decide its project, and test/tidy/projects.test.ts checks that each has exactly one.
+ *
+ * All but `unit` and `sim` run the built program, so they need `npm run build` first, which
+ * `npm test` does.
  */
 import { availableParallelism } from 'node:os';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
@@ -8,68 +11,28 @@ import { defineConfig, type ViteUserConfig } from 'vitest/config';
 /** Tests often wait for servers and disks, and one worker more than cores uses these pauses. */
 const maxWorkers = Math.min(availableParallelism() + 1, 8);
 
-/** These measure the heap, which therefore must not hold the garbage of other files. */
-const HEAP_TESTS = ['src/**/{decoder-caches,hot-tile,summary-cache,term-block}.test.ts'];
+type Options = NonNullable<ViteUserConfig['test']>;
 
-/**
- * The part of the second tier that `.ci/run` has time for: the files that just miss the ten minutes
- * of the first tier, the released data, and a sample of the tests with third-party programs.
- */
-const CI = {
-  server: [
-    'test/crash/marker-changes.test.ts',
-    'test/wire/{cells,routes}.test.ts',
-    'test/e2e/{released,released-backups,compatible-with,lifecycle,memory,spill}.test.ts',
-    'test/e2e/{cli,tls,promql,arrow,views,tutorial,sql-cookbook,timestream}.test.ts',
-    'test/e2e/{mutation-ids,dry-run,iceberg-changes,deletes-elsewhere,undelete-table}.test.ts',
-    'test/e2e/{late-reports,misplaced-rows,sealed-conflicts,many-columns}.test.ts',
-    'test/e2e/{create-and-insert,large-statements}.test.ts',
-  ],
-  sim: [
-    'test/differential/{top-rows,regressions}.test.ts',
-    'test/sim/cell/cells.test.ts',
-    'test/backup/deletion.test.ts',
-  ],
-  unit: ['src/query/**/{lower,wide-tables}.test.ts'],
-  integration: [
-    'test/stores/{nats,nats-monitoring,s3-store}.test.ts',
-    'test/console/welcome.test.ts',
-    'test/package/install.test.ts',
-  ],
-  cluster: ['test/cluster/{members,upgrade}.test.ts'],
-};
+/** These suffixes move a file of the first tier to the second. */
+const SLOW = '{slow,property}.test.ts';
+/** These files measure the heap, which therefore must not hold the garbage of other files. */
+const HEAP = 'src/**/*.heap.test.ts';
 
-/** Property tests, models and other long files, which only the whole second tier runs. */
-const SLOW: Partial<typeof CI> = {
-  server: [
-    'test/crash/crash-points.test.ts',
-    'test/e2e/{statement-model,views-model,views-and-other-features,table-kinds}.test.ts',
-    'test/e2e/{series-index,manifests,retiled-data,merge-tiles,request-threads}.test.ts',
-    'test/e2e/{insert-rollback,change-rows,delete-permanently,alter-table,expiry}.test.ts',
-    'test/e2e/repairs.test.ts',
-  ],
-  sim: [
-    'test/differential/{differential,row-groups,many-texts,table-kinds}.test.ts',
-    'test/sim/{lifecycle,cell/inserts,cell/retiling}.test.ts',
-    'test/backup/scenarios.test.ts',
-  ],
-  unit: [
-    'src/**/*.property.test.ts',
-    'src/**/{value-size,text-limits,summaries,chunk-filters,pathological-text}.test.ts',
-  ],
-};
-
-function project(name: string, test: ViteUserConfig['test']) {
+function project(name: string, test: Options) {
   return { extends: true as const, test: { name, ...test } };
 }
 
-/** Returns a project without the listed files, and `NAME-ci` and `NAME-slow` with them. */
-function split(name: keyof typeof CI, test: NonNullable<ViteUserConfig['test']>) {
-  const [ci, slow] = [CI[name], SLOW[name]];
+/** Returns the projects `NAME` and `NAME-slow`, for the files in some directories. */
+function tiers(
+  name: string,
+  directories: string[],
+  { include = [], exclude = [], ...test }: Options,
+) {
+  const all = directories.map((directory) => `${directory}/**/*.test.ts`);
+  const slow = directories.map((directory) => `${directory}/**/*.${SLOW}`);
   return [
-    project(name, { ...test, exclude: [...(test.exclude ?? []), ...ci, ...(slow ?? [])] }),
-    project(`${name}-ci`, { ...test, include: ci }),
-    ...(slow === undefined ? [] : [project(`${name}-slow`, { ...test, include: slow })]),
+    project(name, { ...test, include: [...all, ...include], exclude: [...slow, ...exclude] }),
+    project(`${name}-slow`, { ...test, include: slow }),
   ];
 }
 
@@ -91,20 +54,19 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 120_000,
     projects: [
-      ...split('server', {
-        include: ['test/{e2e,sql,wire,crash,fuzz}/**/*.test.ts'],
+      ...tiers('server', ['test/{e2e,sql,wire,crash,fuzz}'], {
         globalSetup: 'test/harness/shared-server.ts',
       }),
-      ...split('sim', {
-        include: ['test/{sim,differential,backup}/**/*.test.ts', ...HEAP_TESTS],
+      ...tiers('sim', ['test/{sim,differential,backup}'], {
+        include: [HEAP],
         isolate: true,
-      }),
-      ...split('unit', {
-        include: ['{src,console}/**/*.test.ts', 'test/{tidy,harness}/**/*.test.ts'],
-        exclude: HEAP_TESTS,
         setupFiles: ['test/support/fixed-cases.ts'],
       }),
-      ...split('integration', {
+      ...tiers('unit', ['{src,console}', 'test/{tidy,harness}'], {
+        exclude: [HEAP],
+        setupFiles: ['test/support/fixed-cases.ts'],
+      }),
+      project('integration', {
         include: ['test/{clients,console,linux,operations,package,slow,stores}/**/*.test.ts'],
         isolate: true,
         globalSetup: 'test/harness/shared-server.ts',
@@ -113,19 +75,7 @@ export default defineConfig({
         hookTimeout: 900_000,
         sequence: { groupOrder: 1 },
       }),
-      // Three consecutive seeds give the differential test its three kinds of dataset.
-      ...['2', '3'].map((seed) =>
-        project(`seed-${seed}`, {
-          include: [
-            'test/*/{differential,backup-model,views-model,statement-model}.test.ts',
-            'test/sim/lifecycle.test.ts',
-          ],
-          env: { TESSERA_TEST_SEED: seed },
-          isolate: true,
-          sequence: { groupOrder: 1 },
-        }),
-      ),
-      ...split('cluster', {
+      project('cluster', {
         include: ['test/cluster/**/*.test.ts'],
         isolate: true,
         globalSetup: 'test/harness/object-store.ts',

@@ -254,7 +254,7 @@ async function ask(url) {
   return { queries, calls };
 }
 
-/** Lines as released.test.ts reads them. */
+/** Lines as released.slow.test.ts reads them. */
 function flagsOf(command) {
   const help = run(process.execPath, [program, ...command.split(' ').filter(Boolean), '--help']);
   const flags = [...help.matchAll(/^\s+(?:-\w, )?(--[\w-]+)/gm)].map(([, flag]) => flag);

@@ -15,8 +15,8 @@ import { runVitest } from './tests/vitest.mjs';
 
 const { prepare, root } = createRequire(import.meta.url)('./prepare.cjs');
 
-/** The other projects of vitest.config.ts have fixed seeds. */
-const PROJECTS = ['unit', 'sim', 'server', '*-ci', '*-slow', 'integration', 'soak'].map(
+/** The tests of the project `cluster` take no seed. */
+const PROJECTS = ['unit', 'sim', 'server', '*-slow', 'integration', 'soak'].map(
   (name) => `--project=${name}`,
 );
 

@@ -5,7 +5,7 @@
  *
  *   FILTER…           only the test files whose paths contain one of these
  *   --tiers 1,2       the tiers to run
- *   --ci              only the part of the second tier that `.ci/run` runs
+ *   --scale 0.25      the share of their iterations that randomized tests run (test/harness/scale.ts)
  *   --may-lack A,B    the requirements (test/harness/needs.ts) for which tests may be skipped: by
  *                     default any, and none if CI is set
  */
@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { runSteps, STEPS } from './check.mjs';
 import { testNode } from './other-node.mjs';
 import { providePrograms } from './tests/programs.mjs';
+import { TIERS } from './tests/tiers.mjs';
 import { verdictOf } from './tests/verdict.mjs';
 import { runVitest } from './tests/vitest.mjs';
 
@@ -24,27 +25,36 @@ const SLOWEST_SHOWN = 10;
 const { values, positionals: filters } = parseArgs({
   options: {
     tiers: { type: 'string', default: '1' },
-    ci: { type: 'boolean' },
+    scale: { type: 'string', default: '1' },
     'may-lack': { type: 'string' },
   },
   allowPositionals: true,
 });
-/** The projects of vitest.config.ts in each tier. */
-const TIERS = {
-  1: ['unit', 'sim', 'server'],
-  2: values.ci ? ['*-ci'] : ['*-ci', '*-slow', 'integration', 'seed-*', 'cluster'],
-};
 const tiers = values.tiers.split(',');
 if (!tiers.every((tier) => tier in TIERS)) {
   console.error('--tiers is 1, 2 or 1,2');
+  process.exit(2);
+}
+if (!(Number(values.scale) > 0)) {
+  console.error('--scale is a number above 0');
   process.exit(2);
 }
 
 prepare();
 if (tiers.includes('2')) providePrograms();
 const checks = tiers.includes('1') ? await runSteps(STEPS) : [];
-const projects = tiers.flatMap((tier) => TIERS[tier]).map((name) => `--project=${name}`);
-const files = await runVitest(testNode(), ['--silent=passed-only', ...projects, ...filters]);
+const files = [];
+for (const tier of tiers) {
+  const lanes = TIERS[tier].map(({ projects, yields }) => {
+    const args = projects.map((name) => `--project=${name}`);
+    args.push('--silent=passed-only', '--passWithNoTests', ...filters);
+    return runVitest(testNode(), args, { TESSERA_TEST_SCALE: values.scale }, { yields });
+  });
+  files.push(...(await Promise.all(lanes)).flat());
+}
+if (files.length === 0) {
+  files.push({ path: 'vitest', seconds: 0, tests: [], message: 'no test file matches' });
+}
 
 console.log(`the slowest of ${files.length} test files:`);
 for (const file of files.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN)) {

@@ -43,7 +43,7 @@ export const CAMPAIGNS = [
   {
     name: 'differential',
     share: 2,
-    jobs: () => [job('test/differential/differential', { TESSERA_DIFFERENTIAL_QUERIES: '600' })],
+    jobs: () => [job('test/differential/differential.slow')],
   },
   { name: 'fuzzing', share: 1, jobs: () => [job('test/fuzz/', { TESSERA_FUZZ_SECONDS: '45' })] },
   {

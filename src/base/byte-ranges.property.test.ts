@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import { isSameBytes } from './byte-ranges.ts';
 
 /**
@@ -33,7 +34,7 @@ describe('isSameBytes()', () => {
         other[at % other.length]! ^= by;
         expect(isSameBytes(a, aAt, viewOf(other, bAt), bAt, content.length)).toBe(false);
       }),
-      { numRuns: 3000 },
+      { numRuns: scaled(3000) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import { parseDouble, readShortDouble } from './double-text.ts';
 
 const encoder = new TextEncoder();
@@ -17,7 +18,7 @@ describe('parseDouble()', () => {
         expect(parse(String(value))).toBe(value + 0);
       }),
       {
-        numRuns: 1000,
+        numRuns: scaled(1000),
         examples: [[5e-324], [1.7976931348623157e308], [0.1], [123456789012345.6]],
       },
     );
@@ -37,7 +38,7 @@ describe('parseDouble()', () => {
           expect(parse(text)).toBe(Number.isFinite(expected) ? expected : Number.NaN);
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 
@@ -52,7 +53,7 @@ describe('parseDouble()', () => {
         const decimal = `${text.slice(0, text.length - power)}.${text.slice(text.length - power)}`;
         expect(parse(decimal)).toBe(Number(decimal));
       }),
-      { numRuns: 5000 },
+      { numRuns: scaled(5000) },
     );
   });
 
@@ -105,7 +106,7 @@ describe('readShortDouble()', () => {
         expect(parseDouble(bytes, 0, end, cells, 1)).toBe(true);
         expect(cells[0]).toBe(cells[1]);
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
     expect(read).toBeGreaterThan(100);
   });

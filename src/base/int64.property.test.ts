@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import { compareInt64, fromBigInt, multiplyInt64, parseInt64, toBigInt } from './int64.ts';
 
 const encoder = new TextEncoder();
@@ -68,7 +69,7 @@ describe('multiplyInt64()', () => {
         expect(ok).toBe(fits(product));
         if (ok) expect(cells[1]).toBe(product);
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 });

@@ -2,8 +2,10 @@
  * Tests folding records with random histories: a snapshot at any point plus the records after it
  * must give the same state as all records.
  */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import { catalogModel } from './catalog-model.ts';
 import {
   type AccountState,
@@ -294,7 +296,7 @@ describe('foldCatalog()', () => {
         const full = fold(records);
         expect(normal(jsonOf(restored))).toEqual(normal(jsonOf(full)));
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 
@@ -322,7 +324,7 @@ describe('foldCatalog()', () => {
           expect(id).toBeLessThan(state.next.table);
         }
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(200) },
     );
   });
 

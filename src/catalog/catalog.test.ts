@@ -290,3 +290,17 @@ describe('the catalog', () => {
     expect((await catalog.own.createTable(inDb('sensors'))).id).toBe(3);
   });
 });
+
+test('a change that does not fit into a metadata record is refused, and changes nothing', async () => {
+  const { catalog } = await newCatalog();
+  const tags = [{ key: 'k', value: 'é'.repeat(600_000) }];
+  await expect(
+    catalog.own.createDatabase({ name: 'iot', region: 'us-east-1', tags }),
+  ).rejects.toMatchObject({
+    name: 'ValidationException',
+    message: expect.stringMatching(
+      /^The change takes 1200\d{3} bytes to describe, and the limit is 1048576/,
+    ),
+  });
+  expect(catalog.own.state.databases.size).toBe(0);
+});

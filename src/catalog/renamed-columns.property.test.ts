@@ -2,8 +2,10 @@
  * Renames, drops and writes in any order, compared with a model in which every column is an object
  * with the names that it has had.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import { TableSchema } from './table-schema.ts';
 
 interface ColumnModel {
@@ -92,6 +94,6 @@ test('a name resolves to the column that had it last, even after a snapshot', ()
         for (const { id, key } of keys) expect(schema.seriesKey(id)).toBe(key);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });

@@ -2,9 +2,11 @@
  * Tests that values of all types arrive unchanged when one function returns them and another one,
  * or the result, reads them.
  */
+
 import { tmpdir } from 'node:os';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import {
   type Engine,
   openEngine,
@@ -105,6 +107,6 @@ describe('vectors', () => {
         );
       },
     );
-    await fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: scaled(40) });
   });
 });

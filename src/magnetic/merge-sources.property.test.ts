@@ -1,8 +1,10 @@
 /**
  * Merging sources in SQL against the rule applied row by row, in the order in which they arrived.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import {
   openWorkbench,
   type PlainRow,
@@ -61,7 +63,7 @@ describe('merging sources', () => {
           expected.stored.map((row) => textOf(cells(row))).toSorted(),
         );
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 

@@ -3,6 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import {
   heldBy,
   LAYOUT,
@@ -158,7 +159,7 @@ it('has the same values in every column, and in any range of rows', async () => 
       expect([differing, found[differing]]).toEqual([-1, undefined]);
       expect(await differenceInRanges(path, range, found)).toBeUndefined();
     }),
-    { numRuns: 12 },
+    { numRuns: scaled(12) },
   );
 });
 

@@ -1,7 +1,7 @@
 /**
- * Sizes a seal so that its metadata record always fits. The record has an entry for each new object,
- * and for each object of rows that a load has replaced. When there would be too many, three things
- * give way, in this order:
+ * Sizes a seal so that its metadata record always fits. The record has an entry for each new
+ * object, and for each object of rows that a load has replaced. When there would be too many, three
+ * things give way:
  *
  *   1. the entries list fewer values of dimensions, which only serve for pruning;
  *   2. the objects get more rows than the target;

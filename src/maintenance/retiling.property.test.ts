@@ -1,6 +1,8 @@
 /** What re-tiling guarantees, checked on a model of steady fleets with objects of the default size. */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import {
   FleetModel,
   type FleetShape,
@@ -45,7 +47,7 @@ test('a row is written at most four times, in windows that retention allows', ()
     const hours = fleet.objects.map(({ minTime, maxTime }) => Number((maxTime - minTime) / HOUR));
     expect(Math.max(...hours)).toBeLessThanOrEqual(1.5 * shape.magneticDays);
   });
-  fc.assert(property, { numRuns: 20 });
+  fc.assert(property, { numRuns: scaled(20) });
 });
 
 describe.each([

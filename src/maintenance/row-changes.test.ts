@@ -12,6 +12,7 @@ const olderMembers = () => ['member-b', 'member-c'];
 /** Stands for the stores of a table without objects. */
 const NO_OBJECTS = {
   magnetic: {
+    reading: ({ state }: { state: unknown }, read: (held: unknown) => unknown) => read({ state }),
     manifests: {
       newReader: () => () => undefined,
       view: (tiles: unknown) => tiles,

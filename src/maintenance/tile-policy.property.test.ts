@@ -1,6 +1,8 @@
 /** Properties of the maintenance policy over many steps. Objects are modelled by their metadata. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
 import { type Tile, TileIndex, type TileObject, WHOLE_PLANE } from '../tiles/api.ts';
@@ -203,6 +205,6 @@ test('a tile gets no task before its next deadline, other than its expiry', () =
         now = next;
       }
     }),
-    { numRuns: 1000 },
+    { numRuns: scaled(1000) },
   );
 });

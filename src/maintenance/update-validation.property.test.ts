@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Database } from '../../test/differential/database.ts';
+import { scaled } from '../../test/harness/scale.ts';
 import { MeasureShape, RecordBatch, Series, typeCode } from '../ingest/api.ts';
 
 const MIB = 2 ** 20;
@@ -141,7 +142,7 @@ test('an UPDATE is accepted exactly if a write of the resulting row is', async (
     expect(await read(host)).toEqual(isValid ? await read(`${host}-written`) : before);
     outcomes.add(isValid);
   });
-  await fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: scaled(100) });
   expect(outcomes.size).toBe(2);
 });
 

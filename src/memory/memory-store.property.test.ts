@@ -1,6 +1,7 @@
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { scaled } from '../../test/harness/scale.ts';
 import {
   ALL_TIME,
   batchOf,
@@ -99,8 +100,8 @@ function textsOf(store: MemoryStore, snapshot: TileSnapshot, rowsMax = 2048): st
 }
 
 const sizes = [
-  { times: 12, rows: 12, batches: 12, numRuns: 80 },
-  { times: 6000, rows: 700, batches: 12, numRuns: 4 },
+  { times: 12, rows: 12, batches: 12, numRuns: scaled(80) },
+  { times: 6000, rows: 700, batches: 12, numRuns: scaled(4) },
 ];
 
 describe('the memory store', () => {
@@ -126,7 +127,7 @@ describe('the memory store', () => {
           }
         },
       ),
-      { numRuns: size.numRuns },
+      { numRuns: scaled(size.numRuns) },
     );
   });
 
@@ -151,7 +152,7 @@ describe('the memory store', () => {
           expect(textsOf(third, third.snapshot(TILE, ALL_TIME))).toEqual(model.texts());
         },
       ),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 
@@ -183,7 +184,7 @@ describe('the memory store', () => {
           expect(asker.usage()).toMatchObject({ usedBytes, remoteBytes: 0 });
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(60) },
     );
   });
 
@@ -232,7 +233,7 @@ describe('the memory store', () => {
           }
         },
       ),
-      { numRuns: 40 },
+      { numRuns: scaled(40) },
     );
   });
 });

@@ -2,18 +2,21 @@
  * `--compatible-with` keeps a rollback possible. The process then counts as a member of that
  * release, so everything that waits for the end of a rolling upgrade keeps waiting.
  */
-import { RECORDS_FORMAT, VIEWS_FORMAT } from '../catalog/api.ts';
+import { EXPIRY_FORMAT, RECORDS_FORMAT, VIEWS_FORMAT } from '../catalog/api.ts';
 import type { EarlierRelease } from '../host/config/config.ts';
 import type { ServerDeps } from './deps.ts';
 import { compatibilityGauge } from './metrics.ts';
 
-const RELEASE_FORMATS: Readonly<Record<EarlierRelease, number>> = { '0.4.0': VIEWS_FORMAT };
+const RELEASE_FORMATS: Readonly<Record<EarlierRelease, number>> = {
+  '0.4.0': VIEWS_FORMAT,
+  '0.5.0': EXPIRY_FORMAT,
+};
 
 /** Reports the setting, and returns the RECORDS_FORMAT that this process admits to. */
 export function announceRecordsFormat({ config, logger, registry }: ServerDeps): number {
   const gauge = compatibilityGauge(registry);
   const { compatibleWith: release } = config;
-  if (release === undefined) return RECORDS_FORMAT;
+  if (release === undefined || RELEASE_FORMATS[release] === RECORDS_FORMAT) return RECORDS_FORMAT;
   gauge.set({ release }, 1);
   logger.warn(
     { release },

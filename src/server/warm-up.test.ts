@@ -6,11 +6,16 @@ import { warmUp } from './warm-up.ts';
 
 /** A stand-in that throws when it is asked for anything but its settings and the tile index. */
 const UNASKED = new Proxy(
-  { workers: 1, summaryBytesMax: 1, manifests: { view: (tiles: unknown) => tiles } },
+  {
+    workers: 1,
+    summaryBytesMax: 1,
+    manifests: { view: (tiles: unknown) => tiles },
+    snapshot: ({ state }: { state: unknown }) => ({ state, release() {} }),
+  },
   {
     get(target, name) {
       if (name in target) return target[name as keyof typeof target];
-      throw new Error(`somebody asked for ${String(name)}`);
+      throw new Error(`the warm-up has asked for ${String(name)}`);
     },
   },
 );

@@ -25,7 +25,8 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera serve --s3-endpoint https': 'needs an account of AWS; test/cluster has a store',
   'FILES=':
     'is for machines of these addresses; test/operations/move-account.test.ts has them on one',
-  'AWS_PROFILE=work': 'needs an account; test/e2e/timestream.test.ts has a second server for it',
+  'AWS_PROFILE=work':
+    'needs an account; test/e2e/timestream.slow.test.ts has a second server for it',
   'npx tessera backup restore s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'npx tessera backup create s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'export OTEL_': 'configures an exporter; test/clients/otlp-exporters.test.ts runs two with it',

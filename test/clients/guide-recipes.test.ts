@@ -136,7 +136,7 @@ test('every SQL block of the README and the guides is run here, or has a reason 
   const guides = readdirSync('docs/guides').map((name) => `docs/guides/${name}`);
   const blocks = ['README.md', ...guides].flatMap((path) => codeBlocks(path));
   const sql = blocks.filter(({ language }) => language === 'sql').map(({ code }) => code);
-  // sql-cookbook.test.ts, downsampling-guide.test.ts, otlp.test.ts and promql.test.ts run these.
+  // sql-cookbook.slow.test.ts, downsampling-guide.test.ts, otlp.test.ts and promql.slow.test.ts run these.
   const cookbook = ['sql-cookbook', 'downsampling', 'opentelemetry', 'promql']
     .flatMap((name) => codeBlocks(`docs/guides/${name}.md`))
     .map(({ code }) => code);

@@ -24,7 +24,9 @@ export interface CampaignOptions {
   readonly queries: number;
   /** The address of a Trino with a catalog `memory`, which then replaces the reference mode. */
   readonly trinoUrl?: string | undefined;
-  /** On how many of the layouts each query runs; on all by default. */
+  /** The layouts that are loaded; all by default. The first must be `hot`. */
+  readonly loaded?: readonly Layout[];
+  /** On how many of them each query runs; on all by default. */
   readonly layouts?: number;
   /** The campaign ends after this many differences. */
   readonly findingsMax?: number;
@@ -65,7 +67,7 @@ export async function runCampaign(options: CampaignOptions): Promise<Report> {
   const trino = options.trinoUrl === undefined ? undefined : new Trino(options.trinoUrl);
   const database = await Database.open();
   try {
-    await loadLayouts(database, dataset);
+    await loadLayouts(database, dataset, options.loaded);
     await trino?.load(dataset);
     return await new Campaign({ database, dataset, trino }, options).run();
   } finally {
@@ -172,8 +174,9 @@ class Campaign {
   }
 
   #routes(random: Random): readonly Route[] {
-    const first = random.below(LAYOUTS.length);
-    const layouts = [...LAYOUTS.slice(first), ...LAYOUTS.slice(0, first)];
+    const { loaded = LAYOUTS } = this.#options;
+    const first = random.below(loaded.length);
+    const layouts = [...loaded.slice(first), ...loaded.slice(0, first)];
     return layouts.slice(0, this.#options.layouts).map((layout) => {
       const disabled = FAST_PATHS.filter(() => random.chance(0.15)).join(', ') || 'pruning';
       const some = `/*+ NO_FAST_PATHS(${disabled}) */ `;

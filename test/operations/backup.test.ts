@@ -3,17 +3,19 @@
  * killed repeatedly while its backup runs. Restores to several points in time must each match a
  * model, row for row. TESSERA_BACKUP_STEPS sets the number of steps.
  */
+
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import { DeleteTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterEach, expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { type Life, lifeOn, point, retention, startLife } from '../support/life.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
-const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? 40);
+const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? scaled(40, 12));
 const HOUR = 3_600_000;
 const HOSTS = 8;
 const TABLES = ['plant', 'office'];

@@ -131,7 +131,9 @@ describe('an object', () => {
 
     // The failing seal is reported, leaves no files, and does not hold up the other table.
     const doctor = () => runCommand(['doctor', '--data', life.server.dataDir]);
-    await expect.poll(async () => (await doctor()).stdout).toContain('Background work on life.harmed is failing.');
+    await expect
+      .poll(async () => (await doctor()).stdout)
+      .toContain('Background work on life.harmed is failing.');
     expect(await life.metric('tessera_tiles_failing')).toBe(1);
     const files = await life.objects('');
     for (let retry = 0; retry < 3; retry++) await life.advance('1m');

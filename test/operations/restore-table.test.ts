@@ -5,6 +5,7 @@
  *
  * TESSERA_BACKUP_TABLES sets the number of tables.
  */
+
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import {
@@ -20,13 +21,14 @@ import { RESTORE_CHUNK_BYTES } from '../../src/base/limits/backup.ts';
 import { callOperation } from '../../src/cli/call-operation.ts';
 import type { Random } from '../../src/host/random.ts';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { type Life, point, retention, startLife } from '../support/life.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const TABLES = Number(testSetting('TESSERA_BACKUP_TABLES') ?? 1);
-const STEPS = 25;
+const STEPS = scaled(25, 10);
 const HOUR = 3_600_000;
 const LATE_WRITES = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
 const STRINGS = ['1.10', 'a,"b"\n', ' ', '007', 'null', 'größe 🙂'];

@@ -5,6 +5,7 @@
  *
  * TESSERA_BACKUP_RUNS sets the number of runs, and TESSERA_BACKUP_STEPS their length.
  */
+
 import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { rekey } from '../../src/backup/api.ts';
@@ -20,10 +21,11 @@ import {
 import { Promises } from '../backup/promises.ts';
 import { archivedRows, filesOf, forget, newWorld, restoredServer } from '../backup/restored.ts';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const RUNS = Number(testSetting('TESSERA_BACKUP_RUNS') ?? 1);
-const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? 70);
+const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? scaled(70, 25));
 const SERVERS_MAX = 3;
 
 class Operator {

@@ -3,29 +3,35 @@
  * in the first third of the time. They then run undisturbed, because a restart would hide a leak.
  *
  * TESSERA_ENDURANCE_OF is `server` or `cluster`, and TESSERA_ENDURANCE_SECONDS sets the duration.
- * A run always lasts until retention has set in.
+ * A full run lasts at least until retention has set in. One that is scaled down ends before that,
+ * so it checks the rows, the crashes and the backup, but not the growth of resources.
  */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { metric } from '../support/metric.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 import { clockFlags, type Deployment, oneServer, threeZones } from './endurance/deployment.ts';
 import { DAY_MS, Fleet, ROUND_MS } from './endurance/fleet.ts';
 import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts';
 
-const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? 60) * 1000;
+const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? scaled(60)) * 1000;
 /** By then the first rows have expired, and their files have left the store. */
 const STEADY_DAY = 56;
-const DAYS_MIN = 68;
+const DAYS_MIN = scaled(68);
+const isSteadyInTheEnd = DAYS_MIN > STEADY_DAY;
 const CRASH_EVERY_DAYS = 3;
 
 const isCluster = testSetting('TESSERA_ENDURANCE_OF') === 'cluster';
 const [name, start] = isCluster ? ['a cluster', threeZones] : ['a server', oneServer];
 
-test(`${name} endures`, { timeout: DURATION_MS + 3_600_000 }, async () => {
+test(`${name} endures at least ${DAYS_MIN} days`, {
+  timeout: DURATION_MS + 3_600_000,
+}, async () => {
   const directory = await makeDataDir();
   onTestFinished(() => rm(directory, { recursive: true }));
   const fleet = new Fleet(directory);
@@ -55,6 +61,8 @@ test(`${name} endures`, { timeout: DURATION_MS + 3_600_000 }, async () => {
   await Promise.all([runDay(fleet), crash()]);
   await auditBackup(deployment, fleet, join(directory, 'restored'));
 
+  expect(crashes).toBeGreaterThan(1);
+  if (!isSteadyInTheEnd) return;
   const quarter = Math.ceil(steady.length / 4);
   const [first, last] = [mediansOf(steady.slice(0, quarter)), mediansOf(steady.slice(-quarter))];
   console.log(`${name}: ${fleet.acknowledged} rows, ${crashes} crashes, retries:`, fleet.errors);

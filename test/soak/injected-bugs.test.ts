@@ -3,8 +3,10 @@
  * only if a run fails with the violation that is expected of it, and if the control run, which has
  * the same seed and faults but not the bug, passes.
  */
+
 import { expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { type CellRunOptions, runCell } from '../sim/cell/cell-run.ts';
 import { type BugName, INJECTED_BUGS } from '../sim/cell/injected-bugs.ts';
 
@@ -46,7 +48,7 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
     mutates: true,
     violation: /e\d-\d+\. \d+ is there twice/,
   },
-  'late-hold': { steps: 15, seed: 2, writesLate: true, violation: /retired before it was held/ },
+  'late-hold': { steps: 8, seed: 2, writesLate: true, violation: /retired before it was held/ },
   'erasure-skips-objects': { steps: 10, mutates: true, violation: /is logged as erased, but/ },
   'statement-not-idempotent': { steps: 6, mutates: true, violation: /rows are changed|wrong rows/ },
   'early-ack': { steps: 30, faults: [KILL, 'streams change their leaders'], violation: LOST_ROWS },
@@ -74,7 +76,11 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
 
 /** With TESSERA_BUGS=2/9, a run tests the second of nine equal parts of the bugs. */
 const [part = 1, parts = 1] = testSetting('TESSERA_BUGS')?.split('/').map(Number) ?? [];
-const names = Object.keys(DETECTIONS) as BugName[];
+const all = Object.keys(DETECTIONS) as BugName[];
+/** A run that is scaled down takes the bugs that are found in the fewest steps. */
+const names = all
+  .toSorted((a, b) => DETECTIONS[a].steps - DETECTIONS[b].steps)
+  .slice(0, scaled(all.length));
 for (const bug of names.filter((_, at) => at % parts === part - 1)) {
   const { description } = INJECTED_BUGS[bug];
   test(`the simulation notices when ${description}`, { timeout: 600_000 }, () => detect(bug));

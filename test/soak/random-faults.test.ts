@@ -7,6 +7,7 @@
  *
  * TESSERA_CLUSTER_SECONDS sets the duration, and TESSERA_TEST_SEED selects the faults.
  */
+
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,6 +29,7 @@ import {
 import { Traffic } from '../cluster/traffic.ts';
 import { testSetting } from '../harness/environment.ts';
 import { needs } from '../harness/needs.ts';
+import { scaled } from '../harness/scale.ts';
 import { CLUSTER_ZONES } from '../support/cluster.ts';
 import type { Zone } from '../support/nats-servers.ts';
 import type { S3Server } from '../support/s3-server.ts';
@@ -37,7 +39,7 @@ import type { Tessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const run = promisify(execFile);
-const SECONDS = Number(testSetting('TESSERA_CLUSTER_SECONDS') ?? 60);
+const SECONDS = Number(testSetting('TESSERA_CLUSTER_SECONDS') ?? scaled(60));
 const LASTS_MS = { least: 500, most: 15_000 };
 const CALM_MS = 3000;
 

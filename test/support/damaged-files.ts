@@ -2,12 +2,14 @@
  * Inputs for the fuzz tests of file parsers. TESSERA_TEST_SEED sets their seed (test-seed.ts), and
  * TESSERA_DAMAGED_FILES the number of damaged copies of each sample.
  */
+
 import type { Random } from '../../src/host/random.ts';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testSeed } from './test-seed.ts';
 
-const COPIES = Number(testSetting('TESSERA_DAMAGED_FILES') ?? 150);
+const COPIES = Number(testSetting('TESSERA_DAMAGED_FILES') ?? scaled(150));
 
 /** Extreme lengths as varints and as fixed-width integers, and the delimiters of text formats. */
 const TOKENS = [

@@ -1,5 +1,6 @@
-/** Seeds the property tests (test-seed.ts). Vitest runs this before each test file. */
+/** Seeds and scales the property tests (test-seed.ts). Vitest runs this before each test file. */
 import fc from 'fast-check';
+import { scaled } from '../harness/scale.ts';
 import { testSeed } from './test-seed.ts';
 
-fc.configureGlobal({ seed: testSeed });
+fc.configureGlobal({ seed: testSeed, numRuns: scaled(100) });

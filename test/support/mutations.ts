@@ -1,9 +1,11 @@
 /** Generators for the fuzz tests of parsers. TESSERA_FUZZ_RUNS sets the number of inputs. */
+
 import fc from 'fast-check';
 import { ServiceError } from '../../src/base/errors.ts';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 
-export const FUZZ_RUNS = { numRuns: Number(testSetting('TESSERA_FUZZ_RUNS') ?? 2000) };
+export const FUZZ_RUNS = { numRuns: Number(testSetting('TESSERA_FUZZ_RUNS') ?? scaled(2000)) };
 
 /** Valid samples with a few ranges removed, repeated, or replaced by elements of `alphabet`. */
 export function mutated<T>(

@@ -1,19 +1,26 @@
-/** Builds the previous release from this repository's history, with its own locked packages. */
+/** Builds an earlier release from this repository's history, with its own locked packages. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installed, runInstaller } from './installed-tools.ts';
 
-export const PREVIOUS_RELEASE = { version: '0.4.0', commit: '2676a7c1' } as const;
+export const PREVIOUS_RELEASE = { version: '0.5.0', commit: '1c53dffc' } as const;
+/** The last release for which `--compatible-with` holds features back. */
+export const RELEASE_BEFORE_RETILING = { version: '0.4.0', commit: '2676a7c1' } as const;
 
 export function hasReleasedCommit(): boolean {
-  return spawnSync('git', ['cat-file', '-e', `${PREVIOUS_RELEASE.commit}^{commit}`]).status === 0;
+  return (
+    spawnSync('git', ['cat-file', '-e', `${RELEASE_BEFORE_RETILING.commit}^{commit}`]).status === 0
+  );
 }
 
 /** Returns the path of its `tessera` program. */
-export function previousProgram(): string {
-  const { commit } = PREVIOUS_RELEASE;
+export function previousProgram({
+  commit,
+}: {
+  readonly commit: string;
+} = PREVIOUS_RELEASE): string {
   const directory = installed(['release', commit], (target) => {
     // Its build would take a directory below node_modules for a package.
     const sources = mkdtempSync(join(tmpdir(), 'tessera-release-'));

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { type ReadRecord, readBody } from '../../../test/support/line-reader.ts';
 import { DIMENSION_NAME_BYTES_MAX } from '../../base/limits/write.ts';
 import { WriteReport } from '../common/write-report.ts';
@@ -81,7 +82,7 @@ test('lines that are printed from points are read as these points', () => {
         })),
       );
     }),
-    { numRuns: 200 },
+    { numRuns: scaled(200) },
   );
 });
 
@@ -100,7 +101,7 @@ test('whatever is sent, reading ends, and every line is a record, a fault or not
       const lines = Buffer.from(bytes).toString('latin1').split('\n').length;
       expect(records.length + report.malformed).toBeLessThanOrEqual(lines);
     }),
-    { numRuns: 2000 },
+    { numRuns: scaled(2000) },
   );
 });
 
@@ -118,6 +119,6 @@ test('a line that is broken somewhere leaves the line behind it alone', () => {
         expect(records.at(-1)).toMatchObject({ measureName: 'last', line: 2, time: 2n });
       },
     ),
-    { numRuns: 500 },
+    { numRuns: scaled(500) },
   );
 });

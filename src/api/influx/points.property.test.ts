@@ -2,9 +2,11 @@
  * A point has the newest value of each field that its lines have: whether they come in one request
  * or in several, and wherever the rest of the point is by then. Kernels and SQL read the same.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { REFERENCE_HINT, withDatabase } from '../../../test/differential/database.ts';
+import { scaled } from '../../../test/harness/scale.ts';
 import { START_MS } from '../../../test/support/new-catalog.ts';
 import { expectSameRows } from '../../../test/support/random-statements.ts';
 
@@ -103,6 +105,6 @@ test('a point has the newest of each field, whenever its lines came', async () =
         await expectSameRows(database, `SELECT host, ${aggregates} FROM iot.sensors GROUP BY host`);
       });
     }),
-    { numRuns: 40 },
+    { numRuns: scaled(40) },
   );
 });

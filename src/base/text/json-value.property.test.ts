@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { scalarAt, scalarText, valueAt } from './json-value.ts';
 
 const NAMES = ['a', '0', '', 'length', '__proto__', 'toString'];
@@ -23,7 +24,7 @@ test('scalarAt() returns what the exact reader finds', () => {
     fc.property(json, path, (text, steps) => {
       expect(scalarAt(text, steps)).toBe(scalarText(valueAt(text, steps)));
     }),
-    { numRuns: 5000 },
+    { numRuns: scaled(5000) },
   );
 });
 

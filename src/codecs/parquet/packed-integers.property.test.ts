@@ -1,6 +1,8 @@
 /** Compares the loops in WebAssembly with the definitions of the encodings, at every bit width. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { uniteBytes, unpackDeltas, unpackNumbered, unpackRuns } from './packed-integers.ts';
 
 function packed(values: readonly bigint[], width: number): number[] {
@@ -26,7 +28,7 @@ test('deltas of any width are added modulo 2^64', () => {
       unpackDeltas(Uint8Array.from(page), 0, into);
       expect(new BigInt64Array(into.buffer)).toEqual(expected);
     });
-    fc.assert(property, { numRuns: 10 });
+    fc.assert(property, { numRuns: scaled(10) });
   }
 });
 
@@ -45,7 +47,7 @@ test('indexes of any width select their entries, from any row on', () => {
       const entries = indexes.slice(first).flatMap((index) => [2 * index, 2 * index + 1]);
       expect([...into.subarray(2 * first)]).toEqual(entries);
     });
-    fc.assert(property, { numRuns: 10 });
+    fc.assert(property, { numRuns: scaled(10) });
   }
 });
 

@@ -84,7 +84,7 @@ export interface Config extends MemoryPlan {
   readonly logFormat: 'json' | 'pretty';
 }
 
-export type EarlierRelease = '0.4.0';
+export type EarlierRelease = '0.4.0' | '0.5.0';
 
 /** Settings of a process in a cluster. */
 export interface ClusterConfig {

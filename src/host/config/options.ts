@@ -88,11 +88,10 @@ export const OPTIONS = [
   {
     name: 'compatible-with',
     type: 'choice',
-    choices: ['none', '0.4.0'],
+    choices: ['none', '0.4.0', '0.5.0'],
     default: 'none',
     description:
-      'keep a rollback to this release possible, by holding back re-tiling and all that it ' +
-      'cannot read',
+      'keep a rollback to this release possible, by holding back all that it cannot read',
   },
   {
     name: 'region',

@@ -2,8 +2,10 @@
  * Nothing vanishes from an untidy file: each non-empty cell below or above the header is stored,
  * rejected, or reported as ignored, and each stored value is in the column that its header names.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { storeOf } from '../../../test/support/packed-files.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { recordsOf } from '../../codecs/columns/column-reader.ts';
@@ -107,5 +109,5 @@ test('cells in = stored + rejected + ignored', async () => {
       );
     },
   );
-  await fc.assert(property, { seed: testSeed, numRuns: 100 });
+  await fc.assert(property, { seed: testSeed, numRuns: scaled(100) });
 });

@@ -1,6 +1,8 @@
 /** Doubles and plain times take short cuts, which must give what their text gives. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import type { Mapping } from '../infer/mapping.ts';
 import { readNumber, shortDecimal } from '../infer/number-text.ts';
 import { cellOf } from '../read/rows.ts';
@@ -15,7 +17,7 @@ test('a short decimal has the value of its text, and is no number with a decimal
     found++;
     expect([value, readNumber(text, ',')]).toEqual([Number(text), undefined]);
   });
-  fc.assert(property, { numRuns: 5000 });
+  fc.assert(property, { numRuns: scaled(5000) });
   expect(found).toBeGreaterThan(100);
 });
 
@@ -46,5 +48,5 @@ test('typed rows are sent like their cells', () => {
       expect(typed.appendValues(row, id)).toBe(plain.append(row.map(cellOf), id));
     expect(typed.writer.take()).toEqual(plain.writer.take());
   });
-  fc.assert(property, { numRuns: 500 });
+  fc.assert(property, { numRuns: scaled(500) });
 });

@@ -11,6 +11,7 @@ import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, expect, test } from 'vitest';
 import { needs } from '../../../test/harness/needs.ts';
+import { scaled } from '../../../test/harness/scale.ts';
 import { openWorkbench, SCHEMA } from '../../../test/support/objects.ts';
 import { PREVIOUS_RELEASE } from '../../../test/support/previous-release.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
@@ -194,7 +195,7 @@ test('DuckDB, hyparquet and the decoder read what was written', needs('zstd'), a
       expectSame(found, columns[name]!, `${name} in hyparquet`);
     }
   });
-  await fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: scaled(40) });
 });
 
 test('the previous release decodes what was written', needs('zstd', 'history'), async () => {
@@ -208,7 +209,7 @@ test('the previous release decodes what was written', needs('zstd', 'history'), 
     const columns = make();
     await expectDecoded(released.ObjectColumns, await write(columns, { isRetiled: true }), columns);
   });
-  await fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: scaled(40) });
 });
 
 test(
@@ -260,7 +261,7 @@ test(
       expect(await startsOf(own)).toEqual(await startsOf(reference));
       if (nulls === 0) expect(await describedBy(own)).toEqual(await describedBy(reference));
     });
-    await fc.assert(property, { numRuns: 20 });
+    await fc.assert(property, { numRuns: scaled(20) });
   },
 );
 

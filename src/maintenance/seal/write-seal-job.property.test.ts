@@ -1,6 +1,8 @@
 /** Seals and compactions of random rows give what the version rule gives row by row. */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { type PlainRow, SCHEMA } from '../../../test/support/objects.ts';
 import { canonical, SealBench } from '../../../test/support/seal-bench.ts';
 import { applyVersionRule, keyOf, LOAD } from '../../../test/support/version-model.ts';
@@ -68,7 +70,7 @@ test('keeps, amends, rejects and displaces the right rows, and writes them in or
       }
     },
   );
-  await fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: scaled(20) });
   expect(seen.rejected).toBeGreaterThan(0);
   expect(seen.displaced).toBeGreaterThan(0);
   expect(await bench.stagingFiles()).toEqual([]);

@@ -1,6 +1,8 @@
 /** The encodings of times and versions, as the memory store chooses them. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { SHARD, seriesNamed, TABLE, TILE } from '../../../test/support/memory-model.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { InMemoryLogs } from '../../substrate/wal/api.ts';
@@ -70,7 +72,7 @@ test('every snapshot keeps its times and versions while the encodings change', a
     }
     for (const [snapshot, expected] of seen) expect(read(snapshot)).toBe(expected);
   });
-  await fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: scaled(150) });
 });
 
 test.each([

@@ -2,8 +2,10 @@
  * Reads rows of several generations: each key appears once, in the generation that has its newest
  * version, or combined from rows that amend each other.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import {
   ALL_TIME,
   batchOf,
@@ -102,6 +104,6 @@ test('each row appears once, in its newest version and with its amendments', asy
       });
       expect(read.sort(byCodeUnits)).toEqual(expected.sort(byCodeUnits));
     }),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   );
 });

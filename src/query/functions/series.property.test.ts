@@ -2,8 +2,10 @@
  * The time series functions against slow versions written from their definitions, which look
  * through all points for every wanted time.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import { type Engine, readRows, type VectorValue } from '../../engine/api.ts';
 import { overloadsOf } from '../analyse/functions/registry.ts';
@@ -116,7 +118,7 @@ describe('interpolation', () => {
             closeTo(result[index]?.value ?? null, expected(counted(points), time));
           }
         }),
-        { numRuns: 150 },
+        { numRuns: scaled(150) },
       );
     });
   }
@@ -132,7 +134,7 @@ describe('interpolation', () => {
         const result = (got as unknown as readonly Point[]).map(({ value }) => value);
         expect(result).toEqual([null, ...known.map(({ value }) => value), null]);
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
     const line = seriesText([
       { time: 0n, value: 1 },
@@ -205,7 +207,7 @@ describe('create_time_series', () => {
         else if (kept.length === 0) expect(got).toEqual([[null]]);
         else expect(got).toEqual([[kept.toSorted((a, b) => (a.time! < b.time! ? -1 : 1))]]);
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 });
@@ -237,7 +239,7 @@ describe('calculus', () => {
         const got = (await one(`fn_integral_trapezoidal(${text}, ${second})`)) as number;
         expect(Math.abs(got - area)).toBeLessThanOrEqual(1e-9 * (1 + Math.abs(area)));
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 
@@ -256,7 +258,7 @@ describe('calculus', () => {
         sameCorrelation(await got('pearson'), pearson(a, b));
         sameCorrelation(await got('spearman'), pearson(ranks(a), ranks(b)));
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 

@@ -1,8 +1,10 @@
 /**
  * Arrays as sets, weighted percentiles and combinations, against slow versions of the definitions.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { openTestEngine } from '../../../test/support/test-run.ts';
 import { type Engine, readRows, type VectorValue } from '../../engine/api.ts';
 
@@ -58,7 +60,7 @@ test('set functions keep first occurrences, in order, and NULL is a value', asyn
         expect(members.size).toBe(1);
       }
     }),
-    { numRuns: 60 },
+    { numRuns: scaled(60) },
   );
 });
 
@@ -78,7 +80,7 @@ test('a weighted percentile equals that of the values repeated by their weights'
       const found = one(`fn_weighted_percentile(${list}, [${p}::DOUBLE, 0], 0.5::DOUBLE)`);
       expect(await found).toEqual([expected, BigInt(written[0] ?? 0)]);
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });
 

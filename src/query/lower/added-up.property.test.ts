@@ -2,8 +2,10 @@
  * reduce() as a sum against reduce() by list_reduce. The two calls have the same step, but a
  * condition that always holds keeps the second from being recognised as a sum.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 import { queryErrorText } from '../analyse/api.ts';
@@ -49,7 +51,7 @@ test.each(Object.entries(VALUES))('sums of %s', async (type, values) => {
       const array = `CAST(ARRAY[${list.join(', ')}] AS ARRAY(${type}))`;
       await expectSameAnswer(array, start, `s + CAST(${addend} AS ${type})`);
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });
 

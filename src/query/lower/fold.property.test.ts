@@ -3,8 +3,10 @@
  * expressions of times, intervals and whole numbers it gets DuckDB's results. Where DuckDB fails,
  * the planner computes nothing.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
 import { assert } from '../../base/assert.ts';
@@ -86,7 +88,7 @@ test('a folded value is the executed one', async () => {
       const executed = await runLowered(engine, lowered(sql), () => []).catch(String);
       expect(String(executed), sql).toBe(String(folded));
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
   expect(folds).toBeGreaterThan(50);
 });

@@ -1,12 +1,12 @@
 /**
- * Works around slow paths and two bugs in DuckDB 1.5. A third bug, that repeated expressions are
+ * Works around slow paths and two bugs in DuckDB. A third bug, that repeated expressions are
  * evaluated up front even if they are never reached, is avoided by a setting
  * (engine/open-database.ts).
  *
  *   - DuckDB computes a constant condition of a CASE while planning. If that fails, the query
  *     fails, even if the CASE is never reached or is inside a TRY: `TRY(IF(1 / 0 > 1, x, y))`. Many
- *     functions are written as a CASE of their operands. The body of a lambda is not computed while
- *     planning, so an expression with such a constant is put into a lambda.
+ *     functions are written as a CASE of their operands. In the body of a lambda, such a failure
+ *     waits until a row reaches it, so an expression with such a constant is put into a lambda.
  *   - If a failure interrupts a coalesce() inside a TRY, the coalesce() gives wrong values when TRY
  *     evaluates the rows again one by one. A CASE does not, so it is used instead inside a TRY.
  */

@@ -2,8 +2,10 @@
  * Pruning changes no answer: over only the rows that satisfy its scan plans, a query gives the same
  * result as over all rows. SQL may then leave out the conditions that the scans decide.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import {
   lowered,
   openTestEngine,
@@ -132,6 +134,6 @@ test('pruning by the scan plans changes no answer', async () => {
       const decided = await runLowered(engine, lowered(sql, true), wanted);
       expect(bag(decided)).toEqual(bag(whole));
     }),
-    { numRuns: 240 },
+    { numRuns: scaled(240) },
   );
 });

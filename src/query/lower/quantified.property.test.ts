@@ -1,6 +1,8 @@
 /** ANY, ALL and IN give what the comparisons with each row give together, with NULL and NaN. */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
@@ -47,5 +49,5 @@ test.each([
       ),
     );
   });
-  await fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: scaled(40) });
 });

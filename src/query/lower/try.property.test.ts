@@ -3,8 +3,10 @@
  * whole numbers, many of which fail, DuckDB gives the results of a small interpreter.
  * Sub-expressions occur twice in a query, and constants fail as well as columns do.
  */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
@@ -155,7 +157,7 @@ test('what is reached is evaluated, and nothing else', async () => {
       expect(await answers(cases.map(({ sql }) => sql))).toEqual(expected(cases));
       expect(await answers(safe.map(({ sql }) => sql))).toEqual(expected(safe));
     }),
-    { numRuns: 150, seed: 20240229 },
+    { numRuns: scaled(150), seed: 20240229 },
   );
 });
 

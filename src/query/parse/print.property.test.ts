@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { printExpression } from '../../../test/support/print/queries.ts';
 import { printStatement } from '../../../test/support/print/statements.ts';
 import { withoutPositions } from '../../../test/support/without-positions.ts';
@@ -355,7 +356,7 @@ describe('printStatement()', () => {
         const again = parseStatement(printStatement(tree));
         expect(text(again)).toBe(text(tree));
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(100) },
     );
   });
 });
@@ -367,7 +368,7 @@ describe('printExpression()', () => {
         const again = parseExpression(printExpression(tree));
         expect(text(again)).toBe(text(tree));
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   });
 });
@@ -395,7 +396,7 @@ describe('parseStatement()', () => {
           expect(error).toMatchObject({ name: 'ValidationException', hint: expect.any(String) });
         }
       }),
-      { numRuns: 1500 },
+      { numRuns: scaled(1500) },
     );
   });
 });

@@ -1,6 +1,8 @@
 /** Tests that packed vectors restore their values bit for bit, and what they cost. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { createMemoryStore } from '../../memory/api.ts';
 import { NO_DICTIONARY, StoredCells } from '../kernel/rows/stored-cells.ts';
 import { packChunk } from './pack-chunk.ts';
@@ -78,7 +80,7 @@ test.each(Object.keys(VALUES) as CellKind[])('vectors of kind %s keep their valu
       expect(values.findIndex(isWrong)).toBe(-1);
       blocks.drop(block);
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });
 

@@ -23,6 +23,8 @@ function scopeOf(...tables: readonly string[]): Scope {
 
 class Correlations {
   readonly #context: Context;
+  /** A named query that both the outer query and its sub-query read. */
+  #shared: string | undefined;
 
   constructor(context: Context) {
     this.#context = context;
@@ -36,13 +38,21 @@ class Correlations {
     const [from, ...terms] = choices.oneOf<[string, ...Term[]]>('correlated query', [
       [4, () => [rows(10), this.#value([left], 1)]],
       [4, () => [`${rows(5)} WHERE ${this.#predicate([left], 1)}`]],
+      [4, () => [this.#selfCorrelated(left)]],
       [3, () => [this.#join(left, right, []), time(right)]],
       [2, () => this.#lateral(rows(20), left, right)],
     ]);
     const all = [time(left), ...terms];
     const columns = all.map(({ type }) => ({ sql: this.#context.newName('c'), type }));
     const list = all.map(({ sql }, at) => `${sql} AS ${columns[at]!.sql}`).join(', ');
-    return { sql: `SELECT ${list} FROM ${from}`, columns, series: [] };
+    const named = this.#shared && `WITH ${this.#shared} AS ${sampledTable(this.#context, 20)} `;
+    return { sql: `${named ?? ''}SELECT ${list} FROM ${from}`, columns, series: [] };
+  }
+
+  /** Engines rewrite a comparison of a table with itself, for example into a window function. */
+  #selfCorrelated(left: string): string {
+    this.#shared = this.#context.newName('w');
+    return `${this.#shared} ${left} WHERE ${this.#predicate([left], 0)}`;
   }
 
   /** Compares columns of a table with those of the others. */
@@ -108,7 +118,7 @@ class Correlations {
   #subquery(outer: readonly string[], depth: number) {
     const { choices } = this.#context;
     const table = this.#context.newName('i');
-    const rows = (share = 20) => `${sampledTable(this.#context, share)} ${table}`;
+    const rows = (share = 20) => `${this.#shared ?? sampledTable(this.#context, share)} ${table}`;
     const where = () => `WHERE ${this.#condition(table, outer)}`;
     const named = (): readonly [string, string] => {
       const name = this.#context.newName('w');

@@ -1,6 +1,8 @@
 /** Records that are sent as columns become the same rows as by WriteRecords. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { columnBatches } from '../../../../test/support/column-batches.ts';
 import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
 import { type BuiltRecord, recordsOf } from '../../../codecs/columns/api.ts';
@@ -87,6 +89,6 @@ test('whatever columns they have, and however their texts look', async () => {
       await fallback.write(await recordsOf(batches[0]!.bytes), { TimeUnit: 'NANOSECONDS' });
       expect(rowTexts(fallback.rows())).toEqual(rowTexts(one.rows()));
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });

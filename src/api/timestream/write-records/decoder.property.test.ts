@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { plainRequest, print, request, told } from '../../../../test/support/requests.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import { DecodedWrite } from './decoded-write.ts';
@@ -29,7 +30,7 @@ describe('WriteRecordsDecoder', () => {
           expect(told(decoded)).toEqual(expected);
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(1000) },
     );
   });
 
@@ -50,7 +51,7 @@ describe('WriteRecordsDecoder', () => {
         taken++;
         expect(told(decoded)).toEqual(told(general(text)));
       }),
-      { numRuns: 3000 },
+      { numRuns: scaled(3000) },
     );
     expect(taken).toBeGreaterThan(500);
   });

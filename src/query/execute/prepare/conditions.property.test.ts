@@ -2,9 +2,11 @@
  * Tests that conditions on measures choose the same rows in a kernel as in SQL, in objects with
  * many rows of a series. Their values change slowly, so that whole blocks of rows pass or do not.
  */
+
 import fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import {
   expectSameRows,
   FIRST,
@@ -83,6 +85,6 @@ test('conditions choose the rows that SQL chooses', async () => {
         });
       },
     ),
-    { numRuns: 6 },
+    { numRuns: scaled(6) },
   );
 });

@@ -3,9 +3,11 @@
  * are in objects and hot generations, and are written again with higher, equal and lower versions
  * and with other measures.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Database, withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import {
   AROUND,
   changed,
@@ -93,7 +95,7 @@ async function inLives<T>(
         for (const statement of all) await check(database, statement);
       });
     }),
-    { numRuns: 6, interruptAfterTimeLimit: 60_000 },
+    { numRuns: scaled(6), interruptAfterTimeLimit: 60_000 },
   );
 }
 

@@ -2,9 +2,11 @@
  * Tests that groupings which are made of smaller groups (query/plan/divided-grouping.ts) have the
  * answers of SQL over all rows. The rows and the statements are random.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import {
   at,
   changed,
@@ -132,7 +134,7 @@ test('groups made of smaller groups are those of SQL', async () => {
         });
       },
     ),
-    { numRuns: 20 },
+    { numRuns: scaled(20) },
   );
 });
 

@@ -2,9 +2,11 @@
  * Tests that statements have the same answers whether or not rows are left out before SQL reads
  * them. Conditions must not be moved to where they would hold for other rows.
  */
+
 import fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { expectSameRows, FIRST, rows, write } from '../../../../test/support/random-statements.ts';
 
 /** A kernel makes these groups, as is expected of all statements that are compared. */
@@ -48,6 +50,6 @@ test('rows that SQL never gets would have been left out', async () => {
           await expectSameRows(database, sql, { executors: ['divided'] });
       });
     }),
-    { numRuns: 8 },
+    { numRuns: scaled(8) },
   );
 });

@@ -2,9 +2,11 @@
  * Tests that kernels and SQL give the same answers. The rows are random, with several layouts,
  * NULLs, late rows and upserts, in one tile or two. So are groupings, aggregates and conditions.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Database, withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import {
   AROUND,
   at,
@@ -57,7 +59,7 @@ test('a kernel and SQL give the same answers', async () => {
         });
       },
     ),
-    { numRuns: 10 },
+    { numRuns: scaled(10) },
   );
 });
 
@@ -78,7 +80,7 @@ test('a kernel over decoded objects gives the same answers', async () => {
         });
       },
     ),
-    { numRuns: 6 },
+    { numRuns: scaled(6) },
   );
 });
 
@@ -98,7 +100,7 @@ test('groups of several tiles are those of all rows, also if each part is groupe
         });
       },
     ),
-    { numRuns: 12 },
+    { numRuns: scaled(12) },
   );
 });
 
@@ -116,7 +118,7 @@ test('a result that needs no SQL is in the same order, from and up to the same r
         });
       },
     ),
-    { numRuns: 10 },
+    { numRuns: scaled(10) },
   );
 });
 
@@ -136,7 +138,7 @@ test('rows that need no SQL are the same, and in the same order', async () => {
         });
       },
     ),
-    { numRuns: 10 },
+    { numRuns: scaled(10) },
   );
 });
 
@@ -148,7 +150,7 @@ test('a kernel inside of a larger statement changes none of its rows', async () 
         for (const sql of AROUND) await expectSameRows(database, sql, { mayFail: true });
       });
     }),
-    { numRuns: 6 },
+    { numRuns: scaled(6) },
   );
 });
 

@@ -1,8 +1,10 @@
 /** Tests that questions answered without reading objects have the answers of their rows. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { at, FIRST, type Row, rows, write } from '../../../../test/support/random-statements.ts';
 
 const second = fc.integer({ min: -100, max: 4100 });
@@ -46,7 +48,7 @@ test('numbers of rows and their times are those of the rows', async () => {
         });
       },
     ),
-    { numRuns: 25 },
+    { numRuns: scaled(25) },
   );
 });
 

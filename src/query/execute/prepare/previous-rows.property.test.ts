@@ -3,9 +3,11 @@
  * sorts them. The older rows are in an object, every series goes on in memory, and some rows come
  * late or a second time.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import {
   at,
   expectSameRows,
@@ -65,7 +67,7 @@ test('a kernel finds the same previous rows as SQL', async () => {
         for (const sql of asked) await expectSameRows(database, sql);
       });
     }),
-    { numRuns: 8 },
+    { numRuns: scaled(8) },
   );
 });
 

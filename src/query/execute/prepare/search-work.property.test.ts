@@ -1,8 +1,10 @@
 /** Tests that a bound on the first sort key never removes a row of the result. */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 
 /** The doubles of each object. The last ones stay in the memory store. */
@@ -75,6 +77,6 @@ test('top-N over objects returns the rows of the reference mode', async () => {
         isOrdered: true,
       });
     }),
-    { numRuns: 100 },
+    { numRuns: scaled(100) },
   );
 });

@@ -2,9 +2,11 @@
  * Tests that conditions and grouping keys on strings give the same results when a scan evaluates
  * them once for each dictionary entry as when SQL evaluates them for each row.
  */
+
 import fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import {
   expectSameRows,
   FIRST,
@@ -104,6 +106,6 @@ test('scans evaluate functions of strings as SQL does', async () => {
           await expectSameRows(database, sql, { executors: ['divided'] });
       });
     }),
-    { numRuns: 1, endOnFailure: true },
+    { numRuns: scaled(1), endOnFailure: true },
   );
 });

@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
 import type { TextCondition } from '../scan-kernel.ts';
 import { TextTable } from '../texts/text-table.ts';
@@ -52,7 +53,9 @@ test('random patterns match the same strings', () => {
   const texts = [joined(...LETTERS, '\n'), joined(...LETTERS, 'é')].map((text) =>
     fc.array(text, { minLength: 20 }),
   );
-  fc.assert(fc.property(condition, fc.oneof(...texts), expectSameMatches), { numRuns: 2000 });
+  fc.assert(fc.property(condition, fc.oneof(...texts), expectSameMatches), {
+    numRuns: scaled(2000),
+  });
 });
 
 test('strings may be longer, and more, than one batch holds', () => {

@@ -1,6 +1,8 @@
 /** Tests that conditions have the same results on the bytes of strings as on decoded strings. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../../test/harness/scale.ts';
 import type { TextCondition } from '../scan-kernel.ts';
 import type { SeriesSource, SourceDictionary } from './open-tile.ts';
 import { TextTest } from './text-test.ts';
@@ -57,7 +59,7 @@ test('a condition has the same result on bytes as on the decoded string', () => 
       const decoded = sourceOf({ text: (code) => texts[code]! });
       expect(resultsIn(withBytes(texts).source)).toEqual(resultsIn(decoded));
     }),
-    { numRuns: 1000 },
+    { numRuns: scaled(1000) },
   );
 });
 

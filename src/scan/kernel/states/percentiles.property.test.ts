@@ -1,6 +1,8 @@
 /** Tests percentiles and numbers of different values where there are too many to count exactly. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { FilledColumn } from '../results/filled-column.ts';
 import { ColumnView } from '../rows/column-view.ts';
 import { Runs } from './accumulator.ts';
@@ -53,7 +55,7 @@ test('values are counted alike in any order, and however they are divided', () =
       expect(backwards).toEqual(whole);
       expect(merged.values(0, 1, 'ascending')).toEqual(whole);
     }),
-    { numRuns: 40 },
+    { numRuns: scaled(40) },
   );
 });
 
@@ -74,7 +76,7 @@ test('a value that stands for others differs from them by less than 0.8 %', () =
       const isExact = new Set(values).size <= 1024;
       expect(error).toBeLessThan(isExact ? Number.MIN_VALUE : 0.008);
     }),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   );
 });
 
@@ -117,6 +119,6 @@ test('different values are counted alike however they are divided, and nearly ri
       // Five times the standard error.
       expect(Math.abs(found / count - 1)).toBeLessThanOrEqual(count <= 4096 ? 0 : 0.11);
     }),
-    { numRuns: 40 },
+    { numRuns: scaled(40) },
   );
 });

@@ -2,8 +2,10 @@
  * Compares each encoding with a simple implementation of it, for columns of all types, including
  * nested ones and NULLs.
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { scaled } from '../../../../../test/harness/scale.ts';
 import { assertDefined } from '../../../../base/assert.ts';
 import type { VectorView } from '../../../../engine/api.ts';
 import type { SqlType } from '../../../analyse/types.ts';
@@ -266,7 +268,7 @@ test('a Timestream page has the bytes that JSON.stringify makes of its rows', ()
       );
       expect(textOf(pageOf({ columns, rows }, 'timestream'))).toBe(expected.join(','));
     }),
-    { numRuns: 1000 },
+    { numRuns: scaled(1000) },
   );
 });
 
@@ -285,7 +287,7 @@ test.each(['trino', 'trino-millis'] as const)(
         );
         expect(textOf(pageOf(table, encoding))).toBe(expected.join(','));
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   },
 );
@@ -295,7 +297,7 @@ test('a page of values has the values of its rows', () => {
     fc.property(tables, (table) => {
       expect(decodedValues(pageOf(table, 'values'))).toEqual(table.rows);
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(300) },
   );
 });
 
@@ -324,7 +326,7 @@ test.each(['trino', 'trino-millis'] as const)(
           );
         }
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(300) },
     );
   },
 );

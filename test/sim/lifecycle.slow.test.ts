@@ -2,19 +2,21 @@
  * Checks the lifecycle of records in tiles against a simple model (simulation.ts). The seed is
  * printed, and
  *
- *     TESSERA_TEST_SEED=123 TESSERA_SIM_STEPS=500 npx vitest run test/sim/lifecycle.test.ts
+ *     TESSERA_TEST_SEED=123 TESSERA_SIM_STEPS=500 npx vitest run test/sim/lifecycle.slow.test.ts
  *
  * reproduces one run of that many steps, as far as the engine's threads allow.
  */
+
 import { expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { simulate } from './simulation.ts';
 
 /** With the default seed and length, the run reaches every situation of memory pressure. */
 const STEPS = 200;
 const seed = testSeed + 1;
-const steps = Number(testSetting('TESSERA_SIM_STEPS') ?? STEPS);
+const steps = Number(testSetting('TESSERA_SIM_STEPS') ?? scaled(STEPS));
 
 test(`tables match the model (seed ${seed}, ${steps} steps)`, { timeout: 600_000 }, async () => {
   const lines: string[] = [];

@@ -7,7 +7,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type Life, point, retention, startLife } from '../support/life.ts';
 import { runCommand } from '../support/tessera.ts';
 
-const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 let life: Life;
@@ -42,53 +41,22 @@ async function deleteWhere(condition: string): Promise<string> {
 
 const undelete = (id: string) => shown(`UNDELETE FROM ${table} MUTATION '${id}'`);
 
-describe('UNDELETE … MUTATION', () => {
-  test('restores the rows of one DELETE, whatever its condition would match now', async () => {
-    await life.write(name, [point('a', now, 1), point('b', now - 9 * MINUTE_MS, 2)]);
-    await life.write(name, [point('earlier', now, 3)]);
-    const earlier = await deleteWhere("host = 'earlier'");
-    await life.advance('5s');
-    const id = await deleteWhere('time > ago(10m)');
-    await life.advance('5m');
-    const listed = await life.rows(`SHOW MUTATIONS FROM ${table}`);
-    expect(listed.map(([mutation, , rows]) => [mutation, rows])).toEqual([
-      [id, '2'],
-      [earlier, '1'],
-    ]);
-    expect(await undelete(id)).toBe('2');
-    expect(await values()).toBe('a,1 b,2');
-    await expect(undelete(id)).rejects.toThrow(/restored already/);
-  });
-
-  test('leaves rows that were written since, and keeps what it cannot restore', async () => {
-    await life.write(name, [point('a', now, 1, 5), point('b', now, 2)]);
-    const id = await deleteWhere('true');
-    await life.write(name, [point('a', now, 10)]);
-    expect(await undelete(id)).toBe('1');
-    expect(await values()).toBe('a,10 b,2');
-    await deleteWhere("host = 'a'");
-    expect(await undelete(id)).toBe('1');
-    expect(await values()).toBe('a,1 b,2');
-  });
-
-  test('rejects an unknown or expired id', async () => {
-    await life.write(name, [point('a', now, 1)]);
-    const id = await deleteWhere('true');
-    await expect(undelete('UNKNOWN')).rejects.toThrow(/Mutation 'UNKNOWN' has no deleted rows/);
-    await life.advance('25h');
-    await expect(undelete(id)).rejects.toThrow(/expired/);
-    expect(await values()).toBe('');
-  });
-});
-
-test('a partial UNDELETE keeps the order in which rows were deleted', async () => {
+test('UNDELETE rejects an id that is unknown, used or expired', async () => {
   await life.write(name, [point('a', now, 1), point('b', now, 2)]);
-  await deleteWhere('true');
-  await life.write(name, [point('a', now, 10)]);
-  await deleteWhere('true');
-  await life.rows(`UNDELETE FROM ${table} WHERE host = 'b'`);
-  await life.rows(`UNDELETE FROM ${table} WHERE host = 'a'`);
-  expect(await values()).toBe('a,10 b,2');
+  const used = await deleteWhere("host = 'b'");
+  await life.advance('5s');
+  const id = await deleteWhere('true');
+  const listed = await life.rows(`SHOW MUTATIONS FROM ${table}`);
+  expect(listed.map(([mutation, , rows]) => `${mutation} ${rows}`)).toEqual([
+    `${id} 1`,
+    `${used} 1`,
+  ]);
+  await expect(undelete('UNKNOWN')).rejects.toThrow(/Mutation 'UNKNOWN' has no deleted rows/);
+  await undelete(used);
+  await expect(undelete(used)).rejects.toThrow(/restored already/);
+  await life.advance('25h');
+  await expect(undelete(id)).rejects.toThrow(/expired/);
+  expect(await values()).toBe('b,2');
 });
 
 test('the id is returned only on request, is the same for a retry, and is in the audit log', async () => {

@@ -1,4 +1,7 @@
-/** Tests that every read path reflects DELETE, UNDELETE and UPDATE, on a manual clock. */
+/**
+ * Tests DELETE and UPDATE where the statement model does not reach: errors, retries, the audit log,
+ * and the files and read paths below them.
+ */
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -76,31 +79,6 @@ test('the audit log records who deleted how many rows', () => {
   expect(life.server.log()).toMatch(
     /"operation":"DeleteRecords",.*"address":"127.0.0.1","requestId":"\w+","rows":[1-9]\d*,/,
   );
-});
-
-test('UNDELETE restores rows, but does not overwrite rows written since', async () => {
-  const condition = "host = 'h4' AND measure_value::bigint < 200";
-  const taken = [...left].filter(([, { host, value }]) => host === 'h4' && value < 200);
-  expect(await life.rows(`DELETE FROM life.loads WHERE ${condition}`)).toEqual([
-    [`${taken.length}`],
-  ]);
-  const [[key] = ['']] = taken;
-  await life.write('loads', [point('h4', Number(key.split(' ')[1]), 815)]);
-  left.set(key, { host: 'h4', value: 815 });
-  const undelete = `UNDELETE FROM life.loads WHERE ${condition}`;
-  expect(await life.rows(undelete)).toEqual([[`${taken.length - 1}`]]);
-  await expectLeft();
-  expect(await life.rows(undelete)).toEqual([['0']]);
-});
-
-test('a later write with the key of a deleted row creates a new row', async () => {
-  const [[key, { host }] = ['', { host: '' }]] = left;
-  const timeMs = Number(key.split(' ')[1]);
-  const condition = `host = '${host}' AND time = from_milliseconds(${timeMs})`;
-  expect(await life.rows(`DELETE FROM life.loads WHERE ${condition}`)).toEqual([['1']]);
-  await life.write('loads', [point(host, timeMs, 4711)]);
-  left.set(key, { host, value: 4711 });
-  await expectLeft();
 });
 
 test('an automatic client retry does not resurrect deleted rows', async () => {
@@ -221,24 +199,4 @@ test('a mutation selects rows by a value that looks like generated SQL', async (
   await life.write('quoted', [point(host, now, 1), point('other', now, 2)]);
   expect(await life.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
   expect(await life.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
-});
-
-test('UNDELETE keeps the rows that it does not restore, and takes the newest that matches', async () => {
-  await life.createTable('twice');
-  const now = await life.now();
-  const run = async (verb: string, condition: string) =>
-    Number(await life.rows(`${verb} FROM life.twice WHERE ${condition}`));
-  const values = async () =>
-    (await life.rows('SELECT measure_value::bigint FROM life.twice ORDER BY host')).join();
-  await life.write('twice', [point('a', now, 1), point('b', now, 10)]);
-  await run('DELETE', 'true');
-  await life.write('twice', [point('a', now, 2)]);
-  expect([await run('UNDELETE', 'true'), await values()]).toEqual([1, '2,10']);
-  await run('DELETE', "host = 'a'");
-  const first = 'measure_value::bigint % 2 = 1';
-  expect([await run('UNDELETE', first), await values()]).toEqual([1, '1,10']);
-  await run('DELETE', "host = 'a'");
-  expect([await run('UNDELETE', 'true'), await values()]).toEqual([1, '1,10']);
-  await run('DELETE', "host = 'a'");
-  expect([await run('UNDELETE', `NOT (${first})`), await values()]).toEqual([1, '2,10']);
 });

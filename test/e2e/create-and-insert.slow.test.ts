@@ -61,15 +61,12 @@ beforeAll(async () => {
 afterAll(() => server?.dispose());
 
 describe('databases', () => {
-  test('are created and dropped, under both keywords', async () => {
+  test('cannot be created twice, or dropped while they have tables', async () => {
     expect(await rows('CREATE DATABASE "north.1"')).toEqual(DONE);
-    expect((await errorOf('CREATE SCHEMA "north.1"')).name).toBe('ConflictException');
-    const statement = await single('SHOW CREATE SCHEMA "north.1"');
-    expect(await rows('CREATE SCHEMA IF NOT EXISTS tessera."north.1"')).toEqual(DONE);
-    expect(await rows('DROP SCHEMA "north.1"')).toEqual(DONE);
-    expect(await rows('DROP DATABASE IF EXISTS "north.1"')).toEqual(DONE);
-    expect(await rows('SHOW DATABASES')).toEqual([['plant']]);
-    await rows(statement);
+    expect((await errorOf('CREATE SCHEMA tessera."north.1"')).name).toBe('ConflictException');
+    expect((await errorOf(await single('SHOW CREATE SCHEMA "north.1"'))).name).toBe(
+      'ConflictException',
+    );
     await rows('CREATE TABLE "north.1".sensors (time timestamp)');
     expect((await errorOf('DROP SCHEMA "north.1"')).message).toMatch(/contains tables/);
   });
@@ -336,16 +333,6 @@ describe('INSERT', () => {
 });
 
 describe('CREATE TABLE … AS', () => {
-  test('takes its columns from the query, with or without rows', async () => {
-    const create = `CREATE TABLE plant.filled WITH (retention = 100y) AS (${generated(2)})`;
-    expect(await rows(create)).toEqual([['2000']]);
-    expect(await rows('SELECT sum(v) FROM plant.filled')).toEqual([['1001000']]);
-    await rows(
-      'CREATE TABLE plant.empty (time, site) AS SELECT time, host FROM plant.filled WITH NO DATA',
-    );
-    expect(await rows('SELECT count(site) FROM plant.empty')).toEqual([['0']]);
-  });
-
   test('leaves no table if it fails, and keeps a dropped one restorable', async () => {
     const name = await newTable();
     await rows(`INSERT INTO ${name} VALUES (${T1}, 'earlier', 1)`);

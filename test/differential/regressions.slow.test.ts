@@ -4,7 +4,9 @@ import { FAST_PATHS } from '../../src/base/fast-paths.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf, HOUR_MS } from './dataset.ts';
+import { Evaluator } from './evaluator/evaluate.ts';
 import { LAYOUTS, loadLayouts } from './layouts.ts';
+import { difference, type Result } from './results.ts';
 
 const dataset = datasetOf(0);
 const LAG = 'lag(counter) OVER (PARTITION BY host, region, measure_name ORDER BY time)';
@@ -35,6 +37,20 @@ test.each([
   'SELECT time, r FROM (SELECT *, row_number() OVER (PARTITION BY host ORDER BY time DESC) AS r FROM $table WHERE n + counter >= 1 AND n + counter < 500) WHERE r <= 3',
   'SELECT count(*) FROM $table GROUP BY GROUPING SETS ((), ())',
 ])('%s', expectSameEverywhere);
+
+test.each([
+  'SELECT n FROM w a WHERE EXISTS (SELECT 1 FROM w b WHERE b.host = a.host AND b.time < a.time AND b.s <> a.s)',
+  'SELECT n FROM w a WHERE NOT EXISTS (SELECT 1 FROM w b WHERE b.host = a.host AND b.time < a.time AND b.s <> a.s)',
+  'SELECT n, EXISTS (SELECT 1 FROM w b WHERE b.host = a.host AND a.n <> b.n) FROM w a',
+  'SELECT histogram(odd) FROM w',
+  'SELECT approx_distinct(odd), approx_distinct(-odd) FROM w WHERE is_nan(odd)',
+])('the engine agrees with the evaluator: %s', async (select) => {
+  const sql = `WITH w AS (SELECT * FROM iot.hot WHERE lot % 20 = 1) ${select}`;
+  const expected = new Evaluator(dataset).query(sql, dataset.endMs) as Result;
+  const how = { isOrdered: false, approximate: [] };
+  expect(expected).toHaveProperty('rows.0');
+  expect(difference(expected, await database.query(sql), how)).toBeUndefined();
+});
 
 test('a predicate above lag() follows the clock when the query is repeated', async () => {
   const sql = `SELECT sum(counter - before) FROM (SELECT *, ${LAG} AS before FROM $table) WHERE time > ago(2h)`;

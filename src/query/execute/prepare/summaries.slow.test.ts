@@ -1,8 +1,10 @@
 /** Tests that summaries of objects give the answers of their rows. */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database, withDatabase } from '../../../../test/differential/database.ts';
+import { scaled } from '../../../../test/harness/scale.ts';
 import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
 
 let database: Database;
@@ -153,7 +155,7 @@ test('little of an object is extracted for one statement, with the same answer',
     fc.asyncProperty(statementOf(['bin(time, 1m)', 'bin(time, 7s)'], OF_ROWS), async (sql) => {
       await expectReferenceResult(database, sql, COLD);
     }),
-    { numRuns: 30 },
+    { numRuns: scaled(30) },
   );
 });
 
@@ -165,6 +167,6 @@ test('random statements have the same answers, with late and replaced rows', asy
     fc.asyncProperty(statementOf(BINS, [...SUMS.split(', '), ...CHOSEN]), async (sql) => {
       await expectReferenceResult(database, sql, COLD);
     }),
-    { numRuns: 60 },
+    { numRuns: scaled(60) },
   );
 });

@@ -3,12 +3,14 @@
  *
  *     TESSERA_TEST_SEED=123 TESSERA_CELL_STEPS=100 npx vitest run test/sim/cell
  */
+
 import { expect, test } from 'vitest';
 import { testSetting } from '../../harness/environment.ts';
+import { scaled } from '../../harness/scale.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
 
-const steps = Number(testSetting('TESSERA_CELL_STEPS') ?? 40);
+const steps = Number(testSetting('TESSERA_CELL_STEPS') ?? scaled(40, 20));
 
 test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,

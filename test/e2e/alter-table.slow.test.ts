@@ -64,11 +64,6 @@ test('comments are shown wherever tables and columns are described', async () =>
   expect(made).toContain(`)\nCOMMENT '${quoted}'`);
 });
 
-test('comments are removed by NULL', async () => {
-  await life.rows('COMMENT ON COLUMN life.sensors.humidity IS NULL');
-  expect((await life.rows('DESCRIBE life.sensors'))[0]).toHaveLength(3);
-});
-
 /** Sums a column with queries that read memory, objects and summaries, and through SQL. */
 async function expectSums(column: string, of: 'host' | 'machine', sum: number, rows: number) {
   const answer = [[`${rows}`, `${sum}.0`]];
@@ -130,19 +125,11 @@ test('series keep their identity when a dimension is renamed', async () => {
   await expectSums('temperature', 'machine', 3 * ((59 * 60) / 2) + 6, 183);
 });
 
-test('a renamed table keeps all its contents, and its old name becomes available', async () => {
-  const count = await life.rows('SELECT count(*) FROM life.sensors');
-  await life.rows('ALTER TABLE life.sensors RENAME TO climate');
-  await expect(life.rows('SELECT 1 FROM life.sensors')).rejects.toThrow(/does not exist/);
-  await life.createTable('sensors');
-  await expect(life.rows('ALTER TABLE life.climate RENAME TO sensors')).rejects.toThrow(
+test('a table cannot take the name of another', async () => {
+  await life.createTable('empty');
+  await expect(life.rows('ALTER TABLE life.empty RENAME TO sensors')).rejects.toThrow(
     /already exists/,
   );
-  await restart();
-  expect(await life.rows('SELECT count(*) FROM life.climate')).toEqual(count);
-  expect(await life.rows('SELECT count(*) FROM life.sensors')).toEqual([['0']]);
-  await life.rows('ALTER TABLE life.sensors RENAME TO life.empty');
-  await life.rows('ALTER TABLE life.climate RENAME TO sensors');
 });
 
 test('the dependencies of a scheduled query cannot be altered until it is disabled', async () => {

@@ -1,0 +1,38 @@
+/**
+ * Runs generated queries on every layout of every kind of dataset, and compares their results with
+ * those of the reference mode and the evaluator. With TESSERA_TRINO_URL, as in a soak, the results
+ * are compared with Trino's as well.
+ */
+import { expect, test } from 'vitest';
+import { FAST_PATHS } from '../../src/base/fast-paths.ts';
+import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
+import { testSeed } from '../support/test-seed.ts';
+import { runCampaign } from './campaign.ts';
+import { DATASET_KINDS } from './dataset.ts';
+import { expectNoDifference } from './expectations.ts';
+
+/** The queries for each dataset. */
+const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(160, 40));
+const timeout = DATASET_KINDS * (120_000 + queries * 4000);
+const trinoUrl = testSetting('TESSERA_TRINO_URL');
+
+test('every path returns the expected result, and every fast path is taken', {
+  timeout,
+}, async () => {
+  const taken = new Set<string>();
+  for (let kind = 0; kind < DATASET_KINDS; kind++) {
+    const report = await runCampaign({ seed: testSeed * DATASET_KINDS + kind, queries });
+    expectNoDifference(report);
+    for (const path of report.fastPaths.keys()) taken.add(path);
+  }
+  // Other seeds may miss a path by chance. Lookup tables are in table-kinds.slow.test.ts.
+  if (testSeed === 1)
+    expect(FAST_PATHS.filter((path) => !taken.has(path))).toEqual(['join_pruning']);
+});
+
+if (trinoUrl !== undefined) {
+  test('queries return what Trino returns', { timeout }, async () => {
+    expectNoDifference(await runCampaign({ seed: testSeed, queries, trinoUrl }));
+  });
+}

@@ -1,0 +1,12 @@
+/**
+ * Scales randomized tests by their iterations. TESSERA_TEST_SCALE is the share of the full counts
+ * that a run has time for: `.ci/run` lowers it, and everything else uses the full counts.
+ */
+import { testSetting } from './environment.ts';
+
+export const testScale = Number(testSetting('TESSERA_TEST_SCALE') ?? 1);
+
+/** Returns this run's share of a count, but no less than a test needs to be meaningful. */
+export function scaled(full: number, least = 1): number {
+  return Math.max(Math.min(least, full), Math.ceil(full * testScale));
+}
