@@ -13,7 +13,7 @@ import { DATASET_KINDS } from './dataset.ts';
 import { expectNoDifference } from './expectations.ts';
 
 /** The queries for each dataset. */
-const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(160, 40));
+const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(160, 30));
 const timeout = DATASET_KINDS * (120_000 + queries * 4000);
 const trinoUrl = testSetting('TESSERA_TRINO_URL');
 

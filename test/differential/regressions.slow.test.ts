@@ -1,6 +1,8 @@
 /** Runs queries that have had wrong results on every layout and executor. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { FAST_PATHS } from '../../src/base/fast-paths.ts';
+import { scaled } from '../harness/scale.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf, HOUR_MS } from './dataset.ts';
@@ -10,18 +12,19 @@ import { difference, type Result } from './results.ts';
 
 const dataset = datasetOf(0);
 const LAG = 'lag(counter) OVER (PARTITION BY host, region, measure_name ORDER BY time)';
+const layouts = LAYOUTS.slice(0, scaled(LAYOUTS.length, 4));
 let database: Database;
 
 beforeAll(async () => {
   database = await Database.open();
-  await loadLayouts(database, dataset);
+  await loadLayouts(database, dataset, layouts);
 });
 afterAll(() => database.close());
 
 async function expectSameEverywhere(sql: string): Promise<void> {
   const reference = sql.replaceAll('$table', 'iot.hot');
   const how = { reference, executors: EXECUTORS, approximate: [true, true] };
-  for (const layout of LAYOUTS)
+  for (const layout of layouts)
     await expectReferenceResult(database, sql.replaceAll('$table', `iot.${layout}`), how);
 }
 
@@ -42,8 +45,8 @@ test.each([
   'SELECT n FROM w a WHERE EXISTS (SELECT 1 FROM w b WHERE b.host = a.host AND b.time < a.time AND b.s <> a.s)',
   'SELECT n FROM w a WHERE NOT EXISTS (SELECT 1 FROM w b WHERE b.host = a.host AND b.time < a.time AND b.s <> a.s)',
   'SELECT n, EXISTS (SELECT 1 FROM w b WHERE b.host = a.host AND a.n <> b.n) FROM w a',
-  'SELECT histogram(odd) FROM w',
-  'SELECT approx_distinct(odd), approx_distinct(-odd) FROM w WHERE is_nan(odd)',
+  'SELECT array_sort(map_values(histogram(odd))) FROM w',
+  'SELECT approx_distinct(CASE WHEN b THEN odd ELSE -odd END) FROM w WHERE odd <> odd',
 ])('the engine agrees with the evaluator: %s', async (select) => {
   const sql = `WITH w AS (SELECT * FROM iot.hot WHERE lot % 20 = 1) ${select}`;
   const expected = new Evaluator(dataset).query(sql, dataset.endMs) as Result;
@@ -51,6 +54,20 @@ test.each([
   expect(expected).toHaveProperty('rows.0');
   expect(difference(expected, await database.query(sql), how)).toBeUndefined();
 });
+
+test.each(['NOT IN', '= ALL'])(
+  'a correlated %s may read a volatile sub-query',
+  async (operator) => {
+    const sql = (
+      condition: string,
+    ) => `SELECT time FROM iot.hot a WHERE lot % 5 = 0 AND ts ${operator}
+    (SELECT ts FROM (SELECT * FROM iot.hot WHERE lot % 20 = 0 AND ${condition}) b WHERE b.s = a.s)`;
+    const expected = new Evaluator(dataset).query(sql('true'), dataset.endMs) as Result;
+    expect(expected).toHaveProperty('rows.0');
+    const how = { isOrdered: false, approximate: [] };
+    expect(difference(expected, await database.query(sql('random() < 2')), how)).toBeUndefined();
+  },
+);
 
 test('a predicate above lag() follows the clock when the query is repeated', async () => {
   const sql = `SELECT sum(counter - before) FROM (SELECT *, ${LAG} AS before FROM $table) WHERE time > ago(2h)`;

@@ -179,7 +179,7 @@ describe('a large result', () => {
   test.each(['arrow', 'parquet'])('in %s breaks the connection if it fails', async (format) => {
     const { status, body, isComplete } = await fetchResult(server, FAILS_LATE, format);
     expect([status, isComplete]).toEqual([200, false]);
-    expect(String(body.subarray(-1000))).toContain('The query failed');
+    expect(String(body.subarray(-1000))).toContain('Division by zero');
   });
 
   test.each(['policy', 'access key'] as const)('stops when the %s is deleted', async (what) => {
@@ -232,7 +232,7 @@ describe('tessera export', () => {
     expect(stderr).toContain('30,000 rows');
     expect(rowsIn(readFileSync(join(to, '0001.arrows')))).toBe(30_000);
     const failed = await exported(FAILS_LATE, 'arrow');
-    expect([failed.code, failed.stderr]).toEqual([1, expect.stringContaining('The query failed')]);
+    expect([failed.code, failed.stderr]).toEqual([1, expect.stringContaining('Division by zero')]);
   });
 
   test('downloads Parquet, but stores arrays as strings', async () => {

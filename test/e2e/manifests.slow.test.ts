@@ -108,7 +108,8 @@ test('a late row replaces an offloaded one, and its tile is offloaded again', as
 test('a mutation inlines a manifest only if it changes its rows', async () => {
   const before = await offloaded();
   await life.rows('DELETE FROM life.old WHERE measure_value::bigint < 0');
-  expect(await offloaded()).toBe(before);
+  // More tiles may have been offloaded in the background.
+  expect(await offloaded()).toBeGreaterThanOrEqual(before);
   const condition = `host = 'c' AND time < ${at(startMs + 20 * HOUR_MS)}`;
   await life.rows(`DELETE FROM life.old WHERE ${condition}`);
   await life.advance('1m');

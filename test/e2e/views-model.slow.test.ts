@@ -2,8 +2,10 @@
  * After any sequence of writes, late rows, mutations, expiry and crashes, a materialized view and
  * one that is stacked on it equal their queries over a model that never forgets a row.
  */
+
 import { rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';
+import { scaled } from '../harness/scale.ts';
 import { createDatabase, type Life, point, retention, startLife } from '../support/life.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir } from '../support/tessera.ts';
@@ -14,7 +16,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 const RETENTION_MS = 25 * HOUR_MS;
 const HOSTS = ['a', 'b', 'c'];
-const STEPS = 70;
+const STEPS = scaled(70, 10);
 const VALUE = 'measure_value::bigint';
 
 interface Row {

@@ -106,7 +106,9 @@ test('databases and tables are created by name, only once', async () => {
     stdout: 'there is already a table line.one in database mill\n',
   });
   expect((await run(['query', 'SHOW TABLES FROM mill'])).stdout).toBe('Table\nline.one\n');
-  expect(await run(['create', 'm'])).toMatchObject({ code: 1, stdout: '' });
+  expect(await run(['create', 'm'])).toMatchObject({ code: 0, stdout: 'created database m\n' });
+  expect(await run(['create', 'a b'])).toMatchObject({ code: 1, stdout: '' });
+  await run(['query', 'DROP SCHEMA m']);
 });
 
 test.each([

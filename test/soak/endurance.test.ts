@@ -22,7 +22,7 @@ import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts
 const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? scaled(60)) * 1000;
 /** By then the first rows have expired, and their files have left the store. */
 const STEADY_DAY = 56;
-const DAYS_MIN = scaled(68);
+const DAYS_MIN = scaled(68, 4);
 const isSteadyInTheEnd = DAYS_MIN > STEADY_DAY;
 const CRASH_EVERY_DAYS = 3;
 

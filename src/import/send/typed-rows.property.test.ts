@@ -18,7 +18,7 @@ test('a short decimal has the value of its text, and is no number with a decimal
     expect([value, readNumber(text, ',')]).toEqual([Number(text), undefined]);
   });
   fc.assert(property, { numRuns: scaled(5000) });
-  expect(found).toBeGreaterThan(100);
+  expect(found).toBeGreaterThan(scaled(100));
 });
 
 test('typed rows are sent like their cells', () => {

@@ -12,6 +12,7 @@ import {
 import { analysisError } from './errors.ts';
 import { operatorMismatchText } from './functions/operators.ts';
 import { instantOf } from './instants.ts';
+import { isCorrelated } from './outer-columns.ts';
 import type { Column, Comparison, Expression, Subquery } from './typed.ts';
 import { BOOLEAN, hasTrait, rowOf, type SqlType, TIMESTAMP } from './types.ts';
 
@@ -64,6 +65,7 @@ export function quantifiedQuery(node: Quantified, value: Expression, env: Enviro
     quantifier,
     value: coerce(instantOf(value), compared),
     query: coercedQuery(single, compared, env),
+    isCorrelated: isCorrelated(analysed.relation, subqueryScope(env)),
   };
 }
 

@@ -134,6 +134,7 @@ export type Expression = {
       readonly quantifier: 'all' | 'any';
       readonly value: Expression;
       readonly query: Subquery;
+      readonly isCorrelated: boolean;
     }
 );
 

@@ -305,7 +305,7 @@ interface QuantifiedTexts {
  * of the query's rows. In a correlated sub-query DuckDB would read a CTE once per value.
  */
 function quantifiedText(
-  { operator, quantifier, query }: ExpressionOf<'quantified'>,
+  { operator, quantifier, query, isCorrelated }: ExpressionOf<'quantified'>,
   { value, query: text }: QuantifiedTexts,
   { newName, constants, fastPaths }: ExpressionContext,
 ): string {
@@ -322,7 +322,16 @@ function quantifiedText(
     const list = `(SELECT list(${name}) FROM (${right}) AS t0)`;
     return `list_transform([{'v': ${value}, 'l': ${list}}], lambda ${both}: ${outcome})[1]`;
   };
-  if (type.kind !== 'double' && type.kind !== 'array' && type.kind !== 'row') return native(text);
+  // If a correlated sub-query has a volatile function, as every streamed scan does, DuckDB takes
+  // the NULLs of all its evaluations into account. So only a decisive result is taken from it.
+  const withOwnNulls = (compared: string): string => {
+    if (!isCorrelated) return compared;
+    const kinds = rows(`sign(count(*)) + sign(count(*) - count(${name}))`);
+    const without = `WHEN 0 THEN ${!isAny} WHEN 1 THEN CASE WHEN ${value} IS NOT NULL THEN ${!isAny} END`;
+    return `(CASE WHEN ${compared} IS ${isAny} THEN ${isAny} ELSE CASE (${kinds}) ${without} END END)`;
+  };
+  if (type.kind !== 'double' && type.kind !== 'array' && type.kind !== 'row')
+    return withOwnNulls(native(text));
   if (!fastPaths.allows('subquery_comparison')) return paired(rows(`DISTINCT ${name}`));
   fastPaths.recordUse('subquery_comparison');
   if (type.kind === 'double') {
@@ -331,7 +340,9 @@ function quantifiedText(
       // compared, and a NaN among the rows becomes a value that matches nothing. It has to remain a
       // row, because `NULL IN (…)` is false only if there is none.
       const key = `CASE WHEN isnan(${name}) THEN ${NEGATIVE_ZERO_BITS} ELSE ${bitsOf(name)} END`;
-      return `(${bitsOf(value)} ${operator} ${quantifier.toUpperCase()} (${rows(key)}))`;
+      return withOwnNulls(
+        `(${bitsOf(value)} ${operator} ${quantifier.toUpperCase()} (${rows(key)}))`,
+      );
     }
     const extremes = `unnest([min(${name}), max(${name})]) AS ${name}`;
     return paired(rows(extremes, `GROUP BY isnan(${name})`));

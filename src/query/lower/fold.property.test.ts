@@ -90,5 +90,5 @@ test('a folded value is the executed one', async () => {
     }),
     { numRuns: scaled(300) },
   );
-  expect(folds).toBeGreaterThan(50);
+  expect(folds).toBeGreaterThan(scaled(50));
 });

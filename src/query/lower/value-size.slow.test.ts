@@ -85,7 +85,7 @@ describe('many values at once', () => {
     "transform(sequence(1, 10000), x -> rpad('a', 1040000 + x, 'a'))",
     'transform(sequence(1, 10000), x -> sequence(1, 10000))',
     `transform(sequence(1, 10000), x -> ARRAY[${LONG}, CAST(x AS varchar)])`,
-    `(SELECT max(a || 'x') FROM (SELECT ${LONG} AS a) CROSS JOIN UNNEST(sequence(1, 10000)) AS t (x))`,
+    `(SELECT max(a || CAST(x AS varchar)) FROM (SELECT ${LONG} AS a) CROSS JOIN UNNEST(sequence(1, 10000)) AS t (x))`,
   ])('%s asks for the memory of all of them', async (expression) => {
     leftBytes = 64 * 1024 * 1024;
     try {

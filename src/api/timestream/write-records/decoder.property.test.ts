@@ -53,7 +53,7 @@ describe('WriteRecordsDecoder', () => {
       }),
       { numRuns: scaled(3000) },
     );
-    expect(taken).toBeGreaterThan(500);
+    expect(taken).toBeGreaterThan(scaled(500));
   });
 
   test('reads the requests of SDKs fast', () => {
