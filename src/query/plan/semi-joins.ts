@@ -39,7 +39,16 @@ export function joinedKernel(relation: Relation, context: PlanContext): JoinedKe
 
 function joinOf(condition: Expression, input: KernelInput, context: PlanContext) {
   if (condition.kind !== 'quantified') return undefined;
-  const { kind: _kind, type: _type, operator, quantifier, value, query, ...rest } = condition;
+  const {
+    kind: _kind,
+    type: _type,
+    operator,
+    quantifier,
+    value,
+    query,
+    isCorrelated: _correlated,
+    ...rest
+  } = condition;
   noOtherFields(rest);
   const column = input.sourceOf(value);
   if (operator !== '=' || quantifier !== 'any' || column?.type.kind !== 'varchar') return undefined;
