@@ -108,6 +108,6 @@ describe('readShortDouble()', () => {
       }),
       { numRuns: scaled(1000) },
     );
-    expect(read).toBeGreaterThan(100);
+    expect(read).toBeGreaterThan(scaled(100));
   });
 });

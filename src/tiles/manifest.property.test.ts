@@ -81,7 +81,7 @@ describe('an index with manifests', () => {
         }
       }),
     );
-    expect(refusals).toBeGreaterThan(50);
+    expect(refusals).toBeGreaterThan(scaled(50));
   });
 
   test('finds either a resident tile or a manifest for each point', () => {

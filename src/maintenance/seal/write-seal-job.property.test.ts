@@ -70,7 +70,7 @@ test('keeps, amends, rejects and displaces the right rows, and writes them in or
       }
     },
   );
-  await fc.assert(property, { numRuns: scaled(20) });
+  await fc.assert(property, { numRuns: scaled(20, 5) });
   expect(seen.rejected).toBeGreaterThan(0);
   expect(seen.displaced).toBeGreaterThan(0);
   expect(await bench.stagingFiles()).toEqual([]);

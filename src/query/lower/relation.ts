@@ -135,7 +135,10 @@ export class RelationLowering {
       case 'filter': {
         this.#parsed.noteCondition(relation.condition);
         const input = this.#fresh(this.#select(relation.input), isPlainStar);
-        const { select, texts } = this.#texts(input, conjunctsOf(relation.condition));
+        const { select, texts } = this.#texts(
+          input,
+          conjunctsOf(relation.condition).map(asCondition),
+        );
         return { ...select, where: [...select.where, ...texts] };
       }
       case 'project':
@@ -458,4 +461,10 @@ function elementItems(unnested: {
     name: nameOf(column),
     text: expandsRows ? fieldText(element, at) : element,
   }));
+}
+
+/** A filter treats NULL like false, so a correlated IN needs no sub-query to tell them apart. */
+function asCondition(conjunct: Expression): Expression {
+  const isAny = conjunct.kind === 'quantified' && conjunct.quantifier === 'any';
+  return isAny && conjunct.isCorrelated ? { ...conjunct, isCorrelated: false } : conjunct;
 }
