@@ -13,7 +13,8 @@ import { DATASET_KINDS } from './dataset.ts';
 import { expectNoDifference } from './expectations.ts';
 
 /** The queries for each dataset. */
-const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(160, 30));
+const QUERIES = 160;
+const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(QUERIES, 30));
 const timeout = DATASET_KINDS * (120_000 + queries * 4000);
 const trinoUrl = testSetting('TESSERA_TRINO_URL');
 
@@ -26,9 +27,10 @@ test('every path returns the expected result, and every fast path is taken', {
     expectNoDifference(report);
     for (const path of report.fastPaths.keys()) taken.add(path);
   }
-  // Other seeds may miss a path by chance. Lookup tables are in table-kinds.slow.test.ts.
-  if (testSeed === 1)
-    expect(FAST_PATHS.filter((path) => !taken.has(path))).toEqual(['join_pruning']);
+  const missed = FAST_PATHS.filter((path) => !taken.has(path));
+  // Other seeds and fewer queries miss some rare paths. Lookup tables have a test of their own.
+  if (testSeed === 1 && queries >= QUERIES) expect(missed).toEqual(['join_pruning']);
+  else expect(missed.length, `${missed} are not taken`).toBeLessThan(FAST_PATHS.length / 3);
 });
 
 if (trinoUrl !== undefined) {
