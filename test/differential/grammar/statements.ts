@@ -68,7 +68,8 @@ class Statements {
     return this.#choices.oneOf('query', [
       [14, () => this.#totals(this.#source(depth))],
       [24, () => this.#grouped(this.#source(depth))],
-      [4, () => this.#newestBins(this.#source(depth))],
+      [2, () => this.#newestBins(this.#source(depth))],
+      [2, () => this.#newestCounts()],
       [8, () => this.#rows(this.#source(depth))],
       [2, () => this.#extremeRows()],
       [3 * nested, () => this.#grouped(this.#semiJoined())],
@@ -409,6 +410,15 @@ class Statements {
     const groupBy = keys.map((_, at) => at + 1).join(', ');
     const sql = `SELECT ${list} FROM ${source.from}${this.#where(source, 60)} GROUP BY ${groupBy}`;
     return this.#ordered({ sql, columns, series }, columns[0]?.sql);
+  }
+
+  /** The plainest form of the newest bins. Few of the others can leave any rows unread. */
+  #newestCounts(): Query {
+    const { spanMs } = this.#context.options.dataset;
+    const bin: Term = { sql: this.#context.bin('time', spanMs / 20), type: 'time' };
+    const { list, ...scope } = this.#selectList([bin, { sql: 'count(*)', type: 'int' }], TABLE);
+    const sql = `SELECT ${list} FROM ${this.#table.from} GROUP BY 1`;
+    return this.#ordered({ ...scope, sql }, scope.columns[0]?.sql);
   }
 
   #rows(source: Source): Query {
