@@ -39,7 +39,7 @@ export interface ErasuresOptions {
   readonly catalog: Catalog;
   readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'releaseEntries' | 'isOwned'>;
   readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesOf' | 'beginErasure'>;
-  readonly scheduler: Pick<TileScheduler, 'between' | 'isFailing'>;
+  readonly scheduler: Pick<TileScheduler, 'between' | 'cannotSeal'>;
   readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
   /** The name of this member. */
   readonly member: string;
@@ -164,17 +164,27 @@ export class Erasures {
     if (owned.length === 0) return [];
     const areGone = await memory.releaseEntries();
     const old = new Set(this.#hotTiles().flatMap(generationsOf));
+    const reported = new Set<TableId>();
     const isTruncated = await this.#until(async () => {
       for (const tile of this.#hotTiles()) {
         if (this.#isStopped || !generationsOf(tile).some((each) => old.has(each))) continue;
-        // The scheduler retries such a tile. Meanwhile its rows are only in the WAL, which must stay.
-        if (scheduler.isFailing(tile.id)) continue;
-        await scheduler.between((work) => work.flushHotRows(tile.id));
+        if (!scheduler.cannotSeal(tile.id))
+          await scheduler.between((work) => work.flushHotRows(tile.id));
+        else if (!reported.has(tile.table)) this.#warnOfWait(tile.table, reported);
       }
       await memory.trimLogs();
       return areGone() || !owned.every(isOwned);
     });
     return isTruncated && owned.every(isOwned) ? owned : [];
+  }
+
+  /** The scheduler retries the seal. Until then the rows are only in the WAL, which must stay. */
+  #warnOfWait(id: TableId, reported: Set<TableId>): void {
+    const { catalog, logger } = this.#options;
+    const entry = catalog.tableById(id);
+    const table = entry && `${entry.database}.${entry.name}`;
+    reported.add(id);
+    logger.warn({ table }, 'an erasure waits, because rows of this table cannot be sealed');
   }
 
   /** Returns the newest request that all running members and all shards have carried out. */

@@ -36,4 +36,6 @@ test.each([
   failing.failed(id, given.kind);
   failing.succeeded(OTHER, 'seal');
   expect(write).not.toThrow();
+  // An erasure waits only for a tile whose seal fails.
+  expect(failing.cannotSeal(id)).toBe(given.kind === 'seal');
 });

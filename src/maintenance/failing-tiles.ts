@@ -51,8 +51,9 @@ export class FailingTiles {
     this.#failures.delete(id);
   }
 
-  has(id: TileId): boolean {
-    return this.#failures.has(id);
+  /** Whether the task that has failed last was to seal the tile's hot rows. */
+  cannotSeal(id: TileId): boolean {
+    return this.#failures.get(id)?.isSeal === true;
   }
 
   /** Returns the number of failing tiles of each table, by its full name. */

@@ -160,9 +160,9 @@ export class TileScheduler {
     });
   }
 
-  /** Whether the last task of the tile has failed. It is retried in the background. */
-  isFailing(tile: TileId): boolean {
-    return this.#failing.has(tile);
+  /** Whether the last seal of the tile has failed. It is retried in the background. */
+  cannotSeal(tile: TileId): boolean {
+    return this.#failing.cannotSeal(tile);
   }
 
   /** Retires objects that no tile references. */

@@ -141,6 +141,7 @@ describe('an object', () => {
     expect(await readdir(join(life.server.dataDir, 'magnetic', 'drafts'))).toEqual([]);
     await life.write('other', [point('erased', await life.now(), 1)]);
     await life.rows("DELETE FROM life.other WHERE host = 'erased' PERMANENTLY");
+    await expect.poll(() => life.server.log()).toMatch(/"table":"life.harmed".*an erasure waits/);
     expect((await life.rows(SUM.replace('harmed', 'other')))[0]?.[0]).toBe(String(ROWS + 1));
 
     await writeFile(paths[0]!, harmed);
