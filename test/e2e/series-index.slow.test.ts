@@ -1,5 +1,5 @@
 /** Queries of a fleet read only their series, and return what a scan of all objects returns. */
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Life, startLife } from '../support/life.ts';
 
@@ -93,13 +93,15 @@ describe.each([
 
   if (place !== 'local files') return;
   test('a damaged range is never returned', async () => {
-    const { dataDir } = life.server;
-    const files = await readdir(dataDir, { recursive: true });
-    for (const file of files.filter((name) => /tiles\/.*\.parquet$/.test(name))) {
-      const bytes = await readFile(`${dataDir}/${file}`);
-      await rm(`${dataDir}/${file}`);
+    // Background work has ended after this, but replaced objects may still be deleted.
+    await life.advance('1s');
+    for (const key of await life.objects('tiles/')) {
+      const path = `${life.server.dataDir}/objects/${key}`;
+      const bytes = await readFile(path).catch(() => undefined);
+      if (bytes === undefined) continue;
+      await rm(path, { force: true });
       await writeFile(
-        `${dataDir}/${file}`,
+        path,
         bytes.map((byte, at) => (at % 50 ? byte : byte ^ 1)),
       );
     }
