@@ -116,6 +116,7 @@ export {
   type CatalogRecord,
   COMMIT_PROTOCOL_FORMAT,
   EXPIRY_FORMAT,
+  LOG_AGAIN_FORMAT,
   MUTATIONS_FORMAT,
   RECORDS_FORMAT,
   type RestoredDefinition,

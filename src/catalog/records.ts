@@ -36,10 +36,10 @@ import type {
 } from './view.ts';
 
 /**
- * Incremented for each new record kind, or schemaless row column, that all members of a cluster
- * must support before any of them writes it. Members advertise the format they support.
+ * Incremented for each new record kind, schemaless row column or use of the WAL that all members of
+ * a cluster must support before any of them writes it. Members advertise the format they support.
  */
-export const RECORDS_FORMAT = 10;
+export const RECORDS_FORMAT = 11;
 /** The first format that supports all record kinds written by statements. */
 export const MUTATIONS_FORMAT = 5;
 /** The first format in which members declare read sets and take part in erasures. */
@@ -58,6 +58,8 @@ export const VIEWS_FORMAT = 9;
  * with its merges of tiles that have hot rows, and what record-versions.ts lists.
  */
 export const EXPIRY_FORMAT = 10;
+/** The first format that reads a WAL in which a frozen generation has been logged again. */
+export const LOG_AGAIN_FORMAT = 11;
 
 interface RecordOf<Kind extends string> {
   /** Release 0.4.0 refuses version 2, which has what it must not ignore. */

@@ -3,7 +3,8 @@
  * each table:
  *
  *   every member     waits for its readers of the table, and drops its copies of old objects
- *   a shard's owner  seals all rows that are hot now, and truncates the shard's WAL
+ *   a shard's owner  seals all rows that are hot now, and truncates the shard's WAL. Rows of other
+ *                    tables that cannot be sealed are logged again instead
  *   one member       when all have reported: deletes the table's unreferenced objects, and replaces
  *                    the metadata log by a snapshot, as old records have values of dimensions
  *
@@ -39,7 +40,7 @@ export interface ErasuresOptions {
   readonly catalog: Catalog;
   readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'releaseEntries' | 'isOwned'>;
   readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesOf' | 'beginErasure'>;
-  readonly scheduler: Pick<TileScheduler, 'between' | 'cannotSeal'>;
+  readonly scheduler: Pick<TileScheduler, 'between' | 'cannotSeal' | 'logAgain'>;
   readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
   /** The name of this member. */
   readonly member: string;
@@ -143,7 +144,9 @@ export class Erasures {
     const isDue = (party: ErasureParty): boolean => (reports[party] ?? 0) < requested;
     const areReadersDone = magnetic.watchReaders(table);
     const shards = this.#shards().filter((shard) => isDue(`shard ${shard}`));
-    const by = (await this.#truncateLogs(shards)).map((shard): ErasureParty => `shard ${shard}`);
+    const by = (await this.#truncateLogs(table, shards)).map(
+      (shard): ErasureParty => `shard ${shard}`,
+    );
     if (isDue(`member ${member}`) && (await this.#until(areReadersDone))) {
       // Copies of offloaded objects go too, which costs less than reading every manifest.
       await magnetic.dropCopiesOf(table, storedFiles(catalog.state, [table]).objects);
@@ -154,28 +157,50 @@ export class Erasures {
   }
 
   /** Resolves with the shards whose WAL no longer has any entry from before this call. */
-  async #truncateLogs(shards: readonly ShardId[]): Promise<readonly ShardId[]> {
-    const { catalog, memory, scheduler } = this.#options;
+  async #truncateLogs(table: TableId, shards: readonly ShardId[]): Promise<readonly ShardId[]> {
+    const { catalog, memory } = this.#options;
     const { epochs } = catalog.state;
     const isOwned = (shard: ShardId): boolean =>
       memory.isOwned(shard) &&
       catalog.state.epochs.get(`shard ${shard}`) === epochs.get(`shard ${shard}`);
     const owned = shards.filter(isOwned);
     if (owned.length === 0) return [];
+    const isLost = (): boolean => !owned.every(isOwned);
+    // The table's own rows are sealed first. A copy of them could have values of an erased column.
+    const sealOwn = this.#releaser(table);
+    if (!(await this.#until(async () => (await sealOwn()) || isLost()))) return [];
     const areGone = await memory.releaseEntries();
-    const old = new Set(this.#hotTiles().flatMap(generationsOf));
-    const reported = new Set<TableId>();
+    const releaseAll = this.#releaser();
     const isTruncated = await this.#until(async () => {
-      for (const tile of this.#hotTiles()) {
-        if (this.#isStopped || !generationsOf(tile).some((each) => old.has(each))) continue;
+      await releaseAll();
+      await memory.trimLogs();
+      return areGone() || isLost();
+    });
+    return isTruncated && !isLost() ? owned : [];
+  }
+
+  /**
+   * Returns a function that frees the WAL entries of the rows that are hot now, and resolves with
+   * whether none are left. With `only`, it is limited to that table, and to sealing.
+   */
+  #releaser(only?: TableId): () => Promise<boolean> {
+    const { scheduler } = this.#options;
+    const chosen = this.#hotTiles().filter(({ table }) => only === undefined || table === only);
+    const old = new Set(chosen.flatMap(generationsOf));
+    const left = () =>
+      this.#hotTiles().filter((tile) => generationsOf(tile).some((each) => old.has(each)));
+    const reported = new Set<TableId>();
+    return async () => {
+      for (const tile of left()) {
+        if (this.#isStopped) break;
         if (!scheduler.cannotSeal(tile.id))
           await scheduler.between((work) => work.flushHotRows(tile.id));
+        else if (only === undefined && (await scheduler.logAgain(tile.id)))
+          for (const generation of generationsOf(tile)) old.delete(generation);
         else if (!reported.has(tile.table)) this.#warnOfWait(tile.table, reported);
       }
-      await memory.trimLogs();
-      return areGone() || !owned.every(isOwned);
-    });
-    return isTruncated && owned.every(isOwned) ? owned : [];
+      return left().length === 0;
+    };
   }
 
   /** The scheduler retries the seal. Until then the rows are only in the WAL, which must stay. */

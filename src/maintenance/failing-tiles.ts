@@ -3,9 +3,10 @@
  * to merge is damaged. A tile counts as failing from its first failure until a task of it succeeds,
  * or none is due any more.
  *
- * Rows that cannot be sealed stay in the memory store. So that they cannot fill it for all tables,
- * such a tile gets no more rows once memory is short. That applies only if other tiles have been
- * sealed since: when the object store is unavailable, all tiles may use all memory.
+ * Rows that cannot be sealed stay in the memory store and in the WAL, which all tables share. Their
+ * tile is *stuck* if other tiles have been sealed since. It then gets no more rows once memory is
+ * short, and its rows are logged again when they keep too much of the WAL from being truncated.
+ * While the object store is unavailable, no tile is stuck, and all may use all memory.
  */
 import type { TableId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -56,6 +57,11 @@ export class FailingTiles {
     return this.#failures.get(id)?.isSeal === true;
   }
 
+  isStuck(id: TileId): boolean {
+    const failure = this.#failures.get(id);
+    return failure?.isSeal === true && failure.sealsBefore < this.#seals;
+  }
+
   /** Returns the number of failing tiles of each table, by its full name. */
   byTable(): ReadonlyMap<string, number> {
     const counts = new Map<string, number>();
@@ -69,9 +75,7 @@ export class FailingTiles {
   /** Throws ThrottlingException if the tile must not get more rows. */
   checkWrite(tile: { readonly id: TileId; readonly table: TableId }): void {
     const { memory, settings } = this.#options;
-    const failure = this.#failures.get(tile.id);
-    if (!failure?.isSeal || failure.sealsBefore === this.#seals) return;
-    if (!memory.isFull(settings.pressureBegin)) return;
+    if (!this.isStuck(tile.id) || !memory.isFull(settings.pressureBegin)) return;
     throw new ServiceError(
       'ThrottlingException',
       `Rows of ${this.#nameOf(tile.table)} in this time range cannot be moved to the magnetic ` +

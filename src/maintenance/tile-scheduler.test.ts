@@ -8,6 +8,7 @@ import type { ShardId } from '../base/brand.ts';
 import { systemTimers } from '../host/timers.ts';
 import type { RejectedReports } from '../magnetic/api.ts';
 import { generationsOf, TileIndex } from '../tiles/api.ts';
+import type { SealJob } from './seal-protocol.ts';
 import { TileScheduler } from './tile-scheduler.ts';
 import { type TileSettings, tileSettings } from './tile-settings.ts';
 
@@ -19,7 +20,7 @@ async function newWorld(settings: Partial<TileSettings> = {}) {
   const world = await newIngest();
   const { catalog, clock, post } = world;
   const [registry, isOwned] = [new Registry(), vi.fn(() => true)];
-  const seal = vi.fn(async () => ({
+  const seal = vi.fn(async (_: SealJob) => ({
     written: [],
     displaced: [],
     replaced: [],
@@ -155,4 +156,29 @@ test('a failed seal is repeated, and does not hold up other tables', async () =>
   expect(hotRows('first') + hotRows('second')).toBe(1);
   await scheduler.settle();
   expect(hotRows('first') + hotRows('second')).toBe(0);
+});
+
+test('rows that cannot be sealed are logged again, unless no rows can be sealed', async () => {
+  const { memory, catalog, clock, scheduler, settings, seal, write, hotRows } = await newWorld();
+  await write('stuck', 100);
+  const stuck = catalog.own.table({ database: 'iot', table: 'stuck' }).id;
+  const firstEntries = () =>
+    catalog.state.tiles
+      .within(stuck)
+      .flatMap(generationsOf)
+      .flatMap((generation) => memory.usageOf(generation)?.firstEntry ?? []);
+  settings.logBytesMax = memory.loggedBytes(0 as ShardId);
+  const succeed = seal.getMockImplementation()!;
+  seal.mockImplementation((job) =>
+    job.generations[0]?.table === stuck ? Promise.reject(new Error('damaged')) : succeed(job),
+  );
+  await write('busy', 1);
+  await scheduler.settle();
+  expect(firstEntries()).toEqual([0]);
+
+  await write('short', 1, 1);
+  clock.advance(2 * HOUR_MS);
+  for (let retries = 0; retries < 2; retries++) await scheduler.settle();
+  expect(firstEntries()).toEqual([3]);
+  expect([hotRows('stuck'), hotRows('short')]).toEqual([100, 0]);
 });

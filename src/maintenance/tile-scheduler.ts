@@ -16,7 +16,7 @@ import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import { RunFailure } from '../scan/api.ts';
-import type { TileObject } from '../tiles/api.ts';
+import { generationsOf, type TileObject } from '../tiles/api.ts';
 import { DueTiles } from './due-tiles.ts';
 import { ExpiryClock, type ExpiryClockOptions } from './expiry-clock.ts';
 import { FailingTiles } from './failing-tiles.ts';
@@ -32,6 +32,8 @@ export interface TileSchedulerOptions
   readonly registry?: Registry;
   /** Shared with ingest, which asks it before a write. */
   readonly failing?: FailingTiles;
+  /** Whether all members can read a WAL whose rows have been logged again; they can by default. */
+  readonly mayLogAgain?: () => boolean;
   /** Resolves with a time that is known to have passed, for a process that has not kept its own. */
   readonly lastKnownMs?: () => Promise<number | undefined>;
 }
@@ -165,6 +167,11 @@ export class TileScheduler {
     return this.#failing.cannotSeal(tile);
   }
 
+  /** Makes the tile's hot rows independent of the WAL's current entries. Resolves with success. */
+  logAgain(tile: TileId): Promise<boolean> {
+    return this.between(() => this.#logAgain(tile));
+  }
+
   /** Retires objects that no tile references. */
   retire(objects: readonly TileObject[]): void {
     this.#work.objects.retire(objects);
@@ -243,6 +250,28 @@ export class TileScheduler {
       const entry = before && catalog.tableById(before.table);
       const table = entry && `${entry.database}.${entry.name}`;
       logger.error({ err: error, table, tile, kind }, 'tile work failed; retrying later');
+      if (this.#failing.isStuck(tile) && this.#keepsLongLog(tile)) await this.#logAgain(tile);
+    }
+  }
+
+  #keepsLongLog(id: TileId): boolean {
+    const { catalog, memory, settings } = this.#options;
+    const tile = catalog.state.tiles.tile(id);
+    return (tile === undefined ? [] : generationsOf(tile)).some(
+      (generation) => (memory.usageOf(generation)?.logBytes ?? 0) > settings.logBytesMax,
+    );
+  }
+
+  async #logAgain(tile: TileId): Promise<boolean> {
+    const { logger, mayLogAgain } = this.#options;
+    if (mayLogAgain?.() === false) return false;
+    try {
+      await this.#work.logAgain(tile);
+      logger.info({ tile }, 'rows that cannot be sealed have been logged again');
+      return true;
+    } catch (err) {
+      logger.warn({ err, tile }, 'rows that cannot be sealed could not be logged again');
+      return false;
     }
   }
 }

@@ -124,6 +124,13 @@ export class TileWork {
     await this.seal(id, { roll: cutTimeOf(catalog.state.tiles.tile(id), memory) !== undefined });
   }
 
+  /** Moves a tile's hot rows to the end of the WAL, and truncates it. For rows that cannot be sealed. */
+  async logAgain(id: TileId): Promise<void> {
+    const { memory } = this.#options;
+    for (const generation of await this.#freeze(id, false)) await memory.logAgain(generation);
+    await memory.trimLogs();
+  }
+
   /** Writes a tile's hot rows as objects. */
   async seal(id: TileId, options: SealOptions = {}): Promise<void> {
     let drained = await this.#freeze(id, options.roll ?? false);

@@ -359,6 +359,11 @@ export interface MemoryStore {
   readonly blocks: SharedBlocks;
   /** Frees the generation's memory as soon as no snapshot sees it any more. */
   drop(generation: GenerationId): void;
+  /**
+   * Appends the rows of a frozen and drained generation to its WAL once more, so that it no longer
+   * needs the earlier entries. Only one call for a generation may run at a time.
+   */
+  logAgain(generation: GenerationId): Promise<void>;
   /** Truncates the WALs of locally owned shards up to the oldest entry that a generation needs. */
   trimLogs(): Promise<void>;
   /**

@@ -281,6 +281,11 @@ class HotTiles implements MemoryStore {
     writer.forgetInFlight();
   }
 
+  async logAgain(generation: GenerationId): Promise<void> {
+    const open = this.#generations.get(generation);
+    await open?.shard.logAgain(open.writer);
+  }
+
   async trimLogs(): Promise<void> {
     for (const shard of this.#shards.values()) await shard.trim();
   }

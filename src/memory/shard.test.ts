@@ -4,11 +4,13 @@ import { ContestedLogs } from '../../test/support/contested-logs.ts';
 import {
   ALL_TIME,
   batchOf,
+  type CellValue,
   columnTypes,
   HandLog,
   type ModelRow,
   nextTurn,
   readRows,
+  rowText,
   SHARD,
   seriesNamed,
   TABLE,
@@ -337,5 +339,83 @@ describe('shards of one store', () => {
     store.drop(OTHER);
     await store.trimLogs();
     expect([log.first, otherLog.first]).toEqual([0, 2]);
+  });
+});
+
+describe('a generation that is logged again', () => {
+  /** Rows of all types, one of them replaced, and enough text for a copy of several entries. */
+  async function loggedAgain() {
+    const logs = new InMemoryLogs();
+    const log = await openLog(logs, 'a');
+    const owner = newStore();
+    await owner.own(SHARD, log);
+    const cells = (at: number) =>
+      new Map<number, CellValue>([
+        [5, BigInt(-at)],
+        [6, String(at).repeat(100_000)],
+        [7, at % 2 === 0],
+      ]);
+    for (let at = 0; at < 6; at++)
+      await write(owner, [row('a', at), { ...row('bb', at), cells: cells(at) }]);
+    await write(owner, [row('a', 2, 5)]);
+    const copyStart = log.next;
+    await owner.freeze(TILE);
+    await owner.logAgain(TILE);
+    expect(log.next - copyStart).toBeGreaterThan(1);
+    return { logs, log, owner, copyStart };
+  }
+
+  function rowsOf(store: MemoryStore): string[] {
+    const snapshot = store.snapshot(TILE, ALL_TIME);
+    const rows = readRows(store.slabs, snapshot.descriptor).map(rowText).sort();
+    snapshot.release();
+    return rows;
+  }
+
+  async function recovered(logs: FollowedLogs): Promise<MemoryStore> {
+    const next = newStore();
+    await next.freeze(TILE);
+    await next.own(SHARD, await openLog(logs, 'b'));
+    return next;
+  }
+
+  it('needs none of its earlier entries', async () => {
+    const { log, owner, copyStart } = await loggedAgain();
+    await owner.trimLogs();
+    expect(log.first).toBe(copyStart);
+    expect(owner.usageOf(TILE)).toMatchObject({ rows: 12, logBytes: 0 });
+  });
+
+  it.each([0, 1, 3, 6, 7])('is recovered after %i entries have been truncated', async (upTo) => {
+    const { logs, log, owner } = await loggedAgain();
+    await log.trim(upTo as LogIndex);
+    expect(rowsOf(await recovered(logs))).toEqual(rowsOf(owner));
+  });
+
+  it('gets no rows of other series on a member that has missed a change of owner', async () => {
+    const logs = new InMemoryLogs();
+    const [first, second] = [newStore(), newStore()];
+    await first.own(SHARD, await openLog(logs, 'a'));
+    await write(first, [row('a', 1)]);
+    await first.disown(SHARD);
+    // The second owner has the id for `b` that the first has for `a`.
+    second.resolveSeries(TILE, seriesNamed('b'));
+    const log = await openLog(logs, 'b');
+    await second.own(SHARD, log);
+    for (const time of [2, 3]) await write(second, [row('b', time)]);
+    for (const store of [first, second]) await store.freeze(TILE);
+    await second.logAgain(TILE);
+    await log.trim(2 as LogIndex);
+    await first.own(SHARD, await openLog(logs, 'a'));
+    expect(texts(first)).toEqual(['a@1 v1 11', 'b@2 v1 21', 'b@3 v1 31']);
+  });
+
+  it('keeps its earlier entries if the shard is lost during the copy', async () => {
+    const { logs, owner, copyStart } = await loggedAgain();
+    const copied = expect(owner.logAgain(TILE)).rejects.toThrow(NotOwner);
+    await owner.disown(SHARD);
+    await copied;
+    expect(owner.usageOf(TILE)?.firstEntry).toBe(copyStart);
+    expect(rowsOf(await recovered(logs))).toEqual(rowsOf(owner));
   });
 });

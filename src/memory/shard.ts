@@ -173,12 +173,18 @@ export class Shard implements TileLog {
     }
   }
 
-  /** Skips truncated entries. Once the catalog is up to date, their generations are dropped. */
+  /** Once the catalog is up to date, the generations of truncated entries are dropped or frozen. */
   async #skipTrimmed(follower: LogFollower, epoch: number, trimmed: LogTrimmed): Promise<void> {
     const { first } = await follower.bounds();
     await this.#options.catchUp?.();
     if (epoch !== this.#epoch) return;
     if (first <= this.#applied) throw trimmed;
+    this.#skipTo(first);
+  }
+
+  /** The skipped entries may be those of a new owner, which gave the series other ids. */
+  #skipTo(first: LogIndex): void {
+    this.#bindings.clear();
     this.advance(first);
   }
 
@@ -232,7 +238,7 @@ export class Shard implements TileLog {
       const { first, durable } = log;
       // Another process has taken over the WAL since it was opened, and has written to it.
       if (this.#applied > durable) throw new NotOwner(this.id);
-      if (this.#applied < first) this.advance(first);
+      if (this.#applied < first) this.#skipTo(first);
       if (this.#applied < durable) await this.#applyLog(log, epoch, { ...options, progress });
       if (epoch !== this.#epoch) throw new NotOwner(this.id);
       assert(this.#applied === durable, `shard ${this.id} is not where its log ends`);
@@ -268,6 +274,15 @@ export class Shard implements TileLog {
   async trim(): Promise<void> {
     if (this.#log === undefined || this.#refusal !== undefined) return;
     await this.#log.trim(Math.min(this.#log.durable, this.#firstEntries.lowest) as LogIndex);
+  }
+
+  /** Throws if the shard is not owned here without interruption. */
+  async logAgain(writer: TileWriter): Promise<void> {
+    const log = this.#log;
+    await writer.logAgain(() => {
+      if (this.#refusal !== undefined) throw this.#refusal;
+      if (this.#log !== log) throw new NotOwner(this.id);
+    });
   }
 
   /**
@@ -415,7 +430,9 @@ export class Shard implements TileLog {
       this.#bindings.set(generation, binding);
     }
     const entry = decodeEntry(payload);
-    const series = binding.bind(entry, { mayLack: this.#lost !== undefined });
+    // A frozen generation may have been logged again. Its earlier entries are then truncated, but
+    // not all at once, and the rows of those that remain are in the copy as well.
+    const series = binding.bind(entry, { mayLack: this.#lost !== undefined || writer.isFrozen });
     tile.apply(entry, series);
     this.changed(tile);
     return series.reduce((rows, id) => (id < 0 ? rows : rows + 1), 0);

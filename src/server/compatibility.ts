@@ -3,7 +3,7 @@
  * release, so everything that waits for the end of a rolling upgrade keeps waiting.
  */
 import { EXPIRY_FORMAT, RECORDS_FORMAT, VIEWS_FORMAT } from '../catalog/api.ts';
-import type { EarlierRelease } from '../host/config/config.ts';
+import { type EarlierRelease, HELD_BACK } from '../host/config/earlier-releases.ts';
 import type { ServerDeps } from './deps.ts';
 import { compatibilityGauge } from './metrics.ts';
 
@@ -16,12 +16,8 @@ const RELEASE_FORMATS: Readonly<Record<EarlierRelease, number>> = {
 export function announceRecordsFormat({ config, logger, registry }: ServerDeps): number {
   const gauge = compatibilityGauge(registry);
   const { compatibleWith: release } = config;
-  if (release === undefined || RELEASE_FORMATS[release] === RECORDS_FORMAT) return RECORDS_FORMAT;
+  if (release === undefined) return RECORDS_FORMAT;
   gauge.set({ release }, 1);
-  logger.warn(
-    { release },
-    'compatible-with is set: tables are not re-tiled, sources of materialized views do not expire, ' +
-      'and no such view can be created',
-  );
+  logger.warn({ release }, `compatible-with is set: ${HELD_BACK[release]}`);
   return RELEASE_FORMATS[release];
 }

@@ -8,7 +8,7 @@ import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
 import type { AlterTable } from '../catalog/api.ts';
-import { EXPIRY_FORMAT } from '../catalog/api.ts';
+import { EXPIRY_FORMAT, LOG_AGAIN_FORMAT } from '../catalog/api.ts';
 import { randomHex } from '../host/random.ts';
 import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { Ingest } from '../ingest/api.ts';
@@ -326,6 +326,7 @@ function newTileScheduler(
     ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
     hasOlderMembers: () => stores.rows.olderMembers(EXPIRY_FORMAT).length > 0,
+    mayLogAgain: () => stores.rows.olderMembers(LOG_AGAIN_FORMAT).length === 0,
     settings: tileSettingsOf(context, stores),
     reached: crashingAt(context),
     lastKnownMs: () => lastKnownMs(context, storage, stores),

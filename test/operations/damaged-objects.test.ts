@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Life, point, retention, startLife } from '../support/life.ts';
 import { runCommand } from '../support/tessera.ts';
+import { tracesInFolder } from '../support/traces.ts';
 
 const HOUR = 3_600_000;
 const ROWS = 300;
@@ -141,15 +142,37 @@ describe('an object', () => {
     expect(await readdir(join(life.server.dataDir, 'magnetic', 'drafts'))).toEqual([]);
     await life.write('other', [point('erased', await life.now(), 1)]);
     await life.rows("DELETE FROM life.other WHERE host = 'erased' PERMANENTLY");
-    await expect.poll(() => life.server.log()).toMatch(/"table":"life.harmed".*an erasure waits/);
+    await expect
+      .poll(() => life.server.log(), { timeout: 30_000 })
+      .toMatch(/"table":"life.other".*are in no file any more/);
+    expect(life.server.log()).not.toContain('could not be erased');
+    expect(await tracesInFolder(life.server.dataDir, 'erased')).toEqual([]);
     expect((await life.rows(SUM.replace('harmed', 'other')))[0]?.[0]).toBe(String(ROWS + 1));
 
+    // The late row has outlived the truncation of the WAL.
+    await life.server.kill();
+    await writeFile(paths[0]!, harmed);
+    const next = await startLife({ dataDir: life.server.dataDir, tileRows: 1000 });
+    lives.push(next);
+    expect((await next.rows(SUM))[0]?.[0]).toBe(String(ROWS + 1));
+    await next.advance('6h');
+    expect(await next.metric('tessera_memory_rows')).toBe(0);
+    expect((await next.rows(SUM))[0]?.[0]).toBe(String(ROWS + 1));
+    await expect(next.metric('tessera_tiles_failing')).rejects.toThrow('there is no metric');
+  });
+
+  test('holds up erasures in other tables while a rollback to 0.5.0 must stay possible', async () => {
+    const args = ['--object-cache-limit', '1K', '--compatible-with', '0.5.0'];
+    const { life, paths } = await startWithObjects(args);
+    const harmed = await readFile(paths[0]!);
+    await flip(paths[0]!);
+    await life.write('harmed', [point('harmed', (await life.now()) - 3 * HOUR - 500, 7)]);
+    await life.advance('1h');
+    await life.rows("DELETE FROM life.other WHERE host = 'other' PERMANENTLY");
+    const log = () => expect.poll(() => life.server.log(), { timeout: 30_000 });
+    await log().toMatch(/"table":"life.harmed".*an erasure waits/);
     await writeFile(paths[0]!, harmed);
     await life.advance('1h');
-    expect(await life.metric('tessera_memory_rows')).toBe(0);
-    expect((await life.rows(SUM))[0]?.[0]).toBe(String(ROWS + 1));
-    await expect(life.metric('tessera_tiles_failing')).rejects.toThrow('there is no metric');
-    await expect.poll(() => life.server.log()).toContain('are in no file any more');
-    expect(life.server.log()).not.toContain('could not be erased');
+    await log().toContain('are in no file any more');
   });
 });

@@ -3,6 +3,7 @@
  *
  *   pressure   the budget sees a large resident size for the next steps. If the pressure is
  *              sustained, large rows fill the store, and maintenance fails for lack of memory
+ *   log again  seals fail, and their rows move to the end of the WAL
  *   backfill   a seal of many rows succeeds only in smaller slices, and half of them are deleted
  */
 import { SCAN_ROWS_MAX } from '../../src/engine/api.ts';
@@ -168,6 +169,20 @@ export class MemorySteps<Table extends string> {
     sealer.fault = { kind: 'abandon', checkpoint: 1 + this.#ground.random.integer(8) };
     await work.run(tile.id, { kind: 'compact', keys: tile.objects.map(({ key }) => key) });
     sealer.fault = undefined;
+  }
+
+  /** Lets all seals fail, so that the rows are logged again, and the WAL truncated before them. */
+  async logAgain(): Promise<void> {
+    await this.#failSeals();
+    const { work, log, memory } = this.#deps.world();
+    const end = log.next;
+    for (const { id } of this.#tiles().filter((tile) => generationsOf(tile).length > 0))
+      await work.logAgain(id);
+    const needed = this.#tiles()
+      .flatMap(generationsOf)
+      .map((generation) => memory.usageOf(generation)?.firstEntry ?? end);
+    if (needed.some((entry) => entry < end)) this.#deps.fail('old entries are still needed');
+    if (this.#ground.random.integer(2) === 0) await this.#deps.restart();
   }
 
   /** Leaves the hot rows in frozen generations, while writes continue into new ones. */

@@ -33,6 +33,7 @@ export interface ReplicaReport {
   rowsCompared: number;
   refused: number;
   sealed: number;
+  loggedAgain: number;
 }
 
 export async function simulateReplicas(options: {
@@ -45,12 +46,14 @@ export async function simulateReplicas(options: {
 }
 
 class ReplicaLife {
-  readonly report: ReplicaReport = { rowsCompared: 0, refused: 0, sealed: 0 };
+  readonly report: ReplicaReport = { rowsCompared: 0, refused: 0, sealed: 0, loggedAgain: 0 };
   readonly #random: Random;
   readonly #ground: ReplicaGround;
   readonly #nodes: ReplicaNode[] = [];
   readonly #points = new Map<GenerationId, Points>();
   readonly #busy = new Set<Promise<void>>();
+  /** The frozen generations whose seal has failed, and which nobody works on. */
+  readonly #stuck = new Set<GenerationId>();
   #version = 0n;
   #generations = 0;
   #restarts = 0;
@@ -80,7 +83,8 @@ class ReplicaLife {
     const shard = this.#random.integer(SHARDS) as ShardId;
     const at = this.#random.integer(100);
     if (at < 70) return this.#write(node);
-    if (at < 80) return this.#learn(node);
+    if (at < 76) return this.#learn(node);
+    if (at < 80) return this.#logAgain(this.#ground.record.owners.get(shard)!, shard);
     if (at < 86) return this.#take(node, shard);
     if (at < 92) return this.#seal(this.#ground.record.owners.get(shard)!, shard);
     if (at < 95) return node.memory.trimLogs();
@@ -186,13 +190,31 @@ class ReplicaLife {
     owner.learn();
     await owner.memory.freeze(generation);
     for (let turns = this.#random.integer(20); turns >= 0; turns--) await nextTurn();
-    if (!isOurs() || !owner.memory.hasGeneration(generation)) return;
+    if (!isOurs()) return void this.#stuck.add(generation);
     this.#compare(generation, rowsOf(owner.memory, generation));
+    if (this.#random.integer(3) === 0) return void this.#stuck.add(generation);
     record.add({ kind: 'sealed', generation });
     owner.learn();
     this.#points.delete(generation);
     this.report.sealed += 1;
     await owner.memory.trimLogs();
+  }
+
+  /** Moves the rows that could not be sealed to the end of the WAL, and truncates it. */
+  async #logAgain({ memory }: ReplicaNode, shard: ShardId): Promise<void> {
+    const { record } = this.#ground;
+    for (const generation of [...this.#stuck].filter((one) => record.shardOf(one) === shard)) {
+      if (!this.#stuck.delete(generation)) continue;
+      try {
+        await memory.freeze(generation);
+        await memory.logAgain(generation);
+        await memory.trimLogs();
+        this.report.loggedAgain += 1;
+      } catch (error) {
+        assert(error instanceof NotOwner, `a copy failed: ${error}`);
+      }
+      this.#stuck.add(generation);
+    }
   }
 
   // --- checks ---

@@ -20,5 +20,6 @@ test.each(Array.from({ length: lives }, (_, at) => lives * testSeed + at))(
     expect(report.rowsCompared).toBeGreaterThan(300);
     expect(report.refused).toBeGreaterThan(0);
     expect(report.sealed).toBeGreaterThan(0);
+    expect(report.loggedAgain).toBeGreaterThan(0);
   },
 );

@@ -125,9 +125,11 @@ class SimLog implements Log {
     }
   }
 
-  async trim(upTo: LogIndex): Promise<void> {
+  /** Like a log of segments, it keeps some unneeded entries, unless none is needed. */
+  async trim(unneeded: LogIndex): Promise<void> {
     if (!this.#isAlive) return never();
-    assert(upTo <= this.durable, `trim(${upTo}) of a log that ends at ${this.durable}`);
+    assert(unneeded <= this.durable, `trim(${unneeded}) of a log that ends at ${this.durable}`);
+    const upTo = (unneeded < this.durable ? unneeded - (unneeded % 4) : unneeded) as LogIndex;
     if (upTo <= this.#store.first) return;
     this.#store.entries.splice(0, upTo - this.#store.first);
     this.#store.first = upTo;

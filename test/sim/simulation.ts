@@ -172,6 +172,7 @@ class Simulation {
     const weighted: readonly (readonly [number, string, () => Promise<void>])[] = [
       [560, 'write', () => this.#write()],
       [3, 'pressure', () => this.#memorySteps.applyPressure()],
+      [10, 'log again', () => this.#memorySteps.logAgain()],
       [60 * boost, 'burst', () => this.#burst()],
       [40, 'settle', () => this.#settle()],
       [40, 'tile work', () => workOnRandomTiles(this.#world, this.#anyTable(), this.#random)],

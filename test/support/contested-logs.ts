@@ -91,8 +91,10 @@ class ContestedLog implements SharedLog {
     return this.#readUntil(from, this.#durable);
   }
 
+  /** Like a log of segments, it may keep some of the entries. */
   trim(upTo: LogIndex): Promise<void> {
-    return this.#log.trim(upTo);
+    const kept = upTo < this.#log.durable ? this.#random.integer(8) : 0;
+    return this.#log.trim(Math.max(0, upTo - kept) as LogIndex);
   }
 
   async close(): Promise<void> {}

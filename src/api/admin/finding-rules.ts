@@ -2,7 +2,9 @@
  * Rules that detect problems from a process's metrics. For each problem, a rule returns one
  * sentence that describes it and one with the remedy.
  */
+
 import { NATS_VERSION_SAFE } from '../../base/limits/substrate.ts';
+import { type EarlierRelease, HELD_BACK } from '../../host/config/earlier-releases.ts';
 import { nodeWarning } from '../../host/node-support.ts';
 import type { Values } from './metric-values.ts';
 
@@ -155,7 +157,7 @@ const SERVER_RULES: readonly Rule[] = [
       values
         .labelled('tessera_compatible_with', 'release', (value) => value > 0)
         .map((release) => [
-          `It stays compatible with ${release}, so tables are not re-tiled, and sources of materialized views do not expire.`,
+          `It stays compatible with ${release}, so ${HELD_BACK[release as EarlierRelease]}.`,
           'Restart it without --compatible-with once you are sure that you will not roll back.',
         ]),
   },

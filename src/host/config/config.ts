@@ -10,6 +10,7 @@ import type { AccessKey } from '../credentials.ts';
 import type { CertificateFiles } from '../tls/certificate.ts';
 import { type BackupConfig, backupConfig, checkLocation } from './backup-config.ts';
 import { ConfigError } from './config-error.ts';
+import type { EarlierRelease } from './earlier-releases.ts';
 import { type Environment, settingIn } from './environment.ts';
 import {
   dividedBytes,
@@ -83,8 +84,6 @@ export interface Config extends MemoryPlan {
   readonly logLevel: string;
   readonly logFormat: 'json' | 'pretty';
 }
-
-export type EarlierRelease = '0.4.0' | '0.5.0';
 
 /** Settings of a process in a cluster. */
 export interface ClusterConfig {

@@ -27,7 +27,7 @@ export class SeriesBinding {
 
   /**
    * Reads the entry's definitions, and returns this process's series id for each of its rows; -1
-   * for rows of a series whose definition was lost.
+   * for rows of a series whose definition was lost or truncated.
    */
   bind(entry: Entry, { mayLack }: { readonly mayLack: boolean }): Int32Array {
     this.#define(entry);

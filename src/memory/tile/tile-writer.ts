@@ -16,6 +16,7 @@
  * neither applied nor forgotten, and all waiting and later writes are rejected, until the shard
  * releases the WAL (shard.ts).
  */
+import { assert } from '../../base/assert.ts';
 import type { GenerationId, LogIndex } from '../../base/brand.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import { TILE_WAITING_WRITES_MAX } from '../../base/limits/store.ts';
@@ -28,6 +29,7 @@ import type { Log } from '../../substrate/wal/api.ts';
 import type { WriteOutcome } from '../contract.ts';
 import { type CheckedBatch, checkBatch, needsLookup } from '../log/batch-check.ts';
 import type { EncodedEntry, EntryEncoder } from '../log/entry-encoder.ts';
+import { batchesOf } from '../log/row-batches.ts';
 import type { ColumnTypes, WriteBatch } from '../log/write-batch.ts';
 import type { MemoryMetrics } from '../metrics.ts';
 import { PointIndex } from '../series/point-index.ts';
@@ -149,6 +151,29 @@ export class TileWriter {
     return new Promise((resolve) => this.#drained.push(resolve));
   }
 
+  /**
+   * Appends the rows of a frozen generation to the WAL once more, so that it no longer needs its
+   * earlier entries. A reader that has applied those is unaffected by any part of the copy, because
+   * each row replaces itself. `checkOwned` throws to give up, which leaves the old entries in force.
+   */
+  async logAgain(checkOwned: () => void): Promise<void> {
+    assert(this.#isFrozen && this.#inFlight.size === 0, 'the rows do not change during a copy');
+    const { tile } = this;
+    const shard = this.#shard;
+    if (this.#first === undefined) return;
+    checkOwned();
+    const entry = shard.log.next;
+    this.#repeatDefinitions();
+    for (const { batch, columnTypes } of batchesOf(tile)) {
+      const accepted = Int32Array.from({ length: batch.rows }, (_, row) => row);
+      await this.#append(this.#encode({ batch, accepted }, columnTypes), { isCopy: true });
+      if (tile.isDropped) return;
+      checkOwned();
+    }
+    this.#first = { entry, bytesBefore: shard.logged.bytes };
+    shard.retain(tile.id, entry);
+  }
+
   rejectQueuedWrites(): void {
     this.refuseWaiting(new TileChanged());
   }
@@ -198,15 +223,7 @@ export class TileWriter {
     if (accepted.length === 0) return outcome;
 
     this.#defineAgain();
-    const encoded = this.#encoder.encode({
-      generation: tile.id,
-      table: tile.table,
-      batch: checked.batch,
-      accepted,
-      columnTypes,
-      series: tile.series,
-      dictionary: tile.dictionary,
-    });
+    const encoded = this.#encode(checked, columnTypes);
     if (encoded.bytes.length > LOG_ENTRY_BYTES_MAX)
       throw validation('The points that these records amend are too large. Send fewer at once.');
     await this.#append(encoded);
@@ -214,28 +231,43 @@ export class TileWriter {
     return outcome;
   }
 
+  #encode(
+    { batch, accepted }: Pick<CheckedBatch, 'batch' | 'accepted'>,
+    columnTypes: ColumnTypes,
+  ): EncodedEntry {
+    const { id: generation, table, series, dictionary } = this.tile;
+    const request = { generation, table, batch, accepted, columnTypes, series, dictionary };
+    return this.#encoder.encode(request);
+  }
+
   /**
    * Periodically repeats the series definitions, so that entries after a lost one remain readable.
    */
   #defineAgain(): void {
+    const every = Math.max(LOG_DEFINITIONS_BYTES, this.tile.series.count * LOG_SERIES_BYTES);
+    if (this.#shard.logged.bytes - this.#definedAtBytes >= every) this.#repeatDefinitions();
+  }
+
+  /** Makes the next entry of each series carry its definition. */
+  #repeatDefinitions(): void {
     const { series } = this.tile;
-    const { bytes } = this.#shard.logged;
-    const every = Math.max(LOG_DEFINITIONS_BYTES, series.count * LOG_SERIES_BYTES);
-    if (bytes - this.#definedAtBytes < every) return;
-    this.#definedAtBytes = bytes;
+    this.#definedAtBytes = this.#shard.logged.bytes;
     for (let id = 0; id < series.count; id++)
       if (series.isLogged[id] === 1) series.isLogged[id] = 2;
   }
 
-  /** Appends the entry, and resolves when it is durable and applied. */
-  async #append(encoded: EncodedEntry): Promise<void> {
+  /**
+   * Appends the entry, and resolves when it is durable and applied. The bytes of a copy are not
+   * counted, or the copy of one generation would make those of others due.
+   */
+  async #append(encoded: EncodedEntry, { isCopy = false } = {}): Promise<void> {
     const shard = this.#shard;
     const { log } = shard;
     const next = log.next;
     const appended = log.append(encoded.bytes);
     const isRefused = log.next === next;
     if (!isRefused) {
-      this.countEntry(next, encoded.bytes.length);
+      this.countEntry(next, isCopy ? 0 : encoded.bytes.length);
       this.#markInFlight(encoded);
     }
     shard.began();
@@ -249,7 +281,7 @@ export class TileWriter {
     } finally {
       shard.ended();
     }
-    if (!this.tile.isDropped) {
+    if (!this.tile.isDropped && !isCopy) {
       this.tile.apply(encoded.entry, encoded.entry.series);
       shard.changed(this.tile);
     }
