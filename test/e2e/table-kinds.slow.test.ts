@@ -313,6 +313,15 @@ test.each([
   ['DISTINCT ON (host) v FROM db.log', 'QUALIFY'],
   ['CAST(now() AS timestamptz)', 'with time zone'],
   ["timestamptz '2026-01-01'", 'with time zone'],
+  ['extract(epoch FROM now())', 'to_unixtime('],
+  ['percentile_cont(0.5) WITHIN GROUP (ORDER BY 1)', 'approx_percentile('],
+  ["time_bucket_gapfill('1 hour', now())", 'FILL(PREVIOUS)'],
+  ["time_bucket_gapfill(INTERVAL '1 hour', now())", 'FILL(PREVIOUS)'],
+  ['generate_series(1, 3)', 'sequence('],
+  ['* FROM generate_series(1, 3)', 'UNNEST(sequence('],
+  ['* FROM db.log LATEST ON time PARTITION BY host', 'max_by('],
+  ['a, count(*) FROM (VALUES 1) AS t (a) GROUP BY ALL', 'GROUP BY 1, 2'],
+  ['a, count(*) FROM (VALUES 1) AS t (a) GROUP BY ALL ORDER BY 1', 'GROUP BY 1, 2'],
 ])('the error of SELECT %s names its equivalent', async (rest, equivalent) => {
   await expect(run(`SELECT ${rest}`)).rejects.toThrow(equivalent);
 });

@@ -75,6 +75,8 @@ export const regexpFunctions = defineFunctions({
     const match = expressionAtStart(regexp, text).exec(text);
     return match && groupOf(match, number);
   },
+  'fn_regexp_count(varchar, varchar) -> bigint': (text, pattern) =>
+    BigInt(matchesOf(compile(pattern), text).length),
   'fn_regexp_extract_all(varchar, varchar, bigint) -> varchar[]': extractAll,
   'fn_regexp_replace(varchar, varchar, varchar) -> varchar': replaceAll,
   'fn_regexp_split(varchar, varchar) -> varchar[]': split,

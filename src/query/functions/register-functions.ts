@@ -2,6 +2,7 @@
 import type { Engine } from '../../engine/api.ts';
 import { binFunctions } from './bin-functions.ts';
 import type { SqlFunction } from './define-functions.ts';
+import { formatFunctions } from './format-function.ts';
 import { hashFunctions } from './hash-functions.ts';
 import { jsonCastFunctions, jsonFunctions } from './json-functions.ts';
 import { perDistinctRow } from './memoize.ts';
@@ -25,6 +26,7 @@ const FUNCTIONS: readonly SqlFunction[] = [
   ...zonedFunctions,
   ...numberFunctions,
   ...stringFunctions,
+  ...formatFunctions,
   ...regexpFunctions,
   ...percentileFunctions,
   ...setFunctions,

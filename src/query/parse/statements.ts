@@ -251,11 +251,16 @@ function parseUpdate(cursor: Cursor): Statement {
   return { kind: 'update', table, assignments, where, isPermanent: false, returnsId, at };
 }
 
+const AFTER_WHERE: ReadonlySet<string> = new Set(['PERMANENTLY', 'RETURNING']);
+
 /**
  * The condition is required, so that a statement sent before it was finished cannot destroy a whole
  * table.
  */
 function parseWhere(cursor: Cursor): Expression {
-  cursor.expectWord('WHERE');
-  return cursor.expression();
+  if (cursor.takeWord('WHERE')) return cursor.expression();
+  const error = cursor.error('WHERE');
+  if (cursor.isEnd() || cursor.isSymbol(';') || cursor.isAnyWord(AFTER_WHERE))
+    error.message += ': a WHERE clause is required. To change all rows, write WHERE true';
+  throw error;
 }

@@ -14,6 +14,7 @@ import type {
 } from './ast.ts';
 import type { Cursor } from './cursor.ts';
 import { opensClause, opensExpression, parseIdentifier, parseQualifiedName } from './names.ts';
+import { unsupported } from './unsupported.ts';
 
 /** ORDER BY item, … or nothing. */
 export function parseOrderBy(cursor: Cursor): readonly SortItem[] {
@@ -131,10 +132,11 @@ function parseSide(cursor: Cursor): 'preceding' | 'following' {
  */
 export function parseCall(cursor: Cursor): Call {
   const { at } = cursor;
+  const isListagg = cursor.peek().text.replaceAll('"', '').toLowerCase() === 'listagg';
   const name = parseQualifiedName(cursor);
   cursor.expectSymbol('(');
-  const inside = parseArguments(cursor);
-  cursor.expectSymbol(')');
+  const inside = isListagg ? parseListagg(cursor) : parseArguments(cursor);
+  if (!isListagg) cursor.expectSymbol(')');
   const filter = parseFilter(cursor);
   const nulls = parseNullTreatment(cursor);
   return { kind: 'call', name, ...inside, filter, nulls, over: parseOver(cursor), at };
@@ -151,6 +153,24 @@ function parseArguments(cursor: Cursor): Arguments {
   const distinct = parseQuantifier(cursor) === 'distinct';
   const args = cursor.list((item) => item.expression());
   return { arguments: args, star: false, distinct, orderBy: parseOrderBy(cursor) };
+}
+
+/** value [, 'separator'] [ON OVERFLOW ERROR] ) [WITHIN GROUP (ORDER BY …)] */
+function parseListagg(cursor: Cursor): Arguments {
+  const inside = parseArguments(cursor);
+  const separator = inside.arguments[1];
+  if (separator !== undefined && separator.kind !== 'string-literal')
+    throw unsupported(separator.at, 'A computed separator', 'Use array_join(array_agg(x), y).');
+  if (cursor.takeWord('ON')) for (const word of ['OVERFLOW', 'ERROR']) cursor.expectWord(word);
+  cursor.expectSymbol(')');
+  if (inside.orderBy.length > 0 || !cursor.isWord('WITHIN') || !cursor.isWord('GROUP', 1))
+    return inside;
+  cursor.next();
+  cursor.next();
+  cursor.expectSymbol('(');
+  const orderBy = parseOrderBy(cursor);
+  cursor.expectSymbol(')');
+  return { ...inside, orderBy };
 }
 
 /**

@@ -137,6 +137,7 @@ export const AGGREGATES: Readonly<Record<string, Aggregate>> = {
   arbitrary: anyValue,
   any_value: anyValue,
   array_agg: (rows) => (rows.length === 0 ? null : rows.map(([value]) => value!)),
+  listagg: ofValues<string>((values, [, separator]) => values.join(separator as string)),
   create_time_series: timeSeries,
   histogram,
   // The grammar only counts the keys of these maps.

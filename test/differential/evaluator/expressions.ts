@@ -1,7 +1,7 @@
 /** Turns the syntax tree of an expression into a function that evaluates it. */
 import type * as ast from '../../../src/query/parse/api.ts';
 import { AGGREGATES } from './aggregates.ts';
-import { calculate, cast, FUNCTIONS, isLike } from './scalars.ts';
+import { calculate, cast, FUNCTIONS, isLike, NULL_FUNCTIONS } from './scalars.ts';
 import type { Evaluate, Field, Position, Relation, Scope } from './scope.ts';
 import { UNITS_MS } from './times.ts';
 import {
@@ -179,6 +179,7 @@ export class Expressions {
     if (name === 'now') return () => new Time(nowMs);
     if (name === 'ago')
       return this.#strict(node.arguments, (x) => calculate('-', new Time(nowMs), x));
+    if (name in NULL_FUNCTIONS) return this.#called(node.arguments, NULL_FUNCTIONS[name]!);
     const compute = FUNCTIONS[name];
     if (compute === undefined) throw new Unsupported(`the function ${name}`);
     return this.#strict(node.arguments, compute);

@@ -78,6 +78,12 @@ function jsonScalar(text: string, path: string): Value {
 
 const ASCENDING = [{ direction: 'ascending', nulls: 'last' }] as const;
 
+/** These are also called with NULLs. The grammar's templates have only `%s`. */
+export const NULL_FUNCTIONS: Readonly<Record<string, (...values: Value[]) => Value>> = {
+  concat_ws: (separator, ...texts) => texts.filter((text) => text !== null).join(`${separator}`),
+  format: (template, ...values) => `${template}`.replaceAll('%s', () => `${values.shift()}`),
+};
+
 export const FUNCTIONS: Readonly<Record<string, (...values: never[]) => Value>> = {
   ...TIME_FUNCTIONS,
   nan: () => Number.NaN,
@@ -98,6 +104,11 @@ export const FUNCTIONS: Readonly<Record<string, (...values: never[]) => Value>> 
   reverse: (text: string) => [...text].reverse().join(''),
   concat: (...texts: string[]) => texts.join(''),
   substr: substring,
+  starts_with: (text: string, start: string) => text.startsWith(start),
+  translate: (text: string, from: string, to: string) =>
+    [...text].map((each) => (from.includes(each) ? (to[from.indexOf(each)] ?? '') : each)).join(''),
+  regexp_count: (text: string, pattern: string) =>
+    BigInt([...text.matchAll(new RegExp(pattern, 'gu'))].length),
   regexp_like: (text: string, pattern: string) => new RegExp(pattern, 'u').test(text),
   regexp_extract: (text: string, pattern: string, group = 0n) =>
     new RegExp(pattern, 'u').exec(text)?.[Number(group)] ?? null,

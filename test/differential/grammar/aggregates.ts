@@ -150,6 +150,13 @@ export class Aggregates {
       wrap: (call) => `slice(${call}, 1, 5)`,
       rejectsDistinct: true,
     });
+    const joined = (): Call => ({
+      name: 'listagg',
+      args: `${this.#values.of('string')}, ',' ORDER BY ${uniqueTime}`,
+      type: 'opaque',
+      wrap: (call) => `substr(${call}, 1, 20)`,
+      rejectsDistinct: true,
+    });
     const series = (): Call => {
       const args = `${uniqueTime}, ${this.#values.of(choices.pick(['double', 'int', 'string']), 0)}`;
       return { name: 'create_time_series', args, type: 'opaque', rejectsDistinct: true };
@@ -190,6 +197,7 @@ export class Aggregates {
           wrapped('array_agg', anyValue(), 'opaque', (call) => `slice(array_sort(${call}), 1, 5)`),
       ],
       [byTime, inOrder],
+      [this.#context.ownWeight(byTime), joined],
       [this.#context.ownWeight(byTime), series],
       [
         1,

@@ -195,6 +195,8 @@ export class Expressions {
       [3, () => `(${column} ${not()}IN (${value()}, ${choices.chance(20) ? 'NULL' : value()}))`],
       [1, () => `(${column} ${not()}LIKE '${this.#context.varying(['%u', '_', 'c%', '%'])}')`],
       [1, () => `regexp_like(${column}, '^[a-b]|u$')`],
+      [1, () => `starts_with(${column}, ${value()})`],
+      [1, () => `(regexp_count(${column}, '[a-e]') = 1)`],
       [1, () => `(upper(${column}) = upper(${value()}))`],
     ]);
   }
@@ -285,6 +287,9 @@ export class Expressions {
         return [
           [2, () => `${of('lower', 'reverse', 'trim')}(${inner()})`],
           [1, () => `concat(${inner()}, '-', ${inner()})`],
+          [1, () => `concat_ws('-', ${inner()}, ${inner()})`],
+          [1, () => `format('%s:%s', ${inner()}, ${inner('int')})`],
+          [1, () => `translate(${inner()}, 'aeu', 'x/')`],
           [1, () => `url_extract_${of('path', 'host', 'query')}(${inner()})`],
           [1, () => `regexp_extract(${inner()}, ${of("'[a-e]+'", "'(a)|e(.)', 2")})`],
           [1, () => `json_extract_scalar(${inner()}, '${of('$', '$.a', '$.n')}')`],

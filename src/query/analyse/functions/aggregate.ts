@@ -16,6 +16,7 @@ import type {
   Lowering,
 } from './overload.ts';
 import { bound, INFINITY, listOfOne, NAN, raise, raiseComputed } from './sql-text.ts';
+import { joinedTexts } from './string.ts';
 
 const RANK_SHIFT = '1e-10';
 
@@ -76,6 +77,14 @@ const collecting = aggregates({
   'array_agg<T>(T) -> array(T)': {
     doc: 'An array of all values, including NULLs.',
     lower: plain('list'),
+  },
+  listagg: {
+    signatures: ['(varchar) -> varchar', '(varchar, varchar) -> varchar'],
+    doc: "listagg(x, ',') WITHIN GROUP (ORDER BY y): joins the values that are not NULL, with a literal separator.",
+    lower: aggregateSql(([value = '', separator = "''"], types, context) => ({
+      parts: [{ ...part('list', value), filter: `${value} IS NOT NULL` }],
+      finish: ([list = '']) => joinedTexts([list, separator], types, context),
+    })),
   },
   'bool_and, every(boolean) -> boolean': { doc: 'Whether all values are true.' },
   'bool_or(boolean) -> boolean': { doc: 'Whether any value is true.' },

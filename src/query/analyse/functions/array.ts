@@ -69,7 +69,7 @@ function sumText(list: string, physical: string): string {
   );
 }
 
-const join: SqlTextOf = ([list = '', separator = '', nullText], types) =>
+export const joinText: SqlTextOf = ([list = '', separator = '', nullText], types) =>
   boundAll([list, separator, nullText ?? "''"], ([a = '', delimiter = '', missing = '']) => {
     const type = types.arguments[0] ?? types.result;
     const item = freshName('item', a, missing);
@@ -244,7 +244,7 @@ const shapes = scalars({
       '<T printable>(array(T), varchar, varchar) -> varchar',
     ],
     doc: 'The elements as one text; NULLs are left out, or written as the third argument.',
-    lower: sql(join),
+    lower: sql(joinText),
   },
   'array_sort<T orderable>(array(T)) -> array(T)': {
     doc: 'Sorts in ascending order, with NULLs last.',

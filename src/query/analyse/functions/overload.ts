@@ -8,6 +8,7 @@
  *     <T orderable>(array(T)) -> T
  *     <T, U>(array(T), (T) -> U) -> array(U)
  *     (varchar, varchar, varchar...) -> varchar        the last parameter may repeat, or be absent
+ *     <ANY>(varchar, ANY...) -> varchar                each such argument keeps its own type
  *
  * A lowering gets its arguments as SQL in physical form (types.ts). They are coerced to the types
  * of the parameters, and parenthesised where needed. The SQL must not repeat an argument, because

@@ -76,10 +76,13 @@ function unsupported(overload: FunctionOverload, args: readonly Argument[]): Res
 
 /**
  * The pattern of the argument at a position. The last parameter of a variadic function is repeated.
+ * The variable ANY is bound separately for each argument.
  */
 function patternAt(overload: FunctionOverload, at: number): TypePattern | undefined {
   const last = overload.parameters.length - 1;
-  return overload.parameters[overload.variadic ? Math.min(at, last) : at];
+  const pattern = overload.parameters[overload.variadic ? Math.min(at, last) : at];
+  const isAny = pattern?.kind === 'variable' && pattern.name === 'ANY';
+  return isAny ? { kind: 'variable', name: `ANY ${at}` } : pattern;
 }
 
 function fitsArity(overload: FunctionOverload, count: number): boolean {
@@ -98,9 +101,9 @@ function candidateOf(overload: FunctionOverload, args: readonly Argument[]): Can
       if (pattern.inner.length - 1 !== arg.parameterCount) return undefined;
     } else if (!bind(pattern, arg, bindings)) return undefined;
   }
-  for (const { name, trait } of overload.variables) {
-    const bound = bindings.get(name);
-    if (trait && bound && !hasTrait(bound, trait)) return undefined;
+  for (const [variable, bound] of bindings) {
+    const trait = overload.variables.find(({ name }) => name === variable.split(' ')[0])?.trait;
+    if (trait && !hasTrait(bound, trait)) return undefined;
   }
   const cost = totalCost(overload, args, bindings);
   return cost === undefined ? undefined : { overload, bindings, cost };

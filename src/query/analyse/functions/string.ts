@@ -1,6 +1,8 @@
 /** String functions. Positions start at 1 and count code points. */
 import { quotedText } from '../../../base/sql-quotes.ts';
-import { physicalType } from '../types.ts';
+import { arrayOf, physicalType, type SqlType, VARCHAR } from '../types.ts';
+import { joinText } from './array.ts';
+import { castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import { concatenated } from './operators.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
@@ -115,6 +117,37 @@ const upperText: SqlTextOf = ([text = '']) =>
     return `CASE WHEN contains(${x}, 'ß') THEN array_to_string(${pieces}, 'ß') ELSE upper(${x}) END`;
   });
 
+const TEXTS_JOINED = { arguments: [arrayOf(VARCHAR), VARCHAR], result: VARCHAR };
+
+/** Joins a list of strings, without its NULLs. */
+export const joinedTexts: SqlTextOf = (args, _, context) => joinText(args, TEXTS_JOINED, context);
+
+const concatWith: SqlTextOf = ([separator = '', ...texts], types, context) => {
+  const isList = types.arguments[1]?.kind === 'array';
+  const list = isList ? texts[0]! : `list_value(${texts.join(', ')})`;
+  return joinedTexts([list, separator], types, context);
+};
+
+/** The letters by which fn_format knows the types whose physical values it needs. */
+const FORMATTED: Readonly<Partial<Record<SqlType['kind'], string>>> = {
+  integer: 'i',
+  bigint: 'i',
+  double: 'd',
+  boolean: 'b',
+  timestamp: 't',
+  date: 'D',
+};
+
+const formatText: SqlTextOf = ([template = '', ...values], types) => {
+  const tagged = values.map((value, at) => {
+    const type = types.arguments[at + 1]!;
+    const letter = FORMATTED[type.kind];
+    const text = letter ? `CAST(${value} AS VARCHAR)` : castText(value, type, VARCHAR);
+    return `'${letter ?? 's'}' || ${text}`;
+  });
+  return `fn_format(${template}, CAST(list_value(${tagged.join(', ')}) AS VARCHAR[]))`;
+};
+
 const padded = (name: 'lpad' | 'rpad', example: string) => ({
   doc: 'Pads to a length, or cuts to it, keeping the left part.',
   example,
@@ -141,6 +174,28 @@ const building = scalars({
     doc: 'Joins the texts.',
     example: "concat('a', 'b', 'c') → abc",
     lower: sql(concatenated),
+  },
+  concat_ws: {
+    signatures: [
+      '(varchar, varchar, varchar...) -> varchar',
+      '(varchar, array(varchar)) -> varchar',
+    ],
+    doc: 'Joins the texts with the first one between them. NULLs among them are left out.',
+    example: "concat_ws('-', 'a', NULL, 'b') → a-b",
+    nulls: 'called',
+    lower: sql(concatWith),
+  },
+  'format<ANY printable>(varchar, ANY, ANY...) -> varchar': {
+    doc: "Fills a template in the notation of Java's Formatter: %s, %b, %d, %x, %o, %f, %e, %g and %t, with positions, flags, widths and precisions. The result has at most 65,536 characters.",
+    example: "format('%s: %05.1f', 'a', 2.25) → a: 002.3",
+    nulls: 'called',
+    errors: ['Invalid format string: …'],
+    lower: sql(formatText),
+  },
+  'translate(varchar, varchar, varchar) -> varchar': {
+    doc: 'Replaces each character of the second text by the one at its position in the third, or removes it if there is none.',
+    example: "translate('a-b_c', '-_', '.') → a.bc",
+    lower: sameAs('translate'),
   },
   'lpad(varchar, bigint, varchar) -> varchar': padded('lpad', "lpad('7', 3, '0') → 007"),
   'rpad(varchar, bigint, varchar) -> varchar': padded('rpad', "rpad('7', 3, '0') → 700"),
@@ -185,6 +240,11 @@ const building = scalars({
 
 const searching = scalars({
   'length(varchar) -> bigint': { doc: 'The number of characters.', lower: sameAs('length') },
+  'starts_with(varchar, varchar) -> boolean': {
+    doc: 'Whether the first text begins with the second.',
+    example: "starts_with('hello', 'he') → true",
+    lower: sameAs('starts_with'),
+  },
   'strpos(varchar, varchar) -> bigint': {
     doc: 'The position of the first occurrence, 0 if there is none.',
     example: "strpos('hello', 'l') → 3",
@@ -309,6 +369,10 @@ export const regexpFunctions: readonly FunctionOverload[] = scalars({
   'regexp_like(varchar, varchar) -> boolean': {
     doc: 'Whether the pattern occurs in the text.',
     example: "regexp_like('example', 'ex') → true",
+  },
+  'regexp_count(varchar, varchar) -> bigint': {
+    doc: 'The number of matches.',
+    example: "regexp_count('example', 'e') → 2",
   },
   'regexp_extract(varchar, varchar) -> varchar': {
     doc: 'The first match, NULL if there is none.',
