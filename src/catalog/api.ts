@@ -92,6 +92,7 @@ export {
 export { listedTables, sharedSettings } from './marker-tables.ts';
 export {
   allViewsOf,
+  finalBefore,
   finalBins,
   ignoredBins,
   isMaterialized,

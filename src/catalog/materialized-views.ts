@@ -66,6 +66,11 @@ export function finalityOf(times: readonly MsRange[], view: ViewBins) {
   return { finalBeforeMs, open: withoutAll([[-Infinity, finalBeforeMs]], bins) };
 }
 
+/** Returns the end of the last final bin, or undefined if only those before any row are final. */
+export function finalBefore(bins: Materialization): number | undefined {
+  return bins.finalBeforeMs > finalityOf([], bins).finalBeforeMs ? bins.finalBeforeMs : undefined;
+}
+
 /** Returns the final bins that ignore later writes, as long as the source has rows of them. */
 export function ignoredBins(
   state: State,

@@ -84,8 +84,8 @@ export async function adoptFinalBins({ model, server }: Context): Promise<void> 
       ({ cells }) => `${cells['schema_name']}.${cells['name']}` === view.name,
     );
     expect(found?.cells, view.name).toMatchObject({ refresh_error: null });
-    // No row is older than 1970, so all earlier times mean that no bin is final.
-    const foundMs = Math.max(0, Number(found!.cells['final_before']));
+    // No row is older than 1970, so the model takes that time for NULL and for all earlier ones.
+    const foundMs = Math.max(0, Number(found!.cells['final_before'] ?? 0));
     if (foundMs === view.finalBeforeMs) continue;
     const label = `final_before of ${view.name}`;
     server.history.push(`-- ${label} is ${new Date(foundMs).toISOString()}`);

@@ -17,6 +17,7 @@ import { isMarkerTable } from '../../../base/metric-names.ts';
 import { quotedText } from '../../../base/sql-quotes.ts';
 import {
   type AccountState,
+  finalBefore,
   isMaterialized,
   kindOfTable,
   listedTables,
@@ -151,7 +152,7 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       comment: COMMENT,
       stale_bins: 'CAST("stale_bins" AS bigint)',
       progress: 'CAST("progress" AS double)',
-      final_before: 'from_milliseconds(CAST("final_before" AS bigint))',
+      final_before: 'from_milliseconds(CAST(NULLIF("final_before", \'\') AS bigint))',
       refresh_error: `NULLIF("error", '')`,
       warning: `NULLIF("warning", '')`,
     },
@@ -379,7 +380,7 @@ function rowsOf(
   if (source === 'materialized') {
     return tables.filter(isMaterialized).map((view) => {
       const { staleBins, progress } = progressOf(state, view);
-      const numbers = [staleBins, progress, view.materialization.finalBeforeMs].map(String);
+      const numbers = [staleBins, progress, finalBefore(view.materialization) ?? ''].map(String);
       return [
         view.database,
         view.name,
