@@ -1,7 +1,9 @@
 /** Validates statements that alter a table and builds their records; see decide-database.ts. */
+
 import { assertNever } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { COMMENT_CHARS_MAX, FORMER_NAMES_MAX } from '../base/limits/catalog.ts';
+import { withListAdvice } from '../base/time/time-names.ts';
 import type { AlterTable } from './catalog.ts';
 import { type AccountState, findTable, tableOf } from './catalog-state.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
@@ -90,7 +92,7 @@ function checkedColumnName(
   if (column instanceof ServiceError) return column;
   const { name, kind } = column;
   if (kind === 'time' && schema.traits?.timeName)
-    return validation('The time column cannot be renamed');
+    return validation(withListAdvice('The time column cannot be renamed', schema.traits));
   if (kind !== 'dimension' && kind !== 'multi') {
     return validation(`Column '${name}' has the same name in all tables, and cannot be renamed`);
   }
@@ -124,7 +126,10 @@ function checkedDrop(table: TableEntry, written: string): TableChange | ServiceE
   return validation(
     kind === 'measure_value'
       ? `Column '${name}' is shared by many measure names. DELETE can remove their rows instead`
-      : `DROP COLUMN can drop measures only, and '${name}' is part of the key of each row`,
+      : withListAdvice(
+          `DROP COLUMN can drop measures only, and '${name}' is part of the key of each row`,
+          table.schema.traits,
+        ),
   );
 }
 

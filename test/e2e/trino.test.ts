@@ -277,6 +277,14 @@ describe('a session', () => {
     expect((await call(sql)).warnings).toHaveLength(1);
   });
 
+  test('reports a guessed time column as a warning of an update', async () => {
+    await call('CREATE SCHEMA lists');
+    const { warnings } = await call(
+      "CREATE TABLE lists.devices AS SELECT 'a' AS id, DATE '2020-01-01' AS installed",
+    );
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('lookup = true') }]);
+  });
+
   test.each(['SET PATH a.b', 'SET SESSION AUTHORIZATION ann', 'RESET SESSION AUTHORIZATION'])(
     'refuses %s by name',
     async (sql) => {

@@ -144,6 +144,8 @@ async function page(call: Call, state: URLSearchParams, statement: Statement): P
     const data = found.rows.length === 0 ? undefined : found.rows;
     // JDBC's execute() returns as soon as it has columns, and closing the statement cancels it.
     const isUnfinished = updateType !== undefined && !data && found.nextToken !== undefined;
+    const { warning = [], ...members } = updateMembers(updateType, found);
+    const warnings = [warning, state.has('types') ? TYPE_WARNING : []].flat();
     state.delete('failing');
     state.set('page', found.nextToken ?? '');
     return respond({
@@ -151,8 +153,8 @@ async function page(call: Call, state: URLSearchParams, statement: Statement): P
       columns: isUnfinished ? undefined : found.columns.map((each) => columnOf(each, isPrecise)),
       data,
       nextUri: found.nextToken && addressOf(call, state),
-      ...updateMembers(updateType, found),
-      warning: state.has('types') ? TYPE_WARNING : undefined,
+      ...members,
+      warning: warnings.join(' ') || undefined,
       progress: found.progressPercentage,
       bytesScanned: found.bytesScanned,
     });

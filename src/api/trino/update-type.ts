@@ -32,13 +32,28 @@ export function updateTypeOf(sql: string): string | undefined {
   return found && start.replace(found[0], found[1]);
 }
 
-/** The members of a response. With RETURNING, the client is to show the result like a query's. */
+interface UpdateMembers {
+  readonly updateType?: string;
+  readonly updateCount?: number;
+  readonly warning?: string;
+}
+
+/**
+ * The members of a response. With RETURNING, the client is to show the result like a query's.
+ * Otherwise it shows no columns, so a note becomes a warning.
+ */
 export function updateMembers(
   updateType: string | undefined,
   { columns, rows }: QueryResult,
-): { readonly updateType?: string; readonly updateCount?: number } {
-  if (updateType === undefined || updateType === RETURNS_ROWS || columns.length > 1) return {};
-  if (columns[0]?.name !== 'rows' || rows.length === 0) return { updateType };
-  const [updateCount] = JSON.parse(Buffer.from(rows).toString()) as readonly [number];
-  return { updateType, updateCount };
+): UpdateMembers {
+  const hasNote = columns[1]?.name === 'note';
+  if (updateType === undefined || updateType === RETURNS_ROWS) return {};
+  if (columns.length > 1 && !hasNote) return {};
+  if (rows.length === 0) return { updateType };
+  const [updateCount, warning] = JSON.parse(Buffer.from(rows).toString()) as [number, string];
+  return {
+    updateType,
+    ...(columns[0]?.name === 'rows' && { updateCount }),
+    ...(hasNote && { warning }),
+  };
 }

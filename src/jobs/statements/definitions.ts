@@ -142,7 +142,8 @@ export class Definitions {
       partitionKey === undefined ? undefined : dimensionNameError(partitionKey, 'store');
     if (keyError !== undefined) throw validation(keyError);
     requireUpgraded(this.#deps.olderMembers(TABLE_RESTORE_FORMAT));
-    const database = newTable.traits.isLookup ? undefined : this.#account.database(name.database);
+    const isKept = newTable.traits.isLookup || newTable.isTimeGuessed;
+    const database = isKept ? undefined : this.#account.database(name.database);
     const table = await this.#account.startTableRestore({
       ...name,
       definition: definitionOf(newTable, this.#deps.clock.nowMs()),

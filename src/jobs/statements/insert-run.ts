@@ -11,6 +11,7 @@
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
 import { type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
+import { withListAdvice } from '../../base/time/time-names.ts';
 import { DEFAULT_MEASURE_NAME, isRunning, openInsert, type TableEntry } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -166,7 +167,11 @@ export class InsertRun {
   #reject(reason: string, row: number): ServiceError {
     const isConflict = /record version/.test(reason) && this.#request.onConflict === undefined;
     const advice = isConflict ? ` ${CONFLICT_ADVICE}` : '';
-    this.#rejection ??= validation(`Row ${row} was rejected: ${reason}${advice}`);
+    const message = `Row ${row} was rejected: ${reason}${advice}`;
+    const { traits } = this.#table.schema;
+    this.#rejection ??= validation(
+      /\btime/.test(reason) ? withListAdvice(message, traits) : message,
+    );
     return this.#rejection;
   }
 }

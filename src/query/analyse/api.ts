@@ -36,7 +36,7 @@ import { analyseUnload, type Unload } from './unload.ts';
 
 export type { AlteredTable } from './alter-table.ts';
 export type { AnalysedChange, NamedChange } from './change.ts';
-export { type Definition, databaseNameOf, type NewTable } from './definitions.ts';
+export { type Definition, databaseNameOf, type NewTable, noteOn } from './definitions.ts';
 export { CATALOG } from './from.ts';
 export { queryErrorText } from './functions/engine-texts.ts';
 export {

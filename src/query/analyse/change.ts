@@ -9,6 +9,7 @@
  * messages as in a SELECT.
  */
 
+import { withListAdvice } from '../../base/time/time-names.ts';
 import type { StoredType } from '../../base/types.ts';
 import type * as ast from '../parse/api.ts';
 import { parseExpression } from '../parse/api.ts';
@@ -159,7 +160,8 @@ function measureNamed(
   if (column.kind !== 'time' && column.kind !== 'measure_name' && !isKey) return column;
   const advice = 'Copy the rows with INSERT … SELECT, and DELETE the old ones';
   if (isKey) throw analysisError(at, `UPDATE cannot set the key column '${name}'. ${advice}`);
-  throw analysisError(at, `UPDATE can set measures and dimensions, but not '${name}'. ${advice}`);
+  const message = `UPDATE can set measures and dimensions, but not '${name}'. ${advice}`;
+  throw analysisError(at, withListAdvice(message, schema?.traits));
 }
 
 /** New dimensions must be the same for all selected rows of a series, which then move together. */

@@ -2,8 +2,10 @@
  * Analyses statements that create, drop or define databases and tables. Whether a name is free is
  * decided by the catalog when the statement runs.
  */
+
 import { assertNever } from '../../base/assert.ts';
 import { FUTURE_DAYS_MAX } from '../../base/limits/write.ts';
+import { mayBeList } from '../../base/time/time-names.ts';
 import type { Retention, TableTraits } from '../../catalog/api.ts';
 import type * as ast from '../parse/api.ts';
 import { analysisError } from './errors.ts';
@@ -50,6 +52,8 @@ export interface NewTable {
   readonly comment: string | undefined;
   readonly properties: TableProperties;
   readonly traits: TableTraits;
+  /** Whether nothing in the statement says that the time column is the time of the rows. */
+  readonly isTimeGuessed: boolean;
 }
 
 const ALTERABLE = [
@@ -127,7 +131,21 @@ export function newTable(
     throw analysisError(at, 'partition_key_required needs a partition_key');
   }
   const kind = 'create-table';
-  return { kind, table, isConditional, columns, comment: comment?.value, properties, traits };
+  const { timeColumn, isLookup, totalHours, magneticDays, memoryHours, futureHours } = properties;
+  const stated = timeColumn ?? isLookup ?? totalHours ?? magneticDays ?? memoryHours ?? futureHours;
+  const isTimeGuessed = stated === undefined && mayBeList(traits);
+  const definition = { table, isConditional, columns, properties, traits, isTimeGuessed };
+  return { kind, ...definition, comment: comment?.value };
+}
+
+/** Returns what the result of a statement has to say about the table that it defines. */
+export function noteOn(definition: Definition | undefined): string | undefined {
+  if (definition?.kind !== 'create-table' || !definition.isTimeGuessed) return undefined;
+  const name = definition.traits.timeName;
+  return (
+    `'${name}' is taken for the time of the rows, which do not expire. If the table is a list, ` +
+    `create it with lookup = true. If it is a time series, say time_column = '${name}'.`
+  );
 }
 
 /** A PRIMARY KEY among the columns is the same as the property. */

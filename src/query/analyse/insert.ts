@@ -5,7 +5,9 @@
  * Without a column list, the query's columns are matched by name if the table has all of them, and
  * otherwise by position, in the order of CREATE TABLE.
  */
+
 import { ServiceError } from '../../base/errors.ts';
+import { withListAdvice } from '../../base/time/time-names.ts';
 import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import type * as ast from '../parse/api.ts';
 import type { Analysis } from './analysis.ts';
@@ -205,8 +207,9 @@ function checkColumns(
     names.add(name);
   }
   const time = stored.find(({ kind }) => kind === 'time');
-  if (time !== undefined && !names.has(time.name))
-    throw analysisError(at, `Every row needs a value for the column ${time.name}`);
+  if (time === undefined || names.has(time.name)) return;
+  const message = `Every row needs a value for the column ${time.name}`;
+  throw analysisError(at, withListAdvice(message, { timeName: time.name }));
 }
 
 /** A column keeps its type when its rows are gone, as after UNDO IMPORT. */

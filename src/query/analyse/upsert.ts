@@ -6,6 +6,7 @@
  * The join is left out if no stored value survives or is read.
  */
 
+import { withListAdvice } from '../../base/time/time-names.ts';
 import type * as ast from '../parse/api.ts';
 import type { Analysis } from './analysis.ts';
 import { coerce, conjunction, literal } from './build.ts';
@@ -49,7 +50,8 @@ export function checkConflictKey({ key, at }: ast.OnConflict, table: TableSchema
     named.some((each) => sameName(each.name, name));
   if (named.length === own.length && own.every(isNamed)) return;
   const names = own.map(({ name }) => name).join(', ');
-  throw analysisError(at, `ON CONFLICT must name the table's key, which is (${names}). ${advice}`);
+  const message = `ON CONFLICT must name the table's key, which is (${names}). ${advice}`;
+  throw analysisError(at, withListAdvice(message, traits));
 }
 
 function isKey({ kind }: Pick<TableColumn, 'kind'>): boolean {

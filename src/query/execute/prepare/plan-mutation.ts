@@ -11,6 +11,7 @@
  *     DROP MEASURE               check that the measure has no rows ─► discard its deleted and
  *                                expired rows, which must not return with the old type
  */
+
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { type ServiceError, validation } from '../../../base/errors.ts';
 import {
@@ -33,8 +34,10 @@ import { withinRetention } from '../../../scan/api.ts';
 import {
   type AnalysedChange,
   analyse,
+  type Definition,
   type Insertion,
   type NamedChange,
+  noteOn,
   type TableRef,
 } from '../../analyse/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
@@ -97,8 +100,18 @@ export function mutationColumns({
   });
 }
 
-export function insertColumns({ returnsId }: Insertion): FixedResult['columns'] {
-  return columnsOf({ rows: 'bigint', ...(returnsId && { mutation_id: 'varchar' }) });
+export function insertColumns({ returnsId, creates }: Insertion): FixedResult['columns'] {
+  const columns = columnsOf({ rows: 'bigint', ...(returnsId && { mutation_id: 'varchar' }) });
+  return [...columns, ...noteColumns(creates)];
+}
+
+export function definitionColumns(definition: Definition): FixedResult['columns'] {
+  return [...ALTER_COLUMNS, ...noteColumns(definition)];
+}
+
+/** The result of a definition has a last column `note` only if there is something to say. */
+function noteColumns(definition: Definition | undefined): FixedResult['columns'] {
+  return noteOn(definition) === undefined ? [] : columnsOf({ note: 'varchar' });
 }
 
 /** Throws ValidationException. The caller's permissions have been checked by then. */

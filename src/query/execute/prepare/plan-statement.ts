@@ -51,6 +51,7 @@ import type { FoundQuery, PlanCache } from './plan-cache.ts';
 import { MetricsPlanner, type PlannedMetrics, planPromqlCalls } from './plan-metrics.ts';
 import {
   ALTER_COLUMNS,
+  definitionColumns,
   insertColumns,
   type Mutation,
   mutationColumns,
@@ -194,7 +195,7 @@ export function* planInSteps(
     return { kind: 'alter', columns: ALTER_COLUMNS, request, uses: lookup.uses };
   }
   if (statement.kind === 'definition') {
-    return { ...statement, columns: ALTER_COLUMNS, uses: lookup.uses };
+    return { ...statement, columns: definitionColumns(statement.definition), uses: lookup.uses };
   }
   if (statement.kind === 'named-change') return changeStatement(statement.change, lookup, context);
   const query = queryOf(statement);
@@ -418,7 +419,8 @@ export function* validateInSteps(
     alteration(statement, lookup);
     return { columns: described(ALTER_COLUMNS), parameters: [] };
   }
-  if (statement.kind === 'definition') return { columns: described(ALTER_COLUMNS), parameters: [] };
+  if (statement.kind === 'definition')
+    return { columns: described(definitionColumns(statement.definition)), parameters: [] };
   if (statement.kind === 'insert') {
     const columns = described(insertColumns(statement.insertion));
     return { columns, parameters: parametersOf(statement.query) };

@@ -2,10 +2,12 @@
  * Executes INSERT and CREATE TABLE … AS: hands the query's pages to the write path, and returns one
  * row with their count. Like UNLOAD, it keeps running between the calls of its client.
  */
+
 import { createHash } from 'node:crypto';
 import { ServiceError } from '../../../base/errors.ts';
 import { INSERT_PAGE_BYTES_MAX } from '../../../base/limits/batch-load.ts';
 import { RunFailure } from '../../../scan/api.ts';
+import { noteOn } from '../../analyse/api.ts';
 import { insertColumns } from '../prepare/plan-mutation.ts';
 import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
@@ -50,7 +52,7 @@ export class InsertPages implements PageSource {
     try {
       const insert = { ...request, loadId: this.#loadId, pages: this.#pages() };
       const { id, rows } = await statements.insert(insert, sender, this.#cancelling.signal);
-      const row = request.returnsId ? [String(rows), id] : [String(rows)];
+      const row = [String(rows), request.returnsId ? id : [], noteOn(request.creates) ?? []].flat();
       const result = new FixedPages({ columns: insertColumns(request), rows: [row] });
       return await result.page(pageRequest);
     } catch (error) {

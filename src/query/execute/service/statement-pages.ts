@@ -40,6 +40,7 @@ import {
   TooManyGroups,
 } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
+import { noteOn } from '../../analyse/api.ts';
 import { markersUnchanged } from '../prepare/marker-changes.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type {
@@ -220,7 +221,7 @@ export class StatementPages {
     return new FetchedPages(async (signal) => {
       signal.throwIfAborted();
       await statements.define(definition, sender);
-      return new FixedPages({ columns, rows: [['true']] });
+      return new FixedPages({ columns, rows: [['true', noteOn(definition) ?? []].flat()] });
     });
   }
 
