@@ -19,6 +19,7 @@ import {
   importBatches,
   locationOf,
   type RejectedRow,
+  type SourceHints,
   surveyMapping,
   withFileNames,
   writeBatches,
@@ -38,6 +39,7 @@ import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
 import { Ignored } from './ignored.tsx';
 import { ImportedSpan } from './imported-span.ts';
+import { ShortRows, Unreadable } from './layout-choices.tsx';
 import { Preview, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { NO_HINTS, Questions } from './questions.tsx';
@@ -58,9 +60,11 @@ const NAME_LENGTH_MIN = 3;
 export function ImportDialog({ files }: { files: readonly File[] }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const survey = useSignal<DroppedFiles | Error | undefined>(undefined);
+  const layout = useSignal<SourceHints>({});
+  useEffect(() => dialog.current?.showModal(), [files]);
   useEffect(() => {
-    dialog.current?.showModal();
-    readFiles(files).then(
+    survey.value = undefined;
+    readFiles(files, layout.value).then(
       (found) => {
         survey.value = found;
       },
@@ -68,13 +72,14 @@ export function ImportDialog({ files }: { files: readonly File[] }) {
         survey.value = error;
       },
     );
-  }, [files]);
+  }, [files, layout.value]);
   const found = survey.value;
   return (
     <dialog ref={dialog} class="import" aria-label="Import" onClose={showNextFiles}>
       <h2>Import {files.length === 1 ? files[0]?.name : `${files.length} files`}</h2>
       {found === undefined && <p class="hint">Reading …</p>}
-      {found instanceof Error && <p class="error">{found.message}</p>}
+      {found instanceof Error && <Unreadable error={found} hints={layout} />}
+      {found !== undefined && <ShortRows found={found} hints={layout} />}
       {found !== undefined && !(found instanceof Error) && <Import survey={found} />}
       <form method="dialog" class="buttons">
         <button type="submit">{hasNextFiles.value ? 'Next' : 'Close'}</button>
@@ -123,6 +128,12 @@ function Import({ survey }: { survey: DroppedFiles }) {
             hints.value = withRole(hints.value, column, role);
           }}
         />
+      )}
+      {mapping?.time?.isGuessed && (
+        <p class="hint">
+          {mapping.time.column} is only guessed to be the time, so the rows of a new table do not
+          expire. For a list (lookup = true), choose below what identifies its rows.
+        </p>
       )}
       {mapping && <Zone survey={survey} mapping={mapping} hints={hints} />}
       <div class="target">
@@ -325,16 +336,22 @@ interface ZoneProps {
 }
 
 /** Asks for the time zone of timestamps that have none. */
-function Zone({ survey, mapping: { time }, hints }: ZoneProps) {
-  if (time === undefined) return null;
+function Zone({ survey, mapping: { time, measures }, hints }: ZoneProps) {
   const own = zoneName('local');
-  const profile = survey.profile.columns.find(({ name }) => name === time.column)?.profile;
-  if (profile === undefined || !lacksZone(time, profile) || own === 'UTC') return null;
+  const profileOf = (column: string) =>
+    survey.profile.columns.find(({ name }) => name === column)?.profile;
+  const profile = time && profileOf(time.column);
+  const isOpen = time
+    ? profile !== undefined && lacksZone(time, profile)
+    : Object.values(measures).some(
+        ({ column, type }) => type === 'timestamp' && profileOf(column)?.zoneless,
+      );
+  if (!isOpen || own === 'UTC') return null;
   return (
     <label>
       Time zone of the file{' '}
       <select
-        value={time.zone ?? 'UTC'}
+        value={time?.zone ?? hints.value.time.zone ?? 'UTC'}
         onChange={({ currentTarget: { value: zone } }) => {
           hints.value = { ...hints.value, time: { ...hints.value.time, zone } };
         }}

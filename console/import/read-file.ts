@@ -8,6 +8,7 @@ import {
   type FileStore,
   openSources,
   partitionsOf,
+  type SourceHints,
   type Survey,
   surveyFiles,
   whyNoTable,
@@ -43,7 +44,10 @@ export async function tablesIn(file: File): Promise<readonly File[]> {
 }
 
 /** Throws an Error with a user-facing message if a file cannot be parsed. */
-export async function readFiles(files: readonly File[]): Promise<DroppedFiles> {
+export async function readFiles(
+  files: readonly File[],
+  hints: SourceHints = {},
+): Promise<DroppedFiles> {
   const filesByPath = withOwnNames(files);
   const store = storeOf(filesByPath);
   const ignored = [...new Set(files.flatMap((file) => ignoredEntries.get(file) ?? []))];
@@ -52,7 +56,7 @@ export async function readFiles(files: readonly File[]): Promise<DroppedFiles> {
       const isEntry = files.length > 1 && ignoredEntries.has(file);
       const reason =
         isEntry && path === file.name ? await whyNoTable(store, { path }, {}) : undefined;
-      if (reason === undefined) return await openSources(store, { path }, {}, ignored);
+      if (reason === undefined) return await openSources(store, { path }, hints, ignored);
       ignored.push({ location: path, reason });
       return [];
     }),

@@ -6,6 +6,7 @@ import {
   isApiName,
   type Mapping,
   type MappingHints,
+  retentionFor,
   type TableOptions,
 } from '../../src/import/api.ts';
 import { quotedName } from '../../src/query/edit/api.ts';
@@ -73,7 +74,10 @@ export async function ensureTable(
   }
   if ((await whenKnown(() => tablesOf(database)))?.includes(table)) return;
   const statement = createTableStatement({ database, table }, mapping, options);
-  const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
+  const settings = {
+    MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+    RetentionProperties: retentionFor(mapping),
+  };
   if (statement !== undefined) await queryTexts(statement);
-  else await call('CreateTable', { DatabaseName: database, TableName: table, ...late });
+  else await call('CreateTable', { DatabaseName: database, TableName: table, ...settings });
 }

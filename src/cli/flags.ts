@@ -108,6 +108,8 @@ export interface ImportFlags extends EndpointFlags {
   readonly separator?: string;
   readonly columns?: string;
   readonly headerLine?: string;
+  readonly rowLines?: string;
+  readonly shortRows?: boolean;
   readonly unpivot?: boolean;
   readonly decimal?: '.' | ',';
   readonly time?: string;

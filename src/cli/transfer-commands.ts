@@ -58,6 +58,11 @@ function addReading(files: Command): void {
     .option('--separator <text>', `CSV field delimiter: a character, or tab [default: ${DETECTED}]`)
     .option('--columns <names>', 'column names, for CSV without a header row')
     .option('--header-line <line>', `line of the CSV header, or lines: 3-4 [default: ${DETECTED}]`)
+    .option(
+      '--row-lines <lines>',
+      `first line of the CSV rows, or all: 5-90 [default: ${DETECTED}]`,
+    )
+    .option('--short-rows', 'accept CSV rows that lack their last values')
     .option('--no-unpivot', 'keep a column for each time of day instead of making rows of them')
     .addOption(choice('--decimal <mark>', 'decimal separator', ['.', ',']))
     .option('--time <column>', 'timestamp column')

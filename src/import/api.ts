@@ -32,6 +32,7 @@ export {
   createTableStatement,
   isApiName,
   propertiesText,
+  retentionFor,
   type TableOptions,
 } from './send/new-table.ts';
 export { lacksZone, NO_TIMES } from './time/guess-time.ts';

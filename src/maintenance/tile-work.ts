@@ -124,7 +124,7 @@ export class TileWork {
     await this.seal(id, { roll: cutTimeOf(catalog.state.tiles.tile(id), memory) !== undefined });
   }
 
-  /** Moves a tile's hot rows to the end of the WAL, and truncates it. For rows that cannot be sealed. */
+  /** Moves hot rows that cannot be sealed to the end of the WAL, and truncates it. */
   async logAgain(id: TileId): Promise<void> {
     const { memory } = this.#options;
     for (const generation of await this.#freeze(id, false)) await memory.logAgain(generation);

@@ -64,3 +64,19 @@ test('an import can be undone from its dialog', async () => {
   await page.getByText('"wrong" DROP COLUMN').waitFor();
   await page.context().close();
 });
+
+test('the import dialog asks which line is the header, and can accept short rows', async () => {
+  const page = await openConsole(browser, server);
+  const buffer = Buffer.from('place,site,kw\nhall,name,load\na,x,1.5\nb,y,2.5\nc,z\nd,z,3.5');
+  await page
+    .getByLabel('Import a file')
+    .setInputFiles({ name: 'places.csv', mimeType: 'text/csv', buffer });
+  await page.getByRole('button', { name: 'Continue if it describes the columns' }).click();
+  await page.getByLabel('Accept rows that lack their last values').click();
+  await expect.poll(() => page.getByLabel('Accept rows that lack').isChecked()).toBe(true);
+  await page.getByLabel('Rows are identified by').selectOption('place');
+  await page.getByRole('button', { name: 'Import 4 rows' }).click();
+  await page.getByRole('button', { name: 'Show the data' }).click();
+  await page.getByRole('status').getByText('4 rows in').waitFor();
+  await page.context().close();
+});

@@ -74,7 +74,10 @@ export function describeMapping(
     ...Object.entries(dimensions).map(([name, from]) => {
       if (typeof from === 'string') return ['dimension', name, renamed(name, from), sources(from)];
       if ('value' in from) return ['dimension', name, `'${from.value}' in all rows`, ''];
-      const text = details('whole numbers', renamed(name, from.column));
+      const text = details(
+        from.type === 'bigint' ? 'whole numbers' : from.type,
+        renamed(name, from.column),
+      );
       return ['dimension', name, text, sources(from.column)];
     }),
     ...Object.entries(measures).map(([name, { column, type, decimal: mark, unit }]) => [
@@ -89,6 +92,7 @@ export function describeMapping(
   ];
   const remarks = [
     ['times', timeText(mapping, columns)],
+    ...(time?.isGuessed ? [['note', guessedTimeNote(time.column)]] : []),
     ...(decimal === ',' ? [['numbers', markName(decimal)]] : []),
     ...ignored.map((cells) => {
       const override = cells.flag === undefined ? '' : ` (override with ${cells.flag})`;
@@ -107,6 +111,13 @@ export function describeMapping(
     .join('\n');
 }
 
+function guessedTimeNote(column: string): string {
+  return (
+    `${column} is only guessed to be the time, so the rows of a new table do not expire. ` +
+    `For a list (lookup = true), name its key with --key; for a time series, use --time ${flagValue(column)}`
+  );
+}
+
 const LABEL_WIDTH = 'measure name  '.length;
 
 function timeText({ time }: Mapping, columns: readonly SourceColumn[]): string {
@@ -120,10 +131,12 @@ function timeText({ time }: Mapping, columns: readonly SourceColumn[]): string {
 
 /** Points out a measure that the user may want to store differently. */
 function noteOn(
-  { name: column, profile }: SourceColumn,
+  { name: column, profile, declared }: SourceColumn,
   { role, name, type, sources }: ColumnDecision,
   { measures, missing, notMissing }: Mapping,
 ): string | undefined {
+  if (declared?.isBinary && role !== 'ignored')
+    return `${column} has binary values, which are stored in hexadecimal`;
   if (role !== 'measure') return undefined;
   if (type !== 'varchar') {
     const [sentinel] = profile.sentinels.values();

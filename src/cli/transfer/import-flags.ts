@@ -26,21 +26,31 @@ const SEPARATORS: Readonly<Record<string, string>> = {
 
 export function sourceHints(flags: ImportFlags): SourceHints {
   const { format, encoding, separator, columns, timeFormat } = flags;
+  const header = lineRange('--header-line', flags.headerLine);
+  const rows = lineRange('--row-lines', flags.rowLines);
+  if (header && rows && rows[0] <= (header[1] ?? header[0]))
+    throw usage('--row-lines has to begin below the header');
   return {
     kind: format,
     encoding: encoding === undefined ? undefined : encodingOf(encoding),
     separator: separator === undefined ? undefined : (SEPARATORS[separator] ?? separator),
     columns: columns === undefined ? undefined : listOf(columns),
     unit: timeFormat,
-    headerLines: flags.headerLine === undefined ? undefined : lineRange(flags.headerLine),
+    headerLines: header && [header[0], header[1] ?? header[0]],
+    rowLines: rows,
+    hasShortRows: flags.shortRows,
+    isList: flags.key !== undefined,
+    names: [flags.key, flags.time, flags.dimensions].flatMap((names) => listOf(names)),
     unpivots: flags.unpivot,
   };
 }
 
-function lineRange(text: string): readonly [number, number] {
-  const [, first = 0, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(text) ?? [];
-  if (Number(first) >= 1 && Number(last) >= Number(first)) return [Number(first), Number(last)];
-  throw usage(`--header-line is '${text}'; expected a line number like 3, or a range like 3-4`);
+function lineRange(flag: string, text: string | undefined): readonly [number, number?] | undefined {
+  if (text === undefined) return undefined;
+  const [, first = 0, last] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(text) ?? [];
+  if (Number(first) >= 1 && Number(last ?? first) >= Number(first))
+    return last === undefined ? [Number(first)] : [Number(first), Number(last)];
+  throw usage(`${flag} is '${text}'; expected a line number like 3, or a range like 3-4`);
 }
 
 export function mappingHints(flags: ImportFlags): MappingHints {

@@ -95,9 +95,12 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   printErrors(done.errors, rejected, rejectedFile);
   if (done.errors.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
   explainTypeConflict(done.errors, target);
+  if (mapping?.time?.isGuessed && done.errors.some(({ reason }) => /\btime/.test(reason)))
+    process.stderr.write(listHint(mapping.time.column));
   if (done.errors.some(({ reason }) => LOST.test(reason))) {
     const hasLines = files.some(({ kind }) => kind === 'lines');
-    process.stderr.write(hasLines ? LOST_POINTS : LOST_ROWS);
+    const isList = mapping !== undefined && mapping.time === undefined;
+    process.stderr.write(hasLines ? LOST_POINTS : isList ? LOST_KEYS : LOST_ROWS);
     // Otherwise the rows conflict with others of this import, which no version resolves.
     if (!begun.isNewTable && options.version === undefined) process.stderr.write(REPLACE_HINT);
   }
@@ -240,8 +243,19 @@ function explainTypeConflict(
 
 const LOST_ROWS =
   'A series has one row per timestamp, and some rows conflict with others. If they belong to\n' +
-  'different series, distinguish them with --dimensions or --file-dimension.\n' +
+  'different series, undo this import, and tell them apart with --dimensions or --file-dimension.\n' +
   'If they are separate events, undo this import and repeat it with --append-only.\n';
+
+const LOST_KEYS =
+  'A lookup table has one row per key, and some rows conflict with others. To tell them apart,\n' +
+  'import them into a new table, with more columns in --key.\n';
+
+function listHint(column: string): string {
+  return (
+    `${column} was taken for the time of the rows. If they are a list, import them into a new\n` +
+    'table with --key and the columns that identify a row, which creates it with lookup = true.\n'
+  );
+}
 
 const EQUAL_ROWS =
   'Equal rows are stored once. To keep them all, undo this import and repeat it with --append-only.\n';

@@ -19,6 +19,7 @@ import {
   isApiName,
   type Mapping,
   propertiesText,
+  retentionFor,
   type TableColumn,
   type TableOptions,
 } from '../../import/api.ts';
@@ -101,7 +102,7 @@ export async function makeTable(
   const input = {
     DatabaseName: database,
     TableName: table,
-    RetentionProperties: retention,
+    RetentionProperties: retention ?? retentionFor(mapping),
     MagneticStoreWriteProperties: { ...magneticWrites, EnableMagneticStoreWrites: true },
     Schema: schema,
   };

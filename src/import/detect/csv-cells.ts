@@ -10,10 +10,12 @@ export type CellKind = 'empty' | 'number' | 'time' | 'text';
 
 /** Units, and the aggregation labels that data loggers write, such as `Avg`. */
 const UNIT =
-  /^(?:[[(].*[\])]|[-–%‰°]|°?[CFK]|deg(?:\.? ?[CFK])?|[kmµuMG]?(?:m|s|g|l|V|A|W|Wh|VA|var|Hz|Pa|bar|J|N|L|B|ohms?)(?:[²³23]|\/\w+[²³23]?|\^[23])?|[cm]m|hPa|ppm|ppb|psi|rpm|mph|kn|min|h|hr|d|TS|RN|Avg|Smp|Min|Max|Tot|Std|Volts?|Amps?|Watts?|Celsius|Percent|yy?\w*|mo|dy|mn|deg[TC]?|ft|mi|nmi|hh?:mm.*|yyyy.*|dd[./-].*|units?|einheit(?:en)?|text|string|double|float|int(?:eger)?|bool(?:ean)?)$/i;
+  /^(?:[[(].*[\])]|[-–%‰°]|°?[CFK]|deg(?:\.? ?[CFK])?|[kmµuMG]?(?:m|s|g|l|V|A|W|Wh|VA|var|Hz|Pa|bar|J|N|L|B|ohms?)(?:[²³23]|\/\w+[²³23]?|\^[23])?|[cm]m|hPa|ppm|ppb|psi|rpm|mph|kn|min|h|hr|d|TS|RN|Avg|Smp|Min|Max|Tot|Std|Volts?|Amps?|Watts?|Celsius|Percent|y{1,4}|yrs?|utc|gmt|mo|dy|mn|deg[TC]?|ft|mi|nmi|hh?:mm.*|yyyy.*|dd[./-].*|units?|einheit(?:en)?|text|string|double|float|int(?:eger)?|bool(?:ean)?)$/i;
 /** A row with such a name is never a row of units, however short its other names are. */
-const TIME_NAME = /^(?:time|timestamp|date|datum|zeit|uhrzeit|day|year)/i;
+const TIME_NAME = /^(?:time(?!out)|date|datum|zeit|uhrzeit|day|year)/i;
 const OTHER_TIME_NAME = /(?:\b|_)(?:time|timestamp|date|ts)(?:\b|_)/i;
+/** An empty cell, or the unit of a column that has none. */
+const DASHES = /^[-–]*$/;
 /** The width and type of a column in an RDB file, such as `14n`. */
 const WIDTH = /^\d*[sdn]$/i;
 /** A number, or the start of a date or of a time of day. */
@@ -37,17 +39,52 @@ export function isTimeName(cell: string): boolean {
   return TIME_NAME.test(cell) || OTHER_TIME_NAME.test(cell);
 }
 
-export function isUnits({ cells }: SampleRow): boolean {
-  const filled = cells.filter((cell) => cell !== '');
-  if (filled.some((cell) => TIME_NAME.test(cell))) return false;
-  return filled.filter((cell) => UNIT.test(cell)).length >= filled.length / 2;
+/** Whether the line has the vocabulary of units, types or widths. */
+export function isUnits(row: SampleRow): boolean {
+  const filled = row.cells.filter((cell) => cell !== '');
+  if (isTypes(row) || isWidths(row)) return true;
+  return !filled.some((cell) => TIME_NAME.test(cell)) && areUnits(filled);
+}
+
+function areUnits(cells: readonly string[]): boolean {
+  return cells.filter((cell) => UNIT.test(cell)).length >= cells.length / 2;
+}
+
+/** Sorts the cells that a line has in the columns of numbers and of timestamps. */
+export function typedCells({ cells }: Pick<SampleRow, 'cells'>, kinds: readonly CellKind[]) {
+  const found = { times: 0, numbers: 0, words: [] as string[], hasBadTime: false };
+  for (const [at, kind] of kinds.entries()) {
+    const own = kind === 'time' || kind === 'number' ? kindOf(cells[at] ?? '') : 'empty';
+    if (own === 'empty') continue;
+    if (own === kind) found[own === 'time' ? 'times' : 'numbers']++;
+    else found.words.push(cells[at]!);
+    found.hasBadTime ||= kind === 'time' && own !== kind;
+  }
+  return found;
+}
+
+/**
+ * Whether there is evidence that a line below the header is no row: it is a comment, or it has
+ * words or dashes in place of all values, and nothing that could identify a row.
+ */
+export function describesColumns(row: SampleRow, kinds: readonly CellKind[]): boolean {
+  const { cells } = row;
+  if (cells[0]?.startsWith('#') && cells.length < kinds.length) return true;
+  if (cells.every((cell) => DASHES.test(cell))) return true;
+  const { times, numbers, words } = typedCells(row, kinds);
+  if (times + numbers > 0 || words.length === 0) return false;
+  const keys = plainNames(cells).filter(
+    (cell, at) => !DASHES.test(cell) && (at === 0 ? kinds[0] !== 'time' : kinds[at] === 'text'),
+  );
+  if (keys.length === 0 || isTypes(row) || isWidths(row)) return true;
+  return keys.every((cell) => UNIT.test(cell)) && areUnits(words);
 }
 
 const TYPE_NAME =
   /^(?:(?:Nullable|LowCardinality)\()*(?:u?int(?:eger)?|(?:tiny|small|big|large)int|long|float|double(?: precision)?|real|decimal|numeric|number|(?:fixed)?string|(?:var)?char|text|object|bool(?:ean)?|date(?:time)?|timestamp(?:tz| with(?:out)? time zone)?|uuid|enum|ipv|jsonb?|array|map|tuple)(?:v?\d+)?(?:[(<[].*|\)*)$/i;
 
 /** Whether the row names the types of the columns, as ClickHouse and Doris write below the header. */
-export function isTypes({ cells }: SampleRow): boolean {
+function isTypes({ cells }: SampleRow): boolean {
   return cells.filter((cell) => TYPE_NAME.test(cell)).length > 0.75 * cells.length;
 }
 

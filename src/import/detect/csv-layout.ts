@@ -6,7 +6,8 @@
 import { CsvReader } from '../../codecs/csv/api.ts';
 import { distinctNames } from '../../codecs/text/api.ts';
 import { isMissing } from '../infer/column-profile.ts';
-import { plainNames, type SampleRow } from './csv-cells.ts';
+import type { LineHints } from './ambiguous-lines.ts';
+import { type CellKind, plainNames, type SampleRow } from './csv-cells.ts';
 import { findHeader, firstTable } from './csv-header.ts';
 import { headerNames, joinedNames } from './csv-names.ts';
 import { findTimeSlots, type TimeSlots } from './csv-wide.ts';
@@ -25,6 +26,14 @@ export interface CsvLayout extends StatedZone {
   readonly headerLine: number;
   /** The line number of the first data row, if lines such as units precede it. */
   readonly firstLine?: number;
+  /** The lines that the user has stated to be the rows. No other table is looked for in them. */
+  readonly rowLines?: LineHints['rowLines'];
+  /** Whether a row may lack its last values. */
+  readonly hasShortRows?: boolean | undefined;
+  /** Whether the rows are known to need no time, so that one without it is not taken for totals. */
+  readonly isList?: boolean | undefined;
+  /** What the first columns hold, by which later lines are told from rows. */
+  readonly kinds?: readonly CellKind[];
   /** The index of the first date column, used to recognise total rows below the table. */
   readonly timeAt?: number;
   /** For a header of several rows: their lines, and the names on `headerLine` alone. */
@@ -43,13 +52,13 @@ export interface CsvLayout extends StatedZone {
   readonly isExact?: boolean;
 }
 
-export interface CsvHints {
+export interface CsvHints extends LineHints, Pick<CsvLayout, 'hasShortRows' | 'isList'> {
   readonly separator?: string | undefined;
   readonly escape?: string | undefined;
   /** Column names for a file without a header. */
   readonly columns?: readonly string[] | undefined;
-  /** The first and the last line of the header. */
-  readonly headerLines?: readonly [number, number] | undefined;
+  /** Columns that the user has named, which the header therefore has. */
+  readonly names?: readonly string[] | undefined;
   /** False keeps the columns of a table that has one for each time of day. */
   readonly unpivots?: boolean | undefined;
 }
@@ -68,7 +77,10 @@ export function plainCell(text: string): string {
   return text.startsWith('="') && text.endsWith('"') ? text.slice(2, -1) : text;
 }
 
-/** Returns undefined if there are no rows. `isWhole` means that the sample is the entire file. */
+/**
+ * Returns undefined if there are no rows. `isWhole` means that the sample is the entire file.
+ * Throws AmbiguousLines.
+ */
 export function findCsvLayout(
   sample: Uint8Array,
   isWhole: boolean,
@@ -93,7 +105,13 @@ export function findCsvLayout(
   if (best === undefined || best.rows.length === 0) return undefined;
   const { separator } = best;
   const rows = declared === undefined ? best.rows : best.rows.slice(1);
-  const format = { separator, quote, ...escaping };
+  const { rowLines, hasShortRows, isList } = hints;
+  const format = {
+    ...{ separator, quote, ...escaping },
+    ...(rowLines && { rowLines, firstLine: rowLines[0] }),
+    ...(hasShortRows && { hasShortRows }),
+    ...(isList && { isList }),
+  };
   if (hints.columns === undefined) {
     return { ...format, ...(annotatedLayout(sample, rows) ?? layoutOf(rows, hints)) };
   }
@@ -165,12 +183,20 @@ function annotatedLayout(sample: Uint8Array, rows: readonly SampleRow[]): TableL
   return { columns, headerLine: header.line, isAnnotated: true, separatesIntegers: true };
 }
 
-function layoutOf(all: readonly SampleRow[], { headerLines, unpivots }: CsvHints): TableLayout {
-  const [from = 0, until = 0] = headerLines ?? [];
-  const rows = firstTable(all.filter(({ line }) => line >= from));
+function layoutOf(all: readonly SampleRow[], hints: CsvHints): TableLayout {
+  const { headerLines = [], rowLines, unpivots, names: known = [] } = hints;
+  const [from = 0, until = 0] = headerLines;
+  const [firstLine, lastLine = Number.POSITIVE_INFINITY] = rowLines ?? [];
+  const within = all.filter(({ line }) => from <= line && line <= lastLine);
+  const rows = rowLines === undefined ? firstTable(within) : within;
   const stated = rows.filter(({ line }) => line <= until);
   const width = stated.at(-1)?.cells.length ?? commonWidth(rows).width;
-  const { header, first, timeAt } = findHeader(rows, width, stated.at(-1));
+  const below = rows.filter(({ line }) => line > until);
+  const { header, first, kinds, timeAt } = findHeader(rows, commonWidth(below).width || width, {
+    header: stated.at(-1),
+    firstLine,
+    names: known,
+  });
   if (header === undefined || (until > 0 && stated.length === 0))
     return { columns: [], headerLine: 0 };
   const top = all.filter(({ line }) => line < (first?.line ?? header.line + 1));
@@ -183,6 +209,7 @@ function layoutOf(all: readonly SampleRow[], { headerLines, unpivots }: CsvHints
     columns,
     headerLine: header.line,
     ...(first !== undefined && { firstLine: first.line }),
+    kinds,
     ...(timeAt !== undefined && { timeAt }),
     ...(lines.length > 1 && {
       joined: { lines, columns: columnNames(plainNames(header.cells), body, width) },

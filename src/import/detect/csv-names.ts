@@ -115,5 +115,5 @@ function neighbours(
 
 function isIndexRow({ cells }: SampleRow, header: SampleRow): boolean {
   const isAlone = cells[0] !== '' && nameCount(cells.slice(1)) === 0;
-  return isAlone && cells.length === header.cells.length && !isTimeName(header.cells[0] ?? '');
+  return isAlone && cells.length === header.cells.length && !header.cells.some(isTimeName);
 }

@@ -15,6 +15,7 @@ import { FileError, type FileStore } from '../read/file-store.ts';
 import { bytesOf, tablesIn, textOf } from '../read/read-file.ts';
 import type { IgnoredInput } from '../read/rows.ts';
 import type { TimeFormat } from '../time/time-mapping.ts';
+import { AmbiguousLines } from './ambiguous-lines.ts';
 import { type CsvHints, findCsvLayout } from './csv-layout.ts';
 import { type FileKind, isParquet, otherFile, textKind } from './file-kind.ts';
 import { hasDataExtension } from './file-names.ts';
@@ -123,17 +124,30 @@ export async function openTable(
           headerLine,
         )
       : { sample, isWhole };
-  const layout = findCsvLayout(start.sample, start.isWhole, hints);
+  const layout = layoutOf(name, start, hints);
   if (layout === undefined) throw new FileError(`${name} has no rows.`);
   if (layout.columns.length === 0 && headerLine > 0) {
     throw new FileError(`${name} has no header on line ${headerLine}.`);
   }
   if (layout.columns.length === 0) {
     throw new FileError(
-      `${name} has values in its first row, and no names: give these with --columns.`,
+      `${name} has values in its first row, and no names: give these with --columns, ` +
+        'or use --header-line 1 if that row is the header.',
     );
   }
   return { ...file, kind, layout, ...encodingOf(decoding) };
+}
+
+function layoutOf(
+  name: string,
+  { sample, isWhole }: { readonly sample: Uint8Array; readonly isWhole: boolean },
+  hints: SourceHints,
+) {
+  try {
+    return findCsvLayout(sample, isWhole, hints);
+  } catch (error) {
+    throw error instanceof AmbiguousLines ? error.in(name) : error;
+  }
 }
 
 /** Samples the text from a line onwards. Earlier lines are emptied to keep the numbering. */

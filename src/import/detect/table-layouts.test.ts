@@ -80,8 +80,11 @@ describe('a different table is reported, and can be selected', () => {
     expect(rows).toEqual([{ at: T1, n: '7' }]);
   });
 
-  test('without an empty line above it', async () => {
-    expect((await read(`${FIRST}Start,volts,amps\n${T3},230,2\n`)).rows).toHaveLength(2);
+  test('or asked about, if its header can be a row', async () => {
+    const text = `${FIRST}Start,volts,amps\n${T3},230,2\n`;
+    await expect(read(text)).rejects.toThrow('a.csv: Line 4 can be a row, or the header of');
+    expect((await read(text, { rowLines: [2, 3] })).rows).toHaveLength(2);
+    expect((await read(text, { rowLines: [2] })).rows).toHaveLength(4);
   });
 
   test('but a message between two rows is no header', async () => {
@@ -105,6 +108,11 @@ test.each([
   const body = `${T1},1,2,3,4\n${T2},5,6,7,8\n`;
   const { rows } = await read(`${header}\n${body}${header}\n${body}`);
   expect(rows.map((row) => Object.keys(row).join())).toEqual(new Array(4).fill(names));
+});
+
+test('units may be a comment, like the header above them', async () => {
+  const { rows } = await read('#YY MM DD WSPD\n#yr mo dy m/s\n2026 12 18 5.5\n2026 12 19 6.5\n');
+  expect(rows).toMatchObject([{ YY: '2026', WSPD: '5.5' }, { WSPD: '6.5' }]);
 });
 
 test.each([

@@ -15,7 +15,19 @@ export function isNumeric(type: StoredType | undefined): boolean {
   return type === 'double' || type === 'bigint';
 }
 
-export function dimensionEntry(column: SourceColumn, context: ColumnContext): DimensionColumn {
+type Context = ColumnContext & { readonly order: DateOrder | undefined };
+
+/** `type` is another than varchar for a column of a primary key. */
+export function dimensionEntry(
+  column: SourceColumn,
+  type: StoredType,
+  context: Context,
+): DimensionColumn {
+  if (type !== 'varchar') {
+    // A key is never missing, so -999 is a key like any other.
+    const { missing: _, ...entry } = measureEntry(column, type, context);
+    return entry;
+  }
   const { name, profile, declared } = column;
   const decimal = markOf(column, context);
   const isLiteral = declared?.type === undefined ? context.isExact : declared.type !== 'bigint';
@@ -27,12 +39,14 @@ export function dimensionEntry(column: SourceColumn, context: ColumnContext): Di
 export function measureEntry(
   column: SourceColumn,
   type: StoredType,
-  context: ColumnContext & { readonly order: DateOrder | undefined },
+  context: Context,
 ): MeasureColumn {
   const { name, profile, declared } = column;
   if (type === 'timestamp') {
     const format = guessTimeFormat(profile, context.order);
-    const zone = zoneIn(name);
+    // Other timestamps are in the zone of the time column, which a lookup table lacks.
+    const zone =
+      zoneIn(name) ?? (context.time ? undefined : (context.hints.time.zone ?? context.zone));
     return {
       column: name,
       type,

@@ -103,6 +103,7 @@ function findTime(
     hints: { ...from.hints.time, column },
     order,
     zone: from.zone,
+    isSeries: from.table.length > 0,
     all: from.columns,
   };
   const free = open.filter(
@@ -204,7 +205,7 @@ function mappingOf(
   const dimensions = new Map<string, DimensionColumn>();
   const measures = new Map<string, MeasureColumn>();
   for (const [at, { role, name, type }] of decisions.entries()) {
-    if (role === 'dimension') dimensions.set(name, dimensionEntry(columns[at]!, context));
+    if (role === 'dimension') dimensions.set(name, dimensionEntry(columns[at]!, type, context));
     if (role === 'measure') measures.set(name, measureEntry(columns[at]!, type, context));
   }
   for (const [name, value] of Object.entries(hints.dimensions)) {

@@ -1,5 +1,8 @@
 /** Finds the ambiguities in a file's columns that the user must resolve before an import. */
+
 import { ATTRIBUTES_PER_TABLE_MAX, DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
+import { zoneIn } from '../../base/time/zone-name.ts';
+import type { TimeColumn } from '../time/time-mapping.ts';
 import type { DateOrder } from '../time/time-text.ts';
 import type { ColumnDecision } from './column-decision.ts';
 import type { SourceColumn } from './column-profile.ts';
@@ -11,14 +14,18 @@ import { missingByFlags, wordsOf } from './missing-markers.ts';
 export function columnQuestion(
   column: SourceColumn,
   { role, type, sources }: ColumnDecision,
-  input: MappingInput & { readonly order: DateOrder | undefined },
+  input: MappingInput & {
+    readonly order: DateOrder | undefined;
+    readonly time: TimeColumn | undefined;
+  },
 ): Question | undefined {
+  if (type === 'timestamp' && role !== 'ignored')
+    return orderQuestion(column, input.order) ?? zoneQuestion(column, input.time);
   if (role === 'dimension') {
     const isLiteral = input.isExact || column.declared?.type === 'varchar';
     return sources.role === 'flag' || isLiteral ? undefined : truncatedIdQuestion(column);
   }
   if (role !== 'measure' || type === 'varchar') return undefined;
-  if (type === 'timestamp') return orderQuestion(column, input.order);
   if (sources.type !== 'guess') return undefined;
   return unitQuestion(column, input) ?? wordQuestion(column, input);
 }
@@ -72,6 +79,15 @@ function orderQuestion(
   const why = 'The day or the month can be first.';
   const choices = profile.orders.possible;
   return { about: 'dates', column: name, place: profile.orders.first, why, choices };
+}
+
+/** A column with the zone of each row applies only to the time, and not to other timestamps. */
+function zoneQuestion({ name, profile }: SourceColumn, time?: TimeColumn): Question | undefined {
+  const { zoneless: place } = profile;
+  if (time?.zoneColumn === undefined || place === undefined) return undefined;
+  if ((time.zone ?? zoneIn(name)) !== undefined) return undefined;
+  const why = `This timestamp has no zone, and column ${time.zoneColumn} is only that of ${time.column}.`;
+  return { about: 'zone', column: name, place, why, choices: [] };
 }
 
 /** Detects ids whose digits a spreadsheet has truncated, which would merge distinct series. */

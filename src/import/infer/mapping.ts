@@ -37,12 +37,11 @@ export interface MeasureColumn {
 
 export type NamedOrFixed = string | { readonly value: string };
 
-/** A dimension that is parsed as an integer, so that `1001.0` is stored as `1001`. */
-export interface NumberColumn extends Pick<MeasureColumn, 'column' | 'decimal'> {
-  readonly type: 'bigint';
-}
-
-export type DimensionColumn = NamedOrFixed | NumberColumn;
+/**
+ * A dimension with a type is parsed like a measure, and stored as the canonical text of its value:
+ * `1001.0` becomes `1001`, and a timestamp is converted to UTC.
+ */
+export type DimensionColumn = NamedOrFixed | MeasureColumn;
 
 export interface Mapping {
   /** Absent for a lookup table. */
@@ -86,7 +85,7 @@ export function mappingError(value: unknown): string | undefined {
   const { time, dimensions, measureName, measures, decimal } = (value ?? {}) as Partial<Mapping>;
   const timeError = time === undefined ? undefined : timeMappingError(time);
   if (timeError !== undefined) return timeError;
-  const isDimension = (from: unknown) => isNamedOrFixed(from) || isNumberColumn(from);
+  const isDimension = (from: unknown) => isNamedOrFixed(from) || isTypedColumn(from);
   if (!isRecord(dimensions) || !Object.values(dimensions).every(isDimension)) {
     return 'dimensions has to give each dimension a column, or { "value": … }.';
   }
@@ -120,10 +119,11 @@ function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function isNumberColumn(value: unknown): value is NumberColumn {
+function isTypedColumn(value: unknown): value is MeasureColumn {
   if (!isRecord(value)) return false;
   const { column, type, decimal } = value;
-  return typeof column === 'string' && type === 'bigint' && markError('', decimal) === undefined;
+  const isKeyType = type === 'bigint' || type === 'boolean' || type === 'timestamp';
+  return typeof column === 'string' && isKeyType && markError('', decimal) === undefined;
 }
 
 function isNamedOrFixed(value: unknown): value is NamedOrFixed {

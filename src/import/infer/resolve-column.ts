@@ -45,12 +45,13 @@ export function resolveColumn(column: SourceColumn, context: ColumnContext): Col
   const role = winner(claims, 'role')!;
   const name = winner(claims, 'name')!;
   const isMeasure = role.value === 'measure';
+  const keyType = claims.table?.role === 'dimension' ? claims.table.type : undefined;
   const ignored = claims[role.source]?.ignored;
   return {
     column: column.name,
     role: role.value,
     name: name.value,
-    type: isMeasure ? type.value : 'varchar',
+    type: isMeasure ? type.value : (keyType ?? 'varchar'),
     sources: {
       role: role.source,
       ...(isMeasure && { type: type.source }),

@@ -17,6 +17,8 @@ export interface Survey {
   /** The first rows of the first file, for the preview. */
   readonly first: readonly SourceRow[];
   readonly ignored: readonly IgnoredInput[];
+  /** Why the first malformed row cannot be read. */
+  readonly firstFault?: string | undefined;
 }
 
 export interface SurveyOptions {
@@ -40,6 +42,7 @@ export async function surveyFiles(
   const first: SourceRow[] = [];
   const ignored: IgnoredInput[] = [];
   let count = 0;
+  let firstFault: string | undefined;
   for (const file of files) {
     const decoding = new TextDecoding(file.encoding);
     const seen = (rows: number) => {
@@ -51,7 +54,10 @@ export async function surveyFiles(
     let read = file;
     if (file.kind !== 'lines') {
       const add = (columns: readonly string[], rows: readonly SourceRow[]) => {
-        for (const row of rows) profile.add(columns, row);
+        for (const row of rows) {
+          profile.add(columns, row);
+          firstFault ??= row.fault;
+        }
         if (file === files[0]) first.push(...rows.slice(0, FIRST_ROWS - first.length));
       };
       const columns = profile.columns
@@ -69,7 +75,7 @@ export async function surveyFiles(
     const found = isKnown ? {} : encodingOf(decoding);
     surveyed.push({ ...read, ...found, ...(isScattered && { isScattered }) });
   }
-  return { files: surveyed, profile, rows: count, first, ignored };
+  return { files: surveyed, profile, rows: count, first, ignored, firstFault };
 }
 
 /** Collects what the reader, the cells of a sheet and the path state about a file's columns. */

@@ -3,6 +3,7 @@
  * header, and columns that only a later header names are appended.
  */
 import { CSV_COLUMNS_MAX } from '../../base/limits/formats.ts';
+import type { CsvLayout } from '../detect/csv-layout.ts';
 import { type SourceRow, TooManyColumns } from './rows.ts';
 
 export type Cells = readonly (string | null)[];
@@ -20,8 +21,11 @@ export class CsvColumns {
   #indexes: readonly number[] | undefined;
   /** The number of cells up to the last named one. */
   #needed = 0;
+  readonly #hasShortRows: boolean;
 
-  constructor(header: readonly string[], later: readonly string[] = []) {
+  constructor(layout: Pick<CsvLayout, 'columns' | 'laterColumns' | 'hasShortRows'>) {
+    const { columns: header, laterColumns: later = [], hasShortRows = false } = layout;
+    this.#hasShortRows = hasShortRows;
     this.names = [...header, ...later];
     for (const [at, name] of this.names.entries()) {
       if (name !== '') this.#indexesByName.set(name.toLowerCase(), at);
@@ -73,8 +77,10 @@ export class CsvColumns {
   #widthError(cells: Cells): string | undefined {
     const needed = this.#needed;
     const filled = cells.findLastIndex((cell) => cell !== null) + 1;
-    if (cells.length >= needed && filled <= this.header.length) return undefined;
+    if ((cells.length >= needed || this.#hasShortRows) && filled <= this.header.length)
+      return undefined;
     const has = cells.length < needed ? cells.length : filled;
-    return `The row has ${has} ${has === 1 ? 'value' : 'values'} for ${needed} columns.`;
+    const advice = has < needed ? ' If it lacks the last ones, use --short-rows.' : '';
+    return `The row has ${has} ${has === 1 ? 'value' : 'values'} for ${needed} columns.${advice}`;
   }
 }

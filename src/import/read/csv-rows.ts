@@ -29,7 +29,7 @@ export class CsvRows implements RowReader {
   constructor(layout: CsvLayout) {
     this.#layout = layout;
     const { quote, isExact = false, isAnnotated = false } = layout;
-    const columns = new CsvColumns(layout.columns, layout.laterColumns);
+    const columns = new CsvColumns(layout);
     this.columns = columns.names;
     const ignored = this.#ignored;
     const emit = (row: SourceRow) => this.#ready.push(row);
@@ -80,6 +80,11 @@ export class CsvRows implements RowReader {
     const { headerLine, firstLine = 0 } = this.#layout;
     const sections = this.#sections;
     const isTop = line <= headerLine || line < firstLine;
+    if (line > (this.#layout.rowLines?.[1] ?? line)) {
+      const cells = fault === undefined ? this.#cells() : [fault];
+      if (cells.some(Boolean)) this.#ignored.add({ reason: 'below the stated rows' }, line, cells);
+      return undefined;
+    }
     if (fault !== undefined) {
       // The cells of a malformed line are unknown, so it counts as one.
       if (isTop) sections.addTop(line, [fault]);

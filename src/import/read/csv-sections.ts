@@ -9,17 +9,23 @@
  *   alarm,count                     a different table is ignored, up to the next repeated header
  *   overheated,2
  *
- * Lines without any value are held back until the next row shows whether they are a header. If they
- * are not, they are passed on as rows, and so are rejected with their line numbers.
+ * As at the top of the file (csv-header.ts), a line that can be read as a row is a row. Other lines
+ * without any value are held back until the next row shows whether they are a header. If they are
+ * not, they are passed on as rows, and so are rejected with their line numbers.
  */
 
+import { namesTimeOfRow } from '../../base/time/time-names.ts';
+import { AmbiguousLines } from '../detect/ambiguous-lines.ts';
 import {
+  type CellKind,
+  describesColumns,
   isTimeName,
   isValue,
   kindOf,
   nameCount,
   plainNames,
   type SampleRow,
+  typedCells,
 } from '../detect/csv-cells.ts';
 import { type CsvLayout, columnNames, RULE, SEPARATOR_LINE } from '../detect/csv-layout.ts';
 import { headerNames } from '../detect/csv-names.ts';
@@ -43,7 +49,6 @@ const HELD_ROWS_MAX = 64;
 const PREAMBLE_KEYS_MAX = 500;
 
 const ABOVE = { reason: 'text above the header', flag: '--header-line' };
-const BELOW = { reason: 'units or other text below the header', flag: '--header-line' };
 const REPEATED = { reason: 'repeated header' };
 
 export class CsvSections {
@@ -51,10 +56,12 @@ export class CsvSections {
   readonly #columns: CsvColumns;
   readonly #ignored: IgnoredLines;
   readonly #emit: (row: SourceRow) => void;
-  /** The first cells of the lines above the header, which recur in concatenated files. */
+  /** The shapes of the lines above the first row, which recur in concatenated files. */
   readonly #preamble = new Set<string>();
   /** The index of the time column in the current header. */
   #timeAt: number | undefined;
+  /** What the columns of the current header hold. */
+  #kinds: readonly CellKind[];
   #held: SampleRow[] = [];
   /** The line of the last row with values. */
   #lastLine = 0;
@@ -70,17 +77,20 @@ export class CsvSections {
     this.#ignored = deps.ignored;
     this.#emit = deps.emit;
     this.#timeAt = layout.timeAt;
+    this.#kinds = layout.kinds ?? [];
   }
 
   /** Takes a line that precedes the first data row. */
   addTop(line: number, cells: Cells): void {
     const { headerLine, joined, separator } = this.#layout;
+    this.#lastLine = line;
     if (line === 1 && SEPARATOR_LINE.test(cells.join(separator))) return;
     if (line === headerLine || joined?.lines.includes(line)) return;
     if (line < headerLine && cells[0] && this.#preamble.size < PREAMBLE_KEYS_MAX) {
-      this.#preamble.add(cells[0]);
+      this.#preamble.add(shapeOf(cells));
     }
-    this.#ignored.add(decoration(cells) ?? (line < headerLine ? ABOVE : BELOW), line, cells);
+    const below = { reason: 'units or other text below the header', flag: `--row-lines ${line}` };
+    this.#ignored.add(decoration(cells) ?? (line < headerLine ? ABOVE : below), line, cells);
   }
 
   /** The fast path: returns the row if the line is plainly data, and nothing is pending. */
@@ -95,7 +105,7 @@ export class CsvSections {
     const why = this.#whyIgnored(cells);
     if (why !== undefined) {
       this.#ignored.add(why, line, cells);
-    } else if (this.#layout.isExact || this.#hasValues(cells)) {
+    } else if (this.#layout.isExact || this.#hasValues(cells) || this.#isReadable(cells)) {
       if (this.#held.length > 0) this.flush(cells);
       this.#pass(line, cells);
     } else {
@@ -115,11 +125,14 @@ export class CsvSections {
     const held = this.#held;
     this.#held = [];
     if (this.#takeRepeatedHeader(held, next) || (next && this.#takeOtherTable(held, next))) return;
-    for (const { line, cells } of held)
-      this.#pass(
-        line,
-        cells.map((cell) => cell || null),
-      );
+    for (const row of held) this.#passHeld(row);
+  }
+
+  #passHeld({ line, cells }: SampleRow): void {
+    this.#pass(
+      line,
+      cells.map((cell) => cell || null),
+    );
   }
 
   #pass(line: number, cells: Cells): void {
@@ -145,7 +158,7 @@ export class CsvSections {
     const isShaped = cells.length === this.#columns.header.length && cells.at(-1) !== null;
     return (
       !isShaped &&
-      this.#preamble.has(cells[0] ?? '') &&
+      this.#preamble.has(shapeOf(cells)) &&
       !this.#hasTime(cells) &&
       !isValue(cells[0] ?? '')
     );
@@ -160,7 +173,9 @@ export class CsvSections {
     if (cells.length === 1 && header.length > 1 && FOOTER.test(first)) {
       return decoration(cells) ?? { reason: 'footer' };
     }
-    const date = this.#timeAt === undefined ? undefined : (cells[this.#timeAt] ?? first);
+    // A row of a list may lack its date, and have a key such as `max`.
+    if (this.#layout.isList || this.#timeAt === undefined) return decoration(cells);
+    const date = cells[this.#timeAt] ?? (this.#hasNamedTime ? first : undefined);
     const isTotal = date === first && TOTAL.test(first) && !this.#isRepeated(cells);
     return isTotal && this.#other === undefined ? { reason: 'totals' } : decoration(cells);
   }
@@ -175,12 +190,26 @@ export class CsvSections {
     return cells.some((cell) => cell !== null && isValue(cell) && !this.#columns.has(cell));
   }
 
-  /** Whether the row has the width of the current table, and a timestamp in its time column. */
+  get #hasNamedTime(): boolean {
+    return isTimeName(this.#columns.header[this.#timeAt ?? -1] ?? '');
+  }
+
+  #hasWidth({ length }: Cells): boolean {
+    const width = this.#columns.header.length;
+    return length === width || (length < width && this.#layout.hasShortRows === true);
+  }
+
+  /** Whether a line without values is a row all the same, because it has no words in their place. */
+  #isReadable(cells: Cells): boolean {
+    if (!this.#hasWidth(cells) || this.#isRepeated(cells) || this.#isPreamble(cells)) return false;
+    return typedCells({ cells: cells.map((cell) => cell ?? '') }, this.#kinds).words.length === 0;
+  }
+
+  /** Whether the line has the width of the current table, and no word in its time column. */
   #fits(cells: Cells): boolean {
-    if (cells.length !== this.#columns.header.length) return false;
-    if (this.#timeAt === undefined) return true;
-    const cell = cells[this.#timeAt] ?? '';
-    return kindOf(cell) === 'time' || /^\d{8}/.test(cell);
+    if (!this.#hasWidth(cells)) return false;
+    const cell = cells[this.#timeAt ?? -1] ?? '';
+    return /^(?:time|empty)$/.test(kindOf(cell)) || /^\d{8}/.test(cell);
   }
 
   /** Whether the names include the time column and at least one other known column. */
@@ -199,56 +228,103 @@ export class CsvSections {
   }
 
   #takeRepeatedHeader(held: readonly SampleRow[], next: Cells | undefined): boolean {
-    const { columns, timeAt, joined } = this.#layout;
+    const { columns, timeAt, joined, kinds = [] } = this.#layout;
     const body = [{ line: 0, cells: (next ?? []).map((cell) => cell ?? '') }];
     const namesOf = (header: SampleRow) =>
       columnNames(joined ? headerNames(held, header).names : plainNames(header.cells), body, 0);
-    const candidates = held.map(namesOf).filter((names) => this.#isRepeated(names));
+    const candidates = held
+      .map((row) => ({ row, names: namesOf(row) }))
+      .filter(({ names }) => this.#isRepeated(names));
     // Any row of a joined header can yield names, but only the main one yields the known ones.
     const known = (names: readonly string[]) =>
       names.filter((name) => this.#columns.has(name)).length;
-    if (joined) candidates.sort((a, b) => known(a) - known(b));
+    if (joined) candidates.sort((a, b) => known(a.names) - known(b.names));
     // A logger that restarts twice writes two headers in a row, of which the last one counts.
-    const names = candidates.at(-1);
-    if (names === undefined) return false;
-    const time = columns[timeAt ?? -1]?.toLowerCase();
-    const at = names.findIndex((name) => name.toLowerCase() === time);
-    this.#timeAt = at < 0 ? timeAt : at;
-    this.#columns.setHeader(names);
-    this.#other = undefined;
-    for (const { line, cells } of held) this.#ignored.add(REPEATED, line, cells);
+    const { row: header, names } = candidates.at(-1) ?? {};
+    if (header === undefined || names === undefined) return false;
+    const positionOf = (name = '', among = columns) =>
+      among.findIndex((each) => each.toLowerCase() === name.toLowerCase());
+    for (const row of held) {
+      if (row === header) {
+        const at = positionOf(columns[timeAt ?? -1], names);
+        this.#timeAt = at < 0 || timeAt === undefined ? timeAt : at;
+        this.#kinds = names.map((name) => kinds[positionOf(name)] ?? 'empty');
+        this.#columns.setHeader(names);
+        this.#other = undefined;
+      }
+      const isHeader = candidates.some((each) => each.row === row);
+      if (!isHeader && this.#mayBeRow(row, header)) this.#passHeld(row);
+      else this.#ignored.add(REPEATED, row.line, row.cells);
+    }
     return true;
   }
 
+  /** Whether a line beside a repeated header may be a row, instead of its title or its units. */
+  #mayBeRow(row: SampleRow, header: SampleRow): boolean {
+    if (!this.#hasWidth(row.cells) || this.#preamble.has(shapeOf(row.cells))) return false;
+    const mayDescribe = row.line > header.line || this.#layout.joined || this.#timeAt === 0;
+    return !(mayDescribe && describesColumns(row, this.#kinds));
+  }
+
+  /** Throws AmbiguousLines if a held line can be a row as well as the header of another table. */
   #takeOtherTable(held: readonly SampleRow[], next: Cells): boolean {
-    const filled = (cells: Cells) => cells.findLastIndex(Boolean) + 1;
     const header = held.find(
       ({ cells }) =>
-        (cells.length === next.length || filled(cells) === filled(next)) &&
-        nameCount(cells) >= Math.max(2, filled(cells) - 1) &&
+        (cells.length === next.length || lastFilled(cells) === lastFilled(next)) &&
+        nameCount(cells) >= Math.max(2, lastFilled(cells) - 1) &&
         !cells.some((cell) => cell !== '' && kindOf(cell) === 'empty'),
     );
-    if (header === undefined) return false;
-    const looksAlike = this.#fits(next);
-    const isApart = header.line > this.#lastLine + 1;
-    const isNamed = header.cells.some((cell) => isTimeName(cell) || this.#columns.has(cell));
-    const isOtherWidth = filled(next) !== filled(this.#columns.header) && !looksAlike;
-    // Otherwise the line is more likely a message that a logger wrote between two rows.
-    if (!isApart && !isNamed && !isOtherWidth && !(looksAlike && namesNumbers(header, next)))
-      return false;
+    if (header === undefined || this.#layout.rowLines !== undefined) return false;
+    const isApart = header.line > this.#lastLine + 1 + held.indexOf(header);
+    if (!this.#beginsTable(header, next, isApart)) return false;
     const why = { reason: 'a different table', flag: `--header-line ${header.line}` };
-    this.#other = { why, looksAlike };
-    for (const { line, cells } of held) this.#ignored.add(why, line, cells);
+    for (const row of held) {
+      if (row.line < header.line && this.#mayBeRow(row, header) && row.line === this.#lastLine + 1)
+        this.#passHeld(row);
+      else this.#ignored.add(why, row.line, row.cells);
+    }
+    this.#other = { why, looksAlike: this.#fits(next) };
     return true;
+  }
+
+  /** Decides for a line of words and the line with values below it. `isApart` means a gap above. */
+  #beginsTable(header: SampleRow, next: Cells, isApart: boolean): boolean {
+    const { line, cells } = header;
+    if (!this.#hasWidth(next)) return isApart || this.#hasNamedTime;
+    const { words, hasBadTime } = typedCells(header, this.#kinds);
+    const typed = this.#kinds.filter((kind) => kind === 'time' || kind === 'number');
+    const isNames = words.length === typed.length && !cells.some((cell) => MESSAGE.test(cell));
+    const isNarrower = !this.#fits(next) && lastFilled(next) < lastFilled(this.#columns.header);
+    if (this.#hasNamedTime) {
+      if (isNames && isTimeName(cells[this.#timeAt!] ?? '')) return true;
+      // Such a table is no list, so a line without a time is no row of it.
+      const isSeries = this.#timeAt === 0 || namesTimeOfRow(this.#columns.header[this.#timeAt!]!);
+      if (
+        isSeries &&
+        (isNarrower || (isApart && isNames && (this.#timeAt === 0 || !this.#fits(next))))
+      )
+        return true;
+    }
+    if (!(isNames || isNarrower) || !(isApart || hasBadTime)) return false;
+    const { headerLine, firstLine = headerLine + 1 } = this.#layout;
+    throw new AmbiguousLines(`Line ${line} can be a row, or the header of another table.`, [
+      { when: 'if it is a row', hints: { rowLines: [firstLine] } },
+      line === firstLine
+        ? { when: 'to leave it out', hints: { rowLines: [line + 1] } }
+        : { when: 'for the table above it', hints: { rowLines: [firstLine, line - 1] } },
+      { when: 'for the table below it', hints: { headerLines: [line, line] } },
+    ]);
   }
 }
 
-/** Whether each cell could be the name of the cell below it, and some of those are numbers. */
-function namesNumbers({ cells }: SampleRow, next: Cells): boolean {
-  const isNames = cells.every(
-    (cell, at) => cell !== '' && cell !== next[at] && !MESSAGE.test(cell),
-  );
-  return isNames && next.some((cell) => kindOf(cell ?? '') === 'number');
+/** The number of cells up to the last one that is not empty. */
+function lastFilled(cells: Cells): number {
+  return cells.findLastIndex(Boolean) + 1;
+}
+
+/** Lines such as `Exported,2026-12-18` recur with other values, but with this much in common. */
+function shapeOf(cells: Cells): string {
+  return `${lastFilled(cells)} ${cells[0]}`;
 }
 
 function decoration(cells: Cells): IgnoredReason | undefined {

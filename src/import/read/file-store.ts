@@ -16,7 +16,7 @@ export interface OpenFile extends StoredFile {
 
 /** A file cannot be read or parsed. The message is a sentence that starts with the file's name. */
 export class FileError extends Error {
-  override readonly name = 'FileError';
+  override readonly name: string = 'FileError';
 }
 
 const CHUNK_BYTES = 256 * 1024;

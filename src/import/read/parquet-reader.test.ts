@@ -106,3 +106,30 @@ test('a corrupt file is rejected with its name', async () => {
   const file = new File([bytes.subarray(0, -40)], 'cut.parquet');
   await expect(openParquet(file)).rejects.toThrow(/^cut\.parquet cannot be read: /);
 });
+
+test('a column with bytes that are not UTF-8 is hexadecimal as a whole', async () => {
+  const sql = `SELECT unhex(if(i = 14999, 'ff01', '61')) AS payload, unhex('c3b6') AS text
+    FROM range(15000) t(i)`;
+  const path = await write('binary', sql, 'ROW_GROUP_SIZE 12000');
+  const { rows: read, declared } = await openParquet(await fileAt(path));
+  const rows = await all(read);
+  expect([rows[0]?.cells, rows.at(-1)?.cells]).toEqual([
+    ['61', 'ö'],
+    ['ff01', 'ö'],
+  ]);
+  expect([...declared.values()].map(({ isBinary }) => isBinary)).toEqual([true, undefined]);
+});
+
+/** The doubles 21.5 and 22.5, uncompressed, as pyarrow writes them with `write_page_checksum`. */
+const WITH_CHECKSUM =
+  'UEFSMRUGFSQVJBXt4bTbBUwVBBUAFQQVABUEFQASHAAAAAQBAAAAAACANUAAAAAAAIA2QBUEGSw1ABgGc2NoZW1hFQIA' +
+  'FQolAhgBdgAWBBkcGRwmABwVChklBgAZGAF2FQAWBBZgFmAmCEkcFQAVABUCADwpBhkmAAQAAAAWYBYEJggWYAAoIHBh' +
+  'cnF1ZXQtY3BwLWFycm93IHZlcnNpb24gMjcuMC4wGRwcAAAAegAAAFBBUjE=';
+
+test('a page that does not match its checksum is refused', async () => {
+  const bytes = Buffer.from(WITH_CHECKSUM, 'base64');
+  const read = async () => await all((await openParquet(new File([bytes], 'a.parquet'))).rows);
+  expect((await read()).map(({ values }) => values)).toEqual([[21.5], [22.5]]);
+  bytes[bytes.indexOf(new Uint8Array(Float64Array.of(21.5).buffer)) + 7]! ^= 1;
+  await expect(read()).rejects.toThrow('column v: a page is damaged, as its checksum shows');
+});

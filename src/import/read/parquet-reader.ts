@@ -4,16 +4,19 @@
  *
  * All columns of a row group are decoded at once. Files with millions of rows have several groups.
  */
+
 import { type DecodedArray, parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
 import { ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import type { StoredType } from '../../base/types.ts';
 import {
+  binaryColumns,
   decimalScale,
   decimalText,
   readFooter,
   readRowGroup,
   reasonOf,
 } from '../../codecs/parquet/untrusted/api.ts';
+import { timeText } from '../time/nanos-text.ts';
 import {
   type DeclaredColumn,
   type RowValues,
@@ -26,7 +29,6 @@ type TextOf = (value: unknown) => string | number;
 
 /** So few rows stay in the processor's cache, and are garbage before they are collected. */
 const ROWS_AT_ONCE = 500;
-const DAY_SECONDS = 86_400;
 
 export interface ParquetRows {
   readonly columns: readonly string[];
@@ -44,17 +46,23 @@ export async function openParquet(file: StoredFile): Promise<ParquetRows> {
     const columns = schema.children.map(({ element }) => element.name);
     if (columns.some((name) => name === undefined)) throw new Error('a column has no name');
     const groups = columns.length === 0 ? [] : metadata.row_groups;
+    const filled = groups.filter((group) => group.num_rows > 0);
+    const binary = await binaryColumns(file, schema, filled);
     const declared = new Map<string, DeclaredColumn>(
       schema.children.map((column) => [
         column.element.name,
-        { source: 'file', type: typeOf(column) },
+        {
+          source: 'file',
+          type: typeOf(column),
+          ...(binary.has(column.element.name) && { isBinary: true }),
+        },
       ]),
     );
     return {
       columns,
       declared,
       count: Number(metadata.num_rows),
-      rows: rowsOf(file, schema, groups),
+      rows: rowsOf(file, schema, filled, binary),
     };
   } catch (error) {
     throw unreadable(file, error);
@@ -65,6 +73,7 @@ async function* rowsOf(
   file: StoredFile,
   schema: SchemaTree,
   groups: readonly RowGroup[],
+  binary: ReadonlySet<string>,
 ): AsyncGenerator<readonly SourceRow[]> {
   const texts = schema.children.map(textOf);
   const batchRows = Math.min(ROWS_AT_ONCE, Math.ceil(ROW_BATCH_CELLS / texts.length));
@@ -73,8 +82,7 @@ async function* rowsOf(
   try {
     for (const group of groups) {
       const count = Number(group.num_rows);
-      if (count === 0) continue;
-      const columns = await readRowGroup(file, schema, group);
+      const columns = await readRowGroup(file, schema, group, binary);
       for (let from = 0; from < count; from += batchRows) {
         const rows: RowValues[number][][] = [];
         while (rows.length < Math.min(batchRows, count - from)) rows.push(nulls.slice());
@@ -139,39 +147,6 @@ function textOf({ element, children }: SchemaTree): TextOf {
   if (converted === 'JSON') return nestedText;
   if (type === 'FLOAT') return (value) => doubleOf(shortest(value as number));
   return type === 'DOUBLE' ? doubleOf : String;
-}
-
-/** Neighbouring rows often have the same time, and nearly always the same date. */
-const last = { nanos: 0n, text: '1970-01-01 00:00:00', day: Number.NaN, date: '' };
-
-function timeText(nanos: bigint): string {
-  if (nanos !== last.nanos) last.text = newTimeText(nanos);
-  last.nanos = nanos;
-  return last.text;
-}
-
-function newTimeText(nanos: bigint): string {
-  const remainder = Number(nanos % 1_000_000_000n);
-  const fraction = remainder < 0 ? remainder + 1e9 : remainder;
-  const seconds = Number(nanos / 1_000_000_000n) - (remainder < 0 ? 1 : 0);
-  const day = Math.floor(seconds / DAY_SECONDS);
-  if (day !== last.day) {
-    const date = new Date(day * DAY_SECONDS * 1000);
-    if (Number.isNaN(date.getTime())) return String(nanos);
-    last.date = date.toISOString().split('T')[0]!;
-    last.day = day;
-  }
-  const clock = seconds - day * DAY_SECONDS;
-  const whole = `${last.date} ${pairOf(clock / 3600)}:${pairOf(clock / 60)}:${pairOf(clock)}`;
-  return fraction === 0
-    ? whole
-    : `${whole}.${String(fraction).padStart(9, '0').replace(/0+$/, '')}`;
-}
-
-const PAIRS = Array.from({ length: 60 }, (_, value) => String(value).padStart(2, '0'));
-
-function pairOf(units: number): string {
-  return PAIRS[Math.floor(units) % 60]!;
 }
 
 function doubleOf(value: unknown): string | number {

@@ -3,6 +3,7 @@
 import { joined } from '../../base/bytes.ts';
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import type { TextDecoding } from '../../codecs/text/api.ts';
+import { AmbiguousLines } from '../detect/ambiguous-lines.ts';
 import type { CsvLayout } from '../detect/csv-layout.ts';
 import { UnpivotedRows } from '../detect/csv-wide.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
@@ -203,6 +204,7 @@ async function* chunkRows(
     reader.end();
     yield* batchesOf(reader);
   } catch (error) {
+    if (error instanceof AmbiguousLines) throw error.in(location);
     if (!(error instanceof TooManyColumns)) throw error;
     throw new FileError(`${location} has more than ${error.columnsMax} columns.`);
   }

@@ -61,6 +61,8 @@ export interface DeclaredColumn {
   readonly role?: 'time' | 'dimension' | 'measure' | 'measure_name';
   /** Whether the format has no type for timestamps, so that it writes them as strings. */
   readonly mayHoldTimestamps?: boolean;
+  /** Whether the strings are the hexadecimal digits of bytes. */
+  readonly isBinary?: boolean;
 }
 
 /** Input that is neither stored nor rejected. */

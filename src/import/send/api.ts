@@ -3,6 +3,7 @@
  * reports each row's outcome.
  */
 
+export { AmbiguousLines } from '../detect/ambiguous-lines.ts';
 export { openSources, openTable, type SourceHints, whyNoTable } from '../detect/open-source.ts';
 export { partitionsOf } from '../detect/partitions.ts';
 export { locationOf, type SourceFile } from '../detect/source-file.ts';

@@ -64,7 +64,7 @@ const LINE_FEED = 0x0a;
 /** The properties of a layout that blocks implement. Any other one needs the sequential reader. */
 const SUPPORTED: ReadonlySet<string> = new Set([
   ...['separator', 'quote', 'escape', 'isExact'],
-  ...['columns', 'headerLine', 'firstLine', 'timeAt', 'zone'],
+  ...['columns', 'headerLine', 'firstLine', 'kinds', 'timeAt', 'zone', 'hasShortRows'],
 ]);
 
 /** Returns undefined unless the rows of the file are simply the fields of its lines. */

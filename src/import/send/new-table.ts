@@ -1,5 +1,9 @@
 /** The statement that creates the table of an import, where CreateTable cannot express it. */
 
+import {
+  MAGNETIC_RETENTION_DAYS_DEFAULT,
+  MEMORY_RETENTION_HOURS_DEFAULT,
+} from '../../base/limits/catalog.ts';
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import { type Mapping, SINGLE_MEASURE } from '../infer/mapping.ts';
 
@@ -26,6 +30,15 @@ export function propertiesText({ appendOnly, futureWindow }: TableOptions): stri
   ].join(', ');
 }
 
+/** A guess must not make rows expire, so it overrides the retention of the database. */
+export function retentionFor(mapping: Mapping | undefined) {
+  if (!mapping?.time?.isGuessed) return undefined;
+  return {
+    MemoryStoreRetentionPeriodInHours: MEMORY_RETENTION_HOURS_DEFAULT,
+    MagneticStoreRetentionPeriodInDays: MAGNETIC_RETENTION_DAYS_DEFAULT,
+  };
+}
+
 /** Returns undefined if CreateTable can create the table. Line protocol has no mapping. */
 export function createTableStatement(
   { database, table }: TableName,
@@ -35,6 +48,7 @@ export function createTableStatement(
   const isLookup = mapping !== undefined && mapping.time === undefined;
   const optional = propertiesText(options);
   if (!isLookup && optional === '' && isApiName(table)) return undefined;
+  const days = retentionFor(mapping)?.MagneticStoreRetentionPeriodInDays;
   const dimensions = Object.keys(mapping?.dimensions ?? {});
   const columns = [
     ...(isLookup ? [] : ['time timestamp']),
@@ -47,6 +61,7 @@ export function createTableStatement(
   const properties = [
     `${role} = ARRAY[${dimensions.map(quotedText).join(', ')}]`,
     `lookup = ${isLookup}`,
+    ...(days === undefined ? [] : [`magnetic_retention = ${days}d`]),
     ...(optional === '' ? [] : [optional]),
   ];
   const name = `${quotedName(database)}.${quotedName(table)}`;

@@ -14,12 +14,14 @@ import { ColumnWriter, EncodedSeries, UNNAMED, type ValueType } from '../../code
 import { isMissing } from '../infer/column-profile.ts';
 import {
   type Mapping,
+  type MeasureColumn,
   mappedColumns,
   type NamedOrFixed,
   SINGLE_MEASURE,
 } from '../infer/mapping.ts';
 import { respelled } from '../read/column-spellings.ts';
 import { cellOf, type RowValues } from '../read/rows.ts';
+import { timeText } from '../time/nanos-text.ts';
 import { type PlainTimeReader, plainTimeReader } from '../time/plain-time.ts';
 import { RepeatedHours, RowTimes, toUtc } from '../time/row-times.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
@@ -27,7 +29,7 @@ import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
 const SERIES_KEPT_MAX = 100_000;
 /** The latest time, as bytes and as text. */
 const TIME_BYTES = new Uint8Array(40);
-let timeText = '';
+let lastTime = '';
 const ASCII_MAX = 0x7f;
 
 export type Cells = readonly (string | null)[];
@@ -113,30 +115,24 @@ export class RecordBuilder {
     this.#dimensions = named.flatMap(([name, from]) => {
       if (typeof from === 'string') return [field(name, from, text, 'VARCHAR')];
       if (!('column' in from)) return [];
-      const number = cellReader('bigint', 'iso', { ...style, decimal: from.decimal ?? decimal });
-      return [field(name, from.column, numberOrText(number, text), 'VARCHAR')];
+      return [field(name, from.column, keyReader(from, style), 'VARCHAR')];
     });
     this.#fixed = named.flatMap(([Name, from]) =>
       typeof from === 'string' || 'column' in from ? [] : [{ Name, Value: from.value }],
     );
     this.#measureName = nameField(measureName, (column) => field('', column, text, 'VARCHAR'));
-    const fields = Object.entries(measures).map(
-      ([name, { column, type, format = 'iso', ...own }]) => {
-        const ownStyle = {
-          ...style,
-          decimal: own.decimal ?? decimal,
-          unit: own.unit,
-          ...(own.zone !== undefined && { zone: existingZone(own.zone) }),
-          missing: [...missing, ...(own.missing ?? [])],
-        };
-        const read = cellReader(type, format, ownStyle);
-        const valueType = type.toUpperCase() as ValueType;
-        const target = name.startsWith(SINGLE_MEASURE) ? UNNAMED : name;
-        const values = this.writer.column(target, valueType);
-        const hasPlainNumbers = readsPlainNumbers(read, valueType, ownStyle.missing);
-        return Object.assign(field(name, column, read, valueType), { values, hasPlainNumbers });
-      },
-    );
+    const fields = Object.entries(measures).map(([name, measure]) => {
+      const read = readerOf(measure, style);
+      const valueType = measure.type.toUpperCase() as ValueType;
+      const target = name.startsWith(SINGLE_MEASURE) ? UNNAMED : name;
+      const values = this.writer.column(target, valueType);
+      const markers = [...missing, ...(measure.missing ?? [])];
+      const hasPlainNumbers = readsPlainNumbers(read, valueType, markers);
+      return Object.assign(field(name, measure.column, read, valueType), {
+        values,
+        hasPlainNumbers,
+      });
+    });
     this.singles = fields.filter(({ name }) => name.startsWith(SINGLE_MEASURE));
     this.measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
   }
@@ -191,9 +187,9 @@ export class RecordBuilder {
   #setPlainTime(values: RowValues): boolean {
     const text = values[this.#timeAt];
     if (typeof text !== 'string' || text.length > TIME_BYTES.length) return false;
-    for (let at = text === timeText ? text.length : 0; at < text.length; at++)
+    for (let at = text === lastTime ? text.length : 0; at < text.length; at++)
       TIME_BYTES[at] = Math.min(ASCII_MAX, text.charCodeAt(at));
-    timeText = text;
+    lastTime = text;
     return text !== '' && this.readPlainTime?.(TIME_BYTES, 0, text.length) === true;
   }
 
@@ -262,6 +258,7 @@ export class RecordBuilder {
       const Value = this.#value(field, cells);
       if (Value !== undefined) dimensions.push({ Name: field.name, Value });
     }
+    if (this.#error !== '') return dimensions;
     if (this.#series.size >= SERIES_KEPT_MAX) this.#series.clear();
     this.#series.set(key, dimensions);
     return dimensions;
@@ -338,11 +335,25 @@ function existingZone(name: string | undefined): TimeZone {
   return zone;
 }
 
-/** Parses integers, and falls back to the string for other values such as `unknown`. */
-function numberOrText(readNumber: CellReader, readText: CellReader): CellReader {
+function readerOf({ type, format = 'iso', ...own }: MeasureColumn, style: CellStyle): CellReader {
+  return cellReader(type, format, {
+    ...style,
+    decimal: own.decimal ?? style.decimal,
+    unit: own.unit,
+    ...(own.zone !== undefined && { zone: existingZone(own.zone) }),
+    missing: [...(style.missing ?? []), ...(own.missing ?? [])],
+  });
+}
+
+/** Yields the canonical text of a value. Among integers, an id such as `spare` stays as it is. */
+function keyReader(column: MeasureColumn, style: CellStyle): CellReader {
+  const read = readerOf(column, style);
+  const readText = cellReader('varchar', 'iso', style);
   return (text) => {
-    const value = readNumber(text);
-    return value === null || typeof value === 'string' ? value : readText(text);
+    const value = read(text);
+    if (typeof value === 'string')
+      return column.type === 'timestamp' ? timeText(BigInt(value)) : value;
+    return value !== null && column.type === 'bigint' ? readText(text) : value;
   };
 }
 

@@ -10,6 +10,7 @@
  * column of its own (zone-column.ts), or from the lines above the header.
  */
 
+import { namesTimeOfRow, withoutSuffix } from '../../base/time/time-names.ts';
 import { unclearZoneIn, zoneIn } from '../../base/time/zone-name.ts';
 import { type ColumnProfile, SHEET_DAYS, type SourceColumn } from '../infer/column-profile.ts';
 import { guessTimeFormat, type Question } from '../infer/guess-types.ts';
@@ -37,6 +38,8 @@ export interface TimeContext {
   readonly order: DateOrder | undefined;
   /** The time zone stated in the lines above the header. */
   readonly zone: string | undefined;
+  /** Whether the rows are known to be a time series, because their table is one. */
+  readonly isSeries?: boolean;
   /** All columns of the file, including those that the user has skipped or given a role. */
   readonly all: readonly SourceColumn[];
 }
@@ -47,8 +50,6 @@ const NAMES = [
   /^(?:date|datum|day|tag|(?:event|measure|sample|log|local|mess)[ _-]?(?:time|zeit))$/i,
   /time|date|datum|zeit|stamp|(?:created|recorded|measured|observed)/i,
 ];
-/** A suffix after a column name: a unit or a time zone. */
-const BEHIND_NAME = /\s*(?:[([,].*|[ _](?:utc|gmt|local)\b.*)$/i;
 /** Numeric formats that need a time-like column name, since such numbers are rarely timestamps. */
 const NEEDS_NAME: readonly (TimeFormat | 'open')[] = ['s', 'excel', 'dmy', 'mdy', 'ymd', 'open'];
 
@@ -85,8 +86,10 @@ export function guessTime(
   const zone = zoneOf(names, context, column.profile);
   if (typeof zone === 'object') return zone;
   if (isCounted(clock?.clockFormat) && zone === undefined) return countedQuestion(column, clock!);
+  const isCertain = hinted ?? parts ?? clock?.clock ?? namesTimeOfRow(column.name);
   return {
     column: column.name,
+    ...(!isCertain && !context.isSeries && { isGuessed: true }),
     ...clock,
     ...(parts && { parts: parts.names }),
     format: settled,
@@ -170,7 +173,7 @@ function best(
 }
 
 function rankOf(name: string): number {
-  const plain = name.replace(BEHIND_NAME, '') || name;
+  const plain = withoutSuffix(name);
   const rank = NAMES.findIndex((pattern) => pattern.test(plain));
   return rank < 0 ? NAMES.length : rank;
 }

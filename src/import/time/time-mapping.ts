@@ -41,6 +41,8 @@ export type OffsetUnit = (typeof OFFSET_UNITS)[number];
 export interface TimeColumn {
   /** The timestamp column, or the year column if `parts` is set. */
   readonly column: string;
+  /** Whether the rows may as well be a list with a date. A new table then keeps them for good. */
+  readonly isGuessed?: boolean;
   /** The time-of-day column, if `column` holds only the date. */
   readonly clock?: string;
   /** The start of the interval that `clock` ends. An earlier end is on the next day. */

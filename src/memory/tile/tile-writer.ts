@@ -154,7 +154,7 @@ export class TileWriter {
   /**
    * Appends the rows of a frozen generation to the WAL once more, so that it no longer needs its
    * earlier entries. A reader that has applied those is unaffected by any part of the copy, because
-   * each row replaces itself. `checkOwned` throws to give up, which leaves the old entries in force.
+   * each row replaces itself. `checkOwned` throws to give up, and the old entries then remain.
    */
   async logAgain(checkOwned: () => void): Promise<void> {
     assert(this.#isFrozen && this.#inFlight.size === 0, 'the rows do not change during a copy');

@@ -4,4 +4,4 @@
  */
 export { decimalScale, decimalText } from './decimals.ts';
 export { readFooter } from './footer.ts';
-export { readRowGroup, reasonOf } from './row-group.ts';
+export { binaryColumns, readRowGroup, reasonOf } from './row-group.ts';

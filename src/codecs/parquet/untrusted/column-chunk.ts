@@ -21,6 +21,7 @@ import { readRange } from '../../../base/bytes.ts';
 import { PARQUET_PAGE_BYTES_MAX } from '../../../base/limits/formats.ts';
 import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 import { decompressPage } from './codecs.ts';
+import { crc32 } from './crc32.ts';
 import { decimalScale } from './decimals.ts';
 import { denseDoubles, type PageValues } from './dense-doubles.ts';
 import {
@@ -113,6 +114,8 @@ class CheckedPages {
   #check(header: PageHeader, body: Uint8Array): void {
     const length = count(header.uncompressed_page_size, Number.POSITIVE_INFINITY);
     if (length > PARQUET_PAGE_BYTES_MAX) throw pageTooLarge();
+    if (header.crc !== undefined && header.crc !== crc32(body))
+      throw new Error('a page is damaged, as its checksum shows');
     const { type, dictionary_page_header: dictionary } = header;
     const { data_page_header: version1, data_page_header_v2: version2 } = header;
     if (type === 'DICTIONARY_PAGE' && dictionary) {

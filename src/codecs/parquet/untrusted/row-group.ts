@@ -7,23 +7,66 @@ import { readChunk } from './column-chunk.ts';
 
 const DAY_NANOS = 86_400_000_000_000n;
 /** A byte-order mark at the start of a value belongs to the value. */
-const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+
+class NotText extends Error {}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return utf8.decode(bytes);
+  } catch {
+    throw new NotText('a string is not UTF-8');
+  }
+}
 
 /** Timestamps become nanoseconds, because JavaScript dates have only millisecond precision. */
 const parsers: ParquetParsers = {
   ...DEFAULT_PARSERS,
-  stringFromBytes: (bytes: Uint8Array) => bytes && utf8.decode(bytes),
+  stringFromBytes: (bytes: Uint8Array) => bytes && textOf(bytes),
   timestampFromMilliseconds: (ms: bigint) => BigInt(ms) * 1_000_000n,
   timestampFromMicroseconds: (micros: bigint) => BigInt(micros) * 1000n,
   timestampFromNanoseconds: (nanos: bigint) => BigInt(nanos),
   dateFromDays: (days: number) => BigInt(days) * DAY_NANOS,
 };
 
-/** Returns the values of each top-level column of the schema. */
+const binaryParsers: ParquetParsers = {
+  ...parsers,
+  stringFromBytes: (bytes: Uint8Array) => bytes && Array.from(bytes, (byte) => HEX[byte]).join(''),
+};
+
+/** Whether the file says nothing about the bytes of a leaf. Old writers store strings like that. */
+function isUntyped(path: readonly SchemaTree[]): boolean {
+  const { type, converted_type: converted, logical_type: logical } = path.at(-1)!.element;
+  return type === 'BYTE_ARRAY' && converted === undefined && logical === undefined;
+}
+
+/** Returns the names of the columns whose untyped bytes are not all UTF-8. */
+export async function binaryColumns(
+  file: StoredFile,
+  schema: SchemaTree,
+  groups: readonly RowGroup[],
+): Promise<ReadonlySet<string>> {
+  const binary = new Set<string>();
+  for (const column of schema.children) {
+    if (!leafPaths([schema, column]).some(isUntyped)) continue;
+    try {
+      for (const group of groups)
+        await readRowGroup(file, { ...schema, children: [column] }, group);
+    } catch (error) {
+      if (!((error as Error).cause instanceof NotText)) throw error;
+      binary.add(column.element.name);
+    }
+  }
+  return binary;
+}
+
+/** Returns the values of each top-level column. The bytes of `binary` ones are in hexadecimal. */
 export async function readRowGroup(
   file: StoredFile,
   schema: SchemaTree,
   group: RowGroup,
+  binary: ReadonlySet<string> = new Set(),
 ): Promise<readonly DecodedArray[]> {
   const rows = Number(group.num_rows);
   const chunks = new Map<string, ColumnMetaData>();
@@ -40,7 +83,8 @@ export async function readRowGroup(
         const { path } = schemaPath.at(-1)!;
         const metadata = chunks.get(JSON.stringify(path));
         if (metadata === undefined) throw new Error('it is missing from a row group');
-        leaves.set(path.join('.'), await readChunk(file, { metadata, schemaPath, rows }, parsers));
+        const own = binary.has(name) && isUntyped(schemaPath) ? binaryParsers : parsers;
+        leaves.set(path.join('.'), await readChunk(file, { metadata, schemaPath, rows }, own));
       }
       if (column.children.length > 0) assembleNested(leaves, column, parsers);
       const values = leaves.get(name);
