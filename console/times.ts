@@ -1,22 +1,31 @@
 /**
- * Formats timestamps for display, in UTC or in the browser's time zone. Copied and downloaded
- * values stay in UTC, which is what SQL statements expect.
+ * Formats timestamps for display, in UTC, in the browser's time zone or in that of a dashboard.
+ * Copied and downloaded values stay in UTC, which is what SQL statements expect.
  */
-import { effect, signal } from '@preact/signals';
-import { keep, kept } from './storage.ts';
+import { computed, signal } from '@preact/signals';
+import { timeZone, UTC } from '../src/base/time/time-zone.ts';
+import { kept } from './storage.ts';
 
-export type Zone = 'utc' | 'local';
-
-export const zone = signal<Zone>(kept('zone') ?? 'utc');
-effect(() => keep('zone', zone.value));
+/** `utc`, `local`, or the name of another zone. */
+export const zone = signal<string>(kept('zone') ?? 'utc');
 
 export function zoneName(of = zone.value): string {
-  return of === 'utc' ? 'UTC' : Intl.DateTimeFormat().resolvedOptions().timeZone;
+  if (of === 'local') return Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return of === 'utc' ? 'UTC' : of;
 }
+
+/** The inverse of zoneName(). An unknown name means UTC. */
+export function zoneOf(name: string): string {
+  if ((timeZone(name) ?? UTC) === UTC) return 'utc';
+  return name === zoneName('local') ? 'local' : name;
+}
+
+const shown = computed(() => timeZone(zoneName()) ?? UTC);
 
 /** Formats a timestamp as `2026-01-31 09:30:15.123`. */
 export function dateTimeText(ms: number): string {
-  const behindMs = zone.value === 'utc' ? 0 : new Date(ms).getTimezoneOffset() * 60_000;
+  const seconds = Math.floor(ms / 1000);
+  const behindMs = (seconds - shown.value.toLocal(seconds)) * 1000;
   return new Date(ms - behindMs).toISOString().slice(0, 23).replace('T', ' ');
 }
 
@@ -30,8 +39,9 @@ export function parseDateTime(text: string): number | undefined {
   const match = /^\s*(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d)?)?\s*$/.exec(text);
   if (match === null) return undefined;
   const [, day, minute = '00:00', second = ':00'] = match;
-  const ms = Date.parse(`${day}T${minute}${second}${zone.value === 'utc' ? 'Z' : ''}`);
-  return Number.isNaN(ms) ? undefined : ms;
+  const local = Date.parse(`${day}T${minute}${second}Z`) / 1000;
+  const utc = Number.isNaN(local) ? undefined : shown.value.toUtc(local);
+  return utc === undefined ? undefined : utc * 1000;
 }
 
 /** Parses a server timestamp, `2026-01-31 09:30:00.123456789`, ignoring the fraction. */

@@ -2,10 +2,15 @@
  * The stored format of dashboards, and functions that update them. An update replaces the whole
  * dashboard.
  *
- *     { "panels": [{ "title": "CPU", "text": "SELECT …", "look": {} }] }
+ *     { "panels": [{ "title": "CPU", "text": "SELECT …", "look": {} }],
+ *       "range": { "kind": "last", "ms": 3600000 }, "zone": "Europe/Berlin", "refreshMs": 0 }
  */
+import { isRefreshChoice, refreshMs } from '../query/refresh.tsx';
+import { timeRange } from '../query/tabs.ts';
+import { isTimeRange, type TimeRange } from '../query/time-range.ts';
 import type { ChartOptions } from '../results/chart-panels.ts';
 import { contentOf, readSavedViews, saveView } from '../saved/saved-views.ts';
+import { zone, zoneName, zoneOf } from '../times.ts';
 
 export interface Panel {
   readonly title: string;
@@ -16,22 +21,46 @@ export interface Panel {
   readonly table?: { readonly database: string; readonly table?: string };
 }
 
-export interface Board {
+/** How a dashboard is shown. Those of earlier releases have none of this. */
+export interface Settings {
+  readonly range?: TimeRange | undefined;
+  readonly zone?: string | undefined;
+  readonly refreshMs?: number | undefined;
+}
+
+export interface Board extends Settings {
   readonly panels: readonly Panel[];
 }
 
 export function boardByName(name: string): Board {
-  return { panels: contentOf<Board>('DASHBOARD', name)?.panels ?? [] };
+  const board = contentOf<Board>('DASHBOARD', name);
+  return { ...board, panels: board?.panels ?? [] };
 }
 
+export function shownSettings(): Settings {
+  return { range: timeRange.value, zone: zoneName(), refreshMs: refreshMs.value };
+}
+
+/** Ignores what cannot be shown, because any user of the account may have written it. */
+export function showSettings(settings: Settings): void {
+  const { range } = settings;
+  if (isTimeRange(range) && JSON.stringify(range) !== JSON.stringify(timeRange.value))
+    timeRange.value = range;
+  if (typeof settings.zone === 'string') zone.value = zoneOf(settings.zone);
+  if (isRefreshChoice(settings.refreshMs)) refreshMs.value = settings.refreshMs;
+}
+
+/** Changes are saved one at a time, so that none overwrites an earlier one from this page. */
+let saving = Promise.resolve();
+
 /** Reloads the dashboard before updating it, because another user may have changed it. */
-export async function changeBoard(
-  name: string,
-  change: (panels: readonly Panel[]) => readonly Panel[],
-): Promise<void> {
-  await readSavedViews();
-  const panels = change(boardByName(name).panels);
-  await saveView('DASHBOARD', name, { panels } satisfies Board);
+export function changeBoard(name: string, change: (board: Board) => Board): Promise<void> {
+  const saved = saving.then(async () => {
+    await readSavedViews();
+    await saveView('DASHBOARD', name, change(boardByName(name)));
+  });
+  saving = saved.catch(() => {});
+  return saved;
 }
 
 /** Returns the panels with the one at index `at` moved by `by` positions. */

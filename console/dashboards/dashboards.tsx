@@ -1,10 +1,10 @@
 /**
- * The dashboards page. A dashboard is a set of pinned results with a common time range and a
- * shareable URL.
+ * The dashboards page. A dashboard is a set of pinned results with a common time range, zone and
+ * refresh interval, and a shareable URL.
  */
 
 import { signal, useSignal } from '@preact/signals';
-import { useCallback, useEffect } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect } from 'preact/hooks';
 import { CopyButton } from '../copy.tsx';
 import { ErrorMessage } from '../error-message.tsx';
 import { RangePicker } from '../query/range-picker.tsx';
@@ -12,7 +12,16 @@ import { Refresh } from '../query/refresh.tsx';
 import { timeRange } from '../query/tabs.ts';
 import type { TimeRange } from '../query/time-range.ts';
 import { deleteView, readSavedViews, savedViews, viewsOf } from '../saved/saved-views.ts';
-import { boardByName, changeBoard, type Panel } from './board.ts';
+import { isDenied } from '../server/request.ts';
+import { zoneName } from '../times.ts';
+import {
+  boardByName,
+  changeBoard,
+  type Panel,
+  type Settings,
+  shownSettings,
+  showSettings,
+} from './board.ts';
 import { PanelView } from './panel.tsx';
 
 const selectedName = signal(nameInAddress());
@@ -93,11 +102,38 @@ function useRange() {
   return { choose, zoom, back: before.value.length > 0 ? goBack : undefined };
 }
 
+/**
+ * Shows the dashboard's settings, and returns whether they are in effect. The user's own zone and
+ * refresh interval come back afterwards, but the range stays for the editor.
+ */
+function useSettings(name: string): boolean {
+  const isShown = useSignal(false);
+  const { range, zone, refreshMs } = boardByName(name);
+  useLayoutEffect(() => {
+    const { range: _, ...own } = shownSettings();
+    isShown.value = true;
+    return () => showSettings(own);
+  }, []);
+  // Each one follows the stored dashboard by itself, so that a change of another keeps a zoom.
+  useLayoutEffect(() => showSettings({ range }), [JSON.stringify(range)]);
+  useLayoutEffect(() => showSettings({ zone }), [zone]);
+  useLayoutEffect(() => showSettings({ refreshMs }), [refreshMs]);
+  return isShown.value;
+}
+
 function Board({ name, attempt }: BoardProps) {
   const version = useSignal(0);
   const { panels } = boardByName(name);
   const change = (next: (panels: readonly Panel[]) => readonly Panel[]) =>
-    attempt(changeBoard(name, next));
+    attempt(changeBoard(name, (board) => ({ ...board, panels: next(board.panels) })));
+  // A user who may not change the dashboard can still look at it in another way.
+  const store = (settings: Settings) =>
+    attempt(
+      changeBoard(name, (board) => ({ ...board, ...settings })).catch((error) => {
+        if (!isDenied(error)) throw error;
+      }),
+    );
+  const isShown = useSettings(name);
   const again = useCallback(async () => {
     version.value += 1;
   }, []);
@@ -113,8 +149,14 @@ function Board({ name, attempt }: BoardProps) {
   return (
     <>
       <div class="toolbar">
-        <RangePicker choose={choose} />
-        <Refresh run={again} />
+        <RangePicker
+          choose={(range) => {
+            choose(range);
+            store({ range });
+          }}
+          keepZone={(zone) => store({ zone: zoneName(zone) })}
+        />
+        <Refresh run={again} keepInterval={(refreshMs) => store({ refreshMs })} />
         <span class="gap" />
         <CopyButton
           label="Copy link"
@@ -126,7 +168,7 @@ function Board({ name, attempt }: BoardProps) {
         </button>
       </div>
       <div class="panels">
-        {panels.map((panel) => (
+        {(isShown ? panels : []).map((panel) => (
           <PanelView
             key={keyOf(panel)}
             panel={panel}

@@ -7,7 +7,7 @@ import { closePopup } from '../popup.ts';
 import type { Run } from '../query/run.ts';
 import { chosenTable, tab, titleOf } from '../query/tabs.ts';
 import { readSavedViews, viewsOf } from '../saved/saved-views.ts';
-import { changeBoard, type Panel } from './board.ts';
+import { changeBoard, type Panel, shownSettings } from './board.ts';
 
 export function Pin({ run }: { run: Run }) {
   const errorText = useSignal('');
@@ -32,7 +32,11 @@ export function Pin({ run }: { run: Run }) {
       closePopup();
       location.hash = `dashboards=${encodeURIComponent(board)}`;
     };
-    changeBoard(board, (panels) => [...panels, panel]).then(show, fail);
+    const settings = shownSettings();
+    changeBoard(board, (old) => ({ ...settings, ...old, panels: [...old.panels, panel] })).then(
+      show,
+      fail,
+    );
   };
   const boards = viewsOf('DASHBOARD');
   return (

@@ -22,7 +22,7 @@ import {
   type View,
   view,
 } from './tabs.ts';
-import { boundsOf, rangeLabel, type TimeRange } from './time-range.ts';
+import { boundsOf, isTimeRange, type TimeRange } from './time-range.ts';
 
 export interface SavedQuery {
   readonly text: string;
@@ -79,8 +79,7 @@ export function openLink(): void {
   history.replaceState(null, '', location.pathname + location.search);
   try {
     const linked: Linked = JSON.parse(decodeURIComponent(query));
-    // rangeLabel() throws for a range that cannot be displayed.
-    if (linked.range && rangeLabel(linked.range)) timeRange.value = linked.range;
+    if (isTimeRange(linked.range)) timeRange.value = linked.range;
     if (linked.table) chosenTable.value = linked.table;
     if (linked.view) view.value = linked.view;
     openText(String(linked.text));

@@ -3,7 +3,8 @@
 import { useSignal } from '@preact/signals';
 import { ErrorMessage } from '../error-message.tsx';
 import { closePopup, popup, togglePopup } from '../popup.ts';
-import { minuteText, parseDateTime, type Zone, zone, zoneName } from '../times.ts';
+import { keep } from '../storage.ts';
+import { minuteText, parseDateTime, zone, zoneName } from '../times.ts';
 import { runAll, runTexts, tab, timeRange } from './tabs.ts';
 import { boundsOf, PRESETS, rangeLabel, type TimeRange } from './time-range.ts';
 
@@ -18,7 +19,13 @@ export function chooseRange(range: TimeRange): void {
   else runAll();
 }
 
-export function RangePicker({ choose }: { choose: (range: TimeRange) => void }) {
+interface Props {
+  readonly choose: (range: TimeRange) => void;
+  /** Stores the zone that has been chosen. By default, the browser does. */
+  readonly keepZone?: (zone: string) => void;
+}
+
+export function RangePicker({ choose, keepZone = (chosen) => keep('zone', chosen) }: Props) {
   const isOpen = popup.value === 'range';
   const chooseOnce = (range: TimeRange) => {
     closePopup();
@@ -34,12 +41,12 @@ export function RangePicker({ choose }: { choose: (range: TimeRange) => void }) 
       >
         {rangeLabel(timeRange.value)} <span aria-hidden="true">▾</span>
       </button>
-      {isOpen && <Choices choose={chooseOnce} />}
+      {isOpen && <Choices choose={chooseOnce} keepZone={keepZone} />}
     </div>
   );
 }
 
-function Choices({ choose }: { choose: (range: TimeRange) => void }) {
+function Choices({ choose, keepZone }: Required<Props>) {
   const errorText = useSignal('');
   const { fromMs, toMs } = boundsOf(timeRange.value, Date.now());
   const submit = (event: SubmitEvent) => {
@@ -77,12 +84,13 @@ function Choices({ choose }: { choose: (range: TimeRange) => void }) {
           Time zone
           <select
             onChange={({ currentTarget }) => {
-              zone.value = currentTarget.value as Zone;
+              zone.value = currentTarget.value;
+              keepZone(zone.value);
             }}
           >
-            {(['utc', 'local'] as const).map((each) => (
+            {[...new Set(['utc', 'local', zone.value])].map((each) => (
               <option key={each} value={each} selected={each === zone.value}>
-                {each === 'utc' ? 'UTC' : `local: ${zoneName('local')}`}
+                {each === 'local' ? `local: ${zoneName(each)}` : zoneName(each)}
               </option>
             ))}
           </select>

@@ -13,10 +13,20 @@ const CHOICES = [
 ] as const;
 
 /** The interval is stored per window, so that new windows do not inherit it and load the server. */
-const refreshMs = signal<number>(kept('refresh') ?? 0);
+export const refreshMs = signal<number>(kept('refresh') ?? 0);
+
+export function isRefreshChoice(ms: unknown): ms is number {
+  return CHOICES.some((choice) => choice.ms === ms);
+}
+
+interface Props {
+  readonly run: () => Promise<void>;
+  /** Stores the interval that has been chosen. By default, the window does. */
+  readonly keepInterval?: (ms: number) => void;
+}
 
 /** Calls `run` one interval after the previous call has finished, while the page is visible. */
-export function Refresh({ run }: { run: () => Promise<void> }) {
+export function Refresh({ run, keepInterval = (ms) => keep('refresh', ms, false) }: Props) {
   const everyMs = refreshMs.value;
   useEffect(() => {
     if (everyMs === 0) return;
@@ -41,7 +51,7 @@ export function Refresh({ run }: { run: () => Promise<void> }) {
       title="Rerun the statements automatically"
       onChange={({ currentTarget }) => {
         refreshMs.value = CHOICES[currentTarget.selectedIndex]?.ms ?? 0;
-        keep('refresh', refreshMs.value, false);
+        keepInterval(refreshMs.value);
       }}
     >
       {CHOICES.map(({ ms, label }) => (

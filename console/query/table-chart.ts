@@ -1,4 +1,5 @@
 /** Builds the default chart that is shown when the user clicks a table. */
+import { FUTURE_WINDOW_MS } from '../../src/base/limits/write.ts';
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import type { TableName } from '../details/address.ts';
 import { grown, type TableGrowth } from '../schema/growth.ts';
@@ -39,7 +40,7 @@ export interface Span {
 }
 
 /**
- * Charts each measure over the last hour, or up to the newest row if that is older. With `within`,
+ * Charts each measure over the last hour, or else over the times that the table has. With `within`,
  * the chart covers the rows in that span instead. For a plain view, or a table without numeric
  * measures, shows the newest rows.
  */
@@ -188,17 +189,21 @@ async function minutesOf(
 
 /**
  * Returns the last hour, or a longer range if the last hour would have too few rows. For a table
- * that is no longer written to, returns its entire time span, or only the end of it if the table is
- * large.
+ * that is no longer written to, or has future rows, returns its entire time span. If the table is
+ * large, returns only the end of that, or the part closest to the present.
  */
 export function rangeWithRows({ atMs, rows, oldestMs, newestMs }: TableGrowth): TimeRange {
   if (oldestMs === undefined || newestMs === undefined) return LAST_HOUR;
   const wholeMs = newestMs - oldestMs;
   const spanMs = Math.min(wholeMs, (wholeMs / rows) * ROWS_MIN);
   const preset = PRESETS.find(({ ms }) => ms >= LAST_HOUR.ms && ms >= spanMs);
-  if (preset && atMs - newestMs < preset.ms / 2) return { kind: 'last', ms: preset.ms };
-  const toMs = Math.ceil((newestMs + 1) / MINUTE_MS) * MINUTE_MS;
+  // Any table accepts rows from clocks that are a little ahead.
+  const hasFuture = oldestMs > atMs || newestMs > atMs + FUTURE_WINDOW_MS;
+  const isCurrent = !hasFuture && preset && atMs - newestMs < preset.ms / 2;
+  if (isCurrent) return { kind: 'last', ms: preset.ms };
   const rangeMs = rows <= ROWS_MAX ? wholeMs : Math.max(spanMs, LAST_HOUR.ms);
+  const endMs = Math.min(newestMs, Math.max(atMs + rangeMs / 2, oldestMs + rangeMs));
+  const toMs = Math.ceil((endMs + 1) / MINUTE_MS) * MINUTE_MS;
   return {
     kind: 'between',
     fromMs: Math.floor((toMs - rangeMs) / MINUTE_MS - 1) * MINUTE_MS,

@@ -35,6 +35,15 @@ const STEPS = [
 /** The approximate number of bins that a chart displays well. */
 const BINS = 400;
 
+/** The range of JavaScript's dates. */
+const DATE_MS_MAX = 8.6e15;
+
+export function isTimeRange(value: unknown): value is TimeRange {
+  const { kind, ms, fromMs, toMs } = Object(value);
+  const isMs = (each: unknown) => typeof each === 'number' && Math.abs(each) < DATE_MS_MAX;
+  return kind === 'last' ? isMs(ms) : kind === 'between' && isMs(fromMs) && isMs(toMs);
+}
+
 export function boundsOf(range: TimeRange, nowMs: number): { fromMs: number; toMs: number } {
   if (range.kind === 'last') return { fromMs: nowMs - range.ms, toMs: nowMs };
   return { fromMs: range.fromMs, toMs: range.toMs };

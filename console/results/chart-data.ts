@@ -9,7 +9,7 @@
  * Several values of a line at the same time become their mean, with a band around it.
  */
 import { distinctNames } from '../../src/codecs/text/api.ts';
-import { zone } from '../times.ts';
+import { parseDateTime, zone } from '../times.ts';
 import type { ResultRows } from './rows.ts';
 import { segmentsOf, type Trace } from './trace.ts';
 
@@ -119,7 +119,7 @@ function linesOfRows(rows: ResultRows): readonly Found[] {
   const numbers = valueColumnsOf(rows);
   const lines = new Lines(rows);
   // Zoned times are placed so that the axis shows them as they are.
-  const isLocal = rows.columns[time]?.isZoned === true && zone.value === 'local';
+  const isLocal = rows.columns[time]?.isZoned === true && zone.value !== 'utc';
   // Cache parsed timestamps: parsing is slow, and the lines share them.
   const known = new Map<string | null, number | undefined>();
   for (let row = 0; row < rows.length; row++) {
@@ -195,6 +195,7 @@ export function secondsOf(text: string | null, isLocal = false): number | undefi
   if (text === null) return undefined;
   const [day, time = '00:00:00'] = text.split(' ');
   const [whole, fraction = '0'] = time.split('.');
-  const ms = Date.parse(`${day}T${whole}${isLocal ? '' : 'Z'}`);
+  const ms =
+    (isLocal ? parseDateTime(`${day} ${whole}`) : undefined) ?? Date.parse(`${day}T${whole}Z`);
   return Number.isNaN(ms) ? undefined : ms / 1000 + Number(`0.${fraction}`);
 }

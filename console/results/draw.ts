@@ -108,7 +108,9 @@ function optionsOf(drawing: Drawing, layers: readonly Layer[]): uPlot.Options {
     padding: [8, 16, 0, 0],
     tzDate: (seconds) => {
       const date = new Date(seconds * 1000);
-      return zone.value === 'utc' ? uPlot.tzDate(date, 'Etc/UTC') : date;
+      return zone.value === 'local'
+        ? date
+        : uPlot.tzDate(date, zone.value === 'utc' ? 'Etc/UTC' : zone.value);
     },
     legend: { show: false },
     cursor: { y: false, drag: { x: true, y: false, setScale: false }, points: { show: false } },

@@ -254,7 +254,7 @@ function classesOf(...classes: readonly (string | false)[]): string {
 }
 
 function typeText(type: string): string {
-  return type === 'timestamp' && zone.value === 'local' ? 'local time' : type;
+  return type === 'timestamp' && zone.value !== 'utc' ? 'local time' : type;
 }
 
 interface RowProps {

@@ -2,6 +2,7 @@
 import {
   DescribeScheduledQueryCommand,
   ListScheduledQueriesCommand,
+  paginateQuery,
 } from '@aws-sdk/client-timestream-query';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
@@ -152,4 +153,48 @@ test('a table shows which dimension drives its cardinality, and what its columns
   await page.getByRole('button', { name: /^pump / }).click();
   await page.getByRole('button', { name: 'west', exact: true }).click();
   await page.locator('.cm-content').getByText("AND pump = 'west'").waitFor();
+});
+
+test('a dashboard has its range, zone and refresh interval in every browser', async () => {
+  const page = await open({ timezoneId: 'Asia/Tokyo' });
+  await page.getByRole('button', { name: /^last hour/ }).click();
+  await page.getByLabel('Time zone').selectOption('local');
+  await page.getByRole('button', { name: 'last 7 days' }).click();
+  await run(
+    page,
+    `SELECT 'span ' || CAST(($__timeTo - $__timeFrom) / 3600000 AS varchar) AS hours,
+      TIMESTAMP '2026-01-01 00:00:00' AS noted`,
+  );
+  await page.getByRole('button', { name: 'Pin' }).click();
+  await page.getByLabel('Dashboard').fill('Week');
+  await page.keyboard.press('Enter');
+  await page.getByRole('region').getByRole('gridcell', { name: 'span 168' }).waitFor();
+  await page.getByRole('button', { name: 'Delete', exact: true }).waitFor();
+  const saved = page.waitForResponse(
+    (response) => response.request().postData()?.includes('refreshMs\\":300000') === true,
+  );
+  await page.getByLabel('Refresh').selectOption('every 5 min');
+  await saved;
+
+  const other = await open({ timezoneId: 'America/Denver' });
+  await other.goto(page.url());
+  await other.getByRole('gridcell', { name: 'span 168' }).waitFor();
+  await other.getByText('2026-01-01 09:00:00').waitFor();
+  expect(await other.getByLabel('Refresh').inputValue()).toBe('every 5 min');
+  // The visitor's own settings are back outside the dashboard.
+  await other.getByRole('link', { name: 'Query' }).click();
+  await expect.poll(() => other.getByLabel('Refresh').inputValue()).toBe('Refresh: off');
+});
+
+test('a click on a forecast charts its future rows', async () => {
+  for (const QueryString of [
+    'CREATE TABLE plant.forecast (time timestamp, kwh double) WITH (future_window = 7d)',
+    `INSERT INTO plant.forecast
+      SELECT t, 20 FROM UNNEST(sequence(now() + 1d, now() + 2d, 1h)) AS hours (t)`,
+  ]) {
+    for await (const _ of paginateQuery({ client: server().query }, { QueryString }));
+  }
+  const page = await open();
+  await page.getByRole('button', { name: 'forecast', exact: true }).click();
+  await page.getByRole('status').getByText('25 rows in').waitFor();
 });
