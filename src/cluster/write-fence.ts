@@ -30,7 +30,7 @@ export function newAttempt(earlier: string): WriteAttempt {
   const token = randomUUID();
   return {
     tokens: [...parseTokens(earlier), token].join(),
-    revoke: (tokens) => `${tokens},!${token}`,
+    revoke: (tokens) => [...parseTokens(tokens), `!${token}`].join(),
   };
 }
 

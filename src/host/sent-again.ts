@@ -28,3 +28,8 @@ export const FENCING_TOKENS = 'x-tessera-attempts';
 export function fencingTokensOf(headers: Parameters<typeof isSentAgain>[0]): string {
   return String(headers[FENCING_TOKENS] ?? '');
 }
+
+/** Returns the token of a gateway's first attempt, which its later ones list as revoked. */
+export function gatewayIdOf(fencingTokens: string): string | undefined {
+  return /[0-9a-f-]{36}/.exec(fencingTokens)?.[0];
+}

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { accessOf } from '../../../test/support/access-of.ts';
@@ -9,6 +10,7 @@ import { exportOf, gauge } from '../../../test/support/otlp.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { systemClock } from '../../host/clock.ts';
 import { createRegistry } from '../../host/metrics.ts';
+import { FENCING_TOKENS } from '../../host/sent-again.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { endpointMetrics } from './metrics.ts';
 import { ProtocolEndpoints } from './protocol-endpoints.ts';
@@ -32,6 +34,7 @@ async function newDoors() {
     url: string,
     body: Uint8Array | string,
     headers: Record<string, string> = {},
+    signal = new AbortController().signal,
   ): Promise<Answer> => {
     const [path, query] = url.split('?');
     const route = protocols.routes.find((each) => each.path === path)!;
@@ -41,7 +44,7 @@ async function newDoors() {
 
     async function handled() {
       try {
-        return await route.handle(Buffer.from(body), head, () => new AbortController().signal);
+        return await route.handle(Buffer.from(body), head, () => signal);
       } catch (error) {
         return route.formatError!(error, head);
       }
@@ -297,5 +300,62 @@ describe('OTLP', () => {
     expect(await world.registry.metrics()).toContain(
       'tessera_protocol_records_total{protocol="otlp",outcome="stored"} 1',
     );
+  });
+});
+
+describe('retries into an append-only table', () => {
+  const URL = '/write?db=iot&rp=sensors';
+  /** Several batches of lines without times, some of which are equal. */
+  const BODY = Array.from({ length: 5000 }, (_, at) => `log,host=a\\ b v=${at % 4000}i`).join('\n');
+
+  async function appending() {
+    const world = await opened();
+    const traits = { isAppendOnly: true };
+    await world.catalog.own.updateTable({ database: 'iot', table: 'sensors', traits });
+    const write = world.ingest.write.bind(world.ingest);
+    const afterBatch = (then: () => void) =>
+      vi.spyOn(world.ingest, 'write').mockImplementationOnce(async (batch, account) => {
+        const outcome = await write(batch, account);
+        then();
+        return outcome;
+      });
+    const post = async (...rest: [Record<string, string>?, AbortSignal?]) => {
+      world.clock.set(world.clock.nowMs() + 1000);
+      return (await world.post(URL, BODY, ...rest)).status;
+    };
+    const send = (body: string, headers: Record<string, string>) => world.post(URL, body, headers);
+    const nowMs = () => Math.floor(world.clock.nowMs());
+    return { afterBatch, post, send, nowMs, count: () => world.rows().length };
+  }
+
+  test('store each line once after failures, and again after a success', async () => {
+    const { afterBatch, post, count } = await appending();
+    for (let attempt = 0; attempt < 3; attempt++) {
+      afterBatch(() => {
+        throw new ServiceError('ThrottlingException', 'full');
+      });
+      expect(await post()).toBe(503);
+    }
+    expect([await post(), count()]).toEqual([204, 5000]);
+    expect([await post(), count()]).toEqual([204, 10_000]);
+  });
+
+  test('store nothing if the client had left before the response', async () => {
+    const { post, count, afterBatch } = await appending();
+    const client = new AbortController();
+    afterBatch(() => client.abort());
+    await post({}, client.signal);
+    expect([await post(), count()]).toEqual([204, 5000]);
+  });
+
+  test('are recognized by the tokens of a gateway, which another member may have seen', async () => {
+    const world = await appending();
+    const [first, second] = [randomUUID(), randomUUID()];
+    const line = `log,host=a v=1i ${world.nowMs()}000000`;
+    for (const tokens of [first, `!${first},${second}`])
+      await world.send(line, { [FENCING_TOKENS]: tokens });
+    expect(world.count()).toBe(1);
+    await world.send(line, { [FENCING_TOKENS]: randomUUID() });
+    expect(world.count()).toBe(2);
   });
 });

@@ -6,7 +6,7 @@
  * Parsing yields to the event loop after each batch, or after a slice of the body even if that
  * has no valid record. It pauses while the writer is busy, which is backpressure within a request.
  * If ingest is out of capacity, parsing stops and the client must retry the whole request. On the
- * retry, records that were already stored count as stored.
+ * retry, records that were already stored count as stored (unfinished-requests.ts).
  */
 import { type Caller, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
@@ -25,6 +25,14 @@ import type { TableMaker } from './table-maker.ts';
 import type { WriteQueue } from './write-queues.ts';
 import type { WriteReport } from './write-report.ts';
 
+/** What all attempts of a request have in common. */
+export interface RequestIdentity {
+  /** As in WriteSettings. */
+  readonly origin: string;
+  /** The time of the first attempt, which records without a time of their own get. */
+  readonly nanos: bigint;
+}
+
 export interface BatchTarget {
   readonly caller: Caller;
   readonly ingest: Ingest;
@@ -36,6 +44,7 @@ export interface BatchTarget {
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain: boolean;
   readonly fencingTokens: string;
+  readonly identity: Pick<RequestIdentity, 'origin'>;
 }
 
 /** Parses a request's body, and adds its records to a writer. */
@@ -69,12 +78,12 @@ export async function writeBody<Reader extends BodyReader>(
   readerOf: (writer: BatchWriter) => Reader,
 ): Promise<Reader> {
   const { database, table, version, report } = request;
-  const { isSentAgain, fencingTokens } = target;
+  const { isSentAgain, fencingTokens, identity } = target;
   const writer = new BatchWriter({
     database,
     table,
     version,
-    settings: { ...request.settings, isSentAgain, fencingTokens },
+    settings: { ...request.settings, isSentAgain, fencingTokens, origin: identity.origin },
     write: (batch) => writeBatch(batch, request, target),
   });
   const reader = readerOf(writer);

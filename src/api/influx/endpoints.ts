@@ -11,7 +11,6 @@
 import { validation } from '../../base/errors.ts';
 import { fromBigInt } from '../../base/int64.ts';
 import { LINE_PROTOCOL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { nowNanos } from '../../host/clock.ts';
 import type { HttpPage } from '../../http/buffered-route.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
@@ -67,7 +66,7 @@ async function write(
   requireTable(deps.caller, { database, table });
   await deps.tables.needDatabase(destination, deps.caller);
   const report = new WriteReport();
-  const now = fromBigInt(cutTo(precision, nowNanos(deps.clock)));
+  const now = fromBigInt(cutTo(precision, deps.identity.nanos));
   const lines = await plainLines(body);
   const request = { ...LINE_RULES, bytes: lines.length, database, table, creates, report };
   const findTable = (name: string) => deps.catalog.findTable({ database, table: name });

@@ -11,6 +11,7 @@ import { systemClock } from '../../host/clock.ts';
 import type { MemberRole } from '../../host/config/config.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { Outgoing } from '../../host/outgoing.ts';
+import { fencingTokensOf, gatewayIdOf } from '../../host/sent-again.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { ApiServer } from '../../http/api-server.ts';
 import { gatewayMetrics, wireMetrics } from '../../http/metrics.ts';
@@ -91,6 +92,19 @@ const breaksWithinAnswer: Behaviour = (_, reply) => {
 const isSilent: Behaviour = () => {};
 
 describe('a gateway', () => {
+  it('gives the retry of a failed write the id of its first attempt, and a repetition a new one', async () => {
+    const ids: (string | undefined)[] = [];
+    const { url } = await newCluster((incoming, reply) => {
+      ids.push(gatewayIdOf(fencingTokensOf(incoming.headers)));
+      incoming.resume().on('end', () => reply.writeHead(ids.length < 3 ? 500 : 204).end());
+    });
+    for (const status of [500, 500, 204, 204]) {
+      const response = await fetch(`${url}/write?db=iot`, { method: 'POST', body: 'log v=1' });
+      expect(response.status).toBe(status);
+    }
+    expect(ids.map((id) => id === ids[0])).toEqual([true, true, true, false]);
+  });
+
   it('passes on what the client sent, and what the member answered', async () => {
     const bodies: Buffer[] = [];
     const heads: IncomingMessage[] = [];

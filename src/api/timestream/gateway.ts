@@ -11,6 +11,9 @@
  *
  * A client that disconnects and retries is routed to the member that is still running its query.
  *
+ * A write that has failed is remembered, so that the client's retry revokes its attempts, and is
+ * recognized by them on any member (api/common/unfinished-requests.ts).
+ *
  * Arrow and Parquet results are relayed as they arrive, and are not retried once they have begun.
  *
  * A gateway does no authentication or authorization. It has neither keys nor policies; members
@@ -35,6 +38,7 @@ import { readBody } from '../../http/read-body.ts';
 import { pathOf } from '../../http/request-info.ts';
 import { unknownOperation } from '../../http/respond.ts';
 import type { RouteHandler } from '../../http/route.ts';
+import { UnfinishedRequests } from '../common/unfinished-requests.ts';
 import { RESULTS_PATH } from '../results/result-request.ts';
 import { relay } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
@@ -64,6 +68,7 @@ const MEMBER_PATHS = '/member/';
  */
 const ICEBERG_TABLE = /^\/v1\/namespaces\/[^/]+\/tables\/[^/]+/;
 const OK = 200;
+const SERVER_ERROR = 500;
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
 const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
@@ -78,9 +83,12 @@ export class Gateway implements RouteHandler {
     max: DISCONNECTED_MAX,
     ttl: QUERY_RETURN_MS_MAX,
   });
+  /** The revoked tokens of each write that its client may retry. */
+  readonly #unfinished: UnfinishedRequests<string>;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
+    this.#unfinished = new UnfinishedRequests(options.clock);
   }
 
   async serve(exchange: Exchange): Promise<undefined> {
@@ -104,6 +112,24 @@ export class Gateway implements RouteHandler {
 
   /** Throws ServiceUnavailableException if no member responds. */
   async forward(call: Call): Promise<MemberResponse> {
+    const { request, body, signal } = call;
+    const hasId = request.headers['x-amz-target'] !== undefined;
+    if (hasId || workloadOf(request) !== 'ingest')
+      return await this.#attempt(call, { revoked: '' });
+    const sent = { target: `${request.url}`, body };
+    const attempts = { revoked: this.#unfinished.take(sent) ?? '' };
+    let isAnswered = false;
+    try {
+      const response = await this.#attempt(call, attempts);
+      isAnswered = response.status < SERVER_ERROR && !signal.aborted;
+      return response;
+    } finally {
+      if (!isAnswered && attempts.revoked !== '') this.#unfinished.add(sent, attempts.revoked);
+    }
+  }
+
+  /** Adds each attempt that has reached a member to `attempts`. */
+  async #attempt(call: Call, attempts: { revoked: string }): Promise<MemberResponse> {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
@@ -113,7 +139,6 @@ export class Gateway implements RouteHandler {
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
-    let revoked = '';
     let earlier = this.#earlier(call);
     while (!call.signal.aborted) {
       let member = earlier ?? members.choose(tried, route);
@@ -127,8 +152,10 @@ export class Gateway implements RouteHandler {
         continue;
       }
       tried.add(member.url);
-      const attempt = newAttempt(revoked);
+      const attempt = newAttempt(attempts.revoked);
       const outcome = await this.#send(member, call, attempt.tokens);
+      // Even a member that has responded may have given up on rows that it forwarded.
+      if (outcome !== 'unreached') attempts.revoked = attempt.revoke(attempts.revoked);
       if (call.signal.aborted) this.#remember(call, member);
       if (typeof outcome === 'object') {
         if (outcome.status === OK && table !== undefined) members.accepted(member, table);
@@ -138,8 +165,6 @@ export class Gateway implements RouteHandler {
         if (outcome === 'broken') breaks += 1;
         if (!isIdempotent(call.request, call.body) || breaks === GATEWAY_BREAKS_MAX) throw lost();
       }
-      // Even a member that has responded may have given up on rows that it forwarded.
-      if (outcome !== 'unreached') revoked = attempt.revoke(revoked);
       members.avoid(member);
     }
     throw new ServiceError('RequestAbortedException', 'The client has hung up.');

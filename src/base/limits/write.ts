@@ -60,6 +60,20 @@ export const CHANGE_TRIES_MAX = 20;
  * for how long. Clients retry within minutes.
  */
 export const CHANGES_REMEMBERED_MAX = 1000;
+/**
+ * Time for which a write or a mutation waits for an INSERT whose rows it has met. It is then
+ * throttled, and clients retry. @public
+ */
+export const LOCK_WAIT_MS_MAX = 2000;
+/** Statements of which one INSERT records that it waits for them. It has few batches in flight. */
+export const INSERT_WAITS_MAX = 100;
+/** Time ranges that describe the sealed rows of an unfinished INSERT. Further ones are merged. */
+export const INSERT_SEALED_RANGES_MAX = 16;
+/**
+ * INSERTs that a process remembers after they have ended. A DELETE or UPDATE is throttled if so
+ * many end while it runs, and one of the forgotten ones is of its table. @public
+ */
+export const ENDED_INSERTS_REMEMBERED_MAX = 20_000;
 /** Imports of one table of which it is remembered that they have replaced rows. */
 export const REPLACING_LOADS_MAX = 1000;
 /** Tables and databases whose rejected records a process counts. The least recent is forgotten. */
@@ -182,3 +196,8 @@ export const ATTEMPTS_REMEMBERED_MAX = 131_072;
  * seconds each take half as long.
  */
 export const RETRY_AGE_MS_MAX = 15 * 60_000;
+/**
+ * Failed requests in line protocol, remote write and OTLP that a process remembers, so that their
+ * retries store no row twice. @public
+ */
+export const UNFINISHED_REQUESTS_MAX = 10_000;
