@@ -31,6 +31,8 @@ export type SchemaError =
   | { readonly kind: 'name-conflict'; readonly name: string }
   /** The name is that of the time column. */
   | { readonly kind: 'time-name'; readonly name: string }
+  /** The table has a primary key, and its rows have this other measure name. */
+  | { readonly kind: 'second-measure-name'; readonly name: string; readonly existing: string }
   /** A record references one column by both its current and a former name. */
   | { readonly kind: 'repeated-column'; readonly name: string; readonly former: string }
   | {
@@ -92,6 +94,10 @@ export function checkAdditions(
     const existing = schema.measures.get(name)?.type ?? measures.get(name);
     if (existing !== undefined && existing !== type) {
       return { kind: 'measure-type-conflict', name, existing, requested: type };
+    }
+    if (additions.hasOneMeasureName && existing === undefined) {
+      const [other] = [...schema.measures.keys(), ...measures.keys()];
+      if (other !== undefined) return { kind: 'second-measure-name', name, existing: other };
     }
     measures.set(name, type);
     for (const dimension of seen) dimensions.add(dimension);

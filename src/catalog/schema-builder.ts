@@ -72,8 +72,13 @@ export class SchemaBuilder {
     };
   }
 
-  get #limit(): Pick<SchemaAdditions, 'dimensionsMax'> {
-    return this.dimensionsMax === undefined ? {} : { dimensionsMax: this.dimensionsMax };
+  /** A declared key is the whole key, so the measure name must not tell rows apart. */
+  get #limit(): Pick<SchemaAdditions, 'dimensionsMax' | 'hasOneMeasureName'> {
+    const { dimensionsMax } = this;
+    return {
+      ...(dimensionsMax !== undefined && { dimensionsMax }),
+      ...(this.#schema.traits?.hasKey && { hasOneMeasureName: true }),
+    };
   }
 }
 

@@ -55,6 +55,8 @@ export interface SchemaAdditions {
    * absent.
    */
   readonly dimensionsMax?: number;
+  /** Whether a new measure name is refused if the table has one already. */
+  readonly hasOneMeasureName?: boolean;
   /** The comments of new columns. Version 0.4.0 ignores them. */
   readonly comments?: readonly (readonly [column: string, comment: string])[];
 }

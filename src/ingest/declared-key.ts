@@ -3,8 +3,15 @@
 import { DEFAULT_MEASURE_NAME, type KeyType, keyTypeOf, type TableSchema } from '../catalog/api.ts';
 import { Series } from './batch/series.ts';
 
-/** Returns the series under which a record is stored, or the reason why it cannot be. */
-export function keyedSeries(series: Series, schema: TableSchema): Series | string {
+/**
+ * Returns the series under which a record is stored, or the reason why it cannot be. `mayRename` is
+ * for records whose measure name the protocol demands, so that it does not tell them apart.
+ */
+export function keyedSeries(
+  series: Series,
+  schema: TableSchema,
+  mayRename: boolean,
+): Series | string {
   const { traits } = schema;
   if (traits === undefined || !(traits.hasKey || traits.isLookup || traits.keyTypes)) return series;
   const { names, measureName } = series.form;
@@ -19,7 +26,9 @@ export function keyedSeries(series: Series, schema: TableSchema): Series | strin
     isChanged ||= text !== value;
     values.push(text);
   }
-  const stored = traits.isLookup ? DEFAULT_MEASURE_NAME : measureName;
+  const { measures } = schema;
+  const isUnnamed = traits.hasKey && measures.size === 1 && measures.has(DEFAULT_MEASURE_NAME);
+  const stored = traits.isLookup || (isUnnamed && mayRename) ? DEFAULT_MEASURE_NAME : measureName;
   return isChanged || stored !== measureName ? Series.of(stored, names, values) : series;
 }
 

@@ -129,6 +129,13 @@ export function schemaRejection(error: SchemaError): Rejection {
           `The record has ${error.former} and ${error.name}, which are one column since ` +
           `${error.former} was renamed.`,
       };
+    case 'second-measure-name':
+      return {
+        kind: 'limit',
+        reason:
+          `The table has a primary key, so its rows need the measure name '${error.existing}'. ` +
+          `Under '${error.name}', a key could be stored a second time.`,
+      };
     case 'too-many':
       return {
         kind: 'limit',

@@ -78,10 +78,11 @@ export class ConflictingWrite {
     const [{ position }, { places }] = [batch, batch.settings];
     const pending: PendingRow[] = [];
     for (let row = 0; row < batch.records; row++) {
+      const isMulti = batch.shapes[row]!.type === MULTI;
       const series =
-        isLookup && batch.shapes[row]!.type !== MULTI
+        isLookup && !isMulti
           ? 'A lookup table takes only multi-measure records.'
-          : keyedSeries(batch.series[row]!, this.#schema);
+          : keyedSeries(batch.series[row]!, this.#schema, isMulti && !batch.settings.isInsert);
       if (typeof series === 'string') this.#outcomes[row] = { kind: 'rejected', reason: series };
       else if (isAppendOnly || (appendsKeyless && series.bytes === 0))
         pending.push({

@@ -41,10 +41,10 @@ function hintsOfTable(
   { profile }: Survey,
 ): Partial<MappingHints> {
   if (shape === undefined) return {};
-  const { isLookup, hasKey, timeName } = shape.traits ?? {};
+  const { isLookup, timeName } = shape.traits ?? {};
   const column = flags.time ?? profile.columns.find(({ name }) => name === timeName)?.name;
   const time = { ...mappingHints(flags).time, column };
-  return { time, isLookup, isDeclared: hasKey || shape.measures.length > 0 };
+  return { time, isLookup };
 }
 
 /** A table with a time needs one in each row, and a lookup table would drop it. */

@@ -214,8 +214,7 @@ function mappingOf(
   const fixed = { value: hints.measureName ?? context.measureName };
   // Points of line protocol without tags get this dimension too. A table may do without any.
   const isKeyless = context.table.length > 0 && !context.table.some((each) => each.isDimension);
-  if (dimensions.size === 0 && time && !(isKeyless && hints.isDeclared))
-    dimensions.set('_measurement', fixed);
+  if (dimensions.size === 0 && time && !isKeyless) dimensions.set('_measurement', fixed);
   return {
     ...(time && { time }),
     measureName: decisions.find(({ role }) => role === 'measure_name')?.column ?? fixed,

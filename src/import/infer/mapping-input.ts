@@ -19,8 +19,6 @@ export interface MappingHints {
   readonly time: TimeHints;
   /** Whether the rows have no time. The dimensions are their key then. */
   readonly isLookup?: boolean | undefined;
-  /** Whether the table has a primary key or rows, so that it must not get a first dimension. */
-  readonly isDeclared?: boolean | undefined;
   readonly decimal?: DecimalMark | undefined;
   /** Dimension columns, by their names in the file, and dimensions with a constant value. */
   readonly dimensions: Readonly<Record<string, NamedOrFixed>>;
