@@ -149,8 +149,15 @@ export function validation(message: string): ServiceError {
   return new ServiceError('ValidationException', message);
 }
 
-/** For a write or an UPDATE of rows that a rollback may still delete. */
-export function lockedByInsert(): ServiceError {
-  const text = 'An INSERT that has not finished is writing these rows. Retry the request.';
-  return new ServiceError('ThrottlingException', text);
+/** For a write or a mutation of rows that these unfinished INSERTs have stored or replaced. */
+export class RowsLocked extends ServiceError {
+  readonly inserts: readonly string[];
+
+  constructor(
+    inserts: readonly string[],
+    reason = 'An INSERT that has not finished is writing these rows.',
+  ) {
+    super('ThrottlingException', `${reason} Retry the request.`);
+    this.inserts = inserts;
+  }
 }

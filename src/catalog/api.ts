@@ -79,13 +79,16 @@ export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
+export { untilInsertsEnd } from './insert-waits.ts';
 export {
   type CommittedInsert,
   type InsertStep,
   type Inserts,
+  insertRecord,
   insertsInto,
   isRunning,
   lastUpsertOf,
+  mayHaveSealed,
   type OpenInsert,
   openInsert,
 } from './inserts.ts';
@@ -97,6 +100,7 @@ export {
   ignoredBins,
   isMaterialized,
   isNeededByView,
+  type KnownHotRows,
   liveBins,
   type MaterializedView,
   pendingBins,

@@ -6,7 +6,7 @@
  * table) are return values.
  */
 
-import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
+import type { GenerationId, LogIndex, ShardId, TableId, TileId } from '../base/brand.ts';
 import type { AccountSettings, AccountSettingsUpdate } from './account-settings.ts';
 import type {
   BatchLoadEntry,
@@ -18,6 +18,7 @@ import type { AccountState, CatalogState } from './catalog-state.ts';
 import type { DatabaseEntry, MagneticWrites, Retention, TableEntry, Tag, Tags } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import type { DescribedMetric } from './metric-descriptions.ts';
+import type { CommitsSince } from './recent-commits.ts';
 import type { TableChange, TileRecord } from './records.ts';
 import type { SavedView } from './saved-view.ts';
 import type {
@@ -192,6 +193,8 @@ export interface AccountCatalog {
   readonly accountId: string;
   /** The newest state. Keep a reference to it during a statement, to see one consistent catalog. */
   readonly state: AccountState;
+  /** As in Catalog. */
+  readonly position: LogIndex;
 
   /** Undefined when there is no database with this name. */
   findDatabase(name: string): DatabaseEntry | undefined;
@@ -266,6 +269,8 @@ export interface AccountCatalog {
 export interface Catalog {
   /** The newest state. */
   readonly state: CatalogState;
+  /** The number of metadata records in `state`. A position means the same in every process. */
+  readonly position: LogIndex;
   /** The server's default account (`--account-id`). */
   readonly own: AccountCatalog;
   /** Finds an account by its 12-digit ID, or by the `account` of a table. */
@@ -274,6 +279,8 @@ export interface Catalog {
   accounts(): readonly AccountCatalog[];
   /** Undefined for a table that was deleted, or that this process does not know yet. */
   tableById(id: TableId): TableEntry | undefined;
+  /** Returns undefined if this process no longer remembers that position, or has started later. */
+  commitsSince(table: TableId, position: LogIndex): CommitsSince | undefined;
 
   /** Resolves when the additions are durable. Idempotent: only missing names are logged. */
   extendSchema(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome>;

@@ -24,7 +24,7 @@ import { changedAccount } from './fold-account.ts';
 import { foldExpiry } from './fold-expiry.ts';
 import { foldTiles } from './fold-tiles.ts';
 import { foldViews } from './fold-views.ts';
-import { withInsertStep, withoutInsertsInto } from './inserts.ts';
+import { withInsertStep, withoutInsertsInto, withSealedRows } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
 import type {
   AccountRecord,
@@ -64,9 +64,11 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     case 'manifest-dropped':
       checkReadSet(state, record);
       return foldExpiry(foldTiles(state, record), record);
-    case 'tile-sealed':
+    case 'tile-sealed': {
       checkReadSet(state, record);
-      return withImports(foldExpiry(foldViews(foldTiles(state, record), record), record), record);
+      const sealed = withSealedInserts(foldTiles(state, record), record);
+      return withImports(foldExpiry(foldViews(sealed, record), record), record);
+    }
     case 'rows-changed': {
       checkReadSet(state, record);
       const changed = foldViews(foldTiles(state, record), record);
@@ -83,11 +85,17 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
   }
 }
 
+function withSealedInserts(state: CatalogState, { read, changed }: TileSealedRecord): CatalogState {
+  if (state.inserts.open.length === 0 || read === undefined || changed === undefined) return state;
+  return { ...state, inserts: withSealedRows(state.inserts, read.table, changed) };
+}
+
 /** Notes in the table's entry that imports have replaced rows, or that one has been undone. */
 function withImports(state: CatalogState, record: TileSealedRecord | RowsChanged): CatalogState {
   const table = record.read && state.tables.get(record.read.table);
   if (table === undefined) return state;
   if (record.kind === 'rows-changed') {
+    if (record.insertStep !== undefined) return state;
     if (record.restoredRows !== undefined)
       return withTable(state, { ...table, hasUndoneImport: true });
     // After a DELETE, a column without values may have some that UNDELETE has to restore.

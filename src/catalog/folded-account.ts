@@ -3,7 +3,7 @@
  * alone (decide-*.ts), so a request cannot reference another account's resources.
  */
 import { assertDefined } from '../base/assert.ts';
-import type { TableId } from '../base/brand.ts';
+import type { LogIndex, TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { markersOf, ownerOf } from '../base/metric-names.ts';
 import type { Clock } from '../host/clock.ts';
@@ -107,6 +107,7 @@ export interface FoldedAccountOptions {
   /** Returns the members that cannot read records of version 2. */
   readonly olderMembers: () => readonly string[];
   readonly state: () => CatalogState;
+  readonly position: () => LogIndex;
   readonly change: (
     decide: (state: CatalogState) => Decision<CatalogRecord>,
   ) => Promise<CatalogState>;
@@ -121,6 +122,10 @@ export class FoldedAccount implements AccountCatalog {
   constructor(options: FoldedAccountOptions) {
     this.accountId = options.accountId;
     this.#options = options;
+  }
+
+  get position(): LogIndex {
+    return this.#options.position();
   }
 
   get state(): AccountState {

@@ -3,11 +3,11 @@
  * is validated against this state (decide-*.ts) and appended, and is durable when its promise
  * resolves.
  *
- * The only other state kept is the one before the last record, so that listeners can be given the
- * entry of a deleted table.
+ * The state before the last record is kept too, so that listeners can be given the entry of a
+ * deleted table.
  */
 
-import type { ShardId, TableId } from '../base/brand.ts';
+import type { LogIndex, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';
 import type { Clock } from '../host/clock.ts';
@@ -25,6 +25,7 @@ import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import { FoldedAccount } from './folded-account.ts';
 import type { EpochKey } from './read-set.ts';
+import { type CommitsSince, RecentCommits } from './recent-commits.ts';
 import type { CatalogRecord, RowsChanged, TileRecord } from './records.ts';
 import type { ExtendOutcome } from './schema-additions.ts';
 import { SchemaExtender } from './schema-extender.ts';
@@ -53,6 +54,7 @@ class FoldedCatalog implements Catalog {
   readonly #keepsTables: () => boolean;
   readonly #olderMembers: () => readonly string[];
   readonly #extender: SchemaExtender;
+  readonly #recent: RecentCommits;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /**
    * Keyed by account ID; the default account is also under its key. The map stays small, because
@@ -74,7 +76,9 @@ class FoldedCatalog implements Catalog {
       change: (decide) => this.#change(decide),
     });
     this.#before = this.#metadata.state;
-    this.#metadata.onChange((state, record) => {
+    this.#recent = new RecentCommits(this.position);
+    this.#metadata.onChange((state, record, index) => {
+      this.#recent.add(this.#before, record, index);
       const change = changeOf(this.#before, state, record);
       this.#before = state;
       if (change === undefined) return;
@@ -84,6 +88,10 @@ class FoldedCatalog implements Catalog {
 
   get state(): CatalogState {
     return this.#metadata.state;
+  }
+
+  get position(): LogIndex {
+    return this.#metadata.position;
   }
 
   forAccount(accountId: string): AccountCatalog {
@@ -104,6 +112,10 @@ class FoldedCatalog implements Catalog {
 
   tableById(id: TableId): TableEntry | undefined {
     return this.state.tables.get(id);
+  }
+
+  commitsSince(table: TableId, position: LogIndex): CommitsSince | undefined {
+    return this.#recent.since(table, position);
   }
 
   extendSchema(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome> {
@@ -203,6 +215,7 @@ class FoldedCatalog implements Catalog {
       keepsTables: this.#keepsTables,
       olderMembers: this.#olderMembers,
       state: () => this.state,
+      position: () => this.position,
       change: (decide) => this.#change(decide),
     });
   }

@@ -1,15 +1,16 @@
 /**
  * Tracks the runs of INSERT and CREATE TABLE … AS, whose rows reach the WAL in many batches
- * (docs/decisions/0038-inserts-are-rolled-back.md):
+ * (docs/decisions/0052-snapshots-hide-uncommitted-rows.md):
  *
  *     opened ─► rows are written ─► committed
  *        └────► aborted ─► rows are deleted ─► closed
  *
- * Every row has the id of its run in the hidden column `ts_load`. Until the run is committed or
- * closed, no other write may rely on such a row or change it.
+ * Every row has the id of its run in the hidden column `ts_load`. Until the run is committed, no
+ * snapshot has such a row. Until it is committed or closed, no other write may change the row.
  */
-import type { TableId } from '../base/brand.ts';
-import { CHANGES_REMEMBERED_MAX } from '../base/limits/write.ts';
+import type { LogIndex, TableId } from '../base/brand.ts';
+import { CHANGES_REMEMBERED_MAX, INSERT_SEALED_RANGES_MAX } from '../base/limits/write.ts';
+import { type MsRange, overlaps, unionOf } from '../base/ms-ranges.ts';
 
 /** A run that is neither committed nor closed. */
 export interface OpenInsert {
@@ -22,12 +23,25 @@ export interface OpenInsert {
   readonly key?: string;
   /** Present if the statement has created the table. */
   readonly createsTable?: true;
+  /** Present if the entry has no rows, and only makes the table's writes wait (write-pause.ts). */
+  readonly isPause?: true;
   /** Present for ON CONFLICT DO UPDATE, whose rollback restores the rows that it has replaced. */
   readonly isUpsert?: true;
   /** The measure names that its rows add to the table. */
   readonly newMeasures?: readonly string[];
+  /**
+   * Ranges that contain the times of all its rows in objects, and of those that they have replaced.
+   * Absent if version 0.5.0 has opened it, in which case they may have any time.
+   */
+  readonly sealed?: readonly MsRange[];
+  /** For an upsert that computes rows from stored ones, the position of the snapshot that it reads. */
+  readonly readAt?: LogIndex;
+  /** The runs whose rows it has met, and which must end before it can. */
+  readonly waitsFor?: readonly string[];
   /** Present once it can no longer write rows or be committed. */
   readonly isAborted?: true;
+  /** Present if it was aborted because of another statement. */
+  readonly abortedFor?: 'deadlock' | 'outdated-read';
 }
 
 export interface CommittedInsert {
@@ -68,6 +82,29 @@ export function withInsertStep(inserts: Inserts, step: InsertStep): Inserts {
       ? [...committed, step.committed].slice(-CHANGES_REMEMBERED_MAX)
       : committed,
   };
+}
+
+export function insertRecord(insertStep: InsertStep, atMs: number) {
+  return { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles: [], insertStep } as const;
+}
+
+/** Notes that hot rows of these times have been sealed, which may be those of any run of the table. */
+export function withSealedRows(
+  inserts: Inserts,
+  table: TableId,
+  times: readonly MsRange[],
+): Inserts {
+  const open = inserts.open.map((insert) =>
+    insert.table === table && insert.sealed && !insert.isPause
+      ? { ...insert, sealed: unionOf([...insert.sealed, ...times], INSERT_SEALED_RANGES_MAX) }
+      : insert,
+  );
+  return { ...inserts, open };
+}
+
+/** Whether objects may have rows of the run at these times, or at any. */
+export function mayHaveSealed({ sealed }: OpenInsert, times?: MsRange): boolean {
+  return sealed === undefined || (times ? overlaps(sealed, times) : sealed.length > 0);
 }
 
 export function withoutInsertsInto(inserts: Inserts, table: TableId): Inserts {

@@ -16,6 +16,7 @@ import {
   msRangeOf,
   overlaps,
   unionOf,
+  without,
   withoutAll,
 } from '../base/ms-ranges.ts';
 import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
@@ -86,11 +87,23 @@ export function pendingBins({ stale, refreshing }: Materialization): readonly Ms
   return refreshing === undefined ? stale : unionOf([...stale, refreshing]);
 }
 
+/** What only the owner of a tile knows: its generations have no row before this time. */
+export interface KnownHotRows {
+  readonly tile: Tile['id'];
+  readonly fromMs: number;
+}
+
 /** Returns the bins that a query has to compute from the source. The last may end at infinity. */
-export function liveBins(state: State, { materialization }: MaterializedView): readonly MsRange[] {
+export function liveBins(
+  state: State,
+  { materialization }: MaterializedView,
+  known?: KnownHotRows,
+): readonly MsRange[] {
   const source = state.tables.get(materialization.source);
   if (source === undefined) return [];
-  const unsealed = isMaterialized(source) ? liveBins(state, source) : hotRanges(state, source);
+  const unsealed = isMaterialized(source)
+    ? liveBins(state, source)
+    : hotRanges(state, source, known);
   const all = [
     ...pendingBins(materialization),
     ...unsealed.map((one) => binsAround(one, materialization)),
@@ -102,15 +115,20 @@ export function liveBins(state: State, { materialization }: MaterializedView): r
 const HOT_RANGES = new WeakMap<object, readonly MsRange[]>();
 
 /** Returns the times of the tiles that have generations. Other members may hold their rows. */
-function hotRanges({ tiles }: State, { id }: TableEntry): readonly MsRange[] {
+function hotRanges({ tiles }: State, { id }: TableEntry, known?: KnownHotRows): readonly MsRange[] {
   const tree = tiles.trees.get(id);
   if (tree === undefined) return [];
-  let ranges = HOT_RANGES.get(tree);
-  if (ranges === undefined) {
-    const hot = tiles.resident(id).filter((tile) => generationsOf(tile).length > 0);
-    ranges = unionOf(hot.map(timesOf));
-    HOT_RANGES.set(tree, ranges);
-  }
+  const cached = known ? undefined : HOT_RANGES.get(tree);
+  if (cached !== undefined) return cached;
+  const hot = tiles.resident(id).filter((tile) => generationsOf(tile).length > 0);
+  const ranges = unionOf(
+    hot.flatMap((tile) =>
+      tile.id === known?.tile
+        ? without([timesOf(tile)], [-Infinity, known.fromMs])
+        : [timesOf(tile)],
+    ),
+  );
+  if (known === undefined) HOT_RANGES.set(tree, ranges);
   return ranges;
 }
 
@@ -134,9 +152,14 @@ export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry)
  * Whether rows of these times must not expire yet, because that would make bins final that are not
  * stored, or that an UNDELETE may still change. Views that can be restored count too.
  */
-export function isNeededByView(state: State, table: TableEntry, times: MsRange): boolean {
+export function isNeededByView(
+  state: State,
+  table: TableEntry,
+  times: MsRange,
+  known?: KnownHotRows,
+): boolean {
   return allViewsOf(state, table).some((view) => {
-    const unsettled = [...liveBins(state, view), ...restorableTimes(state, table)];
+    const unsettled = [...liveBins(state, view, known), ...restorableTimes(state, table)];
     return overlaps(unsettled, binsAround(times, view.materialization));
   });
 }

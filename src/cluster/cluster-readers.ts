@@ -45,7 +45,8 @@ export type ReadFragments = (
   signal: AbortSignal,
 ) => Promise<FragmentsResponse>;
 
-export interface ClusterReadersOptions extends Pick<RemoteReaders, 'pass' | 'isHeld'> {
+export interface ClusterReadersOptions
+  extends Pick<RemoteReaders, 'pass' | 'untilCurrent' | 'isHeld'> {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -68,6 +69,10 @@ export class ClusterReaders implements RemoteReaders {
     this.isHeld = options.isHeld;
     this.readHere = options.readHere;
     this.#workers = new Presence({ ...options, role: WORKER_ROLE });
+  }
+
+  untilCurrent(): Promise<void> | undefined {
+    return this.#options.untilCurrent?.();
   }
 
   get readers(): readonly string[] {

@@ -46,6 +46,7 @@ import type { Tile } from '../tiles/api.ts';
 import { admitRecords } from './admit.ts';
 import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import type { EarlierRows } from './conflict-checker.ts';
+import { InsertLocks } from './insert-locks.ts';
 import { type LateLosses, lateLossesOf } from './late-losses.ts';
 import { type IngestMetrics, ingestMetrics } from './metrics.ts';
 import { type Rejection, versionRejection } from './reasons.ts';
@@ -73,8 +74,8 @@ export interface IngestOptions {
   readonly clock: Clock;
   readonly registry?: Registry;
   readonly logger?: Pick<Logger, 'warn'>;
-  /** Without timers, responses are not delayed when memory is short. */
-  readonly timers?: Pick<Timers, 'sleep'>;
+  /** Without timers, responses are not delayed when memory is short, and no write waits for locks. */
+  readonly timers?: Pick<Timers, 'sleep' | 'after'>;
   /**
    * Receives late records that lose by the version rule at once. Without it they are only counted.
    */
@@ -131,6 +132,7 @@ export class Ingest {
   readonly #tables = new Map<TableId, TableWrites>();
   readonly #attempts: WriteAttempts;
   readonly #holds = new TileHolds();
+  readonly #locks: InsertLocks;
   readonly #spareRows: RecordStates[] = [];
   readonly #inFlight = new Shares(WRITES_IN_FLIGHT_MAX);
 
@@ -149,6 +151,7 @@ export class Ingest {
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
     this.#newOrigin = options.newOrigin ?? (() => '');
     this.#others = options.others;
+    this.#locks = new InsertLocks(options);
     this.#attempts = new WriteAttempts(options.clock, options.others === undefined);
     options.catalog.onChange((change) => {
       if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
@@ -360,6 +363,7 @@ export class Ingest {
         catalog: this.#catalog,
         memory: this.#memory,
         holds: this.#holds,
+        locks: this.#locks,
         attempts: this.#attempts,
         earlier: this.#earlier,
         checkTile: this.#checkTile,

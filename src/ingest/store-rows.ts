@@ -9,6 +9,7 @@
  *          │
  *          ▼
  *     store ──► failed because the tile or its owner changed?  reroute
+ *          ├──► failed because it met a row of an unfinished INSERT?  wait for its end, reroute
  *          ├──► failed because a load would replace hot rows?  open a generation, reroute
  *          └──► failed because a record and an amendment meet?  open a generation if the record
  *                                                               loses to an earlier row, reroute
@@ -21,7 +22,7 @@
  */
 
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
-import { ServiceError } from '../base/errors.ts';
+import { RowsLocked, ServiceError } from '../base/errors.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
 import {
   type Catalog,
@@ -42,7 +43,7 @@ import { type Manifest, ManifestsNeeded, shardOf, type Tile } from '../tiles/api
 import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import { ConflictChecker, type EarlierRows, losesElsewhere } from './conflict-checker.ts';
 import { fillBatches, RoutedSeries } from './fill-batch.ts';
-import { lockedLoadsOf } from './insert-locks.ts';
+import type { InsertLocks } from './insert-locks.ts';
 import type { RecordStates } from './record-states.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileHolds } from './tile-holds.ts';
@@ -57,6 +58,7 @@ export interface RowStoreOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly holds: TileHolds;
+  readonly locks: InsertLocks;
   readonly attempts: WriteAttempts;
   /** Absent on a single server. */
   readonly fence?: Fence | undefined;
@@ -88,7 +90,7 @@ export async function storeRows(
   store: RowStoreOptions,
 ): Promise<readonly RejectedRow[]> {
   const { table, writes, only } = target;
-  const { catalog, memory, holds, earlier, attempts } = store;
+  const { catalog, memory, holds, locks, earlier, attempts } = store;
   const { settings } = records;
   const seriesOf = (record: number) => new RoutedSeries(records, record, target);
   const types = writes.columnTypes(table.schema);
@@ -96,14 +98,17 @@ export async function storeRows(
   let isPartlyStored = false;
   let checker: ConflictChecker | undefined;
   let mergeable = NO_RECORDS;
+  const waitIfLocked = (error: unknown): Promise<void> =>
+    error instanceof RowsLocked ? locks.waitFor(error, settings) : Promise.reject(error);
   for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX + rows.count; attempt++) {
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
     if (writes.isOutdated) throw renamedMeanwhile();
     store.fence?.checkFence(settings);
-    const lockedLoads = lockedLoadsOf(catalog.state.inserts, settings, table.id);
+    let lockedLoads: readonly string[] | undefined;
     let unready: Tile | undefined;
     try {
+      lockedLoads = locks.lockedLoads(settings, table.id);
       unready = fillBatches(records, rows, {
         table,
         writes,
@@ -113,8 +118,9 @@ export async function storeRows(
         isHeld: (tile) => holds.isHeld(tile.id),
       });
     } catch (error) {
-      if (!(error instanceof ManifestsNeeded) || store.inlineManifest === undefined) throw error;
-      for (const manifest of error.manifests) await store.inlineManifest(manifest);
+      if (error instanceof ManifestsNeeded && store.inlineManifest !== undefined) {
+        for (const manifest of error.manifests) await store.inlineManifest(manifest);
+      } else await waitIfLocked(error);
       continue;
     }
     if (unready !== undefined) {
@@ -123,12 +129,15 @@ export async function storeRows(
     }
     const { used } = rows.batches;
     if (!isPartlyStored) for (const { tile } of used) store.checkTile?.(tile);
-    for (const { batch } of used) batch.lockedLoads = lockedLoads;
+    for (const { batch } of used) {
+      batch.lockedLoads = lockedLoads;
+      batch.appendsPastLocks = settings.isInsert;
+    }
     if (earlier !== undefined && (settings.isReported || settings.isSentAgain || lockedLoads))
       checker ??= new ConflictChecker(earlier, attempts, settings);
     const checking = checker?.check(rows, table, seriesOf);
     if (checking !== undefined) {
-      await checking;
+      await checking.catch(waitIfLocked);
       continue;
     }
     attempts.add(settings, used);
@@ -165,12 +174,14 @@ export async function storeRows(
               ...mergeable,
               ...merges.map(({ row }) => batch.recordIndex[row]!),
             ]);
+        } catch (error) {
+          await waitIfLocked(error);
         } finally {
           snapshot.release();
         }
       } else if (outcome.reason instanceof WouldReplace)
         await openGeneration(catalog, tile.id, generation);
-      else if (!shouldReroute(outcome.reason)) throw outcome.reason;
+      else if (!shouldReroute(outcome.reason)) await waitIfLocked(outcome.reason);
     }
     if (isComplete) return rejected;
   }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { newIngest } from '../../test/support/new-ingest.ts';
 import { WRITE_DELAY_MS_MAX } from '../base/limits/write.ts';
+import { systemTimers } from '../host/timers.ts';
 import { writeDelayMs } from './write-delay.ts';
 
 const delayAt = (percent: number, kibibytes: number): number =>
@@ -15,7 +16,10 @@ describe('the delay of a response to a write', () => {
   it('slows a writer down more and more before the store is full', async () => {
     const delays: number[] = [];
     const sleep = async (delayMs: number): Promise<void> => void delays.push(delayMs);
-    const world = await newIngest({ memoryLimitBytes: 4 * 2 ** 20, timers: { sleep } });
+    const world = await newIngest({
+      memoryLimitBytes: 4 * 2 ** 20,
+      timers: { ...systemTimers, sleep },
+    });
     const Time = `${Math.floor(world.clock.nowMs())}`;
     for (let request = 0; !world.memory.isFull(); request++) {
       const records = Array.from({ length: 100 }, (_, row) => ({

@@ -12,3 +12,4 @@ export { QueryScheduler, type QuerySchedulerOptions } from './schedules/query-sc
 export { type ViewRowsDeps, viewRows } from './schedules/view-rows.ts';
 export { InsertRollbacks } from './statements/insert-rollbacks.ts';
 export { type StatementDeps, tableStatements } from './statements/table-statements.ts';
+export { whileWritesWait } from './statements/write-pause.ts';

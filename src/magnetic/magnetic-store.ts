@@ -254,8 +254,10 @@ export class MagneticStore {
   }
 
   /** Returns where the engine reads the object's rows, once it is pinned and fetched. */
-  readable({ key, rows, base }: Pick<TileObject, 'key' | 'rows' | 'base'>): ReadableObject {
-    return { path: this.path(key), rows, ...(base && { base: this.readable(base) }) };
+  readable(object: Pick<TileObject, 'key' | 'rows' | 'base' | 'visibility'>): ReadableObject {
+    const { key, rows, base, visibility } = object;
+    const file = { path: this.path(key), rows, ...(base && { base: this.readable(base) }) };
+    return visibility === undefined ? file : { ...file, visibility };
   }
 
   /**

@@ -21,6 +21,7 @@ import type { NamedColumn } from './object-layout.ts';
 import { MEASURE_FIELD_FIRST, objectColumn } from './object-layout.ts';
 import { listedRows, objectSource, objectsRelation, type ReadableObject } from './read-objects.ts';
 import { identifier, optionalColumn, plainLiteral, timeLiteral } from './sql-text.ts';
+import { visibilityConditions } from './visible-rows.ts';
 
 /** The remainder column has the timestamp column's id and name, with this offset and prefix. */
 const REST_FIELD_FIRST = 1_000_000;
@@ -70,7 +71,7 @@ const DELETED_AT = 2_147_483_545;
 
 /**
  * Returns SQL that writes an Iceberg position delete file for the rows before a time, those from
- * the time `from` on, and those in the object's deletion list.
+ * the time `from` on, those in the object's deletion list, and those that are not visible.
  */
 export function omittedRowsStatement(
   object: ReadableObject,
@@ -89,11 +90,14 @@ export function omittedRowsStatement(
     .join('');
   const later = from === undefined ? '' : ` OR raw_time >= ${timeLiteral(from)}`;
   const time = objectColumn({ kind: 'time' });
-  const source = objectSource([object.base ?? object], [time], ['file_row_number = true']);
+  const visible = object.visibility ? visibilityConditions(object.visibility) : [];
+  const invisible = visible.map(({ text }) => ` OR NOT (${text})`).join('');
+  const columns = [time, ...visible.map(({ column }) => column)];
+  const source = objectSource([object.base ?? object], columns, ['file_row_number = true']);
   const listed = object.base ? ` OR pos IN (${listedRows(object.path)})` : '';
   return (
     `COPY (SELECT ${textLiteral(location)} AS file_path, file_row_number AS pos FROM ${source} ` +
-    `WHERE raw_time < ${timeLiteral(before)}${later}${ranges}${listed} ORDER BY pos) TO ${plainLiteral(path)} ` +
+    `WHERE raw_time < ${timeLiteral(before)}${later}${ranges}${listed}${invisible} ORDER BY pos) TO ${plainLiteral(path)} ` +
     `(FORMAT parquet, CODEC zstd, FIELD_IDS {file_path: ${DELETED_IN}, pos: ${DELETED_AT}})`
   );
 }

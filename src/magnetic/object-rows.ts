@@ -23,6 +23,7 @@ import type { ObjectPredicate } from '../tiles/api.ts';
 import { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent, KeyColumn } from './object-layout.ts';
 import type { ReadableObject } from './read-objects.ts';
+import { invisibleRows } from './visible-rows.ts';
 
 /** Some rows of an object. They own their memory, and stay valid after its file is gone. */
 export interface RowBatch {
@@ -52,9 +53,11 @@ export async function* objectRows(
   { object, columns, where }: RowsRead,
 ): AsyncGenerator<RowBatch, void> {
   const { path, rows } = object.base ?? object;
-  const isDeleted = object.base && (await deletedRows(disk, object.path, rows));
+  const isListed = object.base && (await deletedRows(disk, object.path, rows));
   const file = await ObjectColumns.open(disk, path);
   try {
+    const isInvisible = object.visibility && (await invisibleRows(file, object.visibility));
+    const isDeleted = isInvisible?.map((flag, row) => flag | (isListed?.[row] ?? 0)) ?? isListed;
     const texts = columns.filter(
       (column) => column.kind === 'measure' && column.type === 'varchar',
     );

@@ -16,10 +16,11 @@
  * refer to the base.
  */
 import { assert } from '../base/assert.ts';
-import type { ObjectPredicate } from '../tiles/api.ts';
+import type { ObjectPredicate, Visibility } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn, TYPES } from './object-layout.ts';
 import { optionalColumn, plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
+import { visibilityConditions } from './visible-rows.ts';
 
 /** An object whose files are available locally. */
 export interface ReadableObject {
@@ -27,6 +28,7 @@ export interface ReadableObject {
   readonly rows: number;
   /** If the file is a deletion list, the one with the rows. */
   readonly base?: ReadableObject;
+  readonly visibility?: Visibility;
 }
 
 export interface ObjectsRead {
@@ -62,20 +64,25 @@ const EXPECTED_SHARE = 5;
 
 /** A SELECT with the columns named as object-layout.ts says; undefined when there are no objects. */
 export function objectsRelation(read: ObjectsRead): string | undefined {
-  const plain = read.objects.filter(({ base }) => base === undefined);
-  const selects = read.objects.flatMap(({ path, base }) =>
-    base === undefined ? [] : selectOf({ ...read, objects: [base] }, path),
+  const isPlain = ({ base, visibility }: ReadableObject) => !(base || visibility);
+  const plain = read.objects.filter(isPlain);
+  const selects = read.objects.flatMap((object) =>
+    isPlain(object) ? [] : selectOf({ ...read, objects: [object.base ?? object] }, object),
   );
   if (plain.length > 0) selects.push(selectOf({ ...read, objects: plain }));
   return selects.length === 0 ? undefined : selects.join(' UNION ALL ');
 }
 
-/** `list` is the path of a deletion list for the only object. */
-function selectOf(read: ObjectsRead, list?: string): string {
+/** `part` is present if only some rows of the only file count. */
+function selectOf(read: ObjectsRead, part?: ReadableObject): string {
   const { objects, where, expectsAll = false } = read;
   assert(read.columns.length > 0, 'a relation has columns');
+  const list = part?.base && part.path;
   const columns = read.columns.map(objectColumn);
-  const conditions = where === undefined ? [] : conditionsOf(where);
+  const conditions = [
+    ...(where === undefined ? [] : conditionsOf(where)),
+    ...(part?.visibility === undefined ? [] : visibilityConditions(part.visibility)),
+  ];
   const stored = new Map(
     [...columns, ...conditions.map(({ column }) => column)].map((column) => [
       column.fieldId,

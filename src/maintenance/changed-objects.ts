@@ -22,6 +22,7 @@
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { SLOT_DIMENSION } from '../base/names.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
 import {
@@ -94,10 +95,26 @@ export class ChangedObjects {
         own = { ...input, others, newer: await this.#sharingKeys(input, input.newer) };
       }
       await fetch([object, ...own.others, ...own.newer]);
-      return await (step.kind === 'check' ? this.#check(own, step) : this.#apply(own, step));
+      return await (step.kind === 'check'
+        ? this.#check(own, step)
+        : this.#apply(own, await this.#withSlots(step)));
     } finally {
       for (const { release } of pins) release();
     }
+  }
+
+  /** Rows of an append-only table may move to any key, and those of others only to a free one. */
+  async #withSlots(step: SelectedRows): Promise<SelectedRows> {
+    if (step.changedDimensions.length === 0) return step;
+    const { id, schema } = this.#table();
+    const isAppendOnly = schema.traits?.isAppendOnly;
+    if (isAppendOnly) {
+      const additions = { dimensions: [SLOT_DIMENSION], measures: [], attributes: [] };
+      await this.#options.catalog.extendSchema(id, additions);
+    }
+    const dimensionId = this.#table().schema.dimensionId(SLOT_DIMENSION);
+    const statement = isAppendOnly ? this.#change.queryId : undefined;
+    return dimensionId === undefined ? step : step.withSlots({ dimensionId, statement });
   }
 
   /** Reads overlapping objects one at a time, and returns those that have a key of the object. */
@@ -118,11 +135,12 @@ export class ChangedObjects {
 
   async #check(input: StepInput, step: Precondition): Promise<StepOutcome | undefined> {
     const others = input.others.map((other) => this.#fileOf(other));
-    const sql = step.sqlFor(this.#fileOf(input.object), others);
+    const file = this.#selectable(input);
+    const sql = step.sqlFor(file, others);
     const [found] = await this.#change.execute(sql, ['varchar']);
     if (found === undefined) return UNCHANGED;
     if (!this.#isPending(input)) return undefined;
-    throw step.errorFor(String(found[0] ?? ''));
+    throw step.errorFor(String(found[0] ?? ''), file);
   }
 
   async #apply(input: HeldInput, step: SelectedRows): Promise<StepOutcome | undefined> {
@@ -134,7 +152,7 @@ export class ChangedObjects {
     let outcome: StepOutcome | undefined;
     try {
       const listed = kind === 'delete' ? (object.base ?? object).rows - object.rows : 0;
-      const rows = (await this.#find(step, object, positionsPath)) - listed;
+      const rows = (await this.#find(step, this.#selectable(input), positionsPath)) - listed;
       // Rows on a deletion list are still in the base file, and may be among those to erase.
       if (rows === 0 && !(isPermanent && listed > 0)) return UNCHANGED;
       const write = async (requested: RowSelector['selection'], path = positionsPath) => {
@@ -194,7 +212,7 @@ export class ChangedObjects {
   /** Writes the positions of the step's rows to a file, and resolves with their number. */
   async #find(
     step: SelectedRows,
-    object: TileObject,
+    file: FileOfRows,
     path: string,
     competing?: Pick<StepInput, 'others' | 'newer'>,
   ): Promise<number> {
@@ -202,7 +220,7 @@ export class ChangedObjects {
       others: competing.others.map((other) => this.#fileOf(other)),
       newer: competing.newer.map((other) => this.#fileOf(other)),
     };
-    const sql = step.sqlFor(this.#fileOf(object), path, files);
+    const sql = step.sqlFor(file, path, files);
     const [[rows] = []] = await this.#change.execute(sql, ['bigint']);
     return Number(rows);
   }
@@ -229,7 +247,7 @@ export class ChangedObjects {
     { step, object, others, newer, write, written }: ObjectChange,
     returning: string,
   ): Promise<StepOutcome> {
-    const rows = await this.#find(step, object, returning, { others, newer });
+    const rows = await this.#find(step, this.#fileOf(object), returning, { others, newer });
     if (rows === 0) return { ...UNCHANGED, isBlocked: true };
     const isEmptied = rows === object.rows;
     const added =
@@ -293,6 +311,11 @@ export class ChangedObjects {
     return typeChange === undefined
       ? table
       : { ...table, schema: table.schema.retyped(typeChange) };
+  }
+
+  /** Returns the rows among which a step selects. Those that it rewrites are always all. */
+  #selectable({ object, visibility }: StepInput): FileOfRows {
+    return this.#fileOf(visibility ? { ...object, visibility } : object);
   }
 
   #fileOf(object: TileObject): FileOfRows {

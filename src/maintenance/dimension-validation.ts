@@ -4,6 +4,7 @@
 import { assertDefined } from '../base/assert.ts';
 import { type ServiceError, validation } from '../base/errors.ts';
 import { SERIES_BYTES_MAX } from '../base/limits/write.ts';
+import { SLOT_DIMENSION } from '../base/names.ts';
 import { type SchemaAdditions, type TableEntry, utf8Length } from '../catalog/api.ts';
 import { objectColumn, objectsRelation } from '../magnetic/api.ts';
 import type { FileOfRows, RowsChange, SelectedRows } from '../query/execute/api.ts';
@@ -33,7 +34,8 @@ export async function validateDimensions(
     named: { path, selection: 'updated', dimensions: changed },
   });
   const nameOf = (id: number) => assertDefined(schema.dimensions[id], 'a dimension');
-  const bytes = `list_sum([0, ${ids.map((id) => `${sizeOf(id)} + ${utf8Length(nameOf(id))}`).join(', ')}])`;
+  const shown = ids.filter((id) => nameOf(id) !== SLOT_DIMENSION);
+  const bytes = `list_sum([0, ${shown.map((id) => `${sizeOf(id)} + ${utf8Length(nameOf(id))}`).join(', ')}])`;
   // The smallest size of a new value is -1 for NULL.
   const sizes = changed.flatMap((id) => [`min(coalesce(${sizeOf(id)}, -1))`, `min(${sizeOf(id)})`]);
   const numbers = [`min(${bytes})`, `max(${bytes})`, ...sizes].map(
@@ -44,7 +46,8 @@ export async function validateDimensions(
   const required =
     key.kind === 'dimension' && key.enforcement === 'REQUIRED' ? key.name : undefined;
   const measures = groups.map(([measureName, least, most, ...own]) => {
-    if (Number(least) === 0) throw invalid('At least one dimension is required for a row.');
+    if (Number(least) === 0 && !schema.traits?.isAppendOnly)
+      throw invalid('At least one dimension is required for a row.');
     if (Number(most) > SERIES_BYTES_MAX)
       throw invalid(`The dimensions of a row can have at most ${SERIES_BYTES_MAX} bytes.`);
     const dimensions = changed.map(nameOf).filter((name, at) => {

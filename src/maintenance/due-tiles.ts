@@ -30,6 +30,7 @@ import { ExpiringTiles } from './expiring-tiles.ts';
 import type { ExpiryClock } from './expiry-clock.ts';
 import { FlushCandidates } from './flush-candidates.ts';
 import { GenerationStats } from './generation-stats.ts';
+import { knownHotRows } from './known-hot-rows.ts';
 import { TaskQueue } from './task-queue.ts';
 import {
   deadlinesOf,
@@ -357,7 +358,8 @@ export class DueTiles {
 
   #isHeld(table: TableEntry, tile: Tile, times: MsRange): boolean {
     if (this.#hasOlderMembers) return true;
-    const isHeld = isNeededByView(this.#options.catalog.state, table, times);
+    const { catalog, memory } = this.#options;
+    const isHeld = isNeededByView(catalog.state, table, times, knownHotRows(memory, tile));
     if (isHeld) this.#held.add(tile.id);
     return isHeld;
   }

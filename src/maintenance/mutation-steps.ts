@@ -12,11 +12,16 @@
 import { larger, smaller } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import { REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
-import { type CatalogState, missingTable, type TileRecord } from '../catalog/api.ts';
+import {
+  type CatalogState,
+  missingTable,
+  type OpenInsert,
+  type TileRecord,
+} from '../catalog/api.ts';
 import type { MutationStep, RowsChange } from '../query/execute/api.ts';
-import { prunedEntries, prunedTiles } from '../scan/api.ts';
+import { prunedEntries, prunedTiles, replacedRowsOf } from '../scan/api.ts';
 import {
   canHold,
   type DeletedRows,
@@ -25,6 +30,7 @@ import {
   type Tile,
   type TileObject,
   tileObjectToJson,
+  type Visibility,
   WHOLE_PLANE,
 } from '../tiles/api.ts';
 
@@ -42,6 +48,8 @@ export interface StepInput {
   readonly deletion?: DeletedRows;
   /** Whether the object's tile has only some of the series of its time range. */
   readonly isSplit: boolean;
+  /** Present if the step considers only some rows of the object. */
+  readonly visibility?: Visibility;
 }
 
 export interface StepOutcome {
@@ -76,16 +84,20 @@ export function tilesOf(
   return (onlyRestores ? prunedEntries : prunedTiles)(tiles, table, request).tiles;
 }
 
-/** Returns the inputs that lack an outcome, for the first step that has any. */
+/**
+ * Returns the inputs that lack an outcome, for the first step that has any. The open statements of
+ * the state must be those of the table that had not committed when the mutation began.
+ */
 export function pendingInputs(
   state: CatalogState,
   change: RowsChange,
   outcomes: Outcomes,
 ): readonly StepInput[] {
   let tiles = tilesOf(state, change);
+  const uncommitted = state.inserts.open;
   const moved = movedBy(outcomes);
   for (const [at, step] of change.steps.entries()) {
-    const inputs = tiles.map((tile) => inputsOf(tile, step, { at, moved }));
+    const inputs = tiles.map((tile) => inputsOf(tile, step, { at, moved, uncommitted }));
     const pending = inputs.flat().filter(({ basis }) => !outcomes.has(basis));
     if (pending.length > 0 || at === change.steps.length - 1) return pending;
     tiles = tiles.map((tile, i) => applyStep(tile, inputs[i]!, outcomes, { atMs: 0 }).tile);
@@ -114,7 +126,7 @@ export function differenceOf(
     let after = before;
     const remainderOf: Record<string, string> = {};
     for (const [at, step] of change.steps.entries()) {
-      const inputs = inputsOf(after, step, { at, moved });
+      const inputs = inputsOf(after, step, { at, moved, uncommitted: state.inserts.open });
       for (const input of inputs) changed.push(...changedBy(input, outcomes));
       const applied = applyStep(after, inputs, outcomes, stamp);
       after = applied.tile;
@@ -144,14 +156,20 @@ function movedBy(outcomes: Outcomes): ReadonlySet<TileObject> {
   return new Set([...outcomes.values()].flatMap(({ moved = [] }) => moved));
 }
 
-function inputsOf(
-  tile: Tile,
-  step: MutationStep,
-  { at, moved }: { readonly at: number; readonly moved: ReadonlySet<TileObject> },
-): readonly StepInput[] {
+interface StepContext {
+  /** The position of the step among those of the mutation. */
+  readonly at: number;
+  readonly moved: ReadonlySet<TileObject>;
+  readonly uncommitted: readonly OpenInsert[];
+}
+
+function inputsOf(tile: Tile, step: MutationStep, context: StepContext): readonly StepInput[] {
+  const { at, uncommitted } = context;
+  const skips = step.kind !== 'check' && step.skipsUncommitted && uncommitted.length > 0;
+  const committed = skips ? { uncommitted: uncommitted.map(({ id }) => id) } : undefined;
   const { spaceLo, spaceHi } = tile.rectangle;
   const isSplit = spaceLo !== WHOLE_PLANE.spaceLo || spaceHi !== WHOLE_PLANE.spaceHi;
-  return candidatesOf(tile, step, moved)
+  return candidatesOf(tile, step, context)
     .filter(({ object }) => canHold(object, step.request))
     .map(({ object, deletion, ...competing }) => {
       const overlaps = ({ minTime, maxTime }: TileObject) =>
@@ -162,17 +180,20 @@ function inputsOf(
       const role = deletion === undefined ? 'current' : 'deleted';
       const keys = [others, newer].map((objects) => objects.map(({ key }) => key).join());
       const basis = [at, role, object.key, ...keys].join(';');
-      return { step, object, others, newer, basis, isSplit, ...(deletion && { deletion }) };
+      const visibility = object.columns.includes(LOAD_COLUMN_ID) ? committed : undefined;
+      const input = { step, object, others, newer, basis, isSplit, ...(deletion && { deletion }) };
+      const own = competing.visibility ?? visibility;
+      return own === undefined ? input : { ...input, visibility: own };
     });
 }
 
-type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion'> &
+type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion' | 'visibility'> &
   Partial<Pick<StepInput, 'newer'>>;
 
 function candidatesOf(
   { objects, deleted = [] }: Tile,
   step: MutationStep,
-  moved: ReadonlySet<TileObject>,
+  { moved, uncommitted }: StepContext,
 ): readonly Candidate[] {
   const current = objects.map((object) => ({ object, others: [] }));
   const against = (others: readonly TileObject[]) => (deletion: DeletedRows) => {
@@ -180,6 +201,12 @@ function candidatesOf(
   };
   if (step.kind === 'check') {
     if (step.among === 'current') return current;
+    if (step.among === 'locked') {
+      return deleted.flatMap((deletion) => {
+        const visibility = replacedRowsOf(deletion.object, uncommitted);
+        return visibility ? { ...against([])(deletion), visibility } : [];
+      });
+    }
     if (step.among === 'moved') {
       const own = objects.filter((object) => moved.has(object));
       return own.map((object) => ({ object, others: objects.filter((other) => other !== object) }));

@@ -11,11 +11,13 @@
  * Background maintenance continues between the steps. Nothing is visible before the commit, and a
  * crash leaves only unreferenced objects.
  *
- * Rows written while the statement runs may be ordered before or after it.
+ * Rows written while the statement runs may be ordered before or after it. An INSERT that had not
+ * committed when it began is ordered after it, as a whole. If that is impossible, the mutation
+ * waits for the INSERT and begins again.
  */
 import { assertDefined } from '../base/assert.ts';
-import type { TileId } from '../base/brand.ts';
-import { lockedByInsert, ServiceError, validation } from '../base/errors.ts';
+import type { LogIndex, TableId, TileId } from '../base/brand.ts';
+import { RowsLocked, ServiceError, validation } from '../base/errors.ts';
 import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';
 import {
@@ -29,13 +31,15 @@ import {
   type Catalog,
   type CatalogState,
   COMMIT_PROTOCOL_FORMAT,
+  EXPIRY_FORMAT,
   insertsInto,
   missingTable,
+  type OpenInsert,
   openInsert,
   type ReadSet,
   readSetOf,
   type TileRecord,
-  VIEWS_FORMAT,
+  untilInsertsEnd,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
@@ -44,6 +48,7 @@ import type { MemoryStore } from '../memory/api.ts';
 import {
   type ChangeRows,
   type MutationResult,
+  type MutationStep,
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
@@ -70,6 +75,12 @@ import { hasHotRows, residentTiles, sealHotRows } from './seal-hot-rows.ts';
 import { checkTypeChange, hasGenerations, keptWritingError } from './type-change.ts';
 import { checkReplacement, withReplacement } from './view-replacement.ts';
 
+/** Runs `work` while the writes to a table wait. `id` must be that of no other statement. */
+export type PausingWrites = <T>(
+  pause: { readonly id: string; readonly table: TableId },
+  work: () => Promise<T>,
+) => Promise<T>;
+
 export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
   readonly clock: Clock;
@@ -79,11 +90,13 @@ export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly reached: ReachCrashPoint;
   /** Whether this process seals the hot rows of the tile, and has all of them. */
   readonly isOwned: (tile: TileId) => boolean;
-  readonly timers: Pick<Timers, 'sleep'>;
+  readonly timers: Pick<Timers, 'sleep' | 'after'>;
   /** Returns the cluster members whose version is too old to read the record. */
   readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
   readonly catalogBarrier: () => Promise<void>;
+  /** Without it, a change of type succeeds only if nothing is written for a moment. */
+  readonly pausingWrites?: PausingWrites;
 }
 
 /** Size of a tile's entry in the record, excluding its objects. */
@@ -91,10 +104,13 @@ const TILE_BYTES = 100;
 /** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
 const DELETION_BYTES = 150;
 
-/** An older member would keep the type of the measure. */
+/** The second attempt converts what was written during the first, which leaves little for a pause. */
+const UNPAUSED_TRIES = 2;
+
+/** An older member would keep the type of the measure, or move its column to the end. */
 const FORMATS: Partial<Record<RowsChange['kind'], number>> = {
   'drop-measure': COMMIT_PROTOCOL_FORMAT,
-  'set-data-type': VIEWS_FORMAT,
+  'set-data-type': EXPIRY_FORMAT,
 };
 
 /** The combined outcome of the mutation. The record is undefined if nothing changes. */
@@ -104,7 +120,16 @@ interface Decision {
 }
 
 export function rowChanges(options: RowChangesOptions): ChangeRows {
-  return (change, signal) => new Mutation(options, change, signal).run();
+  return async (change, signal) => {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await new Mutation(options, change, signal).run();
+      } catch (error) {
+        const isLocked = error instanceof RowsLocked && tries < CHANGE_TRIES_MAX;
+        if (!(isLocked && (await untilInsertsEnd(options, error.inserts)))) throw error;
+      }
+    }
+  };
 }
 
 class Mutation {
@@ -123,11 +148,14 @@ class Mutation {
   #isCommitting = false;
   /** A mutation with the same ID committed after this time is a retry of this statement. */
   readonly #sinceMs: number;
+  /** The position in the metadata log at which it began. */
+  readonly #position: LogIndex;
 
   constructor(options: RowChangesOptions, change: RowsChange, signal: AbortSignal) {
     this.#options = options;
     this.#change = change;
     this.#signal = signal;
+    this.#position = options.catalog.position;
     this.#loaded = options.magnetic.manifests.newReader();
     this.#sinceMs = options.clock.nowMs() - CHANGE_REPEATED_MS_MAX;
     this.#objects = new ChangedObjects(options, change, (input) =>
@@ -142,16 +170,7 @@ class Mutation {
     try {
       this.#checkMembers();
       this.#checkTargets(this.#options.catalog.state);
-      const { typeChange } = this.#change;
-      for (let tries = 0; decision === undefined; tries++) {
-        if (tries === CHANGE_TRIES_MAX) throw typeChange ? keptWritingError() : busyError();
-        if (tries === 0 || typeChange)
-          await sealHotRows(this.#options, this.#change, () => this.#checkSignal());
-        decision = await this.#options.magnetic.manifests.reading(async () => {
-          await this.#computeOutcomes();
-          return await this.#commit();
-        });
-      }
+      decision = await this.#decided();
       this.#options.reached('change: recorded');
       await this.#options.catalogBarrier();
       if (decision.result.rows === 0 && decision.record === undefined) this.#checkErased();
@@ -160,6 +179,34 @@ class Mutation {
       if (!this.#isCommitting)
         this.#retireUnreferenced(decision?.record, this.#change.replacement?.objects);
     }
+  }
+
+  /** A change of type first converts what is stored, and makes writes wait only for the rest. */
+  async #decided(): Promise<Decision> {
+    const { pausingWrites } = this.#options;
+    const { typeChange, queryId: id, table } = this.#change;
+    const attempts = () => this.#attempts(CHANGE_TRIES_MAX);
+    const decision =
+      typeChange === undefined || pausingWrites === undefined
+        ? await attempts()
+        : ((await this.#attempts(UNPAUSED_TRIES)) ??
+          (await pausingWrites({ id, table: table.id }, attempts)));
+    if (decision === undefined) throw typeChange ? keptWritingError() : busyError();
+    return decision;
+  }
+
+  /** Resolves with undefined if none of them has committed. */
+  async #attempts(count: number): Promise<Decision | undefined> {
+    let decision: Decision | undefined;
+    for (let tries = 0; tries < count && decision === undefined; tries++) {
+      if (tries === 0 || this.#change.typeChange)
+        await sealHotRows(this.#options, this.#change, () => this.#checkSignal());
+      decision = await this.#options.magnetic.manifests.reading(async () => {
+        await this.#computeOutcomes();
+        return await this.#commit();
+      });
+    }
+    return decision;
   }
 
   /** The result of an earlier attempt of the same statement, if one has been committed. */
@@ -175,7 +222,7 @@ class Mutation {
   /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
   #pending(state: CatalogState): readonly StepInput[] {
     if (this.#earlierResult(state) !== undefined) return [];
-    const pending = pendingInputs(this.#withManifests(state), this.#change, this.#outcomes);
+    const pending = pendingInputs(this.#seenIn(state), this.#change, this.#outcomes);
     this.#checkTargets(state);
     return pending;
   }
@@ -184,14 +231,37 @@ class Mutation {
     return { ...state, tiles: state.tiles.reading(this.#loaded) };
   }
 
+  /** Returns the state in which the statements that have ended since the beginning are still open. */
+  #seenIn(state: CatalogState): CatalogState {
+    const open = [...insertsInto(state.inserts, this.#change.table.id), ...this.#endedInserts()];
+    return { ...this.#withManifests(state), inserts: { ...state.inserts, open } };
+  }
+
+  #endedInserts(): readonly OpenInsert[] {
+    const { table, steps } = this.#change;
+    if (!steps.some((step) => 'skipsUncommitted' in step || movesRows(step))) return [];
+    const since = this.#options.catalog.commitsSince(table.id, this.#position);
+    if (since === undefined) throw busyError();
+    return since.ended;
+  }
+
+  /** Throws RowsLocked if an INSERT can be ordered neither before the mutation nor after it. */
+  #checkInserts({ inserts }: CatalogState): void {
+    const { table, steps } = this.#change;
+    const committed = this.#endedInserts().filter(({ isAborted }) => !isAborted);
+    // A moved row may get the key of a hot one, and an upsert may have read a row before its change.
+    const conflicting = steps.some(movesRows)
+      ? [...insertsInto(inserts, table.id), ...committed]
+      : committed.filter(({ readAt }) => readAt !== undefined);
+    if (conflicting.length > 0) throw new RowsLocked(conflicting.map(({ id }) => id));
+  }
+
   /** Throws ValidationException if a column or a mutation that the statement names is gone. */
   #checkTargets(state: CatalogState): void {
-    const { kind, table, steps, reverts, replacement, typeChange } = this.#change;
+    const { table, steps, reverts, replacement, typeChange } = this.#change;
     if (typeChange !== undefined) checkTypeChange(state, this.#change, typeChange);
     if (replacement !== undefined) checkReplacement(state, replacement);
-    // An updated row no longer has the id by which a rollback finds it.
-    if (kind === 'update' && insertsInto(state.inserts, table.id).length > 0)
-      throw lockedByInsert();
+    this.#checkInserts(state);
     const schema = state.tables.get(table.id)?.schema;
     // Compactions remove the values of a dropped column, so even reading one would be wrong.
     const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
@@ -321,7 +391,7 @@ class Mutation {
         throw measureInUse(droppedMeasure);
     }
     const atMs = this.#options.clock.nowMs();
-    return decide(this.#withManifests(state), this.#change, this.#outcomes, atMs);
+    return decide(this.#seenIn(state), this.#change, this.#outcomes, atMs);
   }
 
   /** Retires the new objects that the record does not reference. */
@@ -402,6 +472,10 @@ function decide(
     }),
   };
   return { result, record: replacement ? withReplacement(record, state, replacement) : record };
+}
+
+function movesRows(step: MutationStep): boolean {
+  return step.kind !== 'check' && step.changedDimensions.length > 0;
 }
 
 function replacedRowsGone(load: string): ServiceError {

@@ -17,11 +17,14 @@ import {
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { MagneticStore, ObjectHold } from '../magnetic/api.ts';
+import type { MemoryStore } from '../memory/api.ts';
 import { shardOf, type Tile } from '../tiles/api.ts';
+import { knownHotRows } from './known-hot-rows.ts';
 
 export interface TileCommitOptions {
   readonly catalog: Catalog;
   readonly magnetic: Pick<MagneticStore, 'reading'>;
+  readonly memory: Pick<MemoryStore, 'extentOf'>;
   readonly clock: Pick<Clock, 'nowMs'>;
   /**
    * Whether this process may work on the tile; by default it may work on all. It may if its memory
@@ -95,15 +98,16 @@ export class TileCommits {
     record: SealRecord,
     times: readonly MsRange[],
   ): SealRecord | undefined {
-    const table = this.read(record.tile, state)?.table;
-    if (table === undefined || this.awaitsUpgrade(table)) return undefined;
+    const { table, tile } = this.read(record.tile, state) ?? {};
+    if (table === undefined || tile === undefined || this.awaitsUpgrade(table)) return undefined;
+    const known = table.dependents && knownHotRows(this.#options.memory, tile);
     const exact = unionOf(times);
     const horizonMs = retentionHorizonMs(
       storedRetention(state, table),
       this.#options.clock.nowMs(),
     );
     const mustStay = (range: MsRange) =>
-      range[1] > horizonMs + 1 || isNeededByView(state, table, range);
+      range[1] > horizonMs + 1 || isNeededByView(state, table, range, known);
     if (exact.some(mustStay)) return undefined;
     return { ...record, v: table.dependents ? 2 : 1, expired: unionOf(exact, RECORD_ITEMS_MAX) };
   }

@@ -162,7 +162,7 @@ function overdueTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   if (hot !== undefined && hot.oldest <= overdue) return { kind: 'seal', why: 'late' };
   const object = objects.find((each) => !facts.views?.needs(tile, timesBefore(each, before)));
   if (object !== undefined) return { kind: 'trim', key: object.key, before };
-  // A generation keeps all bins of its tile live.
+  // The bins from the oldest hot row on stay live until it is sealed.
   const isBlocking = objects.length > 0 && tile.active !== undefined && isOld(tile.active, facts);
   return isBlocking ? { kind: 'seal', why: 'late' } : undefined;
 }

@@ -49,7 +49,7 @@ import { spanMax } from './tile-times.ts';
 
 export interface TileWorkOptions
   extends ObjectReplacerOptions,
-    Omit<TileCommitOptions, 'magnetic'> {
+    Omit<TileCommitOptions, 'magnetic' | 'memory'> {
   readonly ingest: Ingest;
   readonly timers: Pick<Timers, 'after'>;
 }

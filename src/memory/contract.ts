@@ -340,8 +340,16 @@ export interface MemoryStore {
    * Resolves with true when all entries below `index` are applied, with false if aborted before.
    */
   waitApplied(shard: ShardId, index: LogIndex, signal: AbortSignal): Promise<boolean>;
-  /** Takes a snapshot of the matching rows. Release it, or replaced memory is never reused. */
-  snapshot(generation: GenerationId, request: SnapshotRequest, rows?: RowsPerSeries): TileSnapshot;
+  /**
+   * Takes a snapshot of the matching rows, without those that the loads with the ids `hiddenLoads`
+   * have stored. Release it, or replaced memory is never reused.
+   */
+  snapshot(
+    generation: GenerationId,
+    request: SnapshotRequest,
+    rows?: RowsPerSeries,
+    hiddenLoads?: readonly string[],
+  ): TileSnapshot;
   /** Takes a snapshot of the generation's rows within the rectangle. */
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot;
   /**

@@ -206,9 +206,15 @@ class HotTiles implements MemoryStore {
     return this.#shard(shard).waitApplied(index, signal);
   }
 
-  snapshot(generation: GenerationId, request: SnapshotRequest, rows?: RowsPerSeries): TileSnapshot {
+  snapshot(
+    generation: GenerationId,
+    request: SnapshotRequest,
+    rows?: RowsPerSeries,
+    hiddenLoads?: readonly string[],
+  ): TileSnapshot {
     const { tile } = this.#getComplete(generation).writer;
-    return (rows === 'last' ? takeLastRows : takeSnapshot)(this.#arena, tile, request);
+    const take = rows === 'last' ? takeLastRows : takeSnapshot;
+    return take(this.#arena, tile, request, { hiddenLoads });
   }
 
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot {
@@ -217,7 +223,7 @@ class HotTiles implements MemoryStore {
       fromTime: rectangle.timeLo,
       untilTime: smaller(rectangle.timeHi, ALL_TIMES.untilTime) as Nanos,
     };
-    return takeSnapshot(this.#arena, tile, times, seriesWithin(tile, rectangle));
+    return takeSnapshot(this.#arena, tile, times, { series: seriesWithin(tile, rectangle) });
   }
 
   lend(bytes: number): LentMemory {

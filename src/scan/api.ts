@@ -144,8 +144,10 @@ export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export { type StreamedScan, StreamedScanSource } from './streamed-scan.ts';
 export {
   type ClusterSnapshotDeps,
+  earlierPoint,
   hasLocalRows,
   isOutdated,
+  passReadBarrier,
   type SnapshotDeps,
   type SnapshotReader,
   type TableRead,
@@ -165,3 +167,4 @@ export {
   type TileSources,
   withAllManifests,
 } from './tile-sources.ts';
+export { replacedRowsOf } from './visible-tiles.ts';

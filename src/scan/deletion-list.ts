@@ -1,5 +1,6 @@
 /**
- * Applies a deletion list (positional deletes) to the row ranges decoded from a base file:
+ * Applies a deletion list (positional deletes), and the visibility that a snapshot has given an
+ * object, to the row ranges decoded from a base file:
  *
  *     series      ├── a: 6 rows ──┤├─ b: 4 ─┤        ├ a: 4 ┤ ├ b: 3 ┤
  *     ranges      [0 ...................... 10)  ──►  [0, 2) [4, 9)
@@ -7,7 +8,8 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import { type Engine, type RunOptions, readRows } from '../engine/api.ts';
-import { listedRows, type ReadableObject } from '../magnetic/api.ts';
+import { nodeDisk } from '../host/node-disk.ts';
+import { invisibleRows, listedRows, ObjectColumns, type ReadableObject } from '../magnetic/api.ts';
 import type { SealedSeries } from '../memory/api.ts';
 
 /** A range of consecutive row positions in an object. */
@@ -39,17 +41,30 @@ export async function withoutDeletedRows<Series extends Pick<SealedSeries, 'rows
   extract: SeriesRanges<Series>,
   from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
 ): Promise<SeriesRanges<Series>> {
-  if (from.object.base === undefined) return extract;
+  const { base, path, visibility } = from.object;
+  const read = (file: ObjectColumns) => invisibleRows(file, visibility!);
+  const isInvisible = visibility && (await ObjectColumns.with(nodeDisk, base?.path ?? path, read));
+  const visible = isInvisible ? without(extract, runsOf(isInvisible)) : extract;
+  if (base === undefined) return visible;
   const runs = await readRows(
     assertDefined(from.engine, 'an engine'),
     'SELECT min(position), max(position) + 1 FROM (SELECT position, position - row_number() ' +
-      `OVER (ORDER BY position) AS run FROM (${listedRows(from.object.path)})) GROUP BY run ORDER BY 1`,
+      `OVER (ORDER BY position) AS run FROM (${listedRows(path)})) GROUP BY run ORDER BY 1`,
     from.options,
   );
   return without(
-    extract,
+    visible,
     runs.map(([first, end]) => ({ from: Number(first), until: Number(end) })),
   );
+}
+
+function runsOf(flags: Uint8Array): readonly RowPositionRange[] {
+  const runs: RowPositionRange[] = [];
+  for (let from = flags.indexOf(1); from >= 0; from = flags.indexOf(1, runs.at(-1)!.until)) {
+    const until = flags.indexOf(0, from);
+    runs.push({ from, until: until < 0 ? flags.length : until });
+  }
+  return runs;
 }
 
 /** `gaps` must be in ascending order. */

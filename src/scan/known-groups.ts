@@ -37,7 +37,9 @@ export function knownGroups(
   // The first or last time of an object with a deletion list may be that of a deleted row.
   const isCount = kernel.aggregates.every(({ kind }) => kind === 'count-rows');
   const isWhole = (object: TileObject): boolean =>
-    coversObject(object, request, kernel.time) && (isCount || object.base === undefined);
+    coversObject(object, request, kernel.time) &&
+    object.visibility === undefined &&
+    (isCount || object.base === undefined);
   const whole = objects.filter(isWhole);
   if (whole.length === 0) return undefined;
   const rest = objects.filter((object) => !isWhole(object));

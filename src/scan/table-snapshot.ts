@@ -1,5 +1,5 @@
 /**
- * Takes a consistent snapshot of tables. Queries, Iceberg snapshots and mutations all use it.
+ * Takes a consistent snapshot of tables. Queries and Iceberg snapshots use it.
  *
  *     read barrier ─► plan the reads ─► fetch remote hot rows ─► open: tile index, hot rows, pins
  *                           ▲                    │
@@ -10,6 +10,9 @@
  * could see a row twice or not at all. All objects are held while the snapshot opens. Afterwards it
  * keeps only the hot rows, holds and pins that were taken through it, until it is released.
  *
+ * A snapshot has a position in the metadata log. It lacks the rows of all statements that had not
+ * committed there, and has the rows that they replace. No reader has to know more about them.
+ *
  * Reading offloaded tiles throws ManifestsNeeded, so callers open snapshots in
  * ManifestCache.reading().
  *
@@ -18,12 +21,14 @@
  */
 import { larger } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
-import type { GenerationId, Nanos, ShardId, TableId } from '../base/brand.ts';
+import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { SNAPSHOT_TRIES_MAX } from '../base/limits/cluster.ts';
 import {
   type Catalog,
   type CatalogState,
+  mayHaveSealed,
+  type OpenInsert,
   retentionHorizon,
   type TableEntry,
 } from '../catalog/api.ts';
@@ -36,19 +41,24 @@ import {
   type TileIndex,
   type TileObject,
 } from '../tiles/api.ts';
+import type { DueRows } from './fragment/fragment.ts';
 import { RemoteRows, type RequestedRows } from './remote/remote-rows.ts';
 import { type SendingOptions, sendFragments } from './remote/send-fragments.ts';
 import { prunedTiles, type SourcesDeps, type TileSources, tileSources } from './tile-sources.ts';
+import { visibleTile } from './visible-tiles.ts';
 
 export interface SnapshotDeps {
-  readonly catalog: { readonly state: Pick<CatalogState, 'tables' | 'tiles'> };
+  readonly catalog: {
+    readonly state: Pick<CatalogState, 'tables' | 'tiles' | 'inserts'>;
+    readonly position: LogIndex;
+  };
   readonly memory: Pick<MemoryStore, 'snapshot'>;
   readonly magnetic: Pick<MagneticStore, 'snapshot' | 'manifests'>;
 }
 
 /** What a cluster member needs to fetch the hot rows that other members hold. */
 export interface ClusterSnapshotDeps extends SnapshotDeps, Omit<SendingOptions, 'due'> {
-  readonly catalog: Pick<Catalog, 'state' | 'catchUp'>;
+  readonly catalog: Pick<Catalog, 'state' | 'position' | 'commitsSince' | 'catchUp'>;
   readonly memory: MemoryStore;
   /** Cancels the fetching of remote rows. */
   readonly signal?: AbortSignal;
@@ -86,7 +96,22 @@ interface Resource {
   release(): void;
 }
 
-type ScanOfTable = Pick<TableRead, 'scanId' | 'table' | 'request'>;
+type ScanOfTable = Pick<TableRead, 'scanId' | 'table' | 'request' | 'seesUncommitted'>;
+
+/** The point from which a member of a cluster reads. Every row committed before it is due. */
+export interface ReadPoint {
+  readonly position: LogIndex;
+  readonly due: DueRows;
+}
+
+/** What a snapshot needs if its position is not the latest one. */
+interface EarlierPoint {
+  readonly position: LogIndex;
+  /** The statements on its tables that have ended since. */
+  readonly ended: readonly OpenInsert[];
+  /** Without them, it has only the hot rows of the local memory store. */
+  readonly remoteRows?: RemoteRows;
+}
 
 /** Narrows a request to the rows that have not expired. Expired rows may still be stored. */
 export function withinRetention(
@@ -99,7 +124,10 @@ export function withinRetention(
 }
 
 export class TableSnapshot {
+  readonly position: LogIndex;
+  /** All stored objects, with the rows of statements that have not committed. */
   readonly tiles: TileIndex;
+  readonly #uncommitted: readonly OpenInsert[];
   readonly #magnetic: MagneticSnapshot<SnapshotDeps['catalog']['state']>;
   readonly #deps: SnapshotDeps;
   readonly #remoteRows: RemoteRows | undefined;
@@ -108,28 +136,31 @@ export class TableSnapshot {
   private constructor(
     deps: SnapshotDeps,
     magnetic: MagneticSnapshot<SnapshotDeps['catalog']['state']>,
-    remoteRows: RemoteRows | undefined,
+    earlier: EarlierPoint | undefined,
   ) {
+    const { open } = magnetic.state.inserts;
+    this.position = earlier?.position ?? deps.catalog.position;
+    this.#uncommitted = earlier?.ended.length ? [...open, ...earlier.ended] : open;
     this.tiles = deps.magnetic.manifests.view(magnetic.state.tiles);
     this.#magnetic = magnetic;
     this.#deps = deps;
-    this.#remoteRows = remoteRows;
+    this.#remoteRows = earlier?.remoteRows;
   }
 
   /**
    * Calls `open`, whose result is responsible for releasing the snapshot. It is released here if
-   * there is no result. Without `remoteRows`, it has only the hot rows of the local memory store.
+   * there is no result.
    */
   static take<T>(
     deps: SnapshotDeps,
     open: SnapshotReader<T>['open'],
-    remoteRows?: RemoteRows,
+    earlier?: EarlierPoint,
   ): T | undefined {
     const magnetic = deps.magnetic.snapshot(deps.catalog);
     let snapshot: TableSnapshot | undefined;
     let result: T | undefined;
     try {
-      snapshot = new TableSnapshot(deps, magnetic, remoteRows);
+      snapshot = new TableSnapshot(deps, magnetic, earlier);
       result = open(snapshot);
       return result;
     } finally {
@@ -147,21 +178,34 @@ export class TableSnapshot {
   }
 
   /** Returns the tiles that can have requested rows. */
-  tilesOf({ table, request }: Omit<ScanOfTable, 'scanId'>): readonly Tile[] {
-    return prunedTiles(this.tiles, table, request).tiles;
+  tilesOf(scan: Omit<ScanOfTable, 'scanId'>): readonly Tile[] {
+    const { tiles } = prunedTiles(this.tiles, scan.table, scan.request);
+    return this.hidesSealedRows(scan) ? tiles.map((tile) => this.#visible(scan, tile)) : tiles;
+  }
+
+  /** Returns the ids of the statements whose rows the scan must not have. */
+  uncommittedIds(scan: Omit<ScanOfTable, 'scanId'>): readonly string[] {
+    return this.#hiddenFrom(scan).map(({ id }) => id);
+  }
+
+  /** Whether objects may have such rows, so that nothing cached about the whole table applies. */
+  hidesSealedRows(scan: Omit<ScanOfTable, 'scanId'>): boolean {
+    return this.#hiddenFrom(scan).some((insert) => mayHaveSealed(insert));
   }
 
   /** Takes the sources of a scan, grouped by whether they need deduplication. */
   sources(
-    { scanId, table, request }: ScanOfTable,
+    scan: ScanOfTable,
     options: Pick<SourcesDeps, 'cachedObjectOf' | 'lookedUp' | 'mayOverlap' | 'lastRows'>,
   ): TileSources {
+    const { scanId, table, request } = scan;
     const { cachedObjectOf, lookedUp, mayOverlap, lastRows } = options;
     const perSeries = lastRows === undefined ? 'all' : 'last';
     const deps: SourcesDeps = {
       tiles: this.tiles,
       table,
-      hotRows: (generation, rows) => this.#hotRows(scanId, generation, rows, perSeries),
+      hotRows: (generation, rows) => this.#hotRows(scan, generation, rows, perSeries),
+      ...(this.hidesSealedRows(scan) && { visible: (tile) => this.#visible(scan, tile) }),
       cachedObjectOf,
       lookedUp,
       lastRows,
@@ -176,10 +220,10 @@ export class TableSnapshot {
 
   /** Takes the sources of a scan tile by tile, for readers that merge the rows themselves. */
   contents(scan: ScanOfTable): readonly TileContents[] {
-    const { scanId, request } = scan;
+    const { request } = scan;
     return this.tilesOf(scan).map((tile) => ({
       tile: { ...tile, objects: tile.objects.filter((object) => canHold(object, request)) },
-      hot: generationsOf(tile).map((one) => this.#hold(this.#hotRows(scanId, one, request))),
+      hot: generationsOf(tile).map((one) => this.#hold(this.#hotRows(scan, one, request))),
     }));
   }
 
@@ -234,16 +278,26 @@ export class TableSnapshot {
     this.#remoteRows?.drop();
   }
 
+  #hiddenFrom({ table, seesUncommitted }: Omit<ScanOfTable, 'scanId'>): readonly OpenInsert[] {
+    if (this.#uncommitted.length === 0) return this.#uncommitted;
+    return seesUncommitted ? [] : this.#uncommitted.filter((insert) => insert.table === table.id);
+  }
+
+  #visible(scan: Omit<ScanOfTable, 'scanId'>, tile: Tile): Tile {
+    return visibleTile(tile, this.#hiddenFrom(scan));
+  }
+
   /** Remote rows have been fetched already, so all of them are returned. */
   #hotRows(
-    scanId: number,
+    scan: ScanOfTable,
     generation: GenerationId,
     request: SnapshotRequest,
     rows?: RowsPerSeries,
   ): TileSnapshot {
+    const hidden = this.#uncommitted.length === 0 ? undefined : this.uncommittedIds(scan);
     return (
-      this.#remoteRows?.snapshot(scanId, generation, request) ??
-      this.#deps.memory.snapshot(generation, request, rows)
+      this.#remoteRows?.snapshot(scan.scanId, generation, request) ??
+      this.#deps.memory.snapshot(generation, request, rows, hidden)
     );
   }
 
@@ -267,7 +321,7 @@ export async function takeClusterSnapshot<T>(
   deps: ClusterSnapshotDeps,
   plan: () => SnapshotReader<T> | Promise<SnapshotReader<T>>,
 ): Promise<T> {
-  const fetching = { ...deps, due: await deps.others.pass() };
+  let fetching = { ...deps, ...(await passReadBarrier(deps)) };
   for (let tries = 0; tries < SNAPSHOT_TRIES_MAX; tries++) {
     const reader = await plan();
     let attempt = await fetchAndOpen(fetching, reader, reader.reads);
@@ -276,24 +330,56 @@ export async function takeClusterSnapshot<T>(
       attempt = await fetchAndOpen(fetching, reader, asRows);
     }
     if (attempt.kind === 'opened') return attempt.result;
+    // The position may have become too old, here or on a member that holds rows.
+    fetching = { ...deps, ...(await passReadBarrier(deps)) };
   }
   const text = 'The table kept changing while its recent rows were fetched. Retry the request.';
   throw new ServiceError('ServiceUnavailableException', text);
 }
 
+/**
+ * A statement passes the catalog barrier after it is opened, and after it is committed. A current
+ * member therefore knows every statement that has rows, and every commit that has been
+ * acknowledged. The position is taken first, so that the rows of those commits are due.
+ */
+export async function passReadBarrier({
+  catalog,
+  others,
+}: Pick<ClusterSnapshotDeps, 'catalog' | 'others'>): Promise<ReadPoint> {
+  const catchingUp = others.untilCurrent?.();
+  if (catchingUp !== undefined) await catchingUp;
+  const { position } = catalog;
+  return { position, due: await others.pass() };
+}
+
+/** Returns undefined if the tables can no longer be shown as they were at the position. */
+export function earlierPoint(
+  { catalog, position }: Pick<ClusterSnapshotDeps & ReadPoint, 'catalog' | 'position'>,
+  scans: readonly Pick<TableRead, 'table'>[],
+): EarlierPoint | undefined {
+  const ended: OpenInsert[] = [];
+  for (const table of new Set(scans.map((scan) => scan.table.id))) {
+    const since = catalog.commitsSince(table, position);
+    if (since === undefined || since.hasLaterObjects) return undefined;
+    ended.push(...since.ended);
+  }
+  return { position, ended };
+}
+
 /** Whether this member holds all hot rows of a scan, up to the read barrier `due`. */
 export function hasLocalRows(
-  deps: Pick<ClusterSnapshotDeps & SendingOptions, 'catalog' | 'memory' | 'others' | 'due'>,
+  deps: Pick<ClusterSnapshotDeps, 'catalog' | 'memory' | 'others'> & ReadPoint,
   scan: ScanOfTable,
 ): boolean {
   const read = { ...scan, columns: [], kernel: undefined };
   return new RemoteRows(deps.memory).missing(read, placementOf(deps)).length === 0;
 }
 
-function placementOf({ catalog, memory, others, due }: Parameters<typeof hasLocalRows>[0]) {
+function placementOf(deps: Parameters<typeof hasLocalRows>[0]) {
+  const { catalog, memory, others, due, position } = deps;
   const isLocal = (shard: ShardId) =>
     others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0);
-  return { tiles: catalog.state.tiles, layout: catalog.state, isLocal };
+  return { tiles: catalog.state.tiles, layout: catalog.state, isLocal, position };
 }
 
 /** Whether a scan must be planned again, because its table has changed in a way that affects it. */
@@ -313,7 +399,7 @@ type Attempt<T> =
   | { readonly kind: 'outdated' | 'needs-rows' };
 
 async function fetchAndOpen<T>(
-  deps: ClusterSnapshotDeps & SendingOptions,
+  deps: ClusterSnapshotDeps & ReadPoint,
   reader: SnapshotReader<T>,
   reads: readonly TableRead[],
 ): Promise<Attempt<T>> {
@@ -340,7 +426,9 @@ async function fetchAndOpen<T>(
     if (reads.some((read) => remoteRows.hasOutdatedGroups(read, tiles))) {
       return { kind: 'needs-rows' };
     }
-    result = TableSnapshot.take(deps, (snapshot) => reader.open(snapshot), remoteRows);
+    const point = earlierPoint(deps, reads);
+    if (point === undefined) return { kind: 'outdated' };
+    result = TableSnapshot.take(deps, (own) => reader.open(own), { ...point, remoteRows });
     return result === undefined ? { kind: 'needs-rows' } : { kind: 'opened', result };
   } finally {
     if (result === undefined) remoteRows.drop();

@@ -77,6 +77,8 @@ export interface SourcesDeps {
   readonly tiles: TileIndex;
   readonly hotRows: (generation: GenerationId, request: SnapshotRequest) => TileSnapshot;
   readonly table: TableEntry;
+  /** Returns a tile with the objects that the snapshot has of it. By default, these are its own. */
+  readonly visible?: (tile: Tile) => Tile;
   /**
    * Returns an object's rows if it is cached. Without this function, no object counts as cached.
    */
@@ -110,7 +112,7 @@ export function tileSources(
   const joint: SourceLists = { hot: [], objects: [] };
   for (const tile of tiles) {
     const sources: Source[] = [];
-    for (const object of tile.objects) {
+    for (const object of (deps.visible?.(tile) ?? tile).objects) {
       if (cached?.covers(object) || !canHold(object, request)) continue;
       if (deps.lookedUp?.has(object)) {
         const found = deps.lookedUp.get(object)?.snapshot(request);
@@ -118,7 +120,7 @@ export function tileSources(
         if (source !== undefined) sources.push({ ...source, object });
         continue;
       }
-      const rows = deps.cachedObjectOf?.(object)?.snapshot(request);
+      const rows = object.visibility ? undefined : deps.cachedObjectOf?.(object)?.snapshot(request);
       if (rows === undefined) sources.push({ object, span: spanOf(object) });
       else sources.push(...inMemory(taken({ ...rows, object })));
     }

@@ -1,6 +1,7 @@
-/** Metrics of the data directory's disk, of the backup, of the memory budget, and of cluster membership. */
+/** Metrics of the data directory's disk, the backup, tables, the memory budget and the cluster. */
 import { Counter, Gauge } from 'prom-client';
 import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
+import type { Catalog } from '../catalog/api.ts';
 import { CACHES, CacheCounts, type CacheEvent } from '../host/cache-counts.ts';
 import type { DiskMetrics } from '../host/disk-space.ts';
 import type { MemoryBudget } from '../host/memory-budget.ts';
@@ -93,6 +94,25 @@ function copiedBytes(registry: Registry): BackupMetrics['bytes'] {
     },
     total: () => total,
   };
+}
+
+const NAMED_TABLES_MAX = 20;
+
+export function tableMetrics(registry: Registry, catalog: Catalog): void {
+  new Gauge({
+    name: 'tessera_table_key_measure_names',
+    help: `Measure names of a table that has several despite a primary key; for at most ${NAMED_TABLES_MAX} tables.`,
+    labelNames: ['table'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      const tables = [...catalog.state.tables.values()].filter(
+        ({ schema, droppedMs }) => schema.traits?.hasKey && schema.measures.size > 1 && !droppedMs,
+      );
+      for (const { database, name, schema } of tables.slice(0, NAMED_TABLES_MAX))
+        this.set({ table: `${database}.${name}` }, schema.measures.size);
+    },
+  });
 }
 
 const PRESSURE_LEVELS = { normal: 0, high: 1, critical: 2, sustained: 3 } as const;

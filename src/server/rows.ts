@@ -200,7 +200,8 @@ export async function shareRows(
   const fence = new WriteFence(bus, self.name);
   const pass = () => barrier.pass();
   const deps = { bus, clock, timers, members, post };
-  const others = new ClusterReaders({ ...deps, pass, isHeld, readHere });
+  const untilCurrent = () => catalogBarrier.untilCurrent();
+  const others = new ClusterReaders({ ...deps, pass, untilCurrent, isHeld, readHere });
   return {
     name: self.name,
     memory,

@@ -1,7 +1,7 @@
 /**
  * Turns some tables of a restore point into objects alone, so that they can be sent to a running
- * server. If they have rows in the WAL, a temporary member replays and seals these, as a server
- * would. It fetches only those objects of the backup that it has to merge them with.
+ * server. If they have rows in the WAL or unfinished INSERTs, a temporary member recovers them, as
+ * a server would after a crash. It fetches only those objects of the backup that it has to change.
  */
 
 import { AuditLog } from '../access/api.ts';
@@ -62,7 +62,7 @@ export async function sealTables(
   const into = await newDataDirectory(dataDir, { identity: source.identity, logger });
   const prepare = async () => {
     const restored = await restoreLogs(source, into.openLog);
-    const tables = await select(restored.state);
+    const tables = await select(withoutUnfinishedTables(restored.state));
     const ids = tables.map(({ id }) => id);
     const get = copiesIn(source.files);
     // Which objects are lost has to be known before any is merged or sent, so all are read twice.
@@ -88,7 +88,8 @@ export async function sealTables(
   const archived = new Map(storedObjects(reduced).map((object) => [object.key, object]));
   const generations = tables.flatMap(({ id }) => state.tiles.within(id).flatMap(generationsOf));
   const hasHotRows = generations.some((generation) => rowsOf.has(generation));
-  const tiles = hasHotRows
+  const needsRecovery = hasHotRows || reduced.inserts.open.length > 0;
+  const tiles = needsRecovery
     ? await sealInMember(dataDir, (own) => withArchived(own, source.files, archived))
     : state.tiles;
   const fetch = (object: StoredFile, path: string): Promise<void> =>
@@ -96,6 +97,16 @@ export async function sealTables(
       ? fetchCopy(source.files, object, { disk: nodeDisk, path })
       : copyWhole(nodeDisk, `${objectDirOf(dataDir)}/${object.key}`, path);
   return { state, tables, tiles, losses, fetch };
+}
+
+/** A table does not exist until its CREATE TABLE … AS has committed. */
+function withoutUnfinishedTables(state: CatalogState): CatalogState {
+  const unfinished = state.inserts.open.flatMap(({ table, createsTable }) =>
+    createsTable ? table : [],
+  );
+  if (unfinished.length === 0) return state;
+  const others = [...state.tables.values()].filter(({ id }) => !unfinished.includes(id));
+  return onlyTables(state, others);
 }
 
 async function sealInMember(
@@ -130,6 +141,8 @@ async function sealInMember(
     },
   });
   try {
+    if (member.stores.catalog.state.inserts.open.length > 0)
+      throw new Error('an INSERT that was running at the restore point could not be rolled back');
     await sealAll(member);
     // Background work must not replace objects after this.
     await member.writing.tileScheduler.stop();

@@ -1,6 +1,12 @@
 /** Builds what executes CREATE, DROP and INSERT. */
 import { AuditLog } from '../access/api.ts';
-import { InsertRollbacks, type StatementDeps, tableStatements } from '../jobs/api.ts';
+import {
+  InsertRollbacks,
+  type StatementDeps,
+  tableStatements,
+  whileWritesWait,
+} from '../jobs/api.ts';
+import type { PausingWrites } from '../maintenance/api.ts';
 import type { TableStatements } from '../query/execute/api.ts';
 import type { ServerDeps } from './deps.ts';
 import { isFirst, runningMembers } from './rows.ts';
@@ -10,7 +16,11 @@ export function newTableStatements(
   context: ServerDeps,
   { catalog, rows }: Stores,
   writes: Pick<StatementDeps, 'ingest' | 'hasCapacity' | 'queries' | 'creatorOf'>,
-): { readonly statements: TableStatements; readonly rollbacks: InsertRollbacks } {
+): {
+  readonly statements: TableStatements;
+  readonly rollbacks: InsertRollbacks;
+  readonly pausingWrites: PausingWrites;
+} {
   const { clock, config, platform, logger } = context;
   const auditLog = new AuditLog({ ...context, clock: platform.clock });
   const deps = {
@@ -40,5 +50,7 @@ export function newTableStatements(
       else auditLog.refused(event, error);
     },
   });
-  return { statements, rollbacks };
+  const pausingWrites: PausingWrites = (pause, work) =>
+    whileWritesWait({ ...deps, rollbacks }, pause, work);
+  return { statements, rollbacks, pausingWrites };
 }

@@ -23,6 +23,7 @@ import {
   Erasures,
   FailingTiles,
   inlineManifest,
+  type PausingWrites,
   type ReachCrashPoint,
   rowChanges,
   TableRestores,
@@ -46,6 +47,7 @@ import { EarlierRows, type ObjectCache, type Overlaps } from '../scan/api.ts';
 import { shardOf } from '../tiles/api.ts';
 import type { ServerDeps } from './deps.ts';
 import { lastKnownMs } from './last-known-time.ts';
+import { tableMetrics } from './metrics.ts';
 import type { Notifying } from './notifications.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
 import { isFirst, runningMembers } from './rows.ts';
@@ -94,6 +96,7 @@ export function startWriting(
   const sink = bucketReports({ ...context, ...storage, buckets: stores.buckets });
   const reports = newReports(context, sink, stores);
   const losses = new ReportQueue(reports, context.platform.timers);
+  tableMetrics(context.registry, catalog);
   const failing = new FailingTiles({ catalog, memory, settings: tileSettingsOf(context, stores) });
   const ingest = newIngest(context, storage, { ...stores, losses, failing });
   const sealer = newSealer(context, storage, stores);
@@ -136,7 +139,7 @@ export function startWriting(
     timers: context.platform.timers,
     hasCapacity,
   });
-  const { statements, rollbacks } = newTableStatements(context, stores, {
+  const { statements, rollbacks, pausingWrites } = newTableStatements(context, stores, {
     ...deps,
     queries,
     hasCapacity,
@@ -147,7 +150,7 @@ export function startWriting(
     tileScheduler: scheduler,
     schedules,
     notifications,
-    changeRows: newRowChanges(context, stores, scheduler),
+    changeRows: newRowChanges(context, stores, { scheduler, pausingWrites }),
     changeTable: newTableChanges(context, stores),
     tableStatements: statements,
     tableRestores: newTableRestores(context, storage, stores),
@@ -353,14 +356,18 @@ function newErasures(context: ServerDeps, stores: Stores, scheduler: TileSchedul
   });
 }
 
-function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileScheduler): ChangeRows {
+function newRowChanges(
+  context: ServerDeps,
+  stores: Stores,
+  others: { readonly scheduler: TileScheduler; readonly pausingWrites: PausingWrites },
+): ChangeRows {
   const { memory, catalogBarrier, olderMembers } = stores.rows;
   const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
   const changeRows = rowChanges({
     ...stores,
     clock: context.clock,
     memory,
-    scheduler,
+    ...others,
     timers: context.platform.timers,
     reached: crashingAt(context),
     keepsDeleted: context.config.keepDeletedMs > 0,

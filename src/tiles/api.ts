@@ -65,6 +65,7 @@ export {
   SERIES_KEYS,
   type TileObject,
   thinned,
+  type Visibility,
   withBase,
 } from './tile-object.ts';
 export {

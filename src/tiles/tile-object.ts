@@ -49,6 +49,19 @@ export interface TileObject {
    * include some that only deleted rows have.
    */
   readonly base?: TileObject;
+  /**
+   * Present if a snapshot has only some of the rows. `rows` is then an upper bound, and nothing
+   * that was computed from all rows applies. It is never stored.
+   */
+  readonly visibility?: Visibility;
+}
+
+/** Selects the rows that a snapshot has of an object. */
+export interface Visibility {
+  /** The ids of statements that have not committed. Their rows are left out. */
+  readonly uncommitted: readonly string[];
+  /** Present for retained rows, of which only those count that these statements have replaced. */
+  readonly isOfReplacedRows?: true;
 }
 
 /** Some bytes of a file, and their CRC-32. */

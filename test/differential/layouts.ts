@@ -2,6 +2,7 @@
  * Stores the same rows in several tables, each of which has another history. A query has to return
  * the same result from all of them.
  */
+import { insertRecord } from '../../src/catalog/api.ts';
 import {
   BatchWriter,
   DimensionSet,
@@ -31,14 +32,31 @@ class TableWriter {
     this.#table = table;
   }
 
-  /** `names` has the columns that are written under another name. */
-  async write(rows: readonly Row[], { version = 1, names = {} as Record<string, string> } = {}) {
+  /** Opens an INSERT that never ends, and resolves with its id. */
+  async openInsert(name: string, { isUpsert = false } = {}): Promise<string> {
+    const { catalog, clock } = this.#database.world;
+    const { id: table } = catalog.own.table({ database: 'iot', table: this.#table });
+    const id = `${this.#table} ${name}`;
+    const insert = { id, table, member: '', sealed: [], ...(isUpsert && { isUpsert }) };
+    await catalog.changeTiles(() => insertRecord({ kind: 'open', insert }, clock.nowMs()));
+    return id;
+  }
+
+  /**
+   * `names` has the columns that are written under another name, and `insert` is the id of the
+   * statement that the rows belong to.
+   */
+  async write(
+    rows: readonly Row[],
+    { version = 1, names = {} as Record<string, string>, insert = '' } = {},
+  ) {
     const nameOf = (name: string): string => names[name] ?? name;
     // WriteRecords would refuse NaN, so the rows are written as INSERT and imports write them.
     const writer = new BatchWriter({
       database: 'iot',
       table: this.#table,
       version: BigInt(version),
+      settings: { load: insert, isInsert: insert !== '' },
       write: async (batch) => {
         const outcome = await this.#database.world.ingest.write(batch, ACCOUNT);
         if (outcome.kind !== 'ingested') throw new Error(outcome.rejected[0]?.reason);
@@ -315,6 +333,28 @@ const HISTORIES = {
     await table.seal({ cut: false });
     await table.amend(amended, ['s']);
     await table.amend(amended.toReversed(), ['d', 'b']);
+  },
+
+  /**
+   * Two statements have not committed. They have added rows and series and replaced rows: in
+   * re-tiled objects, in an object with a deletion list, and among the hot rows.
+   */
+  async uncommitted(table, dataset) {
+    const insert = await table.openInsert('insert');
+    const upsert = await table.openInsert('upsert', { isUpsert: true });
+    for (const [span, rows] of bySpan(dataset).entries()) {
+      const some = (step: number) =>
+        [...rows.filter((_, at) => at % step === 0), ...rows.slice(-1)].map(stale);
+      const moved = (ms: number, host?: string) =>
+        some(17).map((row) => ({ ...row, host: host ?? row.host, timeMs: row.timeMs + ms }));
+      await table.write(rows);
+      if (span === 1) await table.write(moved(50, 'gone'));
+      await table.write([...moved(100), ...moved(-100, 'unseen')], { insert });
+      await table.write(some(23), { insert: upsert, version: 2 });
+      if (span < 2) await table.seal();
+      if (span === 0) await table.compact(['0', '1']);
+      if (span === 1) await table.execute("DELETE FROM $table WHERE host = 'gone'");
+    }
   },
 } satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
 

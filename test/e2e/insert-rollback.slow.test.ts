@@ -1,8 +1,9 @@
 /** An INSERT or CREATE TABLE … AS that does not finish leaves nothing, and takes nothing away. */
 import { rm } from 'node:fs/promises';
-import { CancelQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-query';
+import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beginStatement, STALLING } from '../support/open-statements.ts';
 import { rowsOf } from '../support/rows.ts';
 import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
 
@@ -25,20 +26,7 @@ async function restart(): Promise<void> {
   server = await start();
 }
 
-/** Resolves when the table has more than `rowsMin` rows. `ended` has the statement's error. */
-async function begin(sql: string, table: string, rowsMin = 1) {
-  const ended = rows(sql).then(
-    () => '',
-    (error: Error) => error.message,
-  );
-  await expect.poll(() => count(table)).toBeGreaterThan(rowsMin);
-  return { ended };
-}
-
-async function cancelInsert(): Promise<void> {
-  const running = (await rows('SHOW QUERIES')).find((row) => row.join().includes('sequence'));
-  await server.query.send(new CancelQueryCommand({ QueryId: String(running?.[0]) }));
-}
+const begin = (sql: string, rowsMin = 1) => beginStatement(server, sql, rowsMin);
 
 beforeAll(async () => {
   dataDir = await makeDataDir();
@@ -55,8 +43,9 @@ test('a crash leaves no rows, measure names or table of the statements that it i
   await rows(`CREATE TABLE plant.crashed ${COLUMNS}`);
   await rows("INSERT INTO plant.crashed VALUES (now(), 'earlier', 7)");
   const insert = `INSERT INTO plant.crashed (time, host, v, measure_name) SELECT *, 'new' FROM (${ENDLESS})`;
-  const first = await begin(insert, 'plant.crashed', 25_000);
-  const second = await begin(`CREATE TABLE plant.unfinished AS ${ENDLESS}`, 'plant.unfinished');
+  const first = await begin(insert, 25_000);
+  const second = await begin(`CREATE TABLE plant.unfinished AS ${ENDLESS}`);
+  await expect.poll(() => count('plant.unfinished')).toBe(0);
   await restart();
   await Promise.all([first.ended, second.ended]);
 
@@ -81,46 +70,47 @@ test('a retry after a crash gets the result of the attempt that succeeded', asyn
 
 test('a table that is dropped and restored has no rows of the INSERT that this stopped', async () => {
   await rows(`CREATE TABLE plant.dropped ${COLUMNS}`);
-  const { ended } = await begin(`INSERT INTO plant.dropped ${ENDLESS}`, 'plant.dropped');
+  const { ended } = await begin(`INSERT INTO plant.dropped ${ENDLESS}`);
   await rows('DROP TABLE plant.dropped');
   expect(await ended).toMatch(/being removed\.$/);
   await rows('UNDELETE TABLE plant.dropped');
-  await expect.poll(() => count('plant.dropped')).toBe(0);
+  expect(await count('plant.dropped')).toBe(0);
+  await expect.poll(() => rows('UPDATE plant.dropped SET host = host WHERE true')).toEqual([['0']]);
+  expect(await count('plant.dropped')).toBe(0);
 });
 
-test.each([
-  ['hot', 1],
-  ['sealed', 60_000],
-])('a write of a %s row of an INSERT succeeds only when that has ended', async (table, rowsMin) => {
-  const name = `plant.${table}`;
-  await rows(`CREATE TABLE ${name} ${COLUMNS}`);
-  const { ended } = await begin(`INSERT INTO ${name} ${ENDLESS}`, name, rowsMin);
-  const [[seconds, host] = []] = await rows(
-    `SELECT CAST(to_unixtime(time) AS bigint), host FROM ${name} ORDER BY time, host LIMIT 1`,
-  );
-  const write = (Value: string) =>
-    server.write.send(
-      new WriteRecordsCommand({
-        DatabaseName: 'plant',
-        TableName: table,
-        Records: [
-          {
-            Dimensions: [{ Name: 'host', Value }],
-            MeasureName: 'metrics',
-            MeasureValueType: 'MULTI',
-            MeasureValues: [{ Name: 'v', Value: '1', Type: 'DOUBLE' }],
-            Time: String(seconds),
-            TimeUnit: 'SECONDS',
-          },
-        ],
-      }),
-    );
-  await expect(write(String(host))).rejects.toThrow('An INSERT that has not finished');
-  await expect(rows(`UPDATE ${name} SET v = 2 WHERE true`)).rejects.toThrow('An INSERT');
-  await write('other');
+test.each(['hot', 'sealed'])(
+  'a write of a %s row of an INSERT waits for its end',
+  async (table) => {
+    const name = `plant.${table}`;
+    await rows(`CREATE TABLE ${name} ${COLUMNS}`);
+    const insert = await begin(`INSERT INTO ${name}
+    SELECT from_unixtime(${START_SECONDS}) + n * 1s, 'a', 1.0 FROM ${STALLING}`);
+    // A mutation seals the rows that it may change.
+    if (table === 'sealed')
+      expect(await rows(`UPDATE ${name} SET v = 2 WHERE true`)).toEqual([['0']]);
+    const write = (Value: string) =>
+      server.write.send(
+        new WriteRecordsCommand({
+          DatabaseName: 'plant',
+          TableName: table,
+          Records: [
+            {
+              Dimensions: [{ Name: 'host', Value }],
+              MeasureName: 'metrics',
+              MeasureValueType: 'MULTI',
+              MeasureValues: [{ Name: 'v', Value: '1', Type: 'DOUBLE' }],
+              Time: String(START_SECONDS + 1),
+              TimeUnit: 'SECONDS',
+            },
+          ],
+        }),
+      );
+    await expect(write('a')).rejects.toThrow('An INSERT that has not finished');
+    await write('other');
 
-  await cancelInsert();
-  expect(await ended).toMatch(/cancelled query\. Its rows are being removed/);
-  await expect.poll(() => write(String(host))).toBeDefined();
-  expect(await rows(`SELECT host FROM ${name} ORDER BY 1`)).toEqual([[host], ['other']]);
-});
+    expect(await insert.cancel()).toMatch(/cancelled query\. Its rows are being removed/);
+    await expect.poll(() => write('a')).toBeDefined();
+    expect(await rows(`SELECT host FROM ${name} ORDER BY 1`)).toEqual([['a'], ['other']]);
+  },
+);

@@ -104,12 +104,13 @@ describe('SET DATA TYPE', () => {
     expect(await flat('SELECT total FROM life.single_sums')).toEqual(['2']);
   });
 
-  test('loses no write that races with it', async () => {
+  test('succeeds beside writers that never pause, and loses none of their writes', async () => {
     await fill('raced');
-    let acknowledged = 0;
-    const writing = (async () => {
-      for (let at = 0; at < 40; at++) {
-        const { Dimensions, Time } = point(`w${at}`, await life.now(), 0);
+    const nowMs = await life.now();
+    let [acknowledged, isAltered] = [0, false];
+    const writers = ['a', 'b', 'c'].map(async (writer) => {
+      for (let at = 0; !isAltered; at++) {
+        const { Dimensions, Time } = point(`w${writer}${at}`, nowMs, 0);
         const MeasureValues = [{ Name: 'n', Value: '1', Type: 'BIGINT' as const }];
         const record = {
           Dimensions,
@@ -120,14 +121,15 @@ describe('SET DATA TYPE', () => {
         };
         await life.write('raced', [record]).then(
           () => acknowledged++,
-          (error: Error) => expect(error.name).toBe('RejectedRecordsException'),
+          (error: Error) => expect(error.name).toMatch(/^(RejectedRecords|Throttling)Exception$/),
         );
       }
-    })();
-    const alter = () => life.rows('ALTER TABLE life.raced ALTER n TYPE double');
-    await alter().catch((error: Error) => expect(error.message).toContain('kept receiving writes'));
-    await writing;
-    await alter();
+    });
+    await expect.poll(() => acknowledged).toBeGreaterThan(10);
+    await life.rows('ALTER TABLE life.raced ALTER n TYPE double').finally(() => {
+      isAltered = true;
+    });
+    await Promise.all(writers);
     const counts = "SELECT count(*), count(n) FROM life.raced WHERE host LIKE 'w%'";
     expect(await flat(counts)).toEqual([`${acknowledged} ${acknowledged}`]);
   });

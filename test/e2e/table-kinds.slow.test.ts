@@ -65,6 +65,47 @@ describe('keys', () => {
     await expect(run('UPDATE db.keyed SET id = 1 WHERE true')).rejects.toThrow('key column');
   });
 
+  test('a key is stored once, whatever measure names the writers have', async () => {
+    const columns = '(time timestamp, id integer, v double, PRIMARY KEY (time, id))';
+    const line = (name: string) => `${name},id=1 v=2 ${Date.UTC(2026, 0, 5)}`;
+    await run(`CREATE TABLE db.unnamed ${columns}`, `INSERT INTO db.unnamed VALUES (${DAY}, 1, 1)`);
+    expect(await post('/write?db=db&rp=unnamed&precision=ms', line('cpu'))).toBe('204');
+    expect(await run('SELECT measure_name, v FROM db.unnamed')).toBe('metrics,2.0');
+    await expect(
+      run(`INSERT INTO db.unnamed (time, id, v, measure_name) VALUES (${DAY}, 1, 3, 'cpu')`),
+    ).rejects.toThrow("need the measure name 'metrics'");
+
+    await run(`CREATE TABLE db.named ${columns}`);
+    const both = ['cpu', 'mem'].map(line).join('\n');
+    expect(await post('/write?db=db&rp=named&precision=ms', both)).toMatch(
+      /^400.*need the measure name 'cpu'/,
+    );
+    await run(`INSERT INTO db.named VALUES (${DAY}, 1, 4) ON CONFLICT DO UPDATE`);
+    expect(await run('SELECT measure_name, v FROM db.named')).toBe('cpu,4.0');
+  });
+
+  test('rows without a key cannot be moved to one key', async () => {
+    await run(
+      'CREATE TABLE db.loose (time timestamp, host varchar, v bigint)',
+      `INSERT INTO db.loose (time, v) SELECT ${DAY}, n ${numbers(2)}`,
+    );
+    const move = (v: string) => run(`UPDATE db.loose SET host = 'a' WHERE host IS NULL AND ${v}`);
+    await expect(move('true')).rejects.toThrow('two rows the same dimensions');
+    expect(await move('v = 2')).toBe('1');
+    await expect(move('v = 1')).rejects.toThrow('two rows the same dimensions');
+    await run(`INSERT INTO db.loose VALUES (${DAY}, 'a', 9) ON CONFLICT DO UPDATE`);
+    expect(await run('SELECT v FROM db.loose ORDER BY v')).toBe('1 9');
+  });
+
+  test('an import adds no dimension to a table that was declared without one', async () => {
+    await run('CREATE TABLE db.declared (time timestamp, sensor integer, v double)');
+    const lines = [1, 2].map((sensor) => `2026-01-05T09:00:00Z,${sensor},1.5\n`);
+    writeFileSync(join(files, 'declared.csv'), `time,sensor,v\n${lines.join('')}`);
+    await cli('import @declared.csv --table db.declared');
+    expect(await run('SELECT sensor FROM db.declared ORDER BY 1')).toBe('1 2');
+    expect(await run('DESCRIBE db.declared')).not.toContain('DIMENSION');
+  });
+
   test('a failed upsert restores the rows that it has replaced', async () => {
     const upsert = (id: string) =>
       run(
@@ -132,6 +173,20 @@ describe('append-only tables', () => {
     );
   });
 
+  test('an UPDATE can give any number of rows the same dimensions', async () => {
+    const insert = `INSERT INTO db.levels SELECT ${DAY}, IF(n % 2 = 0, 'warn', 'warning'), n ${numbers(40)}`;
+    const update = "UPDATE db.levels SET level = 'warn' WHERE level = 'warning'";
+    await run(
+      'CREATE TABLE db.levels (time timestamp, level varchar, v bigint) WITH (append_only = true)',
+    );
+    expect([await run(insert, update), await run(insert, update)]).toEqual(['20', '20']);
+    expect(await run('SELECT level, count(*), sum(v) FROM db.levels GROUP BY 1')).toBe(
+      'warn,80,1640',
+    );
+    expect(await run('UPDATE db.levels SET level = NULL WHERE v = 1')).toBe('2');
+    expect(await run('SHOW MEASURES FROM db.levels')).not.toContain('slot');
+  });
+
   test("an SDK's retry stores nothing twice, whereas a new call does", async () => {
     const record = {
       Time: `${await life.now()}`,
@@ -192,6 +247,33 @@ test('future rows leave the memory, and the present does not stay in their tile'
   const now = await run('SELECT now()');
   expect(last.filter(([, , oldest]) => oldest! < now)).toEqual([]);
   expect(await run('SELECT count(*) FROM db.forecast WHERE time = issued + 300d')).toBe('3');
+});
+
+test('old rows of a view’s source expire beside a future row, deletions and hot rows', async () => {
+  await run(
+    `CREATE TABLE db.source (time timestamp, host varchar, v bigint)
+      WITH (retention = 1d, future_window = 36500d)`,
+    `CREATE MATERIALIZED VIEW db.hourly AS
+      SELECT bin(time, 1h) AS time, host, count(*) AS n FROM db.source GROUP BY 1, 2`,
+    "INSERT INTO db.source VALUES (now() + 30000d, 'wrong', 1)",
+  );
+  let isDone = false;
+  const writing = ['a', 'b'].map(async (host) => {
+    while (!isDone) await post('/write?db=db&rp=source', `metrics,host=${host} v=1i`);
+  });
+  for (let day = 0; day < 9; day++) {
+    await run(
+      "INSERT INTO db.source VALUES (now(), 'kept', 1), (now(), 'faulty', 1)",
+      "DELETE FROM db.source WHERE host = 'faulty'",
+    );
+    await life.advance('1d');
+  }
+  const limit = await run('SELECT ago(7d)');
+  const objects = await life.rows('SHOW OBJECTS FROM db.source');
+  isDone = true;
+  await Promise.all(writing);
+  expect(objects.filter(([, , oldest]) => oldest! < limit)).toEqual([]);
+  expect(await run("SELECT sum(n) FROM db.hourly WHERE host = 'kept'")).toBe('9');
 });
 
 describe('limits', () => {

@@ -209,7 +209,12 @@ export async function openWorld(ground: Ground): Promise<World> {
   simMemory.notify(budget);
   openGenerations(memory, catalog);
   followCatalog(memory, catalog);
-  const ingest = new Ingest({ catalog, memory, clock, timers: simMemory });
+  const ingest = new Ingest({
+    catalog,
+    memory,
+    clock,
+    timers: { after: () => () => {}, sleep: (ms) => simMemory.sleep(ms) },
+  });
   const sealer = new InPlaceSealer(ground.sealEngine, memory.slabs, simMemory.counters);
   let deadline: CrashPoint | undefined;
   let isDead = false;

@@ -50,7 +50,7 @@ export async function crashDuring(context: Context, kind: string, step: Step): P
 /** Enough rows for many writes. They are too many for the model, so only their totals are checked. */
 const BULK_ROWS = 3000;
 
-/** Kills the server when some of the rows of a long INSERT or CREATE TABLE AS are visible. */
+/** Kills the server during a long INSERT or CREATE TABLE AS, of which queries see all or nothing. */
 export const crashDuringBulkInsert: Step = async (context) => {
   const { model, server } = context;
   const [database, name] = [context.pick([...model.databases]), context.newName('bulk')];
@@ -82,11 +82,13 @@ export const crashDuringBulkInsert: Step = async (context) => {
   const sql = isInsert
     ? `INSERT INTO ${table} ${query}`
     : `CREATE TABLE ${table}${properties} AS ${query}`;
-  const killAtRows = 2 + context.integer(BULK_ROWS / 2);
   let hasEnded = false;
   const sent = server.send(sql).finally(() => (hasEnded = true));
   let seen = 0;
-  while (!hasEnded && seen < killAtRows) seen = Number((await totals())?.['n'] ?? 0);
+  for (let reads = 1 + context.integer(8); reads > 0 && !hasEnded; reads--) {
+    seen = Number((await totals())?.['n'] ?? 0);
+    expect([Number(before?.['n'] ?? 0), BULK_ROWS]).toContain(seen);
+  }
   await server.end('kill');
   const outcome = await sent;
   if (outcome instanceof Error && !isUnanswered(outcome)) throw outcome;
@@ -94,7 +96,9 @@ export const crashDuringBulkInsert: Step = async (context) => {
   // The outcome is settled when the server is ready, before the clock lets background work run.
   const after = await totals();
   server.history.push(`-- ${seen} rows were seen, and ${after?.['n'] ?? 'no table'} remained`);
-  expect(isUnanswered(outcome) ? [before, whole] : [whole]).toContainEqual(after);
+  expect(isUnanswered(outcome) && seen < BULK_ROWS ? [before, whole] : [whole]).toContainEqual(
+    after,
+  );
   await context.advance();
   expect(await totals()).toEqual(after);
   if (isInsert) {

@@ -90,6 +90,18 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'key-not-unique',
+    isShared: true,
+    find(values) {
+      const tables = values.labelled('tessera_table_key_measure_names', 'table', (n) => n > 1);
+      if (tables.length === 0) return NOTHING;
+      const more = tables.length > TABLES_NAMED_MAX ? ' and other tables' : '';
+      const names = `${tables.slice(0, TABLES_NAMED_MAX).join(', ')}${more}`;
+      const text = `A primary key can occur twice in ${names}, under different measure names.`;
+      return [[text, 'Copy the rows to one measure name, and drop the others.']];
+    },
+  },
+  {
     name: 'disk-slow',
     runbook: 'memory-short',
     find(values) {

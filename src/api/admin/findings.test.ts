@@ -30,6 +30,10 @@ test.each([
     { tessera_memory_used_bytes: 91, tessera_memory_limit_bytes: 100 },
     'The memory for new rows is 91 % full.',
   ],
+  [
+    { 'tessera_table_key_measure_names{table=readings}': 2 },
+    'A primary key can occur twice in readings, under different measure names.',
+  ],
   [{ tessera_clock_ahead_seconds: 60 }, 'The clock of its machine is 60 s ahead.'],
   [{ tessera_cluster_clock_ahead_seconds: -90 }, 'The clock of its machine is 90 s behind.'],
   [{ 'tessera_cluster_nats_server_ready{server=b}': 0 }, 'The NATS server b is down or behind.'],

@@ -7,8 +7,8 @@
  *     live bins of a materialized view ──► computed by a query, in place of their stored rows
  *
  * All times are converted to microseconds (magnetic/micro-times.ts). Rows of a file that are past
- * retention, outside the requested period (period.ts) or on a deletion list go into a position
- * delete file.
+ * retention, outside the requested period (period.ts), on a deletion list or not committed go into
+ * a position delete file.
  *
  * An exported file holds its object, but pins it only while it is built or read. A table may
  * therefore be larger than the disk cache.
@@ -108,7 +108,7 @@ interface TakenTable {
 }
 
 interface TakenTile extends TileContents {
-  /** A fingerprint that changes whenever the tile's hot rows or objects do. */
+  /** A fingerprint that changes whenever the visible rows of the tile do. */
   readonly state: string;
   readonly held: ObjectHold;
 }
@@ -182,7 +182,7 @@ export class TableFiles {
     const omit = async ([file, written]: MadeFile, outdated: readonly MsRange[]) => {
       const within = intersectionOf(outdated, [msRangeOf(written.minTime, written.maxTime)]);
       const isWhole = written.minTime >= oldest && written.maxTime < timeHi;
-      if (isWhole && within.length === 0 && written.base === undefined) return;
+      if (isWhole && within.length === 0 && !(written.base || written.visibility)) return;
       const omitted = await this.#pinned(written, () =>
         this.#omittedRows(file, written, { before: oldest, within }),
       );
@@ -289,7 +289,8 @@ export class TableFiles {
           ? `remote ${++this.#remoteFetches}`
           : memory.usageOf(generation)?.state,
       );
-      const state = [...states, ...tile.objects.map(({ key }) => key)].join(' ');
+      const keys = tile.objects.map(({ key }) => key);
+      const state = [...states, ...keys, ...snapshot.uncommittedIds(read)].join(' ');
       return { tile, state, hot, held };
     });
     const bins = isMaterialized(table) ? liveBins(catalog.state, table) : [];

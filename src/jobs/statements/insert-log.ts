@@ -7,14 +7,14 @@ import { INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
 import { CHANGE_REPEATED_MS_MAX } from '../../base/limits/write.ts';
 import {
   type Catalog,
-  type CommittedInsert,
   type InsertStep,
   type Inserts,
+  insertRecord,
   insertsInto,
-  isRunning,
   lastUpsertOf,
   type OpenInsert,
   openInsert,
+  readSetOf,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 
@@ -73,15 +73,25 @@ export class InsertLog {
     });
   }
 
-  /** Throws a retryable error if the run has been aborted. */
-  async commit({ id, key }: OpenInsert, rows: number): Promise<void> {
-    const isCommitted = await this.#append((inserts) => {
-      if (!isRunning(inserts, id)) return undefined;
-      if (key === undefined) return { kind: 'end', id };
-      const committed: CommittedInsert = { id, key, rows, atMs: this.#clock.nowMs() };
-      return { kind: 'end', id, committed };
+  /** Throws a retryable error if the run has been aborted, or has read rows that have changed. */
+  async commit({ id, key, table, readAt }: OpenInsert, rows: number): Promise<void> {
+    let failure = interrupted();
+    const isCommitted = await this.#catalog.changeTiles((state) => {
+      const insert = openInsert(state.inserts, id);
+      failure = abortError(insert);
+      if (insert === undefined || insert.isAborted) return undefined;
+      if (readAt !== undefined && this.#catalog.commitsSince(table, readAt)?.isMutated !== false) {
+        failure = outdatedRead();
+        return undefined;
+      }
+      const atMs = this.#clock.nowMs();
+      const committed = key === undefined ? {} : { committed: { id, key, rows, atMs } };
+      const record = insertRecord({ kind: 'end', id, ...committed }, atMs);
+      // A materialized view may have been refreshed since these rows were sealed, without them.
+      if (!(insert.sealed?.length && state.tables.get(table)?.dependents)) return record;
+      return { ...record, changed: insert.sealed, read: readSetOf(state, { table, tiles: [] }) };
     });
-    if (!isCommitted) throw interrupted();
+    if (!isCommitted) throw failure;
   }
 
   /** Resolves with the run, or with undefined if it has ended. */
@@ -102,10 +112,22 @@ export class InsertLog {
   #append(decide: (inserts: Inserts) => InsertStep | undefined): Promise<boolean> {
     return this.#catalog.changeTiles(({ inserts }) => {
       const insertStep = decide(inserts);
-      const atMs = this.#clock.nowMs();
-      return insertStep && { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles: [], insertStep };
+      return insertStep && insertRecord(insertStep, this.#clock.nowMs());
     });
   }
+}
+
+/** Returns the retryable error of a run that has been aborted, or has ended. */
+export function abortError(insert: OpenInsert | undefined): ServiceError {
+  if (insert?.abortedFor === undefined) return interrupted();
+  if (insert.abortedFor === 'outdated-read') return outdatedRead();
+  const text = 'Deadlock: this statement and another were waiting for the rows of each other.';
+  return new ServiceError('ThrottlingException', `${text} Retry the request.`);
+}
+
+function outdatedRead(): ServiceError {
+  const text = 'Another statement has changed the table since this one read it. Retry the request.';
+  return new ServiceError('ThrottlingException', text);
 }
 
 export function interrupted(): ServiceError {

@@ -82,7 +82,7 @@ export class InsertRollbacks {
     if (insert.createsTable) await this.#discard(insert);
     // A new table stays if a materialized view already reads it.
     const table = catalog.tableById(insert.table);
-    if (table !== undefined) await this.#deleteRows(insert, table, times);
+    if (table !== undefined && !insert.isPause) await this.#deleteRows(insert, table, times);
     await this.#log.close(id);
     await catalogBarrier();
     return true;

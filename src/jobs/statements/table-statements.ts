@@ -62,13 +62,18 @@ class InsertStatement {
   async run(signal: AbortSignal): Promise<InsertResult> {
     const { creates, loadId: id, clientError } = this.#request;
     const earlier = await this.#earlierResult();
-    if (earlier !== undefined) return earlier;
+    if (earlier !== undefined) {
+      await this.#deps.catalogBarrier();
+      return earlier;
+    }
     try {
       const table = await this.#open();
       if (table === undefined) {
         if (this.#insert !== undefined) await this.#deps.rollbacks.rollBack(id, null);
         return { id, rows: 0 };
       }
+      // No member may get a row of the statement before it knows that it has to hide it.
+      await this.#deps.catalogBarrier();
       const run = new InsertRun(this.#deps, table, this.#request, signal);
       this.#run = run;
       await run.run(this.#sender.sentBy?.fencingTokens);
@@ -76,6 +81,7 @@ class InsertStatement {
       if (creates && rows < run.rows) throw equalRowsError(run.rows - rows);
       signal.throwIfAborted();
       await this.#log.commit(this.#insert!, rows);
+      await this.#deps.catalogBarrier();
       this.#audit({ operation: 'WriteRecords', rows, mutationId: id });
       return { id, rows };
     } catch (error) {
@@ -102,6 +108,7 @@ class InsertStatement {
       onConflict,
       readsStored,
       lastUpsert,
+      readAt,
     } = this.#request;
     const { catalog, member } = this.#deps;
     const open = ({ id: table }: TableEntry): Promise<void> => {
@@ -109,8 +116,9 @@ class InsertStatement {
         ...(key && { key }),
         ...(creates && { createsTable: true as const }),
         ...(onConflict === 'replace' && { isUpsert: true as const }),
+        ...(readsStored && { readAt }),
       };
-      this.#insert = { id, table, member, ...optional };
+      this.#insert = { id, table, member, sealed: [], ...optional };
       return this.#log.open(this.#insert, readsStored ? { lastUpsert } : undefined);
     };
     if (creates) return await new Definitions(this.#deps, this.#sender).createTable(creates, open);

@@ -8,6 +8,7 @@ import { type Engine, type VectorView, viewOf } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
   type ColumnContent,
+  invisibleRows,
   type KeyColumn,
   listedRows,
   ObjectColumns,
@@ -56,6 +57,7 @@ export class ObjectSource implements RowSource {
       const source = new ObjectSource(engine, file, input);
       source.runStarts = await seriesStarts(file, keys);
       if (object.base !== undefined) source.#exclude(await source.#rowsIn(object.path));
+      if (object.visibility) source.#exclude(await invisibleRows(file, object.visibility));
       if (named !== undefined) source.#apply(named, await source.#rowsIn(named.path));
       if (keptFrom !== undefined) source.#exclude(await source.#rowsBefore(keptFrom));
       return source;

@@ -9,7 +9,7 @@
  *
  * A row of an import or batch load never replaces a stored row here, as that row would be lost.
  *
- * A batch that meets a row of an unfinished INSERT is throttled, as a rollback may delete that row.
+ * A batch that meets a row of an unfinished INSERT has to wait, as a rollback may delete that row.
  *
  * Rows that amend others are written to the WAL as complete rows (amendments.ts).
  *
@@ -17,7 +17,7 @@
  * series and time as a row of the batch (tile-writer.ts ensures both).
  */
 
-import { lockedByInsert } from '../../base/errors.ts';
+import { RowsLocked } from '../../base/errors.ts';
 import type { Chunks } from '../chunks/chunk.ts';
 import { bigintOf, isLess } from '../chunks/halves.ts';
 import type { RejectedRow, RowOfBatch, RowOutcome } from '../contract.ts';
@@ -183,7 +183,7 @@ function earlierRow({ tile, batch, points }: RowContext, row: number): EarlierRo
 
 /**
  * The row that the series has in the tile for the time of a row of the batch. Throws
- * ThrottlingException if that row is locked.
+ * RowsLocked if that row is locked.
  */
 function storedRow(
   tile: TileRows,
@@ -197,8 +197,10 @@ function storedRow(
   if (chunk < 0) return undefined;
   const stored = { chunk, row: chunks.lowerBound(chunk, lo, hi) };
   if (!chunks.isTime(chunk, stored.row, lo, hi)) return undefined;
-  if (batch.lockedLoads?.some((load) => dictionary.codeOf(load) === loadCodeOf(stored, tile)))
-    throw lockedByInsert();
+  const code = batch.lockedLoads && loadCodeOf(stored, tile);
+  if (code === undefined || (batch.appendsPastLocks && versionOf(batch, row).hi < 0)) return stored;
+  const holder = batch.lockedLoads?.find((load) => dictionary.codeOf(load) === code);
+  if (holder !== undefined) throw new RowsLocked([holder]);
   return stored;
 }
 

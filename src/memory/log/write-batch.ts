@@ -84,6 +84,8 @@ export class WriteBatch {
   mergeable: ReadonlySet<number> | undefined = undefined;
   /** The ids of unfinished INSERTs. A row of the batch must not meet a row of one of them. */
   lockedLoads: readonly string[] | undefined = undefined;
+  /** Whether an appended row may meet them. It conflicts, and is tried again in another slot. */
+  appendsPastLocks = false;
   /** Stored rows may still have values of dropped columns, which comparisons must ignore. */
   schema: { isDropped(columnId: number): boolean } | undefined = undefined;
 
@@ -103,6 +105,7 @@ export class WriteBatch {
     this.texts.clear();
     this.loadText = undefined;
     this.lockedLoads = undefined;
+    this.appendsPastLocks = false;
     this.schema = undefined;
     this.cellStart[0] = 0;
   }

@@ -10,7 +10,7 @@
  */
 
 import type { Nanos } from '../../base/brand.ts';
-import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
+import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import {
   ADDRESS,
@@ -33,6 +33,7 @@ import type {
   SnapshotStatistics,
   TileSnapshot,
 } from '../contract.ts';
+import { loadCodeOf } from '../log/stored-value.ts';
 import type { HotTile } from '../tile/hot-tile.ts';
 
 /** Positions of the integers of one slice in `SnapshotDescriptor.slices`. */
@@ -46,13 +47,20 @@ export const SLICE = {
 } as const;
 export const SLICE_INTS = 6;
 
+interface Selection {
+  /** By default, the requested ones. */
+  readonly series?: ReturnType<HotTile['series']['select']>;
+  /** The ids of loads whose rows are left out. */
+  readonly hiddenLoads?: readonly string[] | undefined;
+}
+
 export function takeSnapshot(
   arena: SharedArena,
   tile: HotTile,
   request: SnapshotRequest,
-  series = tile.series.select(request),
+  { series = tile.series.select(request), hiddenLoads }: Selection = {},
 ): TileSnapshot {
-  return pinned(arena, describe(tile, request, series));
+  return pinned(arena, describe(tile, request, { series, hiddenLoads }));
 }
 
 /** Takes a snapshot of the last requested row of each series. Earlier chunks are not visited. */
@@ -60,10 +68,11 @@ export function takeLastRows(
   arena: SharedArena,
   tile: HotTile,
   request: SnapshotRequest,
+  { hiddenLoads }: Pick<Selection, 'hiddenLoads'> = {},
 ): TileSnapshot {
   const selected = tile.series.select(request);
   const count = selected?.length ?? tile.series.count;
-  const collector = new SliceCollector(tile.chunks, request, count);
+  const collector = new SliceCollector(tile, request, count, hiddenLoads);
   for (let at = 0; at < count; at++) {
     const id = selected === undefined ? at : selected[at]!;
     collector.addLastRow(id, tile.series.lastChunk[id]!);
@@ -124,10 +133,10 @@ function pinned(arena: SharedArena, description: Description): TileSnapshot {
 function describe(
   tile: HotTile,
   request: SnapshotRequest,
-  selected = tile.series.select(request),
+  { series: selected = tile.series.select(request), hiddenLoads }: Selection = {},
 ): Description {
   const seriesMax = selected?.length ?? tile.series.count;
-  const collector = new SliceCollector(tile.chunks, request, seriesMax);
+  const collector = new SliceCollector(tile, request, seriesMax, hiddenLoads);
   if (selected === undefined) {
     for (let id = 0; id < tile.series.count; id++)
       collector.addSeries(id, tile.series.lastChunk[id]!);
@@ -157,6 +166,20 @@ function descriptionOf(tile: HotTile, collector: SliceCollector): Description {
   };
 }
 
+/** Returns the test of a chunk's rows, or undefined if no load has stored any of them. */
+type IsHidden = (chunk: number) => ((row: number) => boolean) | undefined;
+
+function hiddenRowsOf(tile: HotTile, loads: readonly string[]): IsHidden | undefined {
+  const { dictionary, chunks, layouts } = tile;
+  const codes = new Set(loads.flatMap((load) => dictionary.codeOf(load) ?? []));
+  if (codes.size === 0) return undefined;
+  return (chunk) => {
+    const layout = layouts.get(chunks.records[chunk * STRIDE + LAYOUT]!);
+    if (layout.slotOf(LOAD_COLUMN_ID) < 0) return undefined;
+    return (row) => codes.has(loadCodeOf({ chunk, row }, tile) ?? -1);
+  };
+}
+
 /** Small snapshots are collected here and then copied, so that they allocate only once. */
 const SCRATCH = new Int32Array(SLICE_INTS * 256);
 
@@ -169,6 +192,8 @@ class SliceCollector {
   #slices: Int32Array;
   #count = 0;
   readonly #chunks: Chunks;
+  /** Undefined unless the tile may have rows that are left out. */
+  readonly #isHidden: IsHidden | undefined;
   readonly #fromLo: number;
   readonly #fromHi: number;
   readonly #untilLo: number;
@@ -179,8 +204,14 @@ class SliceCollector {
   readonly #min = { lo: -1, hi: 0x7fffffff };
   readonly #max = { lo: 0, hi: -0x80000000 };
 
-  constructor(chunks: Chunks, request: SnapshotRequest, slicesHint: number) {
-    this.#chunks = chunks;
+  constructor(
+    tile: HotTile,
+    request: SnapshotRequest,
+    slicesHint: number,
+    hiddenLoads: Selection['hiddenLoads'],
+  ) {
+    this.#chunks = tile.chunks;
+    this.#isHidden = hiddenLoads && hiddenRowsOf(tile, hiddenLoads);
     const ints = SLICE_INTS * slicesHint;
     this.#slices = ints < SCRATCH.length ? SCRATCH : new Int32Array(ints);
     const from = clampInt64(request.fromTime);
@@ -212,9 +243,11 @@ class SliceCollector {
     const { records } = this.#chunks;
     let chunk = lastChunk;
     while (chunk >= 0 && this.#startsAfter(chunk)) chunk = records[chunk * STRIDE + PREVIOUS]!;
-    if (chunk < 0 || this.#endsBefore(chunk)) return;
     const rows = this.#rows;
-    this.#addChunk(series, chunk, 1);
+    for (; chunk >= 0 && !this.#endsBefore(chunk); chunk = records[chunk * STRIDE + PREVIOUS]!) {
+      this.#addChunk(series, chunk, true);
+      if (this.#rows > rows) break;
+    }
     if (this.#rows > rows) this.#series += 1;
   }
 
@@ -249,8 +282,8 @@ class SliceCollector {
     return isLess(records[at + LAST_LO]!, records[at + LAST_HI]!, this.#fromLo, this.#fromHi);
   }
 
-  /** Adds the last `rowsMax` of the chunk's requested rows. */
-  #addChunk(series: number, chunk: number, rowsMax = CHUNK_ROWS_MAX): void {
+  /** Adds the chunk's requested rows, or only the last of them. */
+  #addChunk(series: number, chunk: number, isLastOnly = false): void {
     const { records } = this.#chunks;
     const at = chunk * STRIDE;
     const rows = records[at + ROWS]!;
@@ -268,10 +301,29 @@ class SliceCollector {
     );
     const first = startsInside ? 0 : this.#chunks.lowerBound(chunk, this.#fromLo, this.#fromHi);
     const until = endsInside ? rows : this.#chunks.lowerBound(chunk, this.#untilLo, this.#untilHi);
-    const from = Math.max(first, until - rowsMax);
-    if (from >= until) return;
-    this.#push(series, chunk, from, until);
-    this.#widen(chunk, from, until - 1);
+    if (first >= until) return;
+    const isHidden = this.#isHidden?.(chunk);
+    if (isHidden === undefined) this.#push(series, chunk, isLastOnly ? until - 1 : first, until);
+    else this.#addVisible({ series, chunk, first, until }, isHidden, isLastOnly);
+  }
+
+  /** Adds a slice for each run of rows that are not hidden. */
+  #addVisible(
+    { series, chunk, first, until }: Record<'series' | 'chunk' | 'first' | 'until', number>,
+    isHidden: (row: number) => boolean,
+    isLastOnly: boolean,
+  ): void {
+    if (isLastOnly) {
+      let last = until - 1;
+      while (last >= first && isHidden(last)) last--;
+      if (last >= first) this.#push(series, chunk, last, last + 1);
+      return;
+    }
+    for (let [from, row] = [first, first]; row <= until; row++) {
+      if (row < until && !isHidden(row)) continue;
+      if (from < row) this.#push(series, chunk, from, row);
+      from = row + 1;
+    }
   }
 
   #push(series: number, chunk: number, from: number, until: number): void {
@@ -289,6 +341,7 @@ class SliceCollector {
     this.#count += 1;
     this.#rows += until - from;
     this.#bytes += (until - from) * this.#chunks.layouts.rowBytesOf(records[record + LAYOUT]!);
+    this.#widen(chunk, from, until - 1);
   }
 
   #grow(): void {

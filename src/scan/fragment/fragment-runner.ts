@@ -28,7 +28,7 @@ import {
   QUERIES_WAITING_MAX,
 } from '../../base/limits/query.ts';
 import { Semaphore } from '../../base/semaphore.ts';
-import type { Catalog } from '../../catalog/api.ts';
+import { type Catalog, insertsInto } from '../../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
 import type { MagneticStore, ObjectPin, PinObject } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
@@ -78,7 +78,7 @@ export interface FragmentRunnerOptions {
   readonly groupedCellsMin?: number;
   /** Absent if the process holds no hot rows. */
   readonly hot?: {
-    readonly catalog: Pick<Catalog, 'catchUp'>;
+    readonly catalog: Pick<Catalog, 'state' | 'position' | 'commitsSince' | 'catchUp'>;
     readonly isHeld: (shard: ShardId) => boolean;
   };
 }
@@ -124,8 +124,10 @@ export class FragmentRunner {
   async run(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse> {
     const state = await this.#stateOf(request, signal);
     if (state !== 'here') return { kind: state };
+    const hidden = request.parts.map((part) => uncommittedIn(part, this.#options));
+    if (hidden.includes(undefined)) return { kind: 'gone' };
     // There is no await between the first snapshot and the last, so they are mutually consistent.
-    const hot = request.parts.map((part) => openHot(part, this.#options));
+    const hot = request.parts.map((part, at) => openHot(part, hidden[at], this.#options));
     const sent = hot.flat().filter(({ isSent }) => isSent);
     if (bytesOf(sent) > REMOTE_ROWS_BYTES_MAX) {
       for (const { snapshots } of hot.flat()) releaseAll(snapshots);
@@ -171,7 +173,8 @@ export class FragmentRunner {
     );
     const areKnown = (): boolean =>
       generations.every(({ generation }) => memory.hasGeneration(generation));
-    if (!areKnown()) await catalog.catchUp();
+    const isBehind = generations.some(({ asOf }) => asOf && asOf.position > catalog.position);
+    if (isBehind || !areKnown()) await catalog.catchUp();
     if (!areKnown()) return 'gone';
     const isHere = arrived.every(Boolean) && [...due.keys()].every(isHeld);
     return isHere && !signal.aborted ? 'here' : 'missing';
@@ -294,16 +297,32 @@ function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | 
   };
 }
 
+/**
+ * Returns the ids of the statements whose hot rows the fragment must not have, or undefined if its
+ * position is too old. All its generations belong to one scan.
+ */
+function uncommittedIn(
+  part: Fragment,
+  { hot }: FragmentRunnerOptions,
+): readonly string[] | undefined {
+  const asOf = generationsOf(part)[0]?.asOf;
+  if (asOf === undefined) return [];
+  const { catalog } = assertDefined(hot, 'hot rows');
+  const ended = catalog.commitsSince(asOf.table, asOf.position)?.ended;
+  return ended && [...insertsInto(catalog.state.inserts, asOf.table), ...ended].map(({ id }) => id);
+}
+
 /** Separates the generations that are aggregated locally from those whose rows are sent. */
 function openHot(
   part: Fragment,
+  hiddenLoads: readonly string[] | undefined,
   { memory, groupedCellsMin = ROWS_GROUPED_CELLS_MIN }: FragmentRunnerOptions,
 ): readonly OpenFragment[] {
   const kernel = 'kernel' in part ? part.kernel : undefined;
   const sent: OpenGeneration[] = [];
   const grouped: OpenGeneration[] = [];
   for (const source of generationsOf(part)) {
-    const snapshot = memory.snapshot(source.generation, source.rows);
+    const snapshot = memory.snapshot(source.generation, source.rows, 'all', hiddenLoads);
     const isSent = kernel === undefined || hasOverlaps(snapshot.statistics, source.rivals);
     (isSent ? sent : grouped).push({ source, snapshot });
   }

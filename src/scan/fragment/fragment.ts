@@ -15,7 +15,7 @@
  */
 
 import { deserialize, serialize } from 'node:v8';
-import type { GenerationId, LogIndex, ShardId } from '../../base/brand.ts';
+import type { GenerationId, LogIndex, ShardId, TableId } from '../../base/brand.ts';
 import { movable } from '../../host/thread-messages.ts';
 import type {
   SnapshotDescriptor,
@@ -34,7 +34,7 @@ import type { DecodableObject } from '../object-cache/cached-object.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 17;
+export const FRAGMENT_FORMAT = 18;
 
 export type Fragment = RowsFragment | GroupsFragment;
 
@@ -165,6 +165,8 @@ export interface GenerationSource {
    * generation has rows there, it sends raw rows instead of groups.
    */
   readonly rivals: readonly TimeSpan[];
+  /** If present, the table's statements that had not committed at this position are left out. */
+  readonly asOf?: { readonly table: TableId; readonly position: LogIndex };
 }
 
 /** A range of times that includes both ends. */
@@ -220,7 +222,7 @@ export interface FragmentsRequest {
 // @format fragment-response
 export type FragmentsResponse =
   | { readonly kind: 'read'; readonly parts: readonly FragmentResult[] }
-  /** A generation has been sealed, or its table has been deleted. */
+  /** A generation has been sealed, its table has been deleted, or the position is too old. */
   | { readonly kind: 'gone' }
   /**
    * The process does not hold the rows, or lags behind the read barrier. Another member may have

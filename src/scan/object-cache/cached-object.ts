@@ -122,13 +122,15 @@ export function columnsIn(
 
 /**
  * Whether these measure columns of an object may be decoded together into a tile.
- * `textBytesMax` limits the strings of large columns.
+ * `textBytesMax` limits the strings of large columns. Tiles are cached by their file, so the rows
+ * that only one snapshot has of it are never decoded.
  */
 export function isDecodable(
-  object: Pick<TileObject, 'columns' | 'largeColumns'>,
+  object: Pick<TileObject, 'columns' | 'largeColumns' | 'visibility'>,
   columns: CachedObject['columns'],
   textBytesMax = 0,
 ): boolean {
+  if (object.visibility !== undefined) return false;
   if (object.largeColumns === undefined) return true;
   if (object.largeColumns.some(({ id }) => id === SERIES_KEYS)) return false;
   return textBytesOf(columnsIn(object, columns)) <= textBytesMax;

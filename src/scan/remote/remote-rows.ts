@@ -8,7 +8,7 @@
  * rows.
  */
 import { assertDefined } from '../../base/assert.ts';
-import type { GenerationId, ShardId } from '../../base/brand.ts';
+import type { GenerationId, LogIndex, ShardId } from '../../base/brand.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { MemoryStore, RemoteTile, SnapshotRequest, TileSnapshot } from '../../memory/api.ts';
 import {
@@ -39,6 +39,8 @@ export interface RequestedRows {
   readonly columns: readonly number[];
   /** Without a kernel, raw rows are always fetched, never groups. */
   readonly kernel: ScanKernel | undefined;
+  /** Set only for the steps by which the server counts the rows of an unfinished INSERT. */
+  readonly seesUncommitted?: boolean;
 }
 
 interface FetchedGeneration extends FragmentTile {
@@ -65,9 +67,12 @@ export class RemoteRows {
       readonly tiles: TileIndex;
       readonly layout: ShardLayout;
       readonly isLocal: (shard: ShardId) => boolean;
+      /** That of the snapshot. */
+      readonly position: LogIndex;
     },
   ): readonly Fragment[] {
-    const { scanId, table, request: rows, columns, kernel } = requested;
+    const { scanId, table, request: rows, columns, kernel, seesUncommitted } = requested;
+    const seen = seesUncommitted ? {} : { asOf: { table: table.id, position: deps.position } };
     const byShard = new Map<ShardId, GenerationSource[]>();
     for (const tile of prunedEntries(deps.tiles, table, rows).tiles) {
       const shard = shardOf(tile.id, deps.layout);
@@ -76,7 +81,7 @@ export class RemoteRows {
       for (const generation of generationsOf(tile)) {
         if (this.#rows.has(keyOf(scanId, generation))) continue;
         const sources = byShard.get(shard) ?? [];
-        sources.push({ kind: 'generation', generation, shard, rows, columns, rivals });
+        sources.push({ kind: 'generation', generation, shard, rows, columns, rivals, ...seen });
         byShard.set(shard, sources);
       }
     }

@@ -39,6 +39,8 @@ export interface RemoteReaders {
    * Throws ServiceUnavailableException on timeout.
    */
   pass(): Promise<DueRows>;
+  /** Returns a promise if this process must first catch up with the metadata log. */
+  untilCurrent?(): Promise<void> | undefined;
   /** Returns whether this process holds the shard's hot rows. */
   isHeld(shard: ShardId): boolean;
   /** Returns the names of the other members that hold the shard's hot rows, the nearest first. */

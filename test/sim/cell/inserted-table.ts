@@ -2,12 +2,13 @@
  * Tables of a simulated cell that are created and filled with SQL. A table is never visible without
  * its columns, the rows of an acknowledged INSERT are there exactly once however often it was sent,
  * and its id undoes all of them. One with an invalid row leaves none, and one that is interrupted
- * leaves all or none once the cell has recovered.
+ * leaves all or none. No query ever sees a part of them, also while the statement is running.
  */
 import { INSERT_ABANDONED_MS } from '../../../src/base/limits/batch-load.ts';
 import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
 
 const BATCHES_PER_TABLE = 3;
+const READS_PER_STATEMENT = 6;
 
 /** The kinds of table, with the time and the key of row `n` of a batch. */
 const KINDS: readonly {
@@ -41,6 +42,8 @@ interface Batch {
   readonly rows: number;
   /** `undone` only if no duplicate of the INSERT can still arrive. */
   state: 'in doubt' | 'stored' | 'undone';
+  mayBeUndone?: true;
+  readonly isInvalid?: true;
 }
 
 export class InsertedTable {
@@ -75,8 +78,8 @@ export class InsertedTable {
   act(): Promise<void> {
     this.#working = this.#working.then(async () => {
       if (this.#tables.at(-1)!.length >= BATCHES_PER_TABLE) await this.begin();
-      await this.#insert();
-      if (this.#sdk.random.integer(3) === 0) await this.#insertInvalid();
+      await this.#whileReading(this.#insert());
+      if (this.#sdk.random.integer(3) === 0) await this.#whileReading(this.#insertInvalid());
       await this.#checkTable(this.#tables.length - 1);
     });
     return this.#working;
@@ -85,7 +88,17 @@ export class InsertedTable {
   async check(): Promise<void> {
     await this.#working;
     await this.#sdk.sleep(2 * INSERT_ABANDONED_MS);
-    for (const index of this.#tables.keys()) await this.#checkTable(index, true);
+    for (const index of this.#tables.keys()) await this.#checkTable(index);
+  }
+
+  /** Queries the table while the statement runs. */
+  async #whileReading(statement: Promise<void>): Promise<void> {
+    let hasEnded = false;
+    const read = async () => {
+      for (let count = 0; count < READS_PER_STATEMENT && !hasEnded; count++)
+        await this.#checkTable(this.#tables.length - 1);
+    };
+    await Promise.all([statement.finally(() => (hasEnded = true)), read()]);
   }
 
   async #insert(): Promise<void> {
@@ -102,6 +115,8 @@ export class InsertedTable {
       this.violations.push(`${rows} of ${batch.rows} rows are inserted`);
     batch.state = 'stored';
     if (!outcome.isClean || random.integer(3) > 0) return;
+    batch.state = 'in doubt';
+    batch.mayBeUndone = true;
     const undone = await this.#execute(`UNDO IMPORT '${id}' FROM ${name}`);
     batch.state = undone === undefined ? 'in doubt' : 'undone';
   }
@@ -113,7 +128,7 @@ export class InsertedTable {
   }
 
   async #insertInvalid(): Promise<void> {
-    const batch: Batch = { rows: 201, state: 'in doubt' };
+    const batch: Batch = { rows: 201, state: 'in doubt', isInvalid: true };
     const number = this.#tables.at(-1)!.push(batch) - 1;
     const sql = `INSERT INTO ${nameOf(this.#tables.length - 1)}
       ${this.#rowsOf(number, 'transform(sequence(1, 201), n -> nullif(n, 201))')}`;
@@ -142,20 +157,21 @@ export class InsertedTable {
     }
   }
 
-  async #checkTable(index: number, isRecovered = false): Promise<void> {
+  async #checkTable(index: number): Promise<void> {
     const { random, nowMs } = this.#sdk;
+    const before = this.#tables[index]!.map(({ state }) => state);
     const sql =
       this.#withHosts.has(index) && random.integer(2) === 0
         ? `SELECT split_part(host, '-', 1), sum(value) FROM promql(${nameOf(index)},
             'count_over_time({host!=""}[10y])', from_milliseconds(${Math.ceil(nowMs)})) GROUP BY 1`
         : `SELECT batch, count(*) FROM ${nameOf(index)} GROUP BY 1`;
     const counts = new Map((await this.#sdk.query(sql)).map(([of, count]) => [of, Number(count)]));
-    for (const [number, { rows, state }] of this.#tables[index]!.entries()) {
+    for (const [number, state] of before.entries()) {
+      const { rows, mayBeUndone, isInvalid } = this.#tables[index]![number]!;
       const count = counts.get(`${number}`) ?? 0;
-      const [least, most] = [state === 'stored' ? rows : 0, state === 'undone' ? 0 : rows];
-      this.rowsCompared += least;
-      const isPartial = count > 0 && count < rows;
-      if (count >= least && count <= most && !(isRecovered && isPartial)) continue;
+      const isDue = state === 'stored' && !mayBeUndone;
+      if (isDue) this.rowsCompared += rows;
+      if (count === 0 ? !isDue : count === rows && state !== 'undone' && !isInvalid) continue;
       this.violations.push(`batch ${number} is ${state}, but has ${count} of ${rows} rows: ${sql}`);
     }
   }

@@ -12,6 +12,8 @@ const PATIENCE_MS = 5000;
 const CLEAN_MS_MAX = 400;
 const TRIES_MAX = 3;
 const RETRIED = /Throttling|ServiceUnavailable|InternalServer/;
+const FAILED_FOR_GOOD =
+  /InternalServer|statement was interrupted|No rows were stored|being removed/;
 /** A page is gone with the member that had the query, or hours have passed since the first try. */
 export const LOST_PAGE = /Run it again|Invalid pagination token|can no longer be repeated/;
 
@@ -94,9 +96,9 @@ export class SimSdk {
         const { message } = error as Error;
         // A retry may find the resource that the first attempt created.
         if (tries > 1 && /already exists/.test(message)) return { answer: {}, isClean: false };
-        // A page that failed with an internal error fails every time, so an SDK soon gives up.
+        // A later page of a statement that has failed fails every time, so an SDK soon gives up.
         const isLast = tries >= TRIES_MAX && 'NextToken' in request;
-        if (isLast && /InternalServer/.test(message)) throw new Error(`${message} Run it again.`);
+        if (isLast && FAILED_FOR_GOOD.test(message)) throw new Error(`${message} Run it again.`);
         if (!RETRIED.test(message) || LOST_PAGE.test(message)) throw error;
         trace(`${name} fails, and is sent again: ${message}`);
         await time.sleep(100 + random.integer(500));

@@ -2,7 +2,9 @@
  * Plans a statement that changes rows as a sequence of steps. Each step sees the table as the
  * previous one left it, and one record commits the difference (maintenance/mutation-steps.ts).
  *
- *     DELETE, UNDELETE, UPDATE   the statement itself
+ *     UNDELETE                   the statement itself
+ *     DELETE, UPDATE             check that no unfinished upsert has replaced a row that it
+ *                                selects ─► the statement itself
  *     UPDATE of dimensions       move the rows to other series ─► check that all keys are unique
  *     SET DATA TYPE              an UPDATE, also of deleted rows (plan-type-change.ts)
  *     UNDELETE … MUTATION        undelete all rows that the mutation deleted
@@ -13,7 +15,7 @@
  */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { type ServiceError, validation } from '../../../base/errors.ts';
+import { RowsLocked, type ServiceError, validation } from '../../../base/errors.ts';
 import {
   LOAD_COLUMN_ID,
   LOAD_COLUMN_NAME,
@@ -74,13 +76,14 @@ export type MutationStep = SelectedRows | Precondition;
 export interface Precondition {
   readonly kind: 'check';
   /**
-   * Whether it reads current rows, those that loads have replaced, or those that a step has moved.
+   * Whether it reads current rows, those that loads have replaced, those of them that uncommitted
+   * statements have replaced, or those that a step has moved.
    */
-  readonly among: 'current' | 'replaced' | 'moved';
+  readonly among: 'current' | 'replaced' | 'locked' | 'moved';
   readonly request: SnapshotRequest;
   /** Returns a query of one varchar column. For other rows, `current` may have their keys. */
   sqlFor(object: FileOfRows, current: readonly FileOfRows[]): string;
-  errorFor(value: string): ServiceError;
+  errorFor(value: string, object: FileOfRows): ServiceError;
 }
 
 /** The columns of the result of a statement that alters a table, which is always true. */
@@ -133,8 +136,10 @@ export function planMutation(
       const { dimensions: _, ...request } = selected.request;
       return { kind, name, table, isPermanent, request, steps: [selected, hasUniqueKeys(request)] };
     }
-    const step = isServerStep ? { ...selected, isPermanent: true } : selected;
-    return { kind, name, table, isPermanent, request: step.request, steps: [step] };
+    const common = { kind, name, table, isPermanent, request: selected.request };
+    if (isServerStep) return { ...common, steps: [{ ...selected, isPermanent: true }] };
+    if (kind === 'undelete') return { ...common, steps: [selected] };
+    return { ...common, steps: [isNotLocked(selected), { ...selected, skipsUncommitted: true }] };
   }
   if (table.view !== undefined && kind !== 'undelete-mutation') {
     throw validation(`${name.database}.${name.table} is a view, and this statement needs a table.`);
@@ -229,6 +234,17 @@ function notReplacedSince(id: string, request: SnapshotRequest): Precondition {
         `Import ${id} cannot be undone yet, because import ${later} has replaced some of its ` +
           `rows. Undo import ${later} first. Nothing was changed.`,
       ),
+  };
+}
+
+/** A rollback would restore such a row as it was, although the mutation has been acknowledged. */
+function isNotLocked({ request, existsIn }: SelectedRows): Precondition {
+  return {
+    kind: 'check',
+    among: 'locked',
+    request,
+    sqlFor: existsIn,
+    errorFor: (_, { visibility }) => new RowsLocked(visibility?.uncommitted ?? []),
   };
 }
 

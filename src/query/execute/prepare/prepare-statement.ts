@@ -9,10 +9,12 @@
  * A snapshot holds memory, so it is taken last and released when the statement ends.
  */
 
+import type { LogIndex } from '../../../base/brand.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { DIRECT_SORT_ROWS_MAX, LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
 import { withRelations } from '../../../base/sql-template.ts';
+import type { AccountCatalog } from '../../../catalog/api.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
 import type { MetricsTask } from '../../../promql/api.ts';
@@ -55,7 +57,9 @@ import { dropAll, planLookups, type StatementLookups } from './scan-lookups.ts';
 import type { ScanDeps } from './scan-sources.ts';
 import { ScannedTable } from './scanned-table.ts';
 
-export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {}
+export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
+  readonly catalog: Pick<AccountCatalog, 'state' | 'position'>;
+}
 
 export type PreparedStatement =
   | FixedStatement
@@ -72,6 +76,8 @@ export interface PreparedQuery {
   /** The required permissions, which are checked again for each page. */
   readonly uses: readonly Use[];
   readonly statement: Statement;
+  /** The position of its snapshot in the metadata log. */
+  readonly position: LogIndex;
   readonly bytesScanned: number;
   readonly reports: () => readonly ScanReport[];
   /** To be called before the statement runs, if its objects have to be copied or checked first. */
@@ -249,6 +255,7 @@ function opened(
     columns: lines ? explainResult([]).columns : resultColumns(planned),
     statement: unload ? { ...statement, files: filesTask(unload, query) } : statement,
     ...(unload && { unloaded: { unload, columns: query.columns } }),
+    position: snapshot.position,
     bytesScanned: scans.bytes,
     reports: () => scans.reports(own),
     fetch: scans.pinObjects(),

@@ -77,6 +77,7 @@ export function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps 
 /** What a scan reads of its table. */
 interface RequestedScan extends Pick<ScannedTable, 'table' | 'request' | 'measures'> {
   readonly scanId: number;
+  readonly seesUncommitted?: boolean;
   readonly needsLastRowsOnly: boolean;
   readonly lookedUp?: Lookups['rows'] | undefined;
 }
@@ -88,7 +89,7 @@ export function takeSources(
   snapshot: TableSnapshot,
   recordUse: (path: FastPath) => void,
 ): Omit<OpenScan, 'scanned'> {
-  const { objectCache, lastValueCache, magnetic, overlapFinder } = deps;
+  const { objectCache, magnetic, overlapFinder } = deps;
   const { table, request, measures, lookedUp } = scan;
   const cachedObjectOf = (object: TileObject) =>
     objectCache?.find({ path: magnetic.path(object.key), columns: columnsIn(object, measures) });
@@ -99,6 +100,7 @@ export function takeSources(
       recordUse('overlap_check');
       return false;
     });
+  const lastValueCache = snapshot.hidesSealedRows(scan) ? undefined : deps.lastValueCache;
   const lastRows = scan.needsLastRowsOnly
     ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, measures) }
     : undefined;
@@ -121,13 +123,14 @@ export function openScan(
   snapshot: TableSnapshot,
   fastPaths: FastPaths,
 ): OpenScan {
-  const { plan, table, request, measures } = scanned;
+  const { plan, table, request, measures, seesUncommitted } = scanned;
   const needsLastRowsOnly = fastPaths.allows('last_rows') && scanned.needsLastRowsOnly;
   const relied = found?.groups?.objects ?? (found?.hasSkipped ? found.rows.keys() : undefined);
   const lookups = relied === undefined || snapshot.hasAll(scanned, relied) ? found : undefined;
   const lookedUp = lookups?.rows;
   if (lookedUp?.size) fastPaths.recordUse('series_index');
-  const scan = { scanId: plan.scan, table, request, measures, needsLastRowsOnly, lookedUp };
+  const read = { scanId: plan.scan, table, request, seesUncommitted };
+  const scan = { ...read, measures, needsLastRowsOnly, lookedUp };
   const recordUse = (path: FastPath): void => fastPaths.recordUse(path);
   const { sources, isReplaced } = takeSources(scan, deps, snapshot, recordUse);
   return { scanned, sources, isReplaced, lookups };

@@ -45,6 +45,8 @@ export class ScannedTable {
   readonly table: TableEntry;
   /** The requested rows. Rows past the retention period are excluded even if still stored. */
   readonly request: SnapshotRequest;
+  /** As in TableRead. */
+  readonly seesUncommitted: boolean;
   #measures: CachedObject['columns'] | undefined;
   #kernel: ScanKernel | undefined;
 
@@ -52,6 +54,7 @@ export class ScannedTable {
     this.plan = plan;
     this.table = assertDefined(lookup.entry(plan.table), 'the table of a scan');
     this.request = requestOf(plan, this.table, nowNanos);
+    this.seesUncommitted = lookup.stepOn === this.table.id;
   }
 
   /** The columns that the scan has in SQL. */
@@ -85,13 +88,14 @@ export class ScannedTable {
 
   /** Describes the scan to a snapshot. With `allowsGroups`, other members may run its kernel. */
   read(allowsGroups: boolean): TableRead {
-    const { plan, table, request } = this;
+    const { plan, table, request, seesUncommitted } = this;
     const planned = allowsGroups && !plan.kernel?.isSubquery ? this.kernel : undefined;
     const kernel = planned && isDivisible(planned) ? planned : undefined;
     return {
       scanId: plan.scan,
       table,
       request,
+      seesUncommitted,
       columns: this.measures.map(({ id }) => id),
       kernel,
     };

@@ -22,6 +22,7 @@ import {
   positionsStatement,
   type ReadableObject,
   type RowSelector,
+  textLiterals,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import { contentOf } from '../../../scan/api.ts';
@@ -57,12 +58,28 @@ export interface SelectedRows {
   readonly changedDimensions: readonly number[];
   /** A conversion also changes the rows that UNDELETE could restore, and keeps their load ids. */
   readonly isConversion?: true;
+  /** Present if it leaves the rows of statements alone that had not committed when it began. */
+  readonly skipsUncommitted?: true;
+  /** Returns a query of one varchar column, which has a row if the step selects one of the object. */
+  existsIn(object: FileOfRows): string;
   /**
    * Returns SQL that writes the positions of the selected rows to a file and returns their count.
    * Rows that have the key of a row of `rivals` are excluded. For a DELETE, the file also includes
    * the positions in the object's deletion list.
    */
   sqlFor(object: FileOfRows, file: string, rivals?: Rivals): string;
+  /** Returns an UPDATE of dimensions that also sets the hidden slot of its rows. */
+  withSlots(slots: NewSlots): SelectedRows;
+}
+
+/** The slots (ingest/row-conflicts.ts) of rows that move to other series. */
+interface NewSlots {
+  readonly dimensionId: number;
+  /**
+   * With a name that no other statement has, the rows of each series get a slot of their own, and
+   * can meet no other row. Without one they leave their slots, so that equal keys collide.
+   */
+  readonly statement: string | undefined;
 }
 
 /** The rows that take precedence over a deleted row with the same key. */
@@ -120,7 +137,7 @@ export function selectedRows(
     const stored = assertDefined(objectsRelation(read), 'a relation');
     return renderSql(sql, () => `(SELECT ${items.join(', ')} FROM (${stored}))`);
   };
-  return {
+  const selected: SelectedRows = {
     kind,
     request,
     countedFrom: isPermanent
@@ -131,6 +148,7 @@ export function selectedRows(
     isPermanent,
     columns: [...scanned.measures.map(({ id }) => id), ...changed],
     namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
+    existsIn: (object) => `SELECT 'found' FROM (${selectIn(object)}) LIMIT 1`,
     sqlFor(object, file, rivals) {
       const select = selectIn(object);
       if (kind === 'update')
@@ -139,7 +157,24 @@ export function selectedRows(
       const list = kind === 'delete' && object.base ? object.path : undefined;
       return positionsStatement(left, { path: file }, list);
     },
+    withSlots(slots) {
+      const dimensions = [...changedDimensions, slots.dimensionId];
+      const sqlFor = (object: FileOfRows, path: string) =>
+        updateStatement(withSlot(selectIn(object), object, slots), { path, changed, dimensions });
+      return { ...selected, changedDimensions: dimensions, sqlFor };
+    },
   };
+  return selected;
+}
+
+/** Adds a column to a SELECT whose first column has positions in the object. */
+function withSlot(select: string, object: FileOfRows, { statement }: NewSlots): string {
+  if (statement === undefined) return `SELECT *, CAST(NULL AS VARCHAR) FROM (${select})`;
+  const columns = rowKeyOf([object]).key.filter(({ kind }) => kind !== 'time');
+  const parts = columns.map((holds) => `md5(coalesce('+' || k.${objectColumn(holds).name}, ''))`);
+  const slot = `'m.' || left(md5(concat(${textLiterals([statement])}, ${parts.join(', ')})), 20)`;
+  const keys = objectsRelation({ objects: [object], columns, hasPositions: true });
+  return `SELECT s.*, ${slot} FROM (${select}) AS s(position) JOIN (${keys}) AS k USING (position)`;
 }
 
 /** An updated row no longer belongs to its load, so the file also has NULL for the load's id. */

@@ -225,15 +225,17 @@ export class StatementPages {
     });
   }
 
-  #inserting(source: PageSource, { planned }: PreparedQuery, context: QueryContext): PageSource {
+  #inserting(source: PageSource, prepared: PreparedQuery, context: QueryContext): PageSource {
+    const { planned, position: readAt } = prepared;
     const { queryId, request: sender } = context;
     const insertion = assertDefined(planned.insertion, 'an insertion');
     const tableId = planned.lookup.entry(insertion.table)?.id;
     const { inserts } = planned.lookup.state;
     const lastUpsert = tableId === undefined ? undefined : lastUpsertOf(inserts, tableId);
     const clientError = (error: unknown) => this.#options.clientError(error, queryId);
+    const key = idempotencyKey(sender);
     return new InsertPages(source, {
-      request: { ...insertion, tableId, lastUpsert, clientError, key: idempotencyKey(sender) },
+      request: { ...insertion, tableId, lastUpsert, readAt, clientError, key },
       queryId,
       sender,
       statements: assertDefined(this.#options.tableStatements, 'what inserts rows'),

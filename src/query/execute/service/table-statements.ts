@@ -2,7 +2,7 @@
  * The interface through which statements define tables and insert rows. The jobs layer implements
  * it, because rows take the same path as those of a batch load.
  */
-import type { TableId } from '../../../base/brand.ts';
+import type { LogIndex, TableId } from '../../../base/brand.ts';
 import type { Definition, Insertion } from '../../analyse/api.ts';
 import type { ResultRow } from '../run/encoding/typed-values.ts';
 import type { RowsChange } from './change-rows.ts';
@@ -17,6 +17,8 @@ export interface InsertRequest extends Insertion {
   readonly tableId: TableId | undefined;
   /** The id of the upsert into that table that had ended last when the statement was planned. */
   readonly lastUpsert?: string | undefined;
+  /** The position in the metadata log of the snapshot that the query reads. */
+  readonly readAt: LogIndex;
   /** The id of this attempt, by which a rollback and UNDO IMPORT find the rows. */
   readonly loadId: string;
   /** The idempotency key, which all attempts share. Undefined if the client gave no token. */
@@ -36,7 +38,7 @@ export interface InsertResult {
 export interface TableStatements {
   /** Resolves when the change is durable and visible on all members. */
   define(definition: Definition, sender: StatementSender): Promise<void>;
-  /** Resolves when all rows are durable. After a rejection, none of them stays. */
+  /** Resolves when all rows are durable and visible. After a rejection, none of them stays. */
   insert(
     request: InsertRequest,
     sender: StatementSender,

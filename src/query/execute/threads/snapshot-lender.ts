@@ -14,7 +14,7 @@ import {
 } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
-import { hasLocalRows, TableSnapshot } from '../../../scan/api.ts';
+import { earlierPoint, hasLocalRows, passReadBarrier, TableSnapshot } from '../../../scan/api.ts';
 import { ManifestsNeeded } from '../../../tiles/api.ts';
 import type { TableRef } from '../../analyse/schema-lookup.ts';
 import { CatalogLookup, type Use } from '../prepare/catalog-lookup.ts';
@@ -86,8 +86,8 @@ export class SnapshotLender {
    * if the rows are many, overlap, or are not all in this process's memory. Throws ServiceError.
    */
   async lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {
-    const { shared, clientTokens, newQueryId } = this.#options;
-    const due = shared && (await shared.others.pass());
+    const { shared, catalog, clientTokens, newQueryId } = this.#options;
+    const point = shared && (await passReadBarrier({ ...shared, catalog }));
     const { uses, rows: request, measures, needsLastRowsOnly } = loan;
     for (const [action, resource] of uses) caller.require(action, resource);
     const table = this.#entryOf(loan, caller);
@@ -95,8 +95,9 @@ export class SnapshotLender {
     const token = loan.token && { ...loan.token, caller, insights: false };
     if (token !== undefined && clientTokens.earlier(token) !== undefined) return undefined;
     const scan = { scanId: 0, table, request, measures, needsLastRowsOnly };
-    if (shared && due && !hasLocalRows({ ...this.#options, ...shared, due }, scan))
-      return undefined;
+    const cluster = shared && point && { ...this.#options, ...shared, ...point };
+    const earlier = cluster && earlierPoint(cluster, [scan]);
+    if (cluster && !(earlier && hasLocalRows(cluster, scan))) return undefined;
     const lend = (snapshot: TableSnapshot): LentSnapshot | undefined => {
       const fastPaths: FastPath[] = [];
       const { sources } = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
@@ -110,7 +111,7 @@ export class SnapshotLender {
       return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned, fastPaths };
     };
     try {
-      return TableSnapshot.take(this.#options, lend);
+      return TableSnapshot.take(this.#options, lend, earlier);
     } catch (error) {
       if (error instanceof ManifestsNeeded) return undefined;
       throw error;

@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { newIngest } from '../../test/support/new-ingest.ts';
+import { RowsLocked } from '../base/errors.ts';
+import { insertRecord, type OpenInsert, openInsert } from '../catalog/api.ts';
+import { InsertLocks } from './insert-locks.ts';
+
+/** Statements whose waits never time out. */
+async function statements(all: Readonly<Record<string, Partial<OpenInsert>>>) {
+  const { catalog, clock, table } = await newIngest();
+  const locks = new InsertLocks({ catalog, clock, timers: { after: () => () => {} } });
+  for (const [id, own] of Object.entries(all)) {
+    const insert = { id, table: table().id, member: '', sealed: [], ...own };
+    await catalog.changeTiles(() => insertRecord({ kind: 'open', insert }, 0));
+  }
+  return {
+    lockedFor: (load: string) => locks.lockedLoads({ isInsert: true, load }, table().id),
+    wait: (load: string, holder: string) =>
+      locks.waitFor(new RowsLocked([holder]), { isInsert: load !== '', load }),
+    end: (id: string) => catalog.changeTiles(() => insertRecord({ kind: 'end', id }, 0)),
+    entry: (id: string) => openInsert(catalog.state.inserts, id),
+  };
+}
+
+test('the statement that closes a cycle is aborted at once, and the others go on', async () => {
+  const { wait, end, entry } = await statements({ a: {}, b: {}, c: {} });
+  const waits = [wait('a', 'b'), wait('b', 'c')];
+  await expect(wait('c', 'a')).rejects.toThrow('being rolled back');
+  expect(['a', 'b', 'c'].map((id) => entry(id)?.abortedFor)).toEqual([
+    undefined,
+    undefined,
+    'deadlock',
+  ]);
+  await end('c');
+  await waits[1];
+  await end('b');
+  await waits[0];
+});
+
+test('writes resume in the order in which they began to wait', async () => {
+  const { wait, end } = await statements({ holder: {} });
+  const resumed: number[] = [];
+  const waits = [1, 2, 3].map((nth) => wait('', 'holder').then(() => resumed.push(nth)));
+  await end('holder');
+  await Promise.all(waits);
+  expect(resumed).toEqual([1, 2, 3]);
+});
+
+test('an upsert does not overwrite a row that was committed after it had read the table', async () => {
+  const { lockedFor, wait, end, entry } = await statements({
+    insert: {},
+    blind: { isUpsert: true },
+    reading: { isUpsert: true, readAt: 2 as OpenInsert['readAt'] & number },
+  });
+  await end('insert');
+  expect(lockedFor('blind')).toEqual(['reading']);
+  expect(lockedFor('reading')).toEqual(['blind', 'insert']);
+  await expect(wait('reading', 'insert')).rejects.toThrow('being rolled back');
+  expect(entry('reading')?.abortedFor).toBe('outdated-read');
+});
