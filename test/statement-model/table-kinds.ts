@@ -40,7 +40,9 @@ export async function alterDatabase(context: Context): Promise<void> {
     const table = `${database}.${kind}`;
     await server.execute(`CREATE TABLE ${table} ${definition}`);
     const [created] = await server.list(`SHOW CREATE TABLE ${table}`);
-    expect(created!.includes(`retention = '${days}d'`)).toBe(definition.includes('day'));
+    // A time column that is only guessed does not make rows expire.
+    const hasDeclaredTime = /KEY \(day|time_column/.test(definition);
+    expect(created!.includes(`retention = '${days}d'`)).toBe(hasDeclaredTime);
     await changeRows(context, table, definition);
     await server.execute(`DROP TABLE ${table}`);
   }

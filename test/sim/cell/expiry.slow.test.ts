@@ -19,8 +19,9 @@ test(`every bin is corrected once (seed ${testSeed})`, async () => {
     );
     for (const [round, days] of [30, 20, 10].entries()) {
       const finalBefore = await one('SELECT final_before FROM system.metadata.materialized_views');
+      expect(finalBefore === undefined).toBe(round === 0);
       await run('UPDATE sim.raw SET v = v + 1 WHERE true');
-      await run(`UPDATE sim.days SET v = v + 1 WHERE time < '${finalBefore}'`);
+      if (round > 0) await run(`UPDATE sim.days SET v = v + 1 WHERE time < '${finalBefore}'`);
       await keep(days);
       await time.sleep(random.integer(1500));
       pauseOne(5000);
