@@ -6,6 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Life, retention, startLife } from '../support/life.ts';
+import { zipOf } from '../support/packed-files.ts';
 import { runCommand } from '../support/tessera.ts';
 
 let life: Life;
@@ -153,6 +154,32 @@ test('a table that does not exist, and rows that correct stored ones', async () 
   expect((await run(path, table, [])).stderr).toContain('use --replace');
   expect((await run(path, table, ['--replace'])).code).toBe(0);
   expect(await answer('SELECT v FROM $', table)).toBe('2');
+});
+
+test('one table of an archive', async () => {
+  const [table, archive] = [newTable(), join(saved({}), 'all.zip')];
+  writeFileSync(archive, zipOf({ 'a.csv': `time,v\n${T1},2\n`, 'b.csv': `time,w\n${T1},3\n` }));
+  const { stderr } = await run(archive, table, []);
+  const named = /Name one, as in (\S+\.csv)/.exec(stderr)![1]!;
+  const flags = ['--data', life.server.dataDir, '--table', table, '--create'];
+  const own = ['--progress', `${archive}.progress`, '--rejected', `${archive}.rejected`];
+  expect(await runCommand(['import', named, ...flags, ...own])).toMatchObject({ code: 0 });
+  expect(await answer('SELECT v FROM $', table)).toBe('2');
+});
+
+test('the member of a JSON object that has the rows', async () => {
+  const rows = [T1, T2].map((time) => ({ time, v: 2 }));
+  const whole = { page: 1, result: { 'all-rows': rows } };
+  const table = newTable();
+  const { stderr } = await run(saved({ 'a.json': JSON.stringify(whole) }), table, []);
+  // In a path of jq, a name that is no identifier needs quotes.
+  const path = /jq '((?:\.[A-Za-z_]\w*|\."[^"]*")+)'/.exec(stderr)![1]!;
+  const names = [...path.matchAll(/\.(?:"([^"]*)"|(\w+))/g)].map(
+    ([, quoted, plain]) => quoted ?? plain!,
+  );
+  const member = names.reduce((value, name) => Object(value)[name], whole as unknown);
+  expect((await run(saved({ 'a.json': JSON.stringify(member) }), table, [])).code).toBe(0);
+  expect(await answer('SELECT sum(v) FROM $', table)).toBe('4');
 });
 
 test('the statement that makes a table append-only', async () => {

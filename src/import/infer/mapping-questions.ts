@@ -139,9 +139,13 @@ export function listedRows(columns: readonly SourceColumn[]): Question | undefin
   const [list] = lists.toSorted((a, b) => b.profile.longest - a.profile.longest);
   if (list === undefined) return undefined;
   const { name, profile } = list;
+  const path = name
+    .split('.')
+    .map((part) => (/^[A-Za-z_]\w*$/.test(part) ? part : JSON.stringify(part)))
+    .join('.');
   const why =
     `The file is one JSON object, whose member ${name} seems to have the rows. ` +
-    `Write them into a file of their own, as with: jq '.${name}'`;
+    `Write them into a file of their own, as with: jq '.${path}'`;
   return { about: 'columns', column: name, place: profile.text, why, choices: [] };
 }
 
