@@ -132,7 +132,7 @@ export {
 } from './summarise-object.ts';
 export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
-export { invisibleRows } from './visible-rows.ts';
+export { invisibleRows, LOAD, REPLACED_BY } from './visible-rows.ts';
 export {
   OBJECT_ROW_GROUP_ROWS,
   objectOrder,

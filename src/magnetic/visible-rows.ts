@@ -9,8 +9,8 @@ import type { ObjectColumns } from './object-columns.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn } from './object-layout.ts';
 import { textLiterals } from './sql-text.ts';
 
-const LOAD: ColumnContent = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
-const REPLACED_BY: ColumnContent = { ...LOAD, columnId: REPLACED_COLUMN_ID };
+export const LOAD: ColumnContent = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
+export const REPLACED_BY: ColumnContent = { ...LOAD, columnId: REPLACED_COLUMN_ID };
 
 /** Returns conditions on stored columns, all of which a visible row satisfies. None is ever NULL. */
 export function visibilityConditions({

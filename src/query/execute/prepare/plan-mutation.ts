@@ -16,19 +16,15 @@
 
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { RowsLocked, type ServiceError, validation } from '../../../base/errors.ts';
-import {
-  LOAD_COLUMN_ID,
-  LOAD_COLUMN_NAME,
-  REPLACED_COLUMN_ID,
-  REPLACED_COLUMN_NAME,
-} from '../../../base/load-column.ts';
+import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/load-column.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import type { TableEntry, TypeChange } from '../../../catalog/api.ts';
 import {
-  type ColumnContent,
+  LOAD,
   objectColumn,
   objectsRelation,
+  REPLACED_BY,
   textLiterals,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
@@ -199,13 +195,6 @@ function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanCont
     return selectedRows(statement.change, lookup, context);
   };
 }
-
-const LOAD: ColumnContent = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
-const REPLACED_BY: ColumnContent = {
-  kind: 'measure',
-  columnId: REPLACED_COLUMN_ID,
-  type: 'varchar',
-};
 
 /**
  * Finds a later import whose undo would restore rows of this one. A row that an ordinary write has
