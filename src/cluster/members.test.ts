@@ -21,7 +21,7 @@ test('a new member learns the trusted times of those that have one', async () =>
   join('old').trustedMs = () => 1_700_000_000_000;
   join('starting');
   const members = join('new');
-  const patience = { timeout: 20_000 };
-  await expect.poll(() => members.present.length, patience).toBe(3);
-  await expect.poll(() => members.trustedTimes, patience).toEqual([1_700_000_000_000]);
+  const limit = { timeout: 20_000 };
+  await expect.poll(() => members.present.length, limit).toBe(3);
+  await expect.poll(() => members.trustedTimes, limit).toEqual([1_700_000_000_000]);
 });

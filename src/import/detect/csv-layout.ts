@@ -107,7 +107,9 @@ export function findCsvLayout(
   const rows = declared === undefined ? best.rows : best.rows.slice(1);
   const { rowLines, hasShortRows, isList } = hints;
   const format = {
-    ...{ separator, quote, ...escaping },
+    separator,
+    quote,
+    ...escaping,
     ...(rowLines && { rowLines, firstLine: rowLines[0] }),
     ...(hasShortRows && { hasShortRows }),
     ...(isList && { isList }),

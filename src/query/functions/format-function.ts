@@ -28,10 +28,31 @@ interface Specifier {
 
 /** The letters after `%t`, as patterns of format_datetime. */
 const TIME_PATTERNS: Readonly<Record<string, string>> = {
-  ...{ Y: 'yyyy', y: 'yy', m: 'MM', d: 'dd', e: 'd', j: 'DDD', F: 'yyyy-MM-dd', D: 'MM/dd/yy' },
-  ...{ B: 'MMMM', b: 'MMM', h: 'MMM', A: 'EEEE', a: 'EEE' },
-  ...{ H: 'HH', k: 'H', I: 'hh', l: 'h', M: 'mm', S: 'ss', L: 'SSS', N: 'SSSSSSSSS', p: 'a' },
-  ...{ R: 'HH:mm', T: 'HH:mm:ss', r: 'hh:mm:ss a' },
+  Y: 'yyyy',
+  y: 'yy',
+  m: 'MM',
+  d: 'dd',
+  e: 'd',
+  j: 'DDD',
+  F: 'yyyy-MM-dd',
+  D: 'MM/dd/yy',
+  B: 'MMMM',
+  b: 'MMM',
+  h: 'MMM',
+  A: 'EEEE',
+  a: 'EEE',
+  H: 'HH',
+  k: 'H',
+  I: 'hh',
+  l: 'h',
+  M: 'mm',
+  S: 'ss',
+  L: 'SSS',
+  N: 'SSSSSSSSS',
+  p: 'a',
+  R: 'HH:mm',
+  T: 'HH:mm:ss',
+  r: 'hh:mm:ss a',
 };
 const timePattern = withPatternCache(jodaPattern);
 
