@@ -20,12 +20,14 @@ import {
   locationOf,
   type RejectedRow,
   type SourceHints,
+  type StoredFiles,
   surveyMapping,
   withFileNames,
   writeBatches,
 } from '../../src/import/send/api.ts';
 import { drawTable } from '../query/table-chart.ts';
 import { chosenTable } from '../query/tabs.ts';
+import { queryTexts } from '../server/query.ts';
 import { call } from '../server/request.ts';
 import {
   columnsOf,
@@ -162,7 +164,12 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <Sending
           start={async (controls) => {
             await ensureTable(target, mapping, options.value);
-            const batches = rowsOf(survey, mapping, apart.value.dimension);
+            const batches = rowsOf(
+              survey,
+              { ...target, query: queryTexts },
+              mapping,
+              apart.value.dimension,
+            );
             return await importRows(target, controls, imported.track(batches));
           }}
           show={() => {
@@ -442,9 +449,14 @@ function RejectedRows({ rows, positionUnit, isOneFile }: RejectedRowsProps) {
 }
 
 /** Returns the batches of an import. `dimension` distinguishes the rows of different files. */
-function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: string) {
+function rowsOf(
+  { store, files }: DroppedFiles,
+  table: StoredFiles,
+  mapping?: Mapping,
+  dimension?: string,
+) {
   if (mapping === undefined || dimension === undefined) {
-    return importBatches(store, { files, mapping });
+    return importBatches(store, { files, mapping, table });
   }
   // Drop constant dimensions, which were only added because a record needs at least one.
   const own = Object.entries(mapping.dimensions).filter(
@@ -454,6 +466,7 @@ function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: s
   return importBatches(store, {
     files: withFileNames(files, dimension),
     mapping: { ...mapping, dimensions },
+    table,
   });
 }
 

@@ -118,6 +118,7 @@ export { missingTable } from './missing.ts';
 export { manifestOf, offloadRecord } from './offloading.ts';
 export type { ReadSet } from './read-set.ts';
 export {
+  ARRIVAL_FORMAT,
   type CatalogRecord,
   COMMIT_PROTOCOL_FORMAT,
   EXPIRY_FORMAT,

@@ -60,6 +60,8 @@ export const VIEWS_FORMAT = 9;
 export const EXPIRY_FORMAT = 10;
 /** The first format that reads a WAL in which a frozen generation has been logged again. */
 export const LOG_AGAIN_FORMAT = 11;
+/** The first format that knows the hidden columns of appended rows, and probes for such rows. */
+export const ARRIVAL_FORMAT = 11;
 
 interface RecordOf<Kind extends string> {
   /** Release 0.4.0 refuses version 2, which has what it must not ignore. */

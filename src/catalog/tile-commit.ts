@@ -10,7 +10,7 @@
  * them, whichever snapshot they started from and whichever release wrote it.
  */
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
-import { LOAD_COLUMNS } from '../base/load-column.ts';
+import { isHiddenColumn } from '../base/hidden-columns.ts';
 import { storedIn, type TileObject, tileVersion } from '../tiles/api.ts';
 import { type CatalogState, tableOf } from './catalog-state.ts';
 import { isSpanUnchanged } from './offloading.ts';
@@ -104,6 +104,6 @@ export function isWithinSchema(
 ): boolean {
   return (
     object.dimensions.every((id) => id < dimensions) &&
-    object.columns.every((id) => id < ATTRIBUTE_COLUMN_FIRST + attributes || LOAD_COLUMNS.has(id))
+    object.columns.every((id) => id < ATTRIBUTE_COLUMN_FIRST + attributes || isHiddenColumn(id))
   );
 }

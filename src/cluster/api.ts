@@ -13,6 +13,7 @@ export {
 export { COMMON_ROWS_VERSION, MEMBER_ROWS_PATH, serveCommonRequest } from './common-rows.ts';
 export { encodeOutcomes, ForwardedBatches, MEMBER_BATCH_PATH } from './forwarded-batch.ts';
 export { MEMBER_WRITE_PATH, outcomesToJson } from './forwarded-json.ts';
+export { readSettings } from './forwarded-settings.ts';
 export { MemberChoice } from './member-choice.ts';
 export { memberTag } from './member-tag.ts';
 export { isMemberToken, MEMBER_TOKEN_HEADER, memberToken } from './member-token.ts';

@@ -32,6 +32,7 @@ import type {
 } from '../ingest/api.ts';
 import { BATCH_FORMAT, decodeOutcomes, encodeBatch, MEMBER_BATCH_PATH } from './forwarded-batch.ts';
 import { batchToJson, MEMBER_WRITE_PATH, outcomesFromJson } from './forwarded-json.ts';
+import { settingsQuery } from './forwarded-settings.ts';
 import { memberTag, tagOf } from './member-tag.ts';
 import type { Member, Members } from './members.ts';
 import { postWhileAlive } from './post-while-alive.ts';
@@ -178,13 +179,7 @@ export class Peers implements OtherOwners {
     const records = wanted.slice(0, format.recordsMax);
     const body = format.encode(batch, records);
     const { settings } = batch;
-    const origin = settings.isLoad ? '&load=1' : settings.isInsert ? '&insert=1' : '';
-    const load = origin + (settings.load && `&id=${settings.load}`);
-    const reportFlag =
-      (settings.isReported ? '&told=1' : '') + (settings.expectsConflicts ? '&conflicts=1' : '');
-    const taken = settings.takenMs === undefined ? '' : `&taken=${settings.takenMs}`;
-    const again = `${settings.isSentAgain ? '&again=1' : ''}&invocation=${settings.invocation}`;
-    const target = `?table=${table}&shards=${shards.join(',')}${load}${reportFlag}${taken}${again}`;
+    const target = `?table=${table}&shards=${shards.join(',')}${settingsQuery(settings)}`;
     const attempt = newAttempt(settings.fencingTokens);
     const url = `${member.url}${format.path}${target}&tokens=${attempt.tokens}`;
     const signal = abortAfter(timers, FORWARDED_WRITE_MS_MAX);

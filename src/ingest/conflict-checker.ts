@@ -20,10 +20,10 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID } from '../base/hidden-columns.ts';
 import type { TableEntry } from '../catalog/api.ts';
-import type { RowOfBatch, RowOutcome, WouldMerge } from '../memory/api.ts';
-import type { Tile, TileIndex, TileObject } from '../tiles/api.ts';
+import type { MemoryStore, RowOfBatch, RowOutcome, WouldMerge } from '../memory/api.ts';
+import { generationsOf, type Tile, type TileIndex, type TileObject } from '../tiles/api.ts';
 import type { WriteSettings } from './batch/record-batch.ts';
 import type { RoutedSeries } from './fill-batch.ts';
 import { DELETED_MEANWHILE, versionRejection } from './reasons.ts';
@@ -210,4 +210,39 @@ export async function losesElsewhere(
       ? outcome.existingVersion >= merges[at]!.version
       : outcome !== undefined,
   );
+}
+
+/** Marks the batched rows that their tiles hold already, hot or sealed. */
+export async function noteRepeats(
+  rows: RecordStates,
+  target: {
+    readonly table: TableEntry;
+    readonly seriesOf: SeriesOf;
+    readonly memory: Pick<MemoryStore, 'outcomeIn'>;
+    readonly earlier: EarlierRows | undefined;
+  },
+): Promise<void> {
+  const { table, seriesOf, memory } = target;
+  const note = ({ batch, row }: CheckedRow, outcome: RowOutcome): void => {
+    if (outcome === 'repeat') rows.noteRepeat(batch.recordIndex[row]!);
+  };
+  // Hot rows are compared before anything is awaited, because a seal may move them.
+  const checks = rows.batches.used.map(({ tile, generation: active, batch }) => {
+    const checked = Array.from({ length: batch.rows }, (_, row): CheckedRow => {
+      return { batch, row, series: seriesOf(batch.recordIndex[row]!) };
+    });
+    for (const generation of generationsOf(tile))
+      for (const each of checked) note(each, memory.outcomeIn(generation, each));
+    const sources = { table, tile: tile.id, objects: tile.objects, generations: [], active };
+    return { checked, sources };
+  });
+  const earlier = target.earlier?.snapshot();
+  try {
+    for (const { checked, sources } of checks) {
+      const outcomes = (await earlier?.outcomesOf(checked, sources)) ?? [];
+      for (const [at, outcome] of outcomes.entries()) note(checked[at]!, outcome);
+    }
+  } finally {
+    earlier?.release();
+  }
 }

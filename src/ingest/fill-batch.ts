@@ -5,12 +5,12 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { ARRIVAL_COLUMN_ID, LOAD_COLUMN_ID, SOURCE_COLUMN_ID } from '../base/hidden-columns.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MemoryStore, SeriesDefinition, WriteBatch } from '../memory/api.ts';
 import type { Tile } from '../tiles/api.ts';
 import { unpackBytes } from './batch/packed-strings.ts';
-import type { RecordBatch } from './batch/record-batch.ts';
+import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import { NO_GENERATION, type Series } from './batch/series.ts';
 import type { RecordStates } from './record-states.ts';
 import type { TableWrites } from './table-writes.ts';
@@ -55,7 +55,9 @@ export function fillBatches(
       continue;
     }
     const generation = tile.active!;
-    if (series.generation !== generation) resolve(series, generation, target.memory);
+    // A probe stores nothing, so it must not add series either.
+    if (series.generation !== generation && !records.settings.isProbe)
+      resolve(series, generation, target.memory);
     addRow(records, row, states.batches.of(tile, generation), target);
   }
   return undefined;
@@ -84,11 +86,25 @@ function addRow(
     const at = 2 * (first + shape.texts[text]!);
     i32[at] = batch.texts.addListed(records.texts, i32[at]!);
   }
-  const { load } = records.settings;
+  const { load, arrivalOffset, source } = records.settings;
+  if (arrivalOffset !== undefined || source !== '') addAppendCells(batch, added, records.settings);
   if (load === '') return;
   // All rows of the batch share one string.
   batch.loadText ??= batch.texts.add(load);
   batch.addHalves(LOAD_COLUMN_ID, batch.loadText, 0);
+}
+
+function addAppendCells(batch: WriteBatch, row: number, settings: WriteSettings): void {
+  const { arrivalOffset, source } = settings;
+  const id = ~batch.version.i64[row]!;
+  if (id < 0n) return;
+  if (arrivalOffset !== undefined) {
+    const arrival = arrivalOffset + id;
+    batch.addHalves(ARRIVAL_COLUMN_ID, Number(BigInt.asIntN(32, arrival)), Number(arrival >> 32n));
+  }
+  if (source === '') return;
+  batch.sourceText ??= batch.texts.add(source);
+  batch.addHalves(SOURCE_COLUMN_ID, batch.sourceText, 0);
 }
 
 export type TableTarget = Pick<BatchTarget, 'table' | 'writes'>;

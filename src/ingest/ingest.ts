@@ -30,6 +30,7 @@ import {
 } from '../base/limits/write.ts';
 import { Shares } from '../base/shares.ts';
 import {
+  ARRIVAL_FORMAT,
   type Catalog,
   EXPIRY_FORMAT,
   MUTATIONS_FORMAT,
@@ -60,7 +61,7 @@ import {
 } from './record-outcomes.ts';
 import { RecordStates } from './record-states.ts';
 import { RejectionLog } from './rejection-log.ts';
-import { ConflictingWrite, firstIdOf, isPlainWrite } from './row-conflicts.ts';
+import { AppendCounters, ConflictingWrite, isPlainWrite } from './row-conflicts.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
@@ -126,8 +127,7 @@ export class Ingest {
   readonly #inlineManifest: RowStoreOptions['inlineManifest'];
   readonly #disk: LogDisk | undefined;
   readonly #hasOlderMembers: (format: number) => boolean;
-  readonly #newOrigin: () => string;
-  #nextRowId: bigint | undefined;
+  readonly #appends: AppendCounters;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
   readonly #attempts: WriteAttempts;
@@ -149,7 +149,7 @@ export class Ingest {
     this.#inlineManifest = options.inlineManifest;
     this.#disk = options.disk;
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
-    this.#newOrigin = options.newOrigin ?? (() => '');
+    this.#appends = new AppendCounters(options.newOrigin ?? (() => ''));
     this.#others = options.others;
     this.#locks = new InsertLocks(options);
     this.#attempts = new WriteAttempts(options.clock, options.others === undefined);
@@ -187,11 +187,10 @@ export class Ingest {
   #store(batch: RecordBatch, accountId: string): Promise<readonly RecordOutcome[]> {
     const table = this.#tableOf(batch, accountId);
     if (isPlainWrite(batch, table.schema)) return this.#route(batch, table, accountId);
-    const { origin, invocation } = batch.settings;
-    this.#nextRowId ??= firstIdOf(this.#newOrigin());
-    const firstId = origin || invocation ? firstIdOf(origin || `${invocation}`) : this.#nextRowId;
-    this.#nextRowId += BigInt(Math.max(0, ...batch.position.slice(0, batch.records)) + 1);
-    return new ConflictingWrite(batch, table.schema).run(firstId, (attempt) =>
+    const { firstId, arrivalOffset } = this.#appends.take(batch);
+    const isKnown = !this.#hasOlderMembers(ARRIVAL_FORMAT);
+    const numbering = { firstId, arrivalOffset: isKnown ? arrivalOffset : undefined };
+    return new ConflictingWrite(batch, table.schema, numbering).run((attempt) =>
       this.#route(attempt, this.#refetchTable(table), accountId),
     );
   }
@@ -403,19 +402,21 @@ export class Ingest {
     rows: RecordStates,
     losers: readonly RejectedRow[],
     lateDropped: number,
-    { isReported, expectsConflicts }: WriteSettings,
+    { isReported, expectsConflicts, isProbe }: WriteSettings,
   ): readonly RecordOutcome[] {
     for (const rejected of losers) {
       const row = rejected.recordIndex;
       if (rows.isLate[row] === 0) rows.rejection[row] = versionRejection(rejected);
     }
+    const metrics = isProbe ? undefined : this.#metrics;
     const outcomes: RecordOutcome[] = [];
     let memoryStore = 0;
     let magneticStore = 0;
     for (let row = 0; row < rows.count; row++) {
       const rejection = rows.rejection[row];
       const shard = rows.remoteShard[row];
-      if (rejection !== undefined) outcomes.push(this.#rejected(rejection, expectsConflicts));
+      if (rejection !== undefined)
+        outcomes.push(rejectedOutcome(rejection, expectsConflicts, metrics));
       else if (shard !== undefined) outcomes.push({ kind: 'elsewhere', shard });
       else if (rows.isLate[row] === 1) {
         outcomes.push(isReported && rows.isRepeat[row] === 1 ? REPEATED : IN_MAGNETIC);
@@ -425,19 +426,22 @@ export class Ingest {
         memoryStore++;
       }
     }
-    const records = this.#metrics?.records;
+    const records = metrics?.records;
     records?.inc({ outcome: 'memory' }, memoryStore);
     records?.inc({ outcome: 'magnetic' }, magneticStore - lateDropped);
     records?.inc({ outcome: 'late_dropped' }, lateDropped);
     return outcomes;
   }
+}
 
-  #rejected(rejection: Rejection, expectsConflicts: boolean): RecordOutcome {
-    const { kind, reason, existingVersion } = rejection;
-    if (!expectsConflicts || existingVersion === undefined)
-      this.#metrics?.records.inc({ outcome: `rejected_${kind.replace('-', '_')}` });
-    return { kind: 'rejected', reason, ...(existingVersion !== undefined && { existingVersion }) };
-  }
+function rejectedOutcome(
+  { kind, reason, existingVersion }: Rejection,
+  expectsConflicts: boolean,
+  metrics: IngestMetrics | undefined,
+): RecordOutcome {
+  if (!expectsConflicts || existingVersion === undefined)
+    metrics?.records.inc({ outcome: `rejected_${kind.replace('-', '_')}` });
+  return { kind: 'rejected', reason, ...(existingVersion !== undefined && { existingVersion }) };
 }
 
 /** The kinds of rejection that a change of the table's definition can lift. */

@@ -25,8 +25,8 @@ export class RecordChecker {
   async write(batch: RecordBatch): Promise<IngestOutcome> {
     const { schema } = this.#table;
     if (isPlainWrite(batch, schema)) return ingestOutcome(await this.#check(batch));
-    const write = new ConflictingWrite(batch, schema);
-    return ingestOutcome(await write.run(0n, (attempt) => this.#check(attempt)));
+    const write = new ConflictingWrite(batch, schema, { firstId: 0n, arrivalOffset: undefined });
+    return ingestOutcome(await write.run((attempt) => this.#check(attempt)));
   }
 
   async #check(batch: RecordBatch): Promise<readonly RecordOutcome[]> {

@@ -13,9 +13,13 @@
  *   slot      none   1.0   2.(id % 4)    3.(id % 16)
  *
  * Any n rows with one key thus take about log₄ n attempts, and slots in proportion to n. A row that
- * is sent again has the same id and tries the same slots, so it finds itself.
+ * is sent again has the same id and tries the same slots, so it finds itself. A deletion may have
+ * freed a slot before its own, so it is first looked for in all of them.
+ *
+ * Slots say nothing about order. That is kept in the hidden column `ts:arrival`.
  */
 
+import { larger } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
 import { LOOKUP_TIME, type TableSchema } from '../catalog/api.ts';
@@ -36,7 +40,7 @@ export function isPlainWrite(batch: RecordBatch, { traits }: TableSchema): boole
 }
 
 /** Returns the number to which the positions of an origin's records are added for their ids. */
-export function firstIdOf(origin: string): bigint {
+function firstIdOf(origin: string): bigint {
   return (BigInt(hash32(origin) >>> 3) << 32n) | BigInt(hash32(origin, 1) >>> 0);
 }
 
@@ -49,26 +53,82 @@ interface PendingRow {
 
 const PACKED_SLOT = packStrings([SLOT_DIMENSION]);
 const ID_BITS = 62;
+/** A row gets beyond this level only among a billion others with its key. */
+const PROBED_LEVELS = 16;
+
+/** Hands out the ids and arrival times of the rows that one process appends. */
+export class AppendCounters {
+  readonly #newOrigin: () => string;
+  #nextId: bigint | undefined;
+  #nextArrival = 0n;
+
+  constructor(newOrigin: () => string) {
+    this.#newOrigin = newOrigin;
+  }
+
+  /** The batch is later than all before it, whatever the clock says. */
+  take({ settings, position, records }: RecordBatch): Numbering {
+    const { origin, invocation, places, takenMs = 0 } = settings;
+    const all = position.slice(0, records).map((each) => places?.[each] ?? each);
+    const last = Math.max(0, ...all);
+    const first = Math.min(last, ...all);
+    this.#nextId ??= firstIdOf(this.#newOrigin());
+    const firstId = origin || invocation ? firstIdOf(origin || `${invocation}`) : this.#nextId;
+    this.#nextId += BigInt(last + 1);
+    const arrival = larger(this.#nextArrival, BigInt(Math.floor(takenMs)) * 1_000_000n);
+    this.#nextArrival = arrival + BigInt(last - first + 1);
+    return { firstId, arrivalOffset: arrival - firstId - BigInt(first) };
+  }
+}
+
+interface Numbering {
+  /** The id of the record at position 0. */
+  readonly firstId: bigint;
+  /** Undefined while members run that know neither hidden columns of appended rows nor probes. */
+  readonly arrivalOffset: bigint | undefined;
+}
 
 export class ConflictingWrite {
   readonly #batch: RecordBatch;
   readonly #schema: TableSchema;
+  readonly #numbering: Numbering;
+  readonly #hasSlots: boolean;
   readonly #outcomes: RecordOutcome[] = [];
 
-  constructor(batch: RecordBatch, schema: TableSchema) {
+  constructor(batch: RecordBatch, schema: TableSchema, numbering: Numbering) {
     this.#batch = batch;
     this.#schema = schema;
+    this.#numbering = numbering;
+    this.#hasSlots = schema.dimensionId(SLOT_DIMENSION) !== undefined;
   }
 
   /** Resolves with the outcome of each record. One that is skipped counts as repeated. */
-  async run(firstId: bigint, store: Store): Promise<readonly RecordOutcome[]> {
-    let pending = this.#admitted(firstId);
+  async run(store: Store): Promise<readonly RecordOutcome[]> {
+    let pending = this.#admitted(this.#numbering.firstId);
+    const { isSentAgain, isKnownOrigin } = this.#batch.settings;
+    const canProbe = this.#hasSlots && this.#numbering.arrivalOffset !== undefined;
+    if (canProbe && (isSentAgain || isKnownOrigin)) pending = await this.#unstored(pending, store);
     for (let attempt = 0; pending.length > 0; attempt++) {
       const copy = this.#copy(pending, attempt);
       const outcomes = await store(copy).finally(() => copy.release());
       pending = pending.filter((each, at) => !this.#settle(each, outcomes[at]!));
     }
     return this.#outcomes;
+  }
+
+  /** Settles the appended rows that are in one of their slots, and returns all others. */
+  async #unstored(rows: readonly PendingRow[], store: Store): Promise<readonly PendingRow[]> {
+    let sought = rows.filter(({ id }) => id !== undefined);
+    for (let level = 0; level < PROBED_LEVELS && sought.length > 0; level++) {
+      const copy = this.#copy(sought, level);
+      copy.settings.isProbe = true;
+      const outcomes = await store(copy).finally(() => copy.release());
+      sought = sought.filter((each, at) => {
+        const outcome = outcomes[at]!;
+        return outcome.kind !== 'repeated' || !this.#settle(each, outcome);
+      });
+    }
+    return rows.filter(({ row }) => this.#outcomes[row] === undefined);
   }
 
   #admitted(firstId: bigint): readonly PendingRow[] {
@@ -101,6 +161,10 @@ export class ConflictingWrite {
     const copy = RecordBatch.take(batch.database, batch.table);
     const settings = Object.assign(copy.settings, batch.settings);
     settings.expectsConflicts = settings.onConflict !== undefined;
+    const { arrivalOffset } = this.#numbering;
+    if (arrivalOffset === undefined) settings.source = '';
+    // A table pays for the order of arrival only once two rows have shared a key.
+    else if (!isLookup && (this.#hasSlots || attempt > 0)) settings.arrivalOffset = arrivalOffset;
     for (const { row, series, id } of pending) {
       // All rows of a lookup table without a key conflict, so they skip the shared slots.
       const level = isLookup && series.bytes === 0 ? attempt + ID_BITS : attempt;

@@ -41,7 +41,12 @@ import {
 } from '../memory/api.ts';
 import { type Manifest, ManifestsNeeded, shardOf, type Tile } from '../tiles/api.ts';
 import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
-import { ConflictChecker, type EarlierRows, losesElsewhere } from './conflict-checker.ts';
+import {
+  ConflictChecker,
+  type EarlierRows,
+  losesElsewhere,
+  noteRepeats,
+} from './conflict-checker.ts';
 import { fillBatches, RoutedSeries } from './fill-batch.ts';
 import type { InsertLocks } from './insert-locks.ts';
 import type { RecordStates } from './record-states.ts';
@@ -128,6 +133,10 @@ export async function storeRows(
       continue;
     }
     const { used } = rows.batches;
+    if (settings.isProbe) {
+      await noteRepeats(rows, { table, seriesOf, memory, earlier });
+      return [];
+    }
     if (!isPartlyStored) for (const { tile } of used) store.checkTile?.(tile);
     for (const { batch } of used) {
       batch.lockedLoads = lockedLoads;

@@ -5,7 +5,7 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { HIDDEN_COLUMNS, isHiddenColumn } from '../base/hidden-columns.ts';
 import type { StoredType } from '../base/types.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
@@ -117,7 +117,7 @@ function findColumns(shape: MeasureShape, schema: TableSchema): Int32Array | und
 }
 
 function typeOfColumn(schema: TableSchema, columnId: number): StoredType {
-  if (columnId === LOAD_COLUMN_ID) return 'varchar';
+  if (isHiddenColumn(columnId)) return assertDefined(HIDDEN_COLUMNS.get(columnId), 'column').type;
   if (columnId < ATTRIBUTE_COLUMN_FIRST)
     return assertDefined(SCALAR_TYPES[columnId], 'scalar column');
   return assertDefined(schema.attributes[columnId - ATTRIBUTE_COLUMN_FIRST], 'attribute').type;

@@ -18,7 +18,7 @@
  * read disjoint sources separately.
  */
 import { assert } from '../base/assert.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID } from '../base/hidden-columns.ts';
 import { objectColumn } from './object-layout.ts';
 
 const LOAD_COLUMN = objectColumn({

@@ -24,7 +24,7 @@
  * Pure.
  */
 import { assert } from '../base/assert.ts';
-import { LOAD_COLUMNS } from '../base/load-column.ts';
+import { HIDDEN_COLUMNS } from '../base/hidden-columns.ts';
 import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 
@@ -132,9 +132,8 @@ export function objectColumn(holds: ColumnContent): ObjectColumn {
 }
 
 function measureTypeOf(schema: TableSchema, columnId: number): StoredType {
-  if (LOAD_COLUMNS.has(columnId)) return 'varchar';
-  const scalar = SCALAR_TYPES[columnId];
-  if (scalar !== undefined) return scalar;
+  const builtIn = SCALAR_TYPES[columnId] ?? HIDDEN_COLUMNS.get(columnId)?.type;
+  if (builtIn !== undefined) return builtIn;
   const attribute = schema.attributes[columnId - ATTRIBUTE_COLUMN_FIRST];
   assert(attribute !== undefined, `the schema has the measure column ${columnId}`);
   return attribute.type;
@@ -162,7 +161,7 @@ function namesInFile(schema: TableSchema): Names {
   };
   return {
     dimension: (id) => nameAt(dimensions, id),
-    measure: (columnId) => LOAD_COLUMNS.get(columnId) ?? nameAt(measures, columnId),
+    measure: (columnId) => HIDDEN_COLUMNS.get(columnId)?.name ?? nameAt(measures, columnId),
   };
 }
 

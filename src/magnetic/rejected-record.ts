@@ -4,7 +4,7 @@
  */
 
 import { assert, assertNever } from '../base/assert.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { isHiddenColumn } from '../base/hidden-columns.ts';
 import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, type TableSchema } from '../catalog/api.ts';
 import type { VectorValue } from '../engine/api.ts';
@@ -56,7 +56,7 @@ function recordOf(
         dimensions.push({ name: schema.dimensions[holds.dimensionId] ?? '', value: `${value}` });
         break;
       case 'measure':
-        if (holds.columnId === LOAD_COLUMN_ID) break;
+        if (isHiddenColumn(holds.columnId)) break;
         values.push({ columnId: holds.columnId, type: holds.type, value: measureText(value) });
         break;
       case 'measure-name':

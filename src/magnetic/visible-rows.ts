@@ -1,8 +1,8 @@
 /**
  * Applies the `visibility` of an object, for readers that use SQL and for those that decode columns
- * themselves. Both read the hidden columns that name the load of a row (base/load-column.ts).
+ * themselves. Both read the hidden columns that name the load of a row (base/hidden-columns.ts).
  */
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { viewOf } from '../engine/api.ts';
 import type { Visibility } from '../tiles/api.ts';
 import type { ObjectColumns } from './object-columns.ts';

@@ -21,7 +21,7 @@
  */
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';

@@ -11,8 +11,8 @@
  */
 import { larger, smaller } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
 import {
   type CatalogState,

@@ -7,8 +7,8 @@
  */
 import { sumOf } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { OBJECT_BYTES_MAX } from '../base/limits/store.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';

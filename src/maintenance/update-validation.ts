@@ -5,7 +5,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
-import { LOAD_COLUMNS } from '../base/load-column.ts';
+import { isHiddenColumn } from '../base/hidden-columns.ts';
 import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 import { type RowGroup, storedRowsError, typeCode, valueBytes } from '../ingest/api.ts';
@@ -34,9 +34,7 @@ export async function validateUpdate(
   { schema, file, columns: stored, path }: UpdatedObject,
   execute: RowsChange['execute'],
 ): Promise<void> {
-  const ids = [...stored, ...changed].filter(
-    (id) => !LOAD_COLUMNS.has(id) && !schema.isDropped(id),
-  );
+  const ids = [...stored, ...changed].filter((id) => !isHiddenColumn(id) && !schema.isDropped(id));
   const layout = objectLayout(schema, { dimensions: [], columns: ids });
   const columns = layout.flatMap(({ holds, name }) =>
     holds.kind === 'measure' ? { id: holds.columnId, name, type: holds.type } : [],

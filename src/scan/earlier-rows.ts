@@ -12,7 +12,7 @@
 import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID } from '../base/hidden-columns.ts';
 import type { CatalogState, TableEntry } from '../catalog/api.ts';
 import type { MagneticStore, ObjectHold } from '../magnetic/api.ts';
 import {

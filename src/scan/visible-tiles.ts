@@ -6,7 +6,7 @@
  *
  * All other objects stay as they are, and keep their caches and summaries. Pure.
  */
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { msRangeOf } from '../base/ms-ranges.ts';
 import { mayHaveSealed, type OpenInsert } from '../catalog/api.ts';
 import type { Tile, TileObject, Visibility } from '../tiles/api.ts';

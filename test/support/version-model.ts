@@ -1,5 +1,5 @@
 /** The version rule, applied to one row after the other in the order in which they arrived. */
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../src/base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../src/base/hidden-columns.ts';
 import type { PlainRow } from './objects.ts';
 
 export const LOAD = `c${LOAD_COLUMN_ID}`;

@@ -20,6 +20,7 @@ import {
   MEMBER_WRITE_PATH,
   outcomesToJson,
   type ReadFragments,
+  readSettings,
   serveCommonRequest,
   serveFragments,
 } from '../../cluster/api.ts';
@@ -72,17 +73,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
 async function write({ ingest }: MemberHandlers, batch: RecordBatch, query: URLSearchParams) {
   const table = Number(query.get('table')) as TableId;
   const shards = new Set(query.get('shards')?.split(',').map(Number) as ShardId[]);
-  const { settings } = batch;
-  settings.isLoad = query.has('load');
-  settings.isInsert = query.has('insert');
-  settings.isReported = query.has('told') || settings.isLoad;
-  settings.expectsConflicts = query.has('conflicts');
-  settings.isSentAgain = query.has('again');
-  settings.invocation = Number(query.get('invocation')) || 0;
-  settings.fencingTokens = query.get('tokens') ?? '';
-  settings.load = query.get('id') ?? '';
-  // Older versions do not send it.
-  if (query.has('taken')) settings.takenMs = Number(query.get('taken'));
+  readSettings(query, batch.settings);
   return await opened(ingest)
     .writeShards(batch, { table, shards })
     .finally(() => batch.release());

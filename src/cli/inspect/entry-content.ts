@@ -3,7 +3,7 @@
  * are resolved to names if the catalog still has them.
  */
 import type { LogIndex, TableId } from '../../base/brand.ts';
-import { LOAD_COLUMN_ID, LOAD_COLUMN_NAME } from '../../base/load-column.ts';
+import { HIDDEN_COLUMNS } from '../../base/hidden-columns.ts';
 import type { CatalogState } from '../../catalog/api.ts';
 import { type EntrySummary, MalformedEntry, summarizeEntry } from '../../memory/api.ts';
 import { MetadataDamaged, parseRecord } from '../../substrate/metadata/api.ts';
@@ -104,11 +104,11 @@ export class NameBook {
   }
 
   #columnsOf(table: TableId): ReadonlyMap<number, string> {
-    const load = [[LOAD_COLUMN_ID, LOAD_COLUMN_NAME] as const];
+    const hidden = [...HIDDEN_COLUMNS].map(([id, { name }]) => [id, name] as const);
     const columns = this.#catalog?.tables.get(table)?.schema.columns ?? [];
     const labels = columns.flatMap((column) =>
       'columnId' in column ? [[column.columnId, column.name] as const] : [],
     );
-    return new Map([...load, ...labels]);
+    return new Map([...hidden, ...labels]);
   }
 }

@@ -118,11 +118,13 @@ export async function storeFiles(
     },
     mapping: explicitMapping(flags, manifest),
   });
+  const run = (sql: string) => rowsOf(queryClient(findServer(flags, 'QUERY')), sql);
   const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
   const state = kept ?? (await begin());
   const options = {
     client,
     target,
+    query: server.url === 'aws' ? undefined : run,
     connections,
     progressFile,
     rejectedFile,
@@ -141,7 +143,6 @@ export async function storeFiles(
     if (shape && mapping)
       await retypeLeftovers(queryClient(findServer(flags, 'QUERY')), target, shape, mapping);
     const settings = manifest?.table;
-    const run = (sql: string) => rowsOf(queryClient(findServer(flags, 'QUERY')), sql);
     const made = { settings, mapping, options: flags, run };
     if (shape) await adjustTable(target, shape, made);
     const created = existing ?? (await create(client, target, made));

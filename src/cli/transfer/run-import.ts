@@ -10,6 +10,7 @@ import {
   type DoneRows,
   importBatches,
   type RejectedRow,
+  type StoredFiles,
   writeBatches,
 } from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
@@ -38,6 +39,8 @@ const TYPE_CONFLICT = /^(Measure|Multi-measure attribute) name (.+) already exis
 export interface RunOptions {
   readonly client: TimestreamWriteClient;
   readonly target: TableName;
+  /** Absent for Amazon Timestream. */
+  readonly query: StoredFiles['query'] | undefined;
   readonly connections: number;
   readonly progressFile: string;
   readonly rejectedFile: string;
@@ -62,7 +65,9 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   const onBytes = (bytes: number) => progress.add({ bytes });
   const parsers = new ParseThreads();
   try {
-    await writeBatches(importBatches(localFiles, { files, mapping, from, onBytes, parsers }), {
+    const table = options.query && { ...target, query: options.query };
+    const source = { files, mapping, table, from, onBytes, parsers };
+    await writeBatches(importBatches(localFiles, source), {
       connections,
       signal,
       onDone: (rows) => done.add(rows),

@@ -2,6 +2,7 @@
 export type { BuiltRecord } from './built-record.ts';
 export {
   type ColumnBatch,
+  type FileOrigin,
   positionsText,
   readPositions,
   UNNAMED,

@@ -53,7 +53,15 @@ export interface ColumnBatch {
   /** For each row, the number by which its producer identifies it. It is not transmitted. */
   readonly ids: Int32Array<ArrayBuffer>;
   /** The file of the rows and their positions in it, by which an append-only table knows them. */
-  readonly origin?: { readonly Origin: string; readonly Positions: string };
+  readonly origin?: FileOrigin & { readonly Positions: string };
+}
+
+export interface FileOrigin {
+  readonly Origin: string;
+  /** The fingerprint of the file, which is stored with its appended rows. */
+  readonly Source?: string | undefined;
+  /** False if the table has no rows of the origin from earlier imports. */
+  readonly IsKnown?: boolean | undefined;
 }
 
 /** Writes ascending positions as ranges, such as `2-40,42-42`. */

@@ -17,6 +17,7 @@ export type { Batch, ImportPosition, RejectedRow } from './batch.ts';
 export { importBatches } from './batches.ts';
 export { type BlockParsers, localParsers } from './block-batches.ts';
 export { type Block, type BlockFormat, BlockParser, type ParsedBlock } from './block-parser.ts';
+export type { StoredFiles } from './file-origins.ts';
 export { findClash } from './find-clash.ts';
 export { type BatchOutcome, RowSender, type Sent } from './row-sender.ts';
 export { type DoneRows, writeBatches } from './write-batches.ts';

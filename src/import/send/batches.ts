@@ -2,7 +2,12 @@
  * Reads an import's files from a given position, as batches that are sent and acknowledged as a
  * unit.
  */
-import { type ColumnBatch, ColumnWriter, positionsText } from '../../codecs/columns/api.ts';
+import {
+  type ColumnBatch,
+  ColumnWriter,
+  type FileOrigin,
+  positionsText,
+} from '../../codecs/columns/api.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import type { Mapping } from '../infer/mapping.ts';
 import type { FileStore } from '../read/file-store.ts';
@@ -14,12 +19,15 @@ import {
   type FileReading,
   localParsers,
 } from './block-batches.ts';
+import { originsOf, type StoredFiles } from './file-origins.ts';
 import { mappedRows, pointsOf, RowSource } from './found-rows.ts';
 
 export interface BatchSource {
   readonly files: readonly SourceFile[];
   /** Absent if all files are line protocol. */
   readonly mapping: Mapping | undefined;
+  /** Absent if the rows are not sent, or if the service knows no appended rows. */
+  readonly table?: StoredFiles | undefined;
   readonly from?: ImportPosition;
   readonly onBytes?: (bytes: number) => void;
   /** By default, blocks of CSV are parsed in the calling thread. */
@@ -32,32 +40,30 @@ const BEGIN: ImportPosition = { file: 0, rows: 0 };
 
 export async function* importBatches(
   store: FileStore,
-  { files, mapping, from = BEGIN, onBytes, parsers = localParsers() }: BatchSource,
+  { files, mapping, table, from = BEGIN, onBytes, parsers = localParsers() }: BatchSource,
 ): AsyncGenerator<Batch> {
-  const origins = originsOf(files);
+  const readingOf = (index: number): FileReading => {
+    return { store, file: files[index]!, index, mapping, done: 0, onBytes: undefined, parsers };
+  };
+  const origins = await originsOf({ files, mapping }, table, (at) => firstBatch(readingOf(at)));
   for (let index = from.file; index < files.length; index++) {
-    const file = files[index]!;
-    const done = index === from.file ? from.rows : 0;
-    const reading = { store, file, index, mapping, done, onBytes, parsers };
-    const batches = file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
+    const reading = { ...readingOf(index), done: index === from.file ? from.rows : 0, onBytes };
+    const batches = reading.file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
     for await (const batch of batches) yield withOrigin(batch, origins[index]!);
   }
 }
 
-/** A file is known by its name, so that it is the same in any directory and after it has grown. */
-function originsOf(files: readonly SourceFile[]): readonly string[] {
-  const counts = new Map<string, number>();
-  return files.map((file) => {
-    const name = locationOf(file).split(/[/\\]/).at(-1)!.replace(/\.gz$/, '');
-    counts.set(name, (counts.get(name) ?? 0) + 1);
-    return `${name} ${counts.get(name)}`;
-  });
+async function firstBatch(reading: FileReading): Promise<Batch> {
+  const batches = reading.file.kind === 'lines' ? pointBatches(reading) : rowBatches(reading);
+  const { value } = await batches.next();
+  await batches.return(undefined);
+  return value;
 }
 
-function withOrigin(batch: Batch, Origin: string): Batch {
+function withOrigin(batch: Batch, origin: FileOrigin): Batch {
   const columns = batch.columns.map((each) => {
     const Positions = positionsText([...each.ids].map(batch.positionOf));
-    return { ...each, origin: { Origin, Positions } };
+    return { ...each, origin: { ...origin, Positions } };
   });
   return { ...batch, columns };
 }

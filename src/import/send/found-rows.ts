@@ -21,6 +21,11 @@ export class RowSource {
     this.#row = row;
   }
 
+  /** The whole row, which `text` may shorten. */
+  get content(): string {
+    return typeof this.#row === 'string' ? this.#row : this.#row.map(cellOf).join('\0');
+  }
+
   get text(): string {
     return reportedRow(typeof this.#row === 'string' ? this.#row : this.#row.map(cellOf));
   }

@@ -46,13 +46,21 @@ export async function writeBatches(
     }
   };
   let hasFailed = false;
+  let previous: Promise<unknown> = Promise.resolve();
+  const send = ({ columns }: Batch) => {
+    if (columns[0]?.origin?.Source === undefined) return sender.send(columns);
+    // Appended rows keep their order of arrival, so no batch may overtake another.
+    const sending = previous.then(() => sender.send(columns));
+    previous = sending;
+    return sending;
+  };
   const connection = async () => {
     while (!signal.aborted && !hasFailed) {
       const { value: batch, done } = await batches.next();
       if (done) return;
       const entry: Pending = { batch, rejected: undefined, repeated: 0 };
       pending.push(entry);
-      const sent = await sender.send(batch.columns);
+      const sent = await send(batch);
       entry.repeated = sent.repeated;
       const refused = sent.refused.map(({ id, reason }) => ({
         source: batch.sourceOf(id),

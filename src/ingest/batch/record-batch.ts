@@ -34,6 +34,14 @@ export class WriteSettings {
   origin = '';
   /** Translates the positions of records to those in the origin, if they differ. */
   places: readonly number[] | undefined = undefined;
+  /** Whether rows of the origin may have been stored long ago, as those of an imported file. */
+  isKnownOrigin = false;
+  /** The `ts:source` of the records that are appended; empty if they have none. */
+  source = '';
+  /** The `ts:arrival` of an appended record is its id plus this. */
+  arrivalOffset: bigint | undefined = undefined;
+  /** Nothing is stored. The outcomes only say which records repeat stored rows. */
+  isProbe = false;
   /** The number of dimensions up to which records may extend their table. */
   dimensionsMax = DIMENSIONS_PER_TABLE_MAX;
   /** The records come from a batch load. Late ones are accepted even if magnetic writes are off. */

@@ -51,6 +51,8 @@ export class ColumnLoads {
     const { writer } = request;
     if (origin !== undefined) {
       writer.settings.origin = origin.Origin;
+      writer.settings.source = origin.Source ?? '';
+      writer.settings.isKnownOrigin = origin.IsKnown ?? true;
       writer.settings.places = readPositions(origin.Positions, reader.rows);
       if (!writer.settings.places) throw validation('Positions must have one number for each row.');
     }

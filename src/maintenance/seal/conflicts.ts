@@ -1,6 +1,7 @@
 /** Examines the values of rows whose keys existed already, for rejection reports and for undo. */
+
+import { isHiddenColumn, LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { SEAL_REJECTED_BYTES_MAX, SEAL_REJECTED_ROWS_MAX } from '../../base/limits/write.ts';
-import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { SCAN_ROWS_MAX, type VectorValue } from '../../engine/api.ts';
 import type { ColumnContent, ObjectLayout } from '../../magnetic/api.ts';
 import type { RowPairs } from './merge-rows.ts';
@@ -60,7 +61,7 @@ export class RejectedRows {
       (earlier, later) => competingVersion(earlier) !== later,
     );
     for (const column of this.#columns) {
-      if (column.kind !== 'measure' || column.columnId === LOAD_COLUMN_ID) continue;
+      if (column.kind !== 'measure' || isHiddenColumn(column.columnId)) continue;
       await flagPairs(this.#context, ignored, { column, flags }, isDistinct);
     }
     const rejected = filtered(ignored, flags);

@@ -16,8 +16,8 @@
  */
 import { lowerBound, sumOf } from '../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
+import { REPLACED_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { SEAL_PIECE_BYTES } from '../../base/limits/write.ts';
-import { REPLACED_COLUMN_ID } from '../../base/load-column.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { Engine } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';

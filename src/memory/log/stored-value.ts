@@ -1,12 +1,12 @@
 /**
  * Compares the values of two rows. They are equal if both have the same measures with equal values.
  *
- * The load that stored a row is ignored.
+ * Hidden columns are ignored.
  *
  * Doubles are compared bitwise: ingest rejects NaN, and 0 and −0 differ. Sealed rows have lost the
  * sign of their zeros, so there the two are equal.
  */
-import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
+import { isHiddenColumn, LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { isNull } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
 import { byteOf, slabOf } from '../chunks/slabs.ts';
@@ -42,12 +42,13 @@ export function isStoredValue(
   let filled = 0;
   for (let slot = 0; slot < layout.width; slot++) {
     const id = layout.idAt(slot);
-    if (id === LOAD_COLUMN_ID || batch.schema?.isDropped(id)) continue;
+    if (isHiddenColumn(id) || batch.schema?.isDropped(id)) continue;
     if (!isNull(chunks.arena.slabs, block, slot, stored.row)) filled += 1;
   }
-  let cells = batch.cellStart[row + 1]! - batch.cellStart[row]!;
-  // The load id is the last cell of its row.
-  if (batch.cellColumn[batch.cellStart[row + 1]! - 1] === LOAD_COLUMN_ID) cells--;
+  const from = batch.cellStart[row]!;
+  let cells = batch.cellStart[row + 1]! - from;
+  // Hidden cells are the last of their row.
+  while (cells > 0 && isHiddenColumn(batch.cellColumn[from + cells - 1]!)) cells--;
   return filled === cells && hasStoredCells(stored, incoming, tile);
 }
 
@@ -74,7 +75,7 @@ export function hasStoredCells(
   const ints = chunks.arena.slabs.i32[slabOf(block.address)]!;
   const u8 = chunks.arena.slabs.u8[slabOf(block.address)]!;
   for (let cell = from; cell < until; cell++) {
-    if (batch.cellColumn[cell] === LOAD_COLUMN_ID) continue;
+    if (isHiddenColumn(batch.cellColumn[cell]!)) continue;
     const slot = layout.slotOf(batch.cellColumn[cell]!);
     if (slot < 0 || isNull(chunks.arena.slabs, block, slot, stored.row)) return false;
     const bytes = layout.cellBytesAt(slot);

@@ -77,6 +77,8 @@ export class WriteBatch {
   readonly texts = new TextList();
   /** The index in `texts` of the id of the load that the rows belong to. */
   loadText: number | undefined = undefined;
+  /** The same for the fingerprint of an imported file. */
+  sourceText: number | undefined = undefined;
   /**
    * Present if the tile has rows outside this generation. Only the rows with these record indexes
    * may then join an amendment and a record of the same point (`WouldMerge` in batch-check.ts).
@@ -104,6 +106,7 @@ export class WriteBatch {
     this.cellCount = 0;
     this.texts.clear();
     this.loadText = undefined;
+    this.sourceText = undefined;
     this.lockedLoads = undefined;
     this.appendsPastLocks = false;
     this.schema = undefined;

@@ -16,7 +16,7 @@
  * one tile costs one key lookup.
  */
 
-import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
+import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { isNull } from '../chunks/block.ts';
 import { hiOf, isLess, loOf } from '../chunks/halves.ts';
 import { ChunkTimes } from '../chunks/row-keys.ts';

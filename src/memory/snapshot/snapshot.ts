@@ -10,7 +10,7 @@
  */
 
 import type { Nanos } from '../../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
+import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import {
   ADDRESS,

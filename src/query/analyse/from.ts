@@ -6,6 +6,7 @@
  */
 import { assertNever } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
 import type * as ast from '../parse/ast.ts';
 import { functionCall } from './calls.ts';
 import type { AnalysedRelation, Environment, NamedQueryScope, QueryScope } from './environment.ts';
@@ -208,6 +209,18 @@ function tableScan(
     });
     return { ...field, column: typed };
   });
+  if (schema.hidden !== undefined) {
+    const hidden = new Map<string, Column>();
+    for (const source of schema.hidden) {
+      const column = analysis.column(source.type);
+      columns.push({ column, source });
+      hidden.set(source.name, column);
+    }
+    const timeAt = schema.columns.findIndex(({ kind }) => kind === 'time');
+    const arrival = timeAt >= 0 && schema.hasSlots && hidden.get(ARRIVAL_COLUMN_NAME);
+    const at = Math.max(timeAt, 0);
+    if (fields[at]) fields[at] = { ...fields[at], hidden, ...(arrival && { arrival }) };
+  }
   const input: Relation = { kind: 'scan', scan: analysis.scan(), table: schema.ref, columns };
   if (additions.length === 0) return { relation: input, fields };
   return { relation: { kind: 'extend', input, additions }, fields };

@@ -60,11 +60,11 @@ export interface Page {
   readonly offset?: ast.Offset | undefined;
 }
 
-/** Applies ORDER BY, LIMIT and OFFSET. */
+/** Applies ORDER BY, LIMIT and OFFSET. For WITH TIES, only the written keys count. */
 export function limited(
   input: Relation,
   written: readonly SortKey[],
-  { limit, offset }: Page,
+  { limit, offset, tieBreakers = [] }: Page & { readonly tieBreakers?: readonly SortKey[] },
   analysis: Analysis,
 ): Relation {
   const keys = written.map((key) => ({ ...key, expression: instantOf(key.expression) }));
@@ -75,7 +75,7 @@ export function limited(
   return {
     kind: 'sort',
     input: tied,
-    keys,
+    keys: [...keys, ...tieBreakers],
     ...(rows === undefined ? {} : { limit: rows }),
     ...(offset === undefined ? {} : { offset: offset.rows }),
   };

@@ -86,8 +86,10 @@ function queryBody(body: ast.QueryBody, scope: QueryScope): AnalysedRelation {
       return analyseSelect({ select: body, ordering: { orderBy: [] }, scope, analyseQuery });
     case 'query':
       return analyseQuery(body, scope);
-    case 'table-query':
-      return tableReference(body.name, { query: scope, analyseQuery });
+    case 'table-query': {
+      const { relation, fields } = tableReference(body.name, { query: scope, analyseQuery });
+      return { relation, fields: fields.map(({ hidden: _, arrival: _a, ...shown }) => shown) };
+    }
     case 'values':
       return values(body, scope);
     case 'set-operation':

@@ -37,6 +37,8 @@ export interface TableSchema {
   readonly ref: TableRef;
   /** The columns in the order of `SELECT *`. */
   readonly columns: readonly TableField[];
+  /** Columns that a query can name, but that `*` leaves out. */
+  readonly hidden?: readonly ColumnRef[] | undefined;
   readonly traits?: TableTraits | undefined;
   /** Whether rows have been appended beside others with the same key. */
   readonly hasSlots?: boolean;

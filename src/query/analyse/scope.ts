@@ -30,6 +30,10 @@ export interface Field {
   readonly aliased?: boolean;
   /** Another name for it, which counts only if no field of its scope has that name. */
   readonly synonym?: string;
+  /** One field of a table carries the columns that only their exact names refer to. */
+  readonly hidden?: ReadonlyMap<string, Column>;
+  /** For a table's time: the column that orders the rows in which it is equal. */
+  readonly arrival?: Column;
 }
 
 export interface Scope {
@@ -84,6 +88,11 @@ export function resolveField(
     if (distinctColumns(found) > 1)
       throw analysisError(at, `Column '${parts.join('.')}' is ambiguous`);
     if (found[0]) return found[0];
+    const carriers = level.fields.filter((each) => each.hidden && qualifierFits(each, qualifier));
+    const column = carriers[0]?.hidden?.get(name);
+    if (column === undefined) continue;
+    if (carriers.length > 1) throw analysisError(at, `Column '${parts.join('.')}' is ambiguous`);
+    return { name, qualifier, column };
   }
   return undefined;
 }

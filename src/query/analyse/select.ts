@@ -9,6 +9,7 @@
 
 import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
+import { aggregateInOrder, tieBreakers, windowInOrder } from './arrival-order.ts';
 import { CallCollector } from './call-collector.ts';
 import {
   type AnalysedRelation,
@@ -94,7 +95,9 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
     const [first] = items;
     const written = { at: first?.at ?? select.at, text: first?.text ?? '' };
     const windowCalls = calls.windows.map((call) =>
-      mapWindow(call, (expression) => rewrite({ ...written, expression })),
+      mapWindow(grouped ? call : windowInOrder(call, from.fields), (expression) =>
+        rewrite({ ...written, expression }),
+      ),
     );
     relation = {
       kind: 'window',
@@ -104,7 +107,8 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
   if (parts.qualify) {
     relation = { kind: 'filter', input: relation, condition: rewrite(parts.qualify) };
   }
-  return project({ options, relation, parts, rewrite, sources: from.fields });
+  const hasSourceRows = grouped === undefined && !select.distinct;
+  return project({ options, relation, parts, rewrite, sources: from.fields, hasSourceRows });
 }
 
 function isTable(from: ast.Relation): boolean {
@@ -136,7 +140,8 @@ function groupStage({
     throw analysisError(select.at, text);
   }
   if (!sets && !parts.having && calls.aggregates.length === 0) return undefined;
-  const stage = withOwnColumns({ input, calls: calls.aggregates }, scope, mapAggregate);
+  const ordered = calls.aggregates.map((call) => aggregateInOrder(call, fields));
+  const stage = withOwnColumns({ input, calls: ordered }, scope, mapAggregate);
   return group({
     analysis: scope.analysis,
     input: stage.input,
@@ -203,9 +208,12 @@ interface Projection {
   readonly parts: Parts;
   readonly rewrite: (part: SelectExpression) => Expression;
   readonly sources: readonly Field[];
+  /** Whether each row of the result is one of FROM. */
+  readonly hasSourceRows: boolean;
 }
 
-function project({ options, relation, parts, rewrite, sources }: Projection): AnalysedRelation {
+function project(projection: Projection): AnalysedRelation {
+  const { options, relation, parts, rewrite, sources, hasSourceRows } = projection;
   const { select, ordering, scope } = options;
   const additions: ComputedColumn[] = [];
   const outer = outerColumns(scope);
@@ -248,7 +256,8 @@ function project({ options, relation, parts, rewrite, sources }: Projection): An
     const context = { analysis: scope.analysis, at: select.at };
     result = withDistinctKeys({ kind: 'distinct', input: result, columns }, columns, context);
   }
-  result = limited(result, keys, ordering, scope.analysis);
+  const further = hasSourceRows ? tieBreakers(keys, sources) : [];
+  result = limited(result, keys, { ...ordering, tieBreakers: further }, scope.analysis);
   return { relation: { kind: 'project', input: result, columns }, fields };
 }
 

@@ -4,17 +4,25 @@
  */
 import { ColumnLoads } from '../../../jobs/api.ts';
 import type { Handler, Needs } from '../operation.ts';
-import { readRequest, text } from '../shapes/shape.ts';
+import { flag, readRequest, text } from '../shapes/shape.ts';
 import { BATCH_HEADER, loadBatches } from './load-batches.ts';
 
-const HEADER = { ...BATCH_HEADER, Origin: text({ min: 1, max: 4096 }), Positions: text() };
+const HEADER = {
+  ...BATCH_HEADER,
+  Origin: text({ min: 1, max: 4096 }),
+  Positions: text(),
+  Source: text({ max: 4200 }),
+  IsKnown: flag,
+};
 
 export function loadColumns(deps: Needs<'catalog' | 'ingest'>): Handler {
   const loads = new ColumnLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Row',
     readHeader: (line) => readRequest(line, HEADER),
-    load: ({ Origin, Positions = '' }, batch) =>
-      loads.load({ ...batch, ...(Origin && { origin: { Origin, Positions } }) }, batch.target()),
+    load: ({ Origin, Positions = '', Source, IsKnown }, batch) => {
+      const origin = Origin === undefined ? undefined : { Origin, Positions, Source, IsKnown };
+      return loads.load({ ...batch, origin }, batch.target());
+    },
   });
 }

@@ -6,7 +6,7 @@
 import type { TableId } from '../../../base/brand.ts';
 import { type Action, type Caller, tableResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
-import { LOAD_COLUMNS } from '../../../base/load-column.ts';
+import { ARRIVAL_COLUMN_ID, HIDDEN_COLUMNS } from '../../../base/hidden-columns.ts';
 import { SLOT_DIMENSION } from '../../../base/names.ts';
 import {
   type AccountState,
@@ -64,7 +64,7 @@ export class CatalogLookup implements SchemaLookup {
       /** Default database for unqualified table names. */
       readonly schema?: string | undefined;
       readonly session?: ClientSession | undefined;
-      /** Whether the statement may refer to the hidden batch load columns (base/load-column.ts). */
+      /** Whether the statement may refer to the hidden batch load columns (base/hidden-columns.ts). */
       readonly hasLoads?: boolean;
       readonly viewsAs?: ViewMode;
       readonly stepOn?: TableId | undefined;
@@ -139,11 +139,15 @@ export class CatalogLookup implements SchemaLookup {
       return { ref, columns: declaredColumns(entry) };
     const { schema } = entry;
     const columns = fieldsOf(schema);
+    const hasSlots = schema.dimensionId(SLOT_DIMENSION) !== undefined;
+    const isKeyless = schema.dimensions.length === 0 && schema.measures.size > 0;
+    const mayAppend = hasSlots || schema.traits?.isAppendOnly || isKeyless;
     return {
       ref,
-      columns: this.#hasLoads ? [...columns, ...HIDDEN_COLUMNS.map(columnRef)] : columns,
+      columns: this.#hasLoads ? [...columns, ...LOAD_FIELDS] : columns,
+      hidden: mayAppend ? APPEND_FIELDS : undefined,
       traits: schema.traits,
-      hasSlots: schema.dimensionId(SLOT_DIMENSION) !== undefined,
+      hasSlots,
       defaultMeasureName: schema.measures.size === 1 ? schema.measureNames[0] : undefined,
     };
   }
@@ -167,6 +171,10 @@ export class CatalogLookup implements SchemaLookup {
 }
 
 /** No schema has these columns. */
-export const HIDDEN_COLUMNS = [...LOAD_COLUMNS].map(
-  ([columnId, name]): SchemaColumn => ({ kind: 'multi', name, type: 'varchar', columnId }),
+export const SCHEMALESS_COLUMNS = [...HIDDEN_COLUMNS].map(
+  ([columnId, { name, type }]) => ({ kind: 'multi', name, type, columnId }) satisfies SchemaColumn,
 );
+const LOAD_FIELDS = SCHEMALESS_COLUMNS.filter(({ columnId }) => columnId < ARRIVAL_COLUMN_ID).map(
+  columnRef,
+);
+const APPEND_FIELDS = SCHEMALESS_COLUMNS.slice(LOAD_FIELDS.length).map(columnRef);

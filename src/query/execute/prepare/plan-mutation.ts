@@ -16,7 +16,7 @@
 
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { RowsLocked, type ServiceError, validation } from '../../../base/errors.ts';
-import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/load-column.ts';
+import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/hidden-columns.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import type { TableEntry, TypeChange } from '../../../catalog/api.ts';

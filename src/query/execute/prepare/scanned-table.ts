@@ -38,7 +38,7 @@ import {
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
 import type { DirectRows, ScanPlan } from '../../plan/api.ts';
-import { type CatalogLookup, HIDDEN_COLUMNS } from './catalog-lookup.ts';
+import { type CatalogLookup, SCHEMALESS_COLUMNS } from './catalog-lookup.ts';
 
 export class ScannedTable {
   readonly plan: ScanPlan;
@@ -129,7 +129,7 @@ export class ScannedTable {
   /** `column` is one that the catalog has given to the analyser. */
   sourceOf({ name }: ColumnRef): KernelColumn {
     const column =
-      this.table.schema.column(name) ?? HIDDEN_COLUMNS.find((one) => one.name === name);
+      this.table.schema.column(name) ?? SCHEMALESS_COLUMNS.find((one) => one.name === name);
     return sourceOf(assertDefined(column, `column ${name}`));
   }
 }

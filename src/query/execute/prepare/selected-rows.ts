@@ -11,7 +11,7 @@
 import { assertDefined } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/hidden-columns.ts';
 import { renderSql } from '../../../base/sql-template.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import { retentionHorizon } from '../../../catalog/api.ts';

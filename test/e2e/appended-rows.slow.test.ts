@@ -1,0 +1,148 @@
+/** Appended rows keep their order of arrival, and an import finds those that it has stored. */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Life, startLife } from '../support/life.ts';
+import { makeDataDir, runCommand } from '../support/tessera.ts';
+
+let life: Life;
+let files: string;
+
+beforeAll(async () => {
+  [life, files] = await Promise.all([startLife({ tileRows: 5000 }), makeDataDir()]);
+  await run('CREATE SCHEMA db');
+});
+afterAll(async () => {
+  await life.server.dispose();
+  rmSync(files, { recursive: true });
+});
+
+/** Returns the rows of the last statement, with commas between values and spaces between rows. */
+async function run(...statements: readonly string[]): Promise<string> {
+  let text = '';
+  for (const sql of statements) text = (await life.rows(sql)).join(' ');
+  return text;
+}
+
+const DAY = "TIMESTAMP '2026-01-05 00:00:00'";
+const upTo = (count: number) => Array.from({ length: count }, (_, at) => at + 1);
+
+describe('the order of arrival', () => {
+  async function writeLines(table: string, values: readonly number[]): Promise<void> {
+    const { url, accessKeyId, secretAccessKey } = life.server;
+    const response = await fetch(`${url}/write?db=db&rp=${table}&precision=s`, {
+      method: 'POST',
+      body: values.map((v) => `metrics,host=a v=${v}i 1767571200`).join('\n'),
+      headers: { authorization: `Token ${accessKeyId}:${secretAccessKey}` },
+    });
+    expect(response.status).toBe(204);
+  }
+
+  async function expectOrder(table: string, values: readonly number[]): Promise<void> {
+    const from = `FROM db.${table}`;
+    expect(await run(`SELECT v ${from} ORDER BY time`)).toBe(values.join(' '));
+    expect(await run(`SELECT v, time AS at ${from} ORDER BY host, at DESC LIMIT 3`)).toMatch(
+      new RegExp(`^${values.at(-1)},.* ${values.at(-2)},.* ${values.at(-3)},`),
+    );
+    expect(await run(`SELECT array_join(array_agg(v ORDER BY time), ' ') ${from}`)).toBe(
+      values.join(' '),
+    );
+    const lags = `SELECT lag(v, 1, 0) OVER (PARTITION BY host ORDER BY time) ${from} ORDER BY time`;
+    expect(await run(lags)).toBe([0, ...values.slice(0, -1)].join(' '));
+    const inner = `SELECT v, time, "ts:arrival" AS arrival ${from}`;
+    expect(await run(`SELECT v FROM (${inner}) ORDER BY time, arrival NULLS FIRST`)).toBe(
+      values.join(' '),
+    );
+  }
+
+  test('is kept across writers, seals, updates and deletions', async () => {
+    await run(
+      'CREATE TABLE db.log (time timestamp, host varchar, v bigint) WITH (append_only = true)',
+    );
+    await writeLines('log', upTo(40));
+    for (const v of upTo(50).slice(40)) await writeLines('log', [v]);
+    await run(`INSERT INTO db.log SELECT ${DAY}, 'a', n FROM UNNEST(sequence(51, 90)) AS t(n)`);
+    await expectOrder('log', upTo(90));
+    await life.advance('2d');
+    expect(await life.objects('tiles')).not.toEqual([]);
+    await writeLines('log', [91, 92]);
+    await expectOrder('log', upTo(92));
+
+    await run(
+      'DELETE FROM db.log WHERE v <= 10 PERMANENTLY',
+      "UPDATE db.log SET host = 'b' WHERE true",
+    );
+    await run("UPDATE db.log SET host = 'a' WHERE true");
+    await writeLines('log', [93]);
+    await expectOrder('log', upTo(93).slice(10));
+  });
+
+  test('does not separate peers, and does not show', async () => {
+    expect(await run('SELECT DISTINCT rank() OVER (ORDER BY time) FROM db.log')).toBe('1');
+    expect(await run('SELECT DISTINCT count(*) OVER (ORDER BY time) FROM db.log')).toBe('83');
+    const tied = 'SELECT v FROM db.log ORDER BY time FETCH FIRST 1 ROW WITH TIES';
+    expect(await run(`SELECT count(*) FROM (${tied})`)).toBe('83');
+    expect(await run('SELECT count(*) FROM db.log GROUP BY time ORDER BY time')).toBe('83');
+    for (const rows of ['db.log', '(TABLE db.log)', 'db.log AS t (a, b, c, d)'])
+      expect((await life.rows(`SELECT * FROM ${rows} ORDER BY 3`))[0]).toHaveLength(4);
+  });
+});
+
+describe('an import', () => {
+  /** Replaces the folder's files, whose rows are `second,value`, and imports it. */
+  async function imported(table: string, contents: Record<string, string>): Promise<string> {
+    const folder = join(files, table);
+    rmSync(folder, { recursive: true, force: true });
+    for (const [name, rows] of Object.entries(contents)) {
+      const lines = rows.split(' ').map((row) => `web,2026-01-05T09:00:0${row.replace(',', 'Z,')}`);
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
+      writeFileSync(join(folder, name), `host,time,v\n${lines.join('\n')}\n`);
+    }
+    const { code, stderr } = await runCommand([
+      ...['import', folder, '--table', `db.${table}`, '--create', '--append-only'],
+      ...['--progress', `${folder}.json`, '--rejected', `${folder}.csv`],
+      ...['--data', life.server.dataDir],
+    ]);
+    expect(code, stderr).toBe(0);
+    return await run(`SELECT v FROM db.${table} ORDER BY time`);
+  }
+
+  test('knows a file that was renamed and has grown, beside a new one with its name', async () => {
+    expect(await imported('rotated', { 'app.csv': '0,1 0,2' })).toBe('1 2');
+    const rotated = { 'app.1.csv': '0,1 0,2 1,3', 'app.csv': '1,3 1,4' };
+    expect(await imported('rotated', rotated)).toBe('1 2 3 3 4');
+    const again = { 'a.csv': '0,1 0,2 1,3', 'b.csv': '1,3 1,4 1,4' };
+    expect(await imported('rotated', again)).toBe('1 2 3 3 4 4');
+  });
+
+  test('tells files of one name apart, alone or together', async () => {
+    const [first, second] = [{ 'a/part.csv': '0,1 0,2 1,0' }, { 'b/part.csv': '0,3 0,4 1,0' }];
+    await imported('parts', second);
+    expect(await imported('parts', first)).toBe('3 4 1 2 0 0');
+    expect(await imported('parts', { ...first, ...second })).toBe('3 4 1 2 0 0');
+  });
+
+  test('keeps the rows of files that only begin alike', async () => {
+    await imported('alike', { 'a.csv': '0,1 1,2 2,0' });
+    expect(await imported('alike', { 'b.csv': '0,1 1,3 2,0' })).toBe('1 1 2 3 0 0');
+  });
+
+  test('adds only the corrected row of a file', async () => {
+    await imported('corrected', { 'a.csv': '0,1 1,2 2,3' });
+    expect(await imported('corrected', { 'a.csv': '0,9 1,2 2,3' })).toMatch(/^(1 9|9 1) 2 3$/);
+  });
+
+  test('finds its rows after others with their key have been erased', async () => {
+    const rows = upTo(60).map((v) => `0,${v}`);
+    await imported('gaps', { 'other.csv': '0,-1 '.repeat(20).trim() });
+    await imported('gaps', { 'a.csv': rows.join(' ') });
+    await run('DELETE FROM db.gaps WHERE v < 0 PERMANENTLY');
+    expect(await imported('gaps', { 'a.csv': `${rows.join(' ')} 0,61` })).toBe(upTo(61).join(' '));
+  });
+
+  test('keeps the order of a file that takes many requests', async () => {
+    const values = upTo(30_000);
+    const rows = values.map((v) => `${Math.floor(v / 7000)},${v}`);
+    expect(await imported('long', { 'a.csv': rows.join(' ') })).toBe(values.join(' '));
+  });
+});
