@@ -62,6 +62,8 @@ export const EXPIRY_FORMAT = 10;
 export const LOG_AGAIN_FORMAT = 11;
 /** The first format that knows the hidden columns of appended rows, and probes for such rows. */
 export const ARRIVAL_FORMAT = 11;
+/** The first format that keeps the hot rows which an upsert replaces within their generation. */
+export const REPLACED_ROWS_FORMAT = 11;
 
 interface RecordOf<Kind extends string> {
   /** Release 0.4.0 refuses version 2, which has what it must not ignore. */

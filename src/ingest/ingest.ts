@@ -367,6 +367,7 @@ export class Ingest {
         earlier: this.#earlier,
         checkTile: this.#checkTile,
         inlineManifest: this.#inlineManifest,
+        hasOlderMembers: this.#hasOlderMembers,
         fence: this.#others,
       },
     );

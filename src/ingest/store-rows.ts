@@ -10,7 +10,7 @@
  *          ▼
  *     store ──► failed because the tile or its owner changed?  reroute
  *          ├──► failed because it met a row of an unfinished INSERT?  wait for its end, reroute
- *          ├──► failed because a load would replace hot rows?  open a generation, reroute
+ *          ├──► failed because a load would lose hot rows?  open a generation, reroute
  *          └──► failed because a record and an amendment meet?  open a generation if the record
  *                                                               loses to an earlier row, reroute
  *
@@ -23,11 +23,13 @@
 
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { RowsLocked, ServiceError } from '../base/errors.ts';
+import { REPLACED_COLUMNS_MAX } from '../base/limits/store.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
 import {
   type Catalog,
   type CatalogState,
   missingTable,
+  REPLACED_ROWS_FORMAT,
   type TableEntry,
   type TileRecord,
 } from '../catalog/api.ts';
@@ -65,6 +67,7 @@ export interface RowStoreOptions {
   readonly holds: TileHolds;
   readonly locks: InsertLocks;
   readonly attempts: WriteAttempts;
+  readonly hasOlderMembers?: (format: number) => boolean;
   /** Absent on a single server. */
   readonly fence?: Fence | undefined;
   /** Absent if no caller needs conflict checks against sealed rows. */
@@ -99,6 +102,10 @@ export async function storeRows(
   const { settings } = records;
   const seriesOf = (record: number) => new RoutedSeries(records, record, target);
   const types = writes.columnTypes(table.schema);
+  const replacesInPlace =
+    settings.isInsert &&
+    table.schema.dimensions.length + table.schema.attributes.length <= REPLACED_COLUMNS_MAX &&
+    !store.hasOlderMembers?.(REPLACED_ROWS_FORMAT);
   let rejected: readonly RejectedRow[] = [];
   let isPartlyStored = false;
   let checker: ConflictChecker | undefined;
@@ -141,6 +148,7 @@ export async function storeRows(
     for (const { batch } of used) {
       batch.lockedLoads = lockedLoads;
       batch.appendsPastLocks = settings.isInsert;
+      batch.replacesInPlace = replacesInPlace;
     }
     if (earlier !== undefined && (settings.isReported || settings.isSentAgain || lockedLoads))
       checker ??= new ConflictChecker(earlier, attempts, settings);

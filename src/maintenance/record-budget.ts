@@ -22,7 +22,10 @@ const MEASURE_BYTES = 8;
 /** A column of strings may also be listed as large, with its size. */
 const TEXT_MEASURE_BYTES = MEASURE_BYTES + 20;
 const REMOVED_KEY_BYTES = 60;
-/** One object together with the objects of replaced rows that belong to it. */
+/**
+ * One object together with the objects of replaced rows that belong to it. A generation that has
+ * replaced rows in place counts as several, and may exceed this, but not the whole record.
+ */
 const PART_BYTES_MAX = SEAL_ENTRIES_BYTES_MAX / 8;
 const GENERATIONS_MAX = 64;
 

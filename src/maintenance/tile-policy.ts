@@ -13,12 +13,13 @@
  * queries.
  */
 
-import { smaller } from '../base/arithmetic.ts';
+import { smaller, sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import { RECORD_ITEMS_MAX } from '../base/limits/substrate.ts';
 import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import {
   expiryGraceNanos,
+  LOOKUP_TIME,
   memoryHorizon,
   type Retention,
   retentionHorizon,
@@ -116,6 +117,9 @@ const SMALL_OBJECTS_MAX = 16;
  * one costs about as much as opening it.
  */
 const TINY_SHARE = 1 / 64;
+/** Upserts are few below this share of the rows around them. They then wait for about a day. */
+const FEW_UPSERTS_SHARE = 1 / 8;
+const FEW_UPSERTS_AGES = 144n;
 /** Objects of a merged tile, including those of deleted rows. Each change to a tile lists them. */
 const MERGED_OBJECTS_MAX = 256;
 /** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
@@ -163,7 +167,8 @@ function overdueTask(tile: Tile, facts: TileFacts): TileTask | undefined {
   const object = objects.find((each) => !facts.views?.needs(tile, timesBefore(each, before)));
   if (object !== undefined) return { kind: 'trim', key: object.key, before };
   // The bins from the oldest hot row on stay live until it is sealed.
-  const isBlocking = objects.length > 0 && tile.active !== undefined && isOld(tile.active, facts);
+  const isBlocking =
+    objects.length > 0 && tile.active !== undefined && isOld(tile, tile.active, facts);
   return isBlocking ? { kind: 'seal', why: 'late' } : undefined;
 }
 
@@ -212,10 +217,10 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const isOverdue = oldest.some((time) => time + overdueAge <= facts.expiryNow);
   const isAhead = extent !== undefined && isFuture(extent.newest, facts);
   const waitsForAge =
-    (isOverdue || isAhead || ends.some((end) => end <= memory)) && !isOld(active, facts);
+    (isOverdue || isAhead || ends.some((end) => end <= memory)) && !isOld(tile, active, facts);
   return {
     retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
-    lateAge: waitsForAge ? nanosOf(settings.lateAgeMs) - facts.ageOf(active) : undefined,
+    lateAge: waitsForAge ? ageMax(tile, active, facts) - facts.ageOf(active) : undefined,
     deletion,
     window,
   };
@@ -254,13 +259,25 @@ function lateTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask 
   // The first seal moves the tile to the magnetic store. Later generations buffer late rows.
   if (tile.objects.length === 0 && rows > 0) return { kind: 'seal', why: 'retention' };
   const isDue =
-    rows >= settings.objectRowsMax || bytes >= settings.hotBytesMax || isOld(active, facts);
+    rows >= settings.objectRowsMax || bytes >= settings.hotBytesMax || isOld(tile, active, facts);
   return isDue ? { kind: 'seal', why: 'late' } : undefined;
 }
 
 /** Whether the generation has reached the maximum age for buffering late rows. */
-function isOld(generation: GenerationId, { ageOf, settings }: TileFacts): boolean {
-  return ageOf(generation) >= nanosOf(settings.lateAgeMs);
+function isOld(tile: Tile, active: GenerationId, facts: TileFacts): boolean {
+  return facts.ageOf(active) >= ageMax(tile, active, facts);
+}
+
+/** A few upserts wait longer than late rows, because their seal rewrites the objects they meet. */
+function ageMax({ objects }: Tile, active: GenerationId, facts: TileFacts): bigint {
+  const usual = nanosOf(facts.settings.lateAgeMs);
+  const extent = facts.views ? undefined : facts.extentOf(active);
+  if (extent === undefined) return usual;
+  const { rows, isOfUpserts } = facts.usageOf(active);
+  if (!isOfUpserts && extent.oldest !== LOOKUP_TIME) return usual;
+  const met = objects.filter((one) => one.minTime <= extent.newest && extent.oldest <= one.maxTime);
+  const isFew = rows < sumOf(met, (object) => object.rows) * FEW_UPSERTS_SHARE;
+  return isFew ? usual * FEW_UPSERTS_AGES : usual;
 }
 
 function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask | undefined {
@@ -270,7 +287,7 @@ function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask |
   if (rows === 0) {
     // Views count the whole tile as changing while it has a generation, even one without rows.
     const isIdle =
-      facts.views && tile.rectangle.timeLo < horizons(facts).memory && isOld(active, facts);
+      facts.views && tile.rectangle.timeLo < horizons(facts).memory && isOld(tile, active, facts);
     return isIdle ? { kind: 'seal', why: 'late' } : undefined;
   }
   const extent = facts.extentOf(active);
@@ -283,16 +300,16 @@ function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask |
   // Sealed rows may be newer than the hot ones that came after them.
   const newest = newestOf(storedIn(tile), extent.newest);
   if (isFuture(newest, facts))
-    return futureTask(tile, extent, { isLarge, isOld: isOld(active, facts) }, facts);
+    return futureTask(tile, extent, { isLarge, isOld: isOld(tile, active, facts) }, facts);
   const isCuttable = newest + 1n < tile.rectangle.timeHi;
   // A backfill is also outside the memory retention, but more of it is coming, so check the age.
-  const isIdle = newest < memory && isOld(active, facts);
+  const isIdle = newest < memory && isOld(tile, active, facts);
   if (isCuttable && (isLarge || isIdle || isLong(extent, bytes, facts))) {
     return { kind: 'cut', parts };
   }
   // A cut does not help if rows keep arriving below the newest one; only a seal does.
   const isOverfull = fullness >= 2;
-  const isLate = tile.objects.length > 0 && extent.oldest < memory && isOld(active, facts);
+  const isLate = tile.objects.length > 0 && extent.oldest < memory && isOld(tile, active, facts);
   return isOverfull || isLate ? { kind: 'seal', why: 'late' } : undefined;
 }
 

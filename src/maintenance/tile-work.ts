@@ -153,7 +153,11 @@ export class TileWork {
       hasMore = false;
       await this.#commits.reading(id, async (found) => {
         const all = found.tile.frozen.filter((generation) => drained.includes(generation));
-        const frozen = all.slice(0, generationsPerSeal(found.table.schema));
+        let left = generationsPerSeal(found.table.schema);
+        const frozen = all.filter((generation, at) => {
+          left -= 1 + (this.#options.memory.usageOf(generation)?.replacedDepth ?? 0);
+          return at === 0 || left >= 0;
+        });
         const isSealed = await this.#sealHeld(
           { ...found, tile: { ...found.tile, frozen } },
           options,
@@ -170,16 +174,18 @@ export class TileWork {
     if (frozen.length === 0) return false;
     const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
     if (hasMisplaced && !(await this.#moveMisplacedRows(found))) return false;
-    const snapshots = frozen.map((generation) =>
+    // Rows that were replaced in place are sealed like generations before their own.
+    const snapshots = frozen.flatMap((generation) => [
+      ...memory.snapshotsOfReplaced(generation),
       hasMisplaced
         ? memory.snapshotWithin(generation, rectangle)
         : memory.snapshot(generation, ALL_TIMES),
-    );
+    ]);
     let isSealed: boolean;
     try {
       const { boundary } = options;
       const isFirst =
-        frozen.length === 1 && found.tile.objects.length === 0 && boundary === undefined;
+        snapshots.length === 1 && found.tile.objects.length === 0 && boundary === undefined;
       const slots = isFirst && (options.slots ?? this.#slotsOf(found, snapshots[0]!));
       isSealed = await this.objects.replace(
         { ...found, snapshots, boundary, ...(slots && { slots }) },

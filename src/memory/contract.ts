@@ -225,6 +225,10 @@ export interface GenerationUsage {
   readonly series: number;
   /** All memory of the generation: rows, strings, series, indexes, layouts and shapes. */
   readonly bytes: number;
+  /** Whether statements or loads have stored all rows, and some of them to replace others. */
+  readonly isOfUpserts?: boolean;
+  /** The number of snapshots of replaced rows. */
+  readonly replacedDepth?: number;
   /** The oldest WAL entry that the generation needs; undefined if it needs none. */
   readonly firstEntry: LogIndex | undefined;
   /** Bytes of the WAL from that entry on, which the generation keeps from being truncated. */
@@ -350,6 +354,8 @@ export interface MemoryStore {
     rows?: RowsPerSeries,
     hiddenLoads?: readonly string[],
   ): TileSnapshot;
+  /** Takes snapshots of the rows that upserts have replaced, oldest first, each with unique keys. */
+  snapshotsOfReplaced(generation: GenerationId): readonly TileSnapshot[];
   /** Takes a snapshot of the generation's rows within the rectangle. */
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot;
   /**

@@ -46,7 +46,7 @@ import { EntryEncoder } from './log/entry-encoder.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 import { createMemoryMetrics, type MemoryMetrics } from './metrics.ts';
 import { Shard, type ShardOptions } from './shard.ts';
-import { snapshotsOf, takeLastRows, takeSnapshot } from './snapshot/snapshot.ts';
+import { snapshotsOf, takeLastRows, takeReplacedRows, takeSnapshot } from './snapshot/snapshot.ts';
 import { HotTile } from './tile/hot-tile.ts';
 import { SealedTile, type SealedTiles } from './tile/sealed-tile.ts';
 import { extentOf, seriesWithin, spaceCutsOf } from './tile/tile-extent.ts';
@@ -217,6 +217,10 @@ class HotTiles implements MemoryStore {
     return take(this.#arena, tile, request, { hiddenLoads });
   }
 
+  snapshotsOfReplaced(generation: GenerationId): readonly TileSnapshot[] {
+    return takeReplacedRows(this.#arena, this.#getComplete(generation).writer.tile);
+  }
+
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot {
     const { tile } = this.#getComplete(generation).writer;
     const times = {
@@ -348,6 +352,8 @@ class HotTiles implements MemoryStore {
       rows: chunks.rows,
       series: series.count,
       bytes: memory.bytes,
+      isOfUpserts: writer.tile.isOfUpserts,
+      replacedDepth: writer.tile.replaced.depth,
       firstEntry: writer.firstEntry,
       logBytes: writer.logBytes,
       isDeferred: shard.isDeferred(generation),

@@ -17,13 +17,15 @@ import {
   TILE,
 } from '../../test/support/memory-model.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
-import type { GenerationId, LogIndex, ShardId } from '../base/brand.ts';
+import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
+import { LOAD_COLUMN_ID } from '../base/hidden-columns.ts';
 import { type FollowedLogs, InMemoryLogs, StaleWriter } from '../substrate/wal/api.ts';
 import {
   createMemoryStore,
   type MemoryStore,
   type MemoryStoreOptions,
   NotOwner,
+  type TileSnapshot,
   type WriteOutcome,
 } from './api.ts';
 
@@ -390,6 +392,41 @@ describe('a generation that is logged again', () => {
     const { logs, log, owner } = await loggedAgain();
     await log.trim(upTo as LogIndex);
     expect(rowsOf(await recovered(logs))).toEqual(rowsOf(owner));
+  });
+
+  it('keeps the rows that upserts have replaced, once, in a replica and after a restart', async () => {
+    const logs = new InMemoryLogs();
+    const log = await openLog(logs, 'a');
+    const owner = newStore();
+    await owner.own(SHARD, log);
+    await write(owner, [row('a', 1), row('a', 2), row('a', 3)]);
+    for (const version of [2, 3]) {
+      const batch = batchOf(owner, [row('a', 2, version)]);
+      batch.loadText = batch.texts.add(`load ${version}`);
+      batch.addHalves(LOAD_COLUMN_ID, batch.loadText, 0);
+      batch.replacesInPlace = true;
+      await owner.write(TILE, batch, (id) => (id === LOAD_COLUMN_ID ? 'varchar' : columnTypes(id)));
+    }
+    await owner.freeze(TILE);
+    await owner.logAgain(TILE);
+    const expectHistory = (store: MemoryStore) => {
+      const versions = (snapshot: TileSnapshot) =>
+        readRows(store.slabs, snapshot.descriptor).map(({ version }) => Number(version));
+      const without = (...loads: string[]) =>
+        versions(store.snapshot(TILE, ALL_TIME, 'all', loads));
+      expect([without(), without('load 3'), without('load 2', 'load 3')]).toEqual([
+        [1, 3, 1],
+        [1, 2, 1],
+        [1, 1, 1],
+      ]);
+      const upTo2 = { ...ALL_TIME, untilTime: 3n as Nanos };
+      expect(versions(store.snapshot(TILE, upTo2, 'last', ['load 3']))).toEqual([2]);
+      expect(store.snapshotsOfReplaced(TILE).map(versions)).toEqual([[1], [2]]);
+    };
+    expectHistory(owner);
+    expectHistory(await recovered(logs));
+    await (await openLog(logs, 'c')).trim(3 as LogIndex);
+    expectHistory(await recovered(logs));
   });
 
   it('gets no rows of other series on a member that has missed a change of owner', async () => {

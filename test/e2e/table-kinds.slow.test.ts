@@ -117,6 +117,42 @@ describe('keys', () => {
     expect(await run('SELECT hits, count(*) FROM db.counts GROUP BY 1')).toBe('2,3000');
   });
 
+  test('frequent small upserts rewrite no object for a day', async () => {
+    await run(
+      'CREATE TABLE db.parts (id bigint, stock bigint, PRIMARY KEY (id))',
+      `INSERT INTO db.parts SELECT n, 0 ${numbers(2000)}`,
+    );
+    await life.advance('1h');
+    const objects = await life.objects('tiles');
+    const upsert = (rows: string) =>
+      `INSERT INTO db.parts ${rows} ON CONFLICT (id) DO UPDATE SET stock = stock + excluded.stock`;
+    for (let round = 0; round < 45; round++) {
+      await run(upsert(`VALUES (${1 + (round % 3)}, 1)`));
+      await life.advance('5m');
+    }
+    expect((await life.objects('tiles')).filter((key) => !objects.includes(key))).toEqual([]);
+    expect(await run('SELECT id, stock FROM db.parts WHERE stock > 0 ORDER BY id')).toBe(
+      '1,15 2,15 3,15',
+    );
+    await life.advance('1d');
+    expect((await life.objects('tiles')).filter((key) => !objects.includes(key))).not.toEqual([]);
+    expect(await run('SELECT count(*), sum(stock) FROM db.parts')).toBe('2000,45');
+  });
+
+  test('any number of upserts of one row can be undone, the last one first', async () => {
+    await run('CREATE TABLE db.counter (id bigint, v bigint, PRIMARY KEY (id))');
+    const ids: string[] = [];
+    for (let v = 0; v < 40; v++) {
+      const sql = `INSERT INTO db.counter VALUES (1, ${v}) ON CONFLICT DO UPDATE`;
+      ids.push((await run(`${sql} RETURNING mutation_id`)).split(',').at(-1)!);
+    }
+    for (let v = 39; v > 28; v--) {
+      expect(await run('SELECT v FROM db.counter')).toBe(`${v}`);
+      await run(`UNDO IMPORT '${ids[v]}' FROM db.counter`);
+    }
+    await expect(run(`UNDO IMPORT '${ids[3]}' FROM db.counter`)).rejects.toThrow(ids[4]);
+  });
+
   test('an integer column takes a double only if it is whole', async () => {
     const insert = (hits: string) => run(`INSERT INTO db.counts VALUES (-1e0, ${hits})`);
     for (const hits of ['1.5', '1e17', 'nan()'])

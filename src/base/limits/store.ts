@@ -35,6 +35,15 @@ export const TILE_EXACT_LAYOUTS_MAX = 256;
 export const LAYOUT_SPARE_COLUMNS_MAX = 64;
 /** Cached shapes of one tile: enough for about two thousand measures with different columns. */
 export const TILE_SHAPES_BYTES_MAX = 2 * 1024 * 1024;
+/**
+ * Keys of a generation whose rows upserts replace in place. Further upserts open a new generation,
+ * which costs less than keeping so many rows one by one.
+ */
+export const REPLACED_KEYS_MAX = 10_000;
+/** Upserts of one key in a generation. Its seal writes a small object for each, to undo it. */
+export const REPLACED_ROWS_PER_KEY_MAX = 32;
+/** Columns of a table up to which the entries of all those objects fit in the seal's record. */
+export const REPLACED_COLUMNS_MAX = 256;
 /** Writes to one tile that may wait for in-flight rows. Further ones get ThrottlingException. */
 export const TILE_WAITING_WRITES_MAX = 1024;
 

@@ -231,6 +231,17 @@ export class Chunks {
     return added;
   }
 
+  /** Copies a row into a chunk of its own, which is in no list. The caller must retire its block. */
+  copyOut({ chunk, row }: { readonly chunk: number; readonly row: number }): number {
+    const from = this.block(chunk);
+    const layout = this.layouts.encoded(from.layout, PLAIN);
+    const to = this.allocate(layout, layout.capacityFor(1));
+    this.copyRows({ from, row, to, at: 0, rows: 1 });
+    const copy = this.#addRecord(to);
+    this.publish(copy, 1);
+    return copy;
+  }
+
   /** Adds a block before the series' first chunk. Call `publish()` when the block has been filled. */
   prepend(series: number, block: Block): number {
     const first = this.#series.firstChunk[series]!;
@@ -275,6 +286,14 @@ export class Chunks {
       chunk = previous;
     }
     return chunk;
+  }
+
+  /** Locates the row that the series has for the time, if any. */
+  find(series: number, lo: number, hi: number) {
+    const chunk = this.chunkFor(series, lo, hi);
+    if (chunk < 0) return undefined;
+    const row = this.lowerBound(chunk, lo, hi);
+    return this.isTime(chunk, row, lo, hi) ? { chunk, row } : undefined;
   }
 
   #isBefore(lo: number, hi: number, chunk: number): boolean {

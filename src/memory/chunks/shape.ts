@@ -8,6 +8,7 @@
  * any number of shapes.
  */
 
+import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { TILE_SHAPES_BYTES_MAX } from '../../base/limits/store.ts';
 import type { IndexMemory } from './arena.ts';
 import { type ChunkLayout, plainIdOf } from './layout.ts';
@@ -33,6 +34,8 @@ export class Shape {
   readonly packed: readonly number[];
   /** Indexes of the cells that hold strings. */
   readonly textCells: readonly number[];
+  /** Whether the rows have the id of a load. */
+  readonly isOfLoad: boolean;
   /** The layout of new series with this shape, once there has been one. */
   firstLayout: ChunkLayout | undefined = undefined;
   readonly #charge: (bytes: number) => void;
@@ -47,6 +50,7 @@ export class Shape {
     this.#charge = charge;
     this.columns = packed.map((column) => unpackColumn(column)!);
     this.textCells = this.columns.flatMap(({ type }, cell) => (type === 'varchar' ? cell : []));
+    this.isOfLoad = this.columns.some(({ id }) => id === LOAD_COLUMN_ID);
     charge(OBJECT_BYTES + NUMBER_BYTES * 4 * packed.length);
   }
 

@@ -8,6 +8,7 @@
  *            neither                                            ──► accept
  *
  * A row of an import or batch load never replaces a stored row here, as that row would be lost.
+ * Those of an INSERT do, as long as the tile can keep them (replaced-rows.ts).
  *
  * A batch that meets a row of an unfinished INSERT has to wait, as a rollback may delete that row.
  *
@@ -25,6 +26,7 @@ import type { Dictionary } from '../series/dictionary.ts';
 import { PointIndex } from '../series/point-index.ts';
 import type { SeriesTable } from '../series/series-table.ts';
 import { Amendments, type EarlierRow, storedVersion } from '../tile/amendments.ts';
+import type { ReplacedRows } from '../tile/replaced-rows.ts';
 import {
   amends,
   decideVersion,
@@ -69,6 +71,7 @@ export interface TileRows {
   readonly series: SeriesTable;
   readonly chunks: Chunks;
   readonly dictionary: Dictionary;
+  readonly replaced?: ReplacedRows;
   /** Whether the rows come from an object. */
   readonly isSealed?: boolean;
 }
@@ -125,9 +128,8 @@ export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes
         repeated.push(batch.recordIndex[row]!);
         continue;
       }
-      if (decision === 'store' && typeof earlier === 'object' && batch.loadText !== undefined) {
+      if (decision === 'store' && typeof earlier === 'object' && !mayReplace(context, earlier))
         throw new WouldReplace();
-      }
       if (decision === 'amend') {
         amendments ??= new Amendments(batch, tile);
         amendments.add(row, earlier!);
@@ -162,6 +164,14 @@ export function outcomeIn(tile: TileRows, { batch, row, series }: RowOfBatch): R
   return decision === 'store' ? undefined : rejection(batch, row, { reason: decision, existing });
 }
 
+function mayReplace({ tile, batch }: RowContext, stored: StoredRow): boolean {
+  if (batch.loadText === undefined) return true;
+  if (!batch.replacesInPlace || !tile.replaced?.hasRoomFor(batch.rows)) return false;
+  // The statement's own row would then be kept in place of the one that a rollback needs.
+  const own = tile.dictionary.codeOf(batch.texts.text(batch.loadText));
+  return own === undefined || own !== loadCodeOf(stored, tile);
+}
+
 function pointsOf(batch: WriteBatch, rows: Int32Array): PointIndex {
   const points = new PointIndex(batch);
   for (const row of rows) points.put(row);
@@ -191,12 +201,8 @@ function storedRow(
   { batch, row }: Pick<RowOfBatch, 'batch' | 'row'>,
 ): StoredRow | undefined {
   const { chunks, dictionary } = tile;
-  const lo = batch.time.i32[row * 2]!;
-  const hi = batch.time.i32[row * 2 + 1]!;
-  const chunk = chunks.chunkFor(series, lo, hi);
-  if (chunk < 0) return undefined;
-  const stored = { chunk, row: chunks.lowerBound(chunk, lo, hi) };
-  if (!chunks.isTime(chunk, stored.row, lo, hi)) return undefined;
+  const stored = chunks.find(series, batch.time.i32[row * 2]!, batch.time.i32[row * 2 + 1]!);
+  if (stored === undefined) return undefined;
   const code = batch.lockedLoads && loadCodeOf(stored, tile);
   if (code === undefined || (batch.appendsPastLocks && versionOf(batch, row).hi < 0)) return stored;
   const holder = batch.lockedLoads?.find((load) => dictionary.codeOf(load) === code);

@@ -88,6 +88,8 @@ export class WriteBatch {
   lockedLoads: readonly string[] | undefined = undefined;
   /** Whether an appended row may meet them. It conflicts, and is tried again in another slot. */
   appendsPastLocks = false;
+  /** Whether rows of a load may replace those of their generation (replaced-rows.ts). */
+  replacesInPlace = false;
   /** Stored rows may still have values of dropped columns, which comparisons must ignore. */
   schema: { isDropped(columnId: number): boolean } | undefined = undefined;
 
@@ -108,6 +110,7 @@ export class WriteBatch {
     this.loadText = undefined;
     this.sourceText = undefined;
     this.lockedLoads = undefined;
+    this.replacesInPlace = false;
     this.appendsPastLocks = false;
     this.schema = undefined;
     this.cellStart[0] = 0;

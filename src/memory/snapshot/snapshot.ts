@@ -11,6 +11,7 @@
 
 import type { Nanos } from '../../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import {
   ADDRESS,
@@ -78,6 +79,16 @@ export function takeLastRows(
     collector.addLastRow(id, tile.series.lastChunk[id]!);
   }
   return pinned(arena, descriptionOf(tile, collector));
+}
+
+/** Takes snapshots of the rows that upserts have replaced, oldest first, each with unique keys. */
+export function takeReplacedRows(arena: SharedArena, tile: HotTile): readonly TileSnapshot[] {
+  const { replaced } = tile;
+  return Array.from({ length: replaced.depth }, (_, at) => {
+    const collector = new SliceCollector(tile, ALL_TIMES, 0, undefined);
+    collector.addSingleRows(replaced.level(replaced.depth - at));
+    return pinned(arena, descriptionOf(tile, collector));
+  });
 }
 
 /** The data that all snapshots of the same rows share. */
@@ -192,6 +203,7 @@ class SliceCollector {
   #slices: Int32Array;
   #count = 0;
   readonly #chunks: Chunks;
+  readonly #replaced: HotTile['replaced'];
   /** Undefined unless the tile may have rows that are left out. */
   readonly #isHidden: IsHidden | undefined;
   readonly #fromLo: number;
@@ -211,6 +223,7 @@ class SliceCollector {
     hiddenLoads: Selection['hiddenLoads'],
   ) {
     this.#chunks = tile.chunks;
+    this.#replaced = tile.replaced;
     this.#isHidden = hiddenLoads && hiddenRowsOf(tile, hiddenLoads);
     const ints = SLICE_INTS * slicesHint;
     this.#slices = ints < SCRATCH.length ? SCRATCH : new Int32Array(ints);
@@ -249,6 +262,15 @@ class SliceCollector {
       if (this.#rows > rows) break;
     }
     if (this.#rows > rows) this.#series += 1;
+  }
+
+  addSingleRows(rows: Iterable<{ readonly series: number; readonly chunk: number }>): void {
+    let last = -1;
+    for (const { series, chunk } of rows) {
+      this.#push(series, chunk, 0, 1);
+      if (series !== last) this.#series += 1;
+      last = series;
+    }
   }
 
   takeSlices(): Int32Array {
@@ -307,23 +329,37 @@ class SliceCollector {
     else this.#addVisible({ series, chunk, first, until }, isHidden, isLastOnly);
   }
 
-  /** Adds a slice for each run of rows that are not hidden. */
+  /** Adds a slice for each run of rows that are not hidden, and for each that they have replaced. */
   #addVisible(
     { series, chunk, first, until }: Record<'series' | 'chunk' | 'first' | 'until', number>,
     isHidden: (row: number) => boolean,
     isLastOnly: boolean,
   ): void {
     if (isLastOnly) {
-      let last = until - 1;
-      while (last >= first && isHidden(last)) last--;
-      if (last >= first) this.#push(series, chunk, last, last + 1);
+      for (let last = until - 1; last >= first; last--) {
+        const isVisible = !isHidden(last);
+        if (isVisible) this.#push(series, chunk, last, last + 1);
+        if (isVisible || this.#addReplaced(series, chunk, last)) return;
+      }
       return;
     }
     for (let [from, row] = [first, first]; row <= until; row++) {
       if (row < until && !isHidden(row)) continue;
       if (from < row) this.#push(series, chunk, from, row);
+      if (row < until) this.#addReplaced(series, chunk, row);
       from = row + 1;
     }
+  }
+
+  /** Adds the latest visible row in whose place a hidden one is. Returns false if there is none. */
+  #addReplaced(series: number, chunk: number, row: number): boolean {
+    if (this.#replaced.isEmpty) return false;
+    for (const earlier of this.#replaced.before(series, { chunk, row })) {
+      if (this.#isHidden?.(earlier)?.(0)) continue;
+      this.#push(series, earlier, 0, 1);
+      return true;
+    }
+    return false;
   }
 
   #push(series: number, chunk: number, from: number, until: number): void {

@@ -14,7 +14,7 @@ import type { ChunkMemory, SharedArena } from '../chunks/arena.ts';
 import type { RowSource } from '../chunks/chunk.ts';
 import { Chunks, LAST_HI, LAST_LO, LAYOUT, STRIDE } from '../chunks/chunk.ts';
 import { type LateRow, mergeLateRows, writeInPlace } from '../chunks/chunk-merge.ts';
-import { isLess } from '../chunks/halves.ts';
+import { compareHalves, isLess } from '../chunks/halves.ts';
 import type { ChunkLayout } from '../chunks/layout.ts';
 import { Layouts } from '../chunks/layouts.ts';
 import { type Shape, Shapes } from '../chunks/shape.ts';
@@ -22,6 +22,9 @@ import { TileMemory } from '../chunks/tile-memory.ts';
 import type { Entry } from '../log/batch-format.ts';
 import { Dictionary } from '../series/dictionary.ts';
 import { SeriesTable } from '../series/series-table.ts';
+import { storedVersion } from './amendments.ts';
+import { ReplacedRows } from './replaced-rows.ts';
+import { versionToBeat } from './version-rule.ts';
 
 let codes = new Int32Array(0);
 
@@ -40,9 +43,12 @@ export class HotTile {
   readonly series: SeriesTable;
   readonly layouts: Layouts;
   readonly chunks: Chunks;
+  readonly replaced: ReplacedRows;
   /** The number of applied entries. The rows are unchanged as long as it is. */
   entries = 0;
   #isDropped = false;
+  #hasOnlyLoads = true;
+  #hasUpserts = false;
   readonly #shapes: Shapes;
 
   constructor(
@@ -58,6 +64,7 @@ export class HotTile {
     this.layouts = new Layouts(this.memory);
     this.#shapes = new Shapes(this.memory);
     this.chunks = new Chunks(rows ?? this.memory, this);
+    this.replaced = new ReplacedRows(this.chunks, this.memory);
   }
 
   /**
@@ -72,6 +79,7 @@ export class HotTile {
     for (let i = 0; i < entry.counts.shapes; i++) {
       shapes.push(this.#shapes.intern(entry.columns, shapeStart[i]!, shapeStart[i + 1]!));
     }
+    this.#hasOnlyLoads &&= shapes.every(({ isOfLoad }) => isOfLoad);
     const textCodes = unresolvedCodes(entry.counts.texts);
     const source: RowSource = { time, version, cells, textCodes, row: 0, cell: 0 };
     let late: Map<number, LateRow[]> | undefined;
@@ -82,7 +90,9 @@ export class HotTile {
       const id = series[row]!;
       source.row = row;
       source.cell = cell;
-      if (id >= 0 && !this.#appendNewer(id, own, source)) {
+      if (own.isOfLoad && isLess(1, 0, version[row * 2]!, version[row * 2 + 1]!))
+        this.#hasUpserts = true;
+      if (id >= 0 && !this.#appendNewer(id, own, source) && !this.#replace(id, own, source)) {
         const rows = late?.get(id);
         if (rows !== undefined) rows.push({ row, cell, shape: own });
         else if (!writeInPlace(this.chunks, id, { shape: own, source })) {
@@ -96,6 +106,11 @@ export class HotTile {
     for (const [id, rows] of late) mergeLateRows(this.chunks, id, { rows, source });
   }
 
+  /** Whether statements or loads have stored all rows, and some of them to replace others. */
+  get isOfUpserts(): boolean {
+    return this.#hasOnlyLoads && this.#hasUpserts;
+  }
+
   get isDropped(): boolean {
     return this.#isDropped;
   }
@@ -103,11 +118,29 @@ export class HotTile {
   /** Drops the tile. Its memory stays until no snapshot sees it. */
   drop(): void {
     this.#isDropped = true;
+    this.replaced.retireAll();
     this.chunks.retireAll();
     this.layouts.retireAll();
     this.series.retireAll();
     this.dictionary.retireAll();
     this.memory.close();
+  }
+
+  /** Applies a row that has to do with replaced rows; returns false if it has not. */
+  #replace(series: number, shape: Shape, source: RowSource): boolean {
+    if (!shape.isOfLoad && this.replaced.isEmpty) return false;
+    const { time, version, row, cell } = source;
+    const stored = this.chunks.find(series, time[row * 2]!, time[row * 2 + 1]!);
+    if (stored === undefined) return false;
+    const own = versionToBeat(storedVersion(this.chunks, stored));
+    const incoming = versionToBeat({ lo: version[row * 2]!, hi: version[row * 2 + 1]! });
+    const order = compareHalves(incoming.lo, incoming.hi, own.lo, own.hi);
+    // Only a generation that is logged again has an older row after a newer one.
+    if (order < 0) return true;
+    if (order > 0 && shape.isOfLoad) this.replaced.add(series, stored);
+    if (!writeInPlace(this.chunks, series, { shape, source }))
+      mergeLateRows(this.chunks, series, { rows: [{ row, cell, shape }], source });
+    return true;
   }
 
   /** Appends the row if it is newer than the last one of its series; returns false if it is not. */
