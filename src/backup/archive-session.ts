@@ -18,14 +18,14 @@ import {
 import { ChainWriter, OtherWriter, type PendingCheckpoint } from './chain-writer.ts';
 import { hasSegment, listChains, segmentCountOf } from './chains.ts';
 import { forkTimeOf, markCopiesAhead } from './descent.ts';
-import { chainName, timelineOf } from './layout.ts';
+import { chainName, startMsOf, timelineOf } from './layout.ts';
 import { type LockDeps, UploadLock } from './locks.ts';
 import { OwnTimeline, type OwnTimelineDeps } from './own-timeline.ts';
 import type { Progress } from './progress.ts';
 import { openRepository, type Repository, type RepositoryDeps } from './repository.ts';
 import type { BackupContents } from './status.ts';
 import type { Target } from './target.ts';
-import { listTimelines, recencyOf, type Timeline } from './timelines.ts';
+import { listTimelines, newestChainOf, recencyOf, type Timeline } from './timelines.ts';
 import { Upkeep, type UpkeepDeps } from './upkeep.ts';
 
 export interface ArchiveSessionDeps extends UpkeepDeps, LockDeps, OwnTimelineDeps, RepositoryDeps {
@@ -241,6 +241,7 @@ export class ArchiveSession {
         [...chains.keys()].some(isNewer) ||
         (newest !== undefined && (await segmentCountOf(repository.objects, newest)) > segment);
       if (!progressStore.isShared && (await isOvertaken())) await this.abandonChain();
+      else if (await this.#isOutranked(repository, chain)) await this.abandonChain();
       else if (!isIntact) {
         logger.warn({ chain }, 'the backup lacks files that this server stored; starting over');
         await this.abandonChain();
@@ -294,6 +295,17 @@ export class ArchiveSession {
     this.#upkeep.reset();
     logger.info({ chain: started.writer.progress.chain }, 'starting a full backup');
     return started.pending;
+  }
+
+  /**
+   * Whether a restore would prefer another chain. A former leader whose clock was ahead may have
+   * added to its chain after this one was named.
+   */
+  async #isOutranked({ objects }: Repository, chain: string): Promise<boolean> {
+    if (startMsOf(chain) <= this.#deps.clock.nowMs()) return false;
+    const { chains = [] } =
+      (await listTimelines(objects)).find(({ id }) => id === this.timeline) ?? {};
+    return chains.some(({ name }) => name === chain) && newestChainOf(chains).name !== chain;
   }
 
   /** An idle server stores no new checkpoint, but its backup needs the same upkeep. */

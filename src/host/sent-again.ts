@@ -33,3 +33,7 @@ export function fencingTokensOf(headers: Parameters<typeof isSentAgain>[0]): str
 export function gatewayIdOf(fencingTokens: string): string | undefined {
   return /[0-9a-f-]{36}/.exec(fencingTokens)?.[0];
 }
+
+export function hasEarlierAttempts(fencingTokens: string): boolean {
+  return fencingTokens.includes('!');
+}

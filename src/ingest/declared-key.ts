@@ -1,6 +1,7 @@
 /** Fits the series of records to the key that their table declares (catalog/table-traits.ts). */
 
 import { DEFAULT_MEASURE_NAME, type KeyType, keyTypeOf, type TableSchema } from '../catalog/api.ts';
+import { MEASUREMENT_DIMENSION } from '../codecs/line-protocol/api.ts';
 import { Series } from './batch/series.ts';
 
 /**
@@ -8,12 +9,14 @@ import { Series } from './batch/series.ts';
  * for records whose measure name the protocol demands, so that it does not tell them apart.
  */
 export function keyedSeries(
-  series: Series,
+  given: Series,
   schema: TableSchema,
   mayRename: boolean,
 ): Series | string {
   const { traits } = schema;
-  if (traits === undefined || !(traits.hasKey || traits.isLookup || traits.keyTypes)) return series;
+  if (traits === undefined) return given;
+  const series = withoutPlaceholder(given, schema);
+  if (!(traits.hasKey || traits.isLookup || traits.keyTypes)) return series;
   const { names, measureName } = series.form;
   const error = traits.hasKey ? keyError(names, schema) : undefined;
   if (error !== undefined) return error;
@@ -30,6 +33,16 @@ export function keyedSeries(
   const isUnnamed = traits.hasKey && measures.size === 1 && measures.has(DEFAULT_MEASURE_NAME);
   const stored = traits.isLookup || (isUnnamed && mayRename) ? DEFAULT_MEASURE_NAME : measureName;
   return isChanged || stored !== measureName ? Series.of(stored, names, values) : series;
+}
+
+/** A line without tags has a dimension all the same, which a declared kind of table does without. */
+function withoutPlaceholder(series: Series, schema: TableSchema): Series {
+  const { names, measureName } = series.form;
+  if (names.length !== 1 || names[0] !== MEASUREMENT_DIMENSION) return series;
+  const { hasKey, isLookup, isAppendOnly } = schema.traits ?? {};
+  const isDeclared = hasKey || isLookup || (isAppendOnly && schema.declaredColumns !== undefined);
+  const isUnused = schema.dimensionId(MEASUREMENT_DIMENSION) === undefined;
+  return isDeclared && isUnused ? Series.of(measureName, [], []) : series;
 }
 
 function keyError(names: readonly string[], schema: TableSchema): string | undefined {

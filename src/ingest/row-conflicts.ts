@@ -23,6 +23,7 @@ import { larger } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
 import { LOOKUP_TIME, type TableSchema } from '../catalog/api.ts';
+import { hasEarlierAttempts } from '../host/sent-again.ts';
 import { packStrings } from './batch/packed-strings.ts';
 import { RecordBatch } from './batch/record-batch.ts';
 import { Series, SeriesForm } from './batch/series.ts';
@@ -105,9 +106,10 @@ export class ConflictingWrite {
   /** Resolves with the outcome of each record. One that is skipped counts as repeated. */
   async run(store: Store): Promise<readonly RecordOutcome[]> {
     let pending = this.#admitted(this.#numbering.firstId);
-    const { isSentAgain, isKnownOrigin } = this.#batch.settings;
+    const { isSentAgain, isKnownOrigin, fencingTokens } = this.#batch.settings;
+    const mayRepeat = isSentAgain || isKnownOrigin || hasEarlierAttempts(fencingTokens);
     const canProbe = this.#hasSlots && this.#numbering.arrivalOffset !== undefined;
-    if (canProbe && (isSentAgain || isKnownOrigin)) pending = await this.#unstored(pending, store);
+    if (canProbe && mayRepeat) pending = await this.#unstored(pending, store);
     for (let attempt = 0; pending.length > 0; attempt++) {
       const copy = this.#copy(pending, attempt);
       const outcomes = await store(copy).finally(() => copy.release());

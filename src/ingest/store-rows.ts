@@ -147,7 +147,6 @@ export async function storeRows(
     if (!isPartlyStored) for (const { tile } of used) store.checkTile?.(tile);
     for (const { batch } of used) {
       batch.lockedLoads = lockedLoads;
-      batch.appendsPastLocks = settings.isInsert;
       batch.replacesInPlace = replacesInPlace;
     }
     if (earlier !== undefined && (settings.isReported || settings.isSentAgain || lockedLoads))

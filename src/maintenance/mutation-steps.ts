@@ -276,3 +276,7 @@ function without<T>(items: readonly T[], others: readonly T[]): readonly T[] {
   const excluded = new Set(others);
   return items.filter((item) => !excluded.has(item));
 }
+
+export function movesRows(step: MutationStep): boolean {
+  return step.kind !== 'check' && step.changedDimensions.length > 0;
+}

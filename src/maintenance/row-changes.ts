@@ -25,6 +25,7 @@ import {
   CHANGE_REPEATED_MS_MAX,
   CHANGE_TRIES_MAX,
 } from '../base/limits/write.ts';
+import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
   areEpochsCurrent,
@@ -33,6 +34,7 @@ import {
   COMMIT_PROTOCOL_FORMAT,
   EXPIRY_FORMAT,
   insertsInto,
+  mayHaveSealed,
   missingTable,
   type OpenInsert,
   openInsert,
@@ -48,12 +50,12 @@ import type { MemoryStore } from '../memory/api.ts';
 import {
   type ChangeRows,
   type MutationResult,
-  type MutationStep,
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
 import { RunFailure } from '../scan/api.ts';
 import {
+  canHold,
   generationsOf,
   type LoadedManifests,
   type Manifest,
@@ -66,6 +68,7 @@ import { inlineManifest } from './inline-manifest.ts';
 import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
 import {
   differenceOf,
+  movesRows,
   pendingInputs,
   type StepInput,
   type StepOutcome,
@@ -224,6 +227,7 @@ class Mutation {
     if (this.#earlierResult(state) !== undefined) return [];
     const pending = pendingInputs(this.#seenIn(state), this.#change, this.#outcomes);
     this.#checkTargets(state);
+    this.#checkInserts(state);
     return pending;
   }
 
@@ -242,17 +246,32 @@ class Mutation {
     if (!steps.some((step) => 'skipsUncommitted' in step || movesRows(step))) return [];
     const since = this.#options.catalog.commitsSince(table.id, this.#position);
     if (since === undefined) throw busyError();
-    return since.ended;
+    // Their entries do not show the times of rows that were sealed after their end.
+    return since.hasLaterObjects ? since.ended.map(({ sealed: _, ...rest }) => rest) : since.ended;
   }
 
   /** Throws RowsLocked if an INSERT can be ordered neither before the mutation nor after it. */
-  #checkInserts({ inserts }: CatalogState): void {
-    const { table, steps } = this.#change;
+  #checkInserts(state: CatalogState): void {
+    const { table, steps, kind, request } = this.#change;
+    const open = insertsInto(state.inserts, table.id);
     const committed = this.#endedInserts().filter(({ isAborted }) => !isAborted);
-    // A moved row may get the key of a hot one, and an upsert may have read a row before its change.
-    const conflicting = steps.some(movesRows)
-      ? [...insertsInto(inserts, table.id), ...committed]
-      : committed.filter(({ readAt }) => readAt !== undefined);
+    const sealedIn = (times: readonly MsRange[]) =>
+      open.filter((insert) => times.some((range) => mayHaveSealed(insert, range)));
+    // An upsert may have read a row before its change.
+    const conflicting = committed.filter(({ readAt }) => readAt !== undefined);
+    if (steps.some(movesRows)) {
+      // A moved row may get the key of any row of its time.
+      const isHot = residentTiles(state, this.#change).flatMap(generationsOf).length > 0;
+      const times = msRangeOf(request.fromTime, request.untilTime - 1n);
+      conflicting.push(...(isHot ? [...open, ...committed] : sealedIn([times])));
+    } else if (kind === 'undelete' || kind === 'undelete-mutation') {
+      // A row is not restored if its key is taken, which is unknown until the taker has ended.
+      const deleted = residentTiles(state, this.#change).flatMap((tile) => tile.deleted ?? []);
+      const met = deleted.filter(({ object }) => canHold(object, request));
+      conflicting.push(
+        ...sealedIn(met.map(({ object }) => msRangeOf(object.minTime, object.maxTime))),
+      );
+    }
     if (conflicting.length > 0) throw new RowsLocked(conflicting.map(({ id }) => id));
   }
 
@@ -261,7 +280,6 @@ class Mutation {
     const { table, steps, reverts, replacement, typeChange } = this.#change;
     if (typeChange !== undefined) checkTypeChange(state, this.#change, typeChange);
     if (replacement !== undefined) checkReplacement(state, replacement);
-    this.#checkInserts(state);
     const schema = state.tables.get(table.id)?.schema;
     // Compactions remove the values of a dropped column, so even reading one would be wrong.
     const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
@@ -472,10 +490,6 @@ function decide(
     }),
   };
   return { result, record: replacement ? withReplacement(record, state, replacement) : record };
-}
-
-function movesRows(step: MutationStep): boolean {
-  return step.kind !== 'check' && step.changedDimensions.length > 0;
 }
 
 function replacedRowsGone(load: string): ServiceError {

@@ -6,6 +6,7 @@ import type { MemoryStore } from '../memory/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import { prunedEntries } from '../scan/api.ts';
 import { generationsOf, type Tile } from '../tiles/api.ts';
+import { movesRows } from './mutation-steps.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
 
 interface SealingDeps {
@@ -52,11 +53,14 @@ export async function sealHotRows(
   const { catalog, scheduler, isOwned, timers } = deps;
   const endsAll = change.typeChange !== undefined || change.excludesWriters;
   const onlyRestores = change.steps.every(({ kind }) => kind === 'undelete');
+  // Moved rows can be ordered with an INSERT only in tiles that it does not write to.
+  const leavesWriters = change.steps.some(movesRows);
   const hot = new Set<GenerationId>();
   for (const tile of residentTiles(catalog.state, change)) {
     // UNDELETE only affects tiles that have deleted rows.
     if (onlyRestores && tile.deleted === undefined) continue;
-    if (!endsAll && isOwned(tile.id) && !hasHotRows(deps.memory, tile, change)) continue;
+    const mayStay = !endsAll && !leavesWriters && isOwned(tile.id);
+    if (mayStay && !hasHotRows(deps.memory, tile, change)) continue;
     for (const generation of generationsOf(tile)) hot.add(generation);
   }
   for (;;) {

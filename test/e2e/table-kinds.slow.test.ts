@@ -106,6 +106,20 @@ describe('keys', () => {
     expect(await run('DESCRIBE db.declared')).not.toContain('DIMENSION');
   });
 
+  test('a line without tags adds no dimension to a declared kind of table', async () => {
+    await run(
+      'CREATE TABLE db.grid (time timestamp PRIMARY KEY, v bigint)',
+      'CREATE TABLE db.ticks (time timestamp, v bigint) WITH (append_only = true)',
+    );
+    const lines = [1, 2].map((v) => `metrics v=${v}i 1767571200000000000`).join('\n');
+    for (const table of ['grid', 'ticks']) {
+      expect(await post(`/write?db=db&rp=${table}`, lines)).toBe('204');
+      expect(await run(`DESCRIBE db.${table}`)).not.toContain('_measurement');
+    }
+    expect(await run('SELECT v FROM db.grid')).toBe('2');
+    expect(await run('SELECT v FROM db.ticks ORDER BY time')).toBe('1 2');
+  });
+
   test('a failed upsert restores the rows that it has replaced', async () => {
     const upsert = (id: string) =>
       run(
@@ -150,7 +164,7 @@ describe('keys', () => {
       expect(await run('SELECT v FROM db.counter')).toBe(`${v}`);
       await run(`UNDO IMPORT '${ids[v]}' FROM db.counter`);
     }
-    await expect(run(`UNDO IMPORT '${ids[3]}' FROM db.counter`)).rejects.toThrow(ids[4]);
+    await expect(run(`UNDO IMPORT '${ids[3]}' FROM db.counter`)).rejects.toThrow(ids[28]);
   });
 
   test('an integer column takes a double only if it is whole', async () => {

@@ -10,7 +10,8 @@ import { scaled } from '../harness/scale.ts';
 import { type CellRunOptions, runCell } from '../sim/cell/cell-run.ts';
 import { type BugName, INJECTED_BUGS } from '../sim/cell/injected-bugs.ts';
 
-interface Detection extends Pick<CellRunOptions, 'steps' | 'faults' | 'mutates' | 'writesLate'> {
+interface Detection
+  extends Pick<CellRunOptions, 'steps' | 'faults' | 'mutates' | 'writesLate' | 'competes'> {
   readonly violation: RegExp;
   /** The first seed to try, which skips seeds that do not trigger the bug. */
   readonly seed?: number;
@@ -47,6 +48,14 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
     steps: 15,
     mutates: true,
     violation: /e\d-\d+\. \d+ is there twice/,
+  },
+  'uncommitted-rows-visible': { steps: 9, competes: ['log'], violation: /no order explains/ },
+  'delete-undone': { steps: 20, competes: ['keyed', 'lookup'], violation: /no order explains/ },
+  'retry-appended-again': {
+    steps: 30,
+    faults: [KILL, 'a WAL append fails'],
+    competes: ['log', 'samples'],
+    violation: /rows were appended to \w+, but/,
   },
   'late-hold': { steps: 8, seed: 2, writesLate: true, violation: /retired before it was held/ },
   'erasure-skips-objects': { steps: 10, mutates: true, violation: /is logged as erased, but/ },

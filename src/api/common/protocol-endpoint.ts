@@ -176,7 +176,7 @@ function identified(
   if (origin !== undefined) return { identity: { origin, nanos }, remember() {} };
   const sent = { target: `${caller.accountId} ${head.url}`, body };
   const identity = unfinished.take(sent) ?? { origin: randomUUID(), nanos };
-  return { identity, remember: () => unfinished.add(sent, identity) };
+  return { identity, remember: () => unfinished.add(sent, { ...identity, isKnownOrigin: true }) };
 }
 
 export function refusalOf(thrown: unknown): Refusal {

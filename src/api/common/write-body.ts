@@ -29,6 +29,7 @@ import type { WriteReport } from './write-report.ts';
 export interface RequestIdentity {
   /** As in WriteSettings. */
   readonly origin: string;
+  readonly isKnownOrigin?: true;
   /** The time of the first attempt, which records without a time of their own get. */
   readonly nanos: bigint;
 }
@@ -44,7 +45,7 @@ export interface BatchTarget {
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain: boolean;
   readonly fencingTokens: string;
-  readonly identity: Pick<RequestIdentity, 'origin'>;
+  readonly identity: Pick<RequestIdentity, 'origin' | 'isKnownOrigin'>;
 }
 
 /** Parses a request's body, and adds its records to a writer. */
@@ -78,12 +79,13 @@ export async function writeBody<Reader extends BodyReader>(
   readerOf: (writer: BatchWriter) => Reader,
 ): Promise<Reader> {
   const { database, table, version, report } = request;
-  const { isSentAgain, fencingTokens, identity } = target;
+  const { isSentAgain, fencingTokens } = target;
+  const { origin, isKnownOrigin = false } = target.identity;
   const writer = new BatchWriter({
     database,
     table,
     version,
-    settings: { ...request.settings, isSentAgain, fencingTokens, origin: identity.origin },
+    settings: { ...request.settings, isSentAgain, fencingTokens, origin, isKnownOrigin },
     write: (batch) => writeBatch(batch, request, target),
   });
   const reader = readerOf(writer);

@@ -60,7 +60,7 @@ export interface FileOrigin {
   readonly Origin: string;
   /** The fingerprint of the file, which is stored with its appended rows. */
   readonly Source?: string | undefined;
-  /** False if the table has no rows of the origin from earlier imports. */
+  /** False if the table has no rows of the origin from earlier imports or attempts. */
   readonly IsKnown?: boolean | undefined;
 }
 

@@ -85,7 +85,10 @@ export class RowSender {
           for (const id of batch.ids) refused.push({ id, reason: error.message });
         } else {
           failure ??= error;
-          again.push(batch);
+          again.push({
+            ...batch,
+            ...(batch.origin && { origin: { ...batch.origin, IsKnown: true } }),
+          });
         }
       }
       if (failure !== undefined) await this.#options.pause(failure);

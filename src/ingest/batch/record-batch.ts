@@ -34,7 +34,7 @@ export class WriteSettings {
   origin = '';
   /** Translates the positions of records to those in the origin, if they differ. */
   places: readonly number[] | undefined = undefined;
-  /** Whether rows of the origin may have been stored long ago, as those of an imported file. */
+  /** Whether an earlier attempt or import may have stored rows of the origin. */
   isKnownOrigin = false;
   /** The `ts:source` of the records that are appended; empty if they have none. */
   source = '';

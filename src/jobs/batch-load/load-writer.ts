@@ -48,6 +48,7 @@ async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<vo
       return;
     } catch (error) {
       if (!(error instanceof ServiceError) || !TRANSIENT.has(error.name)) throw error;
+      batch.settings.isKnownOrigin = true;
       await backoff.wait(new LoadStopped(error.message));
     }
   }

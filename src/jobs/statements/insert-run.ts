@@ -12,12 +12,7 @@ import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
 import { type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
 import { withListAdvice } from '../../base/time/time-names.ts';
-import {
-  DEFAULT_MEASURE_NAME,
-  insertsInto,
-  openInsert,
-  type TableEntry,
-} from '../../catalog/api.ts';
+import { DEFAULT_MEASURE_NAME, openInsert, type TableEntry } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import { nextTurn, type Timers } from '../../host/timers.ts';
@@ -25,7 +20,7 @@ import type { BatchWriter, Ingest, RecordBatch } from '../../ingest/api.ts';
 import type { InsertRequest, ResultRow } from '../../query/execute/api.ts';
 import { LoadStopped } from '../batch-load/load-stopped.ts';
 import { loadWriter } from '../batch-load/load-writer.ts';
-import { abortError, InsertLog, interrupted } from './insert-log.ts';
+import { abortError, InsertLog } from './insert-log.ts';
 import { onRowsOf, runStep, type StepDeps } from './insert-steps.ts';
 import { ValueRecords } from './value-records.ts';
 
@@ -108,26 +103,12 @@ export class InsertRun {
     return this.#times && msRangeOf(this.#times.first, this.#times.last);
   }
 
-  /**
-   * Resolves with the number of rows that the run has added to the table. Throws a retryable error
-   * if it has appended a row twice: a batch that is sent again after a failover takes a slot that
-   * the rollback of another statement has freed in between.
-   */
+  /** Resolves with the number of rows that the run has added to the table. */
   async addedRows(): Promise<number> {
-    if (this.#repeated === 0 && !this.#hasMetRollback()) return this.rows;
+    if (this.#repeated === 0) return this.rows;
+    // A repeated row may be one of its own, which an attempt without a response has stored.
     const step = { id: this.#request.loadId, table: this.#table, signal: this.#signal };
-    const added = await runStep(`EXPLAIN DELETE ${onRowsOf(step, this.times)}`, step, this.#deps);
-    if (added > this.rows) throw interrupted();
-    return added;
-  }
-
-  #hasMetRollback(): boolean {
-    const { catalog } = this.#deps;
-    const { id, schema } = this.#table;
-    if (this.rows === 0 || schema.traits?.hasKey) return false;
-    const ended = catalog.commitsSince(id, this.#request.readAt)?.ended;
-    const others = ended && [...ended, ...insertsInto(catalog.state.inserts, id)];
-    return others?.some(({ isAborted }) => isAborted) ?? true;
+    return await runStep(`EXPLAIN DELETE ${onRowsOf(step, this.times)}`, step, this.#deps);
   }
 
   #noteTime(time: bigint): void {

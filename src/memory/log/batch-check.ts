@@ -204,7 +204,8 @@ function storedRow(
   const stored = chunks.find(series, batch.time.i32[row * 2]!, batch.time.i32[row * 2 + 1]!);
   if (stored === undefined) return undefined;
   const code = batch.lockedLoads && loadCodeOf(stored, tile);
-  if (code === undefined || (batch.appendsPastLocks && versionOf(batch, row).hi < 0)) return stored;
+  // An appended row conflicts instead, and is tried again in another slot.
+  if (code === undefined || versionOf(batch, row).hi < 0) return stored;
   const holder = batch.lockedLoads?.find((load) => dictionary.codeOf(load) === code);
   if (holder !== undefined) throw new RowsLocked([holder]);
   return stored;

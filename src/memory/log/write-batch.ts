@@ -86,8 +86,6 @@ export class WriteBatch {
   mergeable: ReadonlySet<number> | undefined = undefined;
   /** The ids of unfinished INSERTs. A row of the batch must not meet a row of one of them. */
   lockedLoads: readonly string[] | undefined = undefined;
-  /** Whether an appended row may meet them. It conflicts, and is tried again in another slot. */
-  appendsPastLocks = false;
   /** Whether rows of a load may replace those of their generation (replaced-rows.ts). */
   replacesInPlace = false;
   /** Stored rows may still have values of dropped columns, which comparisons must ignore. */
@@ -111,7 +109,6 @@ export class WriteBatch {
     this.sourceText = undefined;
     this.lockedLoads = undefined;
     this.replacesInPlace = false;
-    this.appendsPastLocks = false;
     this.schema = undefined;
     this.cellStart[0] = 0;
   }

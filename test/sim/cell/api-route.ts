@@ -6,7 +6,7 @@
 import type { MemberHandlers } from '../../../src/api/api.ts';
 import type { RequestContext } from '../../../src/api/timestream/operation.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
-import { fencingTokensOf } from '../../../src/host/sent-again.ts';
+import { fencingTokensOf, invocationOf, isSentAgain } from '../../../src/host/sent-again.ts';
 import type { BufferedRoute } from '../../../src/http/buffered-route.ts';
 import { errorResponse } from '../../../src/http/respond.ts';
 import type { ReplyBody } from '../../../src/http/send-reply.ts';
@@ -42,8 +42,9 @@ export function apiRoute(handlers: MemberHandlers & { thread?: SimRequestThread 
       const fencingTokens = fencingTokensOf(headers);
       // Such writes are checked against the stored rows, like those of INSERT and of imports.
       const reportRepeated = Buffer.from(body).includes(REPORTED_TABLE) ? () => {} : undefined;
+      const invocation = invocationOf(headers);
       const inThread =
-        ++requests % 2 === 0 && reportRepeated === undefined
+        ++requests % 2 === 0 && reportRepeated === undefined && invocation === 0
           ? await handlers.thread?.(operation.name, body, fencingTokens)
           : undefined;
       const answer =
@@ -53,6 +54,8 @@ export function apiRoute(handlers: MemberHandlers & { thread?: SimRequestThread 
           signal,
           fencingTokens,
           reportRepeated,
+          invocation,
+          isSentAgain: isSentAgain(headers),
         } satisfies RequestContext));
       return { status: 200, contentType: '', body: bytesOf(answer) };
     },

@@ -14,6 +14,7 @@ import { LogTrimmed } from '../../../src/substrate/wal/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { ArchivedTable } from './archived-table.ts';
 import { CellFaults, JUMP_MINUTES_MAX } from './cell-faults.ts';
+import { ConcurrentTables } from './concurrent-tables.ts';
 import { DroppedTable } from './dropped-table.ts';
 import { UNHELD_READ } from './hold-auditor.ts';
 import type { BugName } from './injected-bugs.ts';
@@ -63,6 +64,8 @@ export interface CellReport {
   readonly repairs: number;
   /** Requests with late rows for several tiles. */
   readonly lateRequests: number;
+  /** The operations of concurrent clients, by kind. */
+  readonly concurrent: Record<string, number>;
 }
 
 export interface CellRunOptions {
@@ -79,6 +82,8 @@ export interface CellRunOptions {
   readonly inserts?: boolean | undefined;
   /** Whether agents send late rows for several tiles at once. */
   readonly writesLate?: boolean | undefined;
+  /** Whether clients compete for the rows of tables: of all kinds, or of those listed. */
+  readonly competes?: true | ConstructorParameters<typeof ConcurrentTables>[2];
   /** Receives the event trace, line by line. */
   readonly trace?: (line: string) => void;
 }
@@ -122,6 +127,7 @@ class CellRun {
   readonly #marked: MarkedTable | undefined;
   readonly #repaired: RepairedTable | undefined;
   readonly #late: LateTable | undefined;
+  readonly #concurrent: ConcurrentTables | undefined;
   readonly #auditor: StoreAuditor;
   readonly #scaling: Scaling | undefined;
   readonly #violations: string[] = [];
@@ -143,6 +149,9 @@ class CellRun {
     this.#marked = options.inserts ? new MarkedTable(sdk) : undefined;
     this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
     this.#late = options.writesLate ? new LateTable(sdk) : undefined;
+    const { competes, seed } = options;
+    const kinds = competes === true ? undefined : competes;
+    this.#concurrent = competes && new ConcurrentTables(this.#cell, seededRandom(seed + 5), kinds);
     this.schedule = new ScheduleWatcher(sdk);
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
@@ -204,7 +213,7 @@ class CellRun {
     this.#trace('the faults end');
     await this.#cell.settle();
     if (this.#scaling) await this.#within(this.#scaling.finish(() => this.#table.write()));
-    await this.#readAll();
+    await this.#readAll(this.#cell);
     await this.#awaitErasures();
     await this.#restore();
     return {
@@ -222,12 +231,13 @@ class CellRun {
       insertedRows: this.#inserted?.rowsCompared ?? 0,
       repairs: this.#repaired?.repairs ?? 0,
       lateRequests: this.#late?.requests ?? 0,
+      concurrent: this.#concurrent?.counts ?? {},
       stepsWithRoles: this.#scaling?.stepsWithRoles ?? 0,
       addedShardEntries: this.#scaling?.addedShardEntries ?? 0,
     };
   }
 
-  async #readAll(): Promise<void> {
+  async #readAll(cell: SimCell): Promise<void> {
     await this.#within(Promise.all([this.#mutations.settled(), this.#dropped.settled()]));
     await this.#within(this.#ground.time.sleep(STEP_MS));
     this.#auditor.checkPlacement();
@@ -242,6 +252,8 @@ class CellRun {
     if (this.#marked) await this.#within(this.#marked.check());
     if (this.#repaired) await this.#within(this.#repaired.check());
     if (this.#late) await this.#within(this.#late.check());
+    if (this.#concurrent)
+      await this.#ground.time.until(this.#concurrent.check(cell), 4 * RECOVERY_MS_MAX);
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -272,7 +284,7 @@ class CellRun {
       const sdk = this.#sdkOf(cell);
       for (const client of this.#clients) client.moveTo(sdk);
       this.#phase = 'after a restore';
-      await this.#readAll();
+      await this.#readAll(cell);
       // The new cell continues the backup on its own timeline, which a restore must then choose.
       await this.#within(this.#table.write());
       await this.#within(ground.time.sleep(BACKED_UP_MS));
@@ -291,7 +303,9 @@ class CellRun {
   }
 
   #check(): void {
-    const reported = [...this.#clients, this.#auditor].flatMap(({ violations }) => violations);
+    const reported = [...this.#clients, this.#auditor, this.#concurrent].flatMap(
+      (each) => each?.violations ?? [],
+    );
     const all = [...this.#violations, ...reported];
     if (all.length === 0) return;
     const when = `seed ${this.#options.seed}, ${this.#ground.time.nowMs} ms, ${this.#phase}`;
@@ -312,6 +326,7 @@ class CellRun {
       ...(this.#marked ? [() => this.#marked!.act()] : []),
       ...(repaired ? [() => repaired.act()] : []),
       ...(this.#late ? [() => this.#late!.act()] : []),
+      ...(this.#concurrent ? [() => this.#concurrent!.act()] : []),
     ];
     for (const act of acts) {
       this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));

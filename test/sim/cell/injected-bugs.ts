@@ -19,6 +19,7 @@ import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
 import type { FollowedLogs, SharedLog } from '../../../src/substrate/wal/api.ts';
 import { OWNER } from '../../support/new-catalog.ts';
 import { COMMIT_BUGS } from './commit-bugs.ts';
+import { STATEMENT_BUGS } from './statement-bugs.ts';
 
 export interface StartedMember {
   readonly member: Member;
@@ -44,6 +45,7 @@ const YEARS_MS = 20 * 365 * 24 * 3_600_000;
 
 export const INJECTED_BUGS = {
   ...COMMIT_BUGS,
+  ...STATEMENT_BUGS,
   'early-ack': {
     description: 'rows are acknowledged before they are durable',
     wrapLogs: patchingOwnedLogs((log) => {

@@ -12,6 +12,7 @@ import type { Outgoing } from '../../../src/host/outgoing.ts';
 import type { Timers } from '../../../src/host/timers.ts';
 import { gatewayMetrics } from '../../../src/http/metrics.ts';
 import { errorResponse } from '../../../src/http/respond.ts';
+import type { Request } from '../../statement-model/concurrent/site.ts';
 import type { SimNetwork, SimPlace } from './sim-network.ts';
 import type { SimProcess } from './sim-process.ts';
 
@@ -36,6 +37,8 @@ export interface ApiEndpoint {
   readonly name: string;
   /** The promise may never settle if the process exits first. */
   ask(operation: string, body: Uint8Array, signal: AbortSignal): Promise<ApiAnswer>;
+  /** The same for any protocol. It rejects if the connection fails. */
+  post(request: Request, signal: AbortSignal): Promise<ApiAnswer>;
 }
 
 export class SimGateway implements ApiEndpoint {
@@ -58,10 +61,13 @@ export class SimGateway implements ApiEndpoint {
   }
 
   ask(operation: string, body: Uint8Array, signal: AbortSignal): Promise<ApiAnswer> {
-    const headers = { [TARGET]: `${TARGET_PREFIX}${operation}` };
+    return this.post(callOf(operation, body), signal);
+  }
+
+  post({ path, headers, body }: Request, signal: AbortSignal): Promise<ApiAnswer> {
     const request = {
       method: 'POST',
-      url: ROOT,
+      url: path,
       headers,
       socket: { remoteAddress: '' },
       rawHeaders: Object.entries(headers).flat(),
@@ -82,32 +88,34 @@ export class SimGateway implements ApiEndpoint {
 
 /** The endpoint of a member, for clients that connect directly. */
 export function endpointOf(network: SimNetwork, name: string): ApiEndpoint {
+  const post: ApiEndpoint['post'] = async ({ path, ...request }, signal) => {
+    const url = `http://${name}${path}`;
+    const { status, body } = await network.post('client', { ...request, url, signal });
+    return { status, body: Buffer.from(body).toString() };
+  };
   return {
     name,
-    async ask(operation, body, signal) {
-      const headers = { [TARGET]: `${TARGET_PREFIX}${operation}` };
-      const request = { url: `http://${name}${ROOT}`, headers, body, signal };
-      try {
-        const { status, body: answer } = await network.post('client', request);
-        return { status, body: Buffer.from(answer).toString() };
-      } catch (error) {
-        const { message } = error as Error;
-        return errorResponse(new ServiceError('ServiceUnavailableException', message));
-      }
-    },
+    post,
+    ask: (operation, body, signal) =>
+      post(callOf(operation, body), signal).catch(({ message }: Error) =>
+        errorResponse(new ServiceError('ServiceUnavailableException', message)),
+      ),
   };
+}
+
+function callOf(operation: string, body: Uint8Array): Request {
+  return { path: ROOT, headers: { [TARGET]: `${TARGET_PREFIX}${operation}` }, body };
 }
 
 function outgoingOf(place: SimPlace, timers: Timers): Outgoing {
   const request = (url: string, _: string, options: RequestOptions) =>
-    new SentRequest({ place, timers, url, options });
+    new SentRequest({ place, timers, url: url + options.path, options });
   return { request } as unknown as Outgoing;
 }
 
 interface SentTo {
   readonly place: SimPlace;
   readonly timers: Timers;
-  /** The address of the member. */
   readonly url: string;
   readonly options: RequestOptions;
 }
@@ -135,7 +143,7 @@ class SentRequest extends EventEmitter {
     const { headers, timeout = 0 } = options;
     const cancel = timers.after(timeout, () => this.emit('timeout'));
     const sent = place.send({
-      url: `${url}${ROOT}`,
+      url,
       body: body.slice(),
       signal: this.#end.signal,
       headers: pairs(headers as unknown as readonly string[]),

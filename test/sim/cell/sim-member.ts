@@ -14,6 +14,7 @@ import type { Logger } from '../../../src/host/logger.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { bucketDirOf, magneticDirOf, spillDirOf } from '../../../src/server/data-directory.ts';
 import type { ServerDeps } from '../../../src/server/deps.ts';
+import { newGuard, newProtocolEndpoints } from '../../../src/server/endpoints.ts';
 import {
   type Listener,
   type ListenerDeps,
@@ -148,11 +149,16 @@ function listenAt(
 ): Listener {
   const { name, parts, deps } = member;
   const api: Parameters<typeof apiRoute>[0] = { callerOf: deps.callers.callerOf };
-  place.open([...deps.memberRoutes, apiRoute(api)]);
+  const { callers, serves } = deps;
+  const protocols = newProtocolEndpoints(parts, callers, serves, newGuard(parts, callers));
+  const auditLog = new AuditLog({ clock: parts.platform.clock, logger: parts.logger });
+  place.open([...deps.memberRoutes, apiRoute(api), ...protocols.routes]);
   return {
     url: `http://${name}`,
-    auditLog: new AuditLog({ clock: parts.platform.clock, logger: parts.logger }),
-    serve({ operations, lender }) {
+    auditLog,
+    serve({ operations, lender, stores: { catalog }, writing: { ingest }, queries }) {
+      const { clock, config } = parts;
+      protocols.open({ catalog, ingest, queries, clock, region: config.region, auditLog });
       api.operations = operations;
       api.thread = simRequestThread(parts, { ...deps, operations, lender, logger: parts.logger });
     },

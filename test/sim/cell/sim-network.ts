@@ -183,7 +183,7 @@ export class SimNetwork {
   /** Sends a request to the routes of `http://<name>/…`. */
   async post(from: string, request: SimRequest): Promise<HttpPage> {
     const { url, body, signal, headers = {}, onConnected } = request;
-    const { hostname: to, pathname, searchParams: query } = new URL(url);
+    const { hostname: to, pathname, search, searchParams: query } = new URL(url);
     const { leaptMs } = this.#time;
     const answered = async (): Promise<HttpPage> => {
       await this.reach(from, to);
@@ -197,7 +197,7 @@ export class SimNetwork {
         // Signatures are valid for 15 minutes.
         if (this.#time.leaptMs !== leaptMs) throw new Error(`ECONNRESET ${to}: hours have passed`);
         try {
-          return await route.handle(body, { query, headers }, () => signal);
+          return await route.handle(body, { query, headers, url: pathname + search }, () => signal);
         } catch (error) {
           if (route.formatError === undefined) throw error;
           return route.formatError(error, { headers });

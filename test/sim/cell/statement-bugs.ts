@@ -1,0 +1,37 @@
+/** Injected bugs that each let one feature meet a statement or a request that has not ended. */
+import type { InjectedBug } from './injected-bugs.ts';
+
+export const STATEMENT_BUGS = {
+  'uncommitted-rows-visible': {
+    description: 'snapshots have the hot rows of statements that have not committed',
+    afterStart({ member }) {
+      const { memory } = member.stores.rows;
+      const snapshot = memory.snapshot.bind(memory);
+      memory.snapshot = (generation, request, rows) => snapshot(generation, request, rows);
+    },
+  },
+  'delete-undone': {
+    description: 'a mutation does not wait for the upsert that has replaced its rows',
+    afterStart({ member: { writing } }) {
+      const { changeRows } = writing;
+      const unlocked: typeof changeRows = (change, signal) => {
+        const steps = change.steps.filter(
+          (step) => step.kind !== 'check' || step.among !== 'locked',
+        );
+        return changeRows({ ...change, steps }, signal);
+      };
+      Object.assign(writing, { changeRows: unlocked });
+    },
+  },
+  'retry-appended-again': {
+    description: 'a request without an id is not recognized when it is sent again',
+    afterStart({ member }) {
+      const { ingest } = member.writing;
+      const write = ingest.write.bind(ingest);
+      ingest.write = (batch, accountId) => {
+        if (batch.settings.load === '') batch.settings.origin = '';
+        return write(batch, accountId);
+      };
+    },
+  },
+} as const satisfies Record<string, InjectedBug>;
