@@ -61,6 +61,7 @@ export const CAMPAIGNS = [
       job('test/slow/backup-model', { TESSERA_BACKUP_RUNS: '3' }),
       job('e2e/views-model'),
       job('e2e/statement-model'),
+      job('e2e/concurrent-statements sim/cell/concurrent'),
       job('operations/backup.test operations/restore-table'),
     ],
   },

@@ -10,6 +10,8 @@
  *                                       or the attribute's
  *   import or load       900000         ts_load                    c800000         VARCHAR
  *   replacing load       900001         ts_replaced_by             c800001         VARCHAR
+ *   order of arrival     900002         ts:arrival                 c800002         TIMESTAMP_NS
+ *   imported file        900003         ts:source                  c800003         VARCHAR
  *
  * Tessera finds columns only by field id, which never changes. The names are for other programs.
  * Some of them, including DuckDB, ignore ASCII case, so only the first of several names that differ

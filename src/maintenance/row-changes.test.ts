@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { newCatalog, OWNER } from '../../test/support/new-catalog.ts';
 import { newIngest } from '../../test/support/new-ingest.ts';
-import { COMMIT_PROTOCOL_FORMAT } from '../catalog/api.ts';
+import { COMMIT_PROTOCOL_FORMAT, EXPIRY_FORMAT } from '../catalog/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import { newMutationId } from './mutation-id.ts';
 import { type RowChangesOptions, rowChanges } from './row-changes.ts';
@@ -68,12 +68,16 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
   });
 });
 
-test('a measure is not dropped while a member would keep its type', async () => {
+test.each([
+  ['delete', COMMIT_PROTOCOL_FORMAT],
+  ['drop-measure', COMMIT_PROTOCOL_FORMAT],
+  ['set-data-type', EXPIRY_FORMAT],
+])('%s is refused while a member would apply it differently', async (kind, needed) => {
   const { catalog, clock } = await newCatalog();
-  const older = (format?: number) => (format === COMMIT_PROTOCOL_FORMAT ? olderMembers() : []);
+  const older = (format = 0) => (format >= needed ? olderMembers() : []);
   const given = { ...NO_OBJECTS, catalog, clock, olderMembers: older };
   const options = given as unknown as RowChangesOptions;
-  const change = { kind: 'drop-measure' } as RowsChange;
+  const change = { kind } as RowsChange;
   await expect(rowChanges(options)(change, new AbortController().signal)).rejects.toThrow(message);
 });
 

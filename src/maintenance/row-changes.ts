@@ -110,12 +110,6 @@ const DELETION_BYTES = 150;
 /** The second attempt converts what was written during the first, which leaves little for a pause. */
 const UNPAUSED_TRIES = 2;
 
-/** An older member would keep the type of the measure, or move its column to the end. */
-const FORMATS: Partial<Record<RowsChange['kind'], number>> = {
-  'drop-measure': COMMIT_PROTOCOL_FORMAT,
-  'set-data-type': EXPIRY_FORMAT,
-};
-
 /** The combined outcome of the mutation. The record is undefined if nothing changes. */
 interface Decision {
   readonly result: MutationResult;
@@ -439,7 +433,9 @@ class Mutation {
   }
 
   #checkMembers(): void {
-    const older = this.#options.olderMembers(FORMATS[this.#change.kind]);
+    // An older member would move the column to the end, or commit without a check for conflicts.
+    const format = this.#change.kind === 'set-data-type' ? EXPIRY_FORMAT : COMMIT_PROTOCOL_FORMAT;
+    const older = this.#options.olderMembers(format);
     if (older.length === 0) return;
     const names = older.join(', ');
     throw validation(`Rows can be changed when all members run this version. Older: ${names}.`);

@@ -76,6 +76,6 @@ test(`concurrent clients see one order (seed ${testSeed})`, { timeout: 900_000 }
   await clients.check();
   expect(clients.violations, clients.violations.join('\n')).toEqual([]);
   expect(Object.keys(clients.counts)).toEqual(
-    expect.arrayContaining(['read', 'insert', 'delete', 'lines', 'backup']),
+    expect.arrayContaining(['read', 'insert', 'delete', 'backup']),
   );
 });

@@ -15,7 +15,7 @@ import { promisify } from 'node:util';
 import type { Command } from 'commander';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
-import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
+import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 const RELEASED = join(import.meta.dirname, '..', 'released');
 const versions = readdirSync(RELEASED).filter((name) => name !== 'backups');
@@ -95,6 +95,12 @@ describe.each(versions)('version %s', (version) => {
       expect.soft(await call(target, body), target).toMatchObject(answer);
     }
   });
+
+  if (version === 'key-twice')
+    test('names a table that holds a key twice', async () => {
+      const { stdout } = await runCommand(['doctor', '--data', server.dataDir]);
+      expect(stdout).toContain('A primary key can occur twice in k7.readings');
+    });
 
   test('has every command and flag of that version', async () => {
     const lines = (await readFile(join(RELEASED, version, 'flags.txt'), 'utf8')).trim().split('\n');

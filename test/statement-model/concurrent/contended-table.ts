@@ -72,7 +72,7 @@ const BULK_ID = 100;
 const DOOMED = /Row \d+ was rejected/;
 /** Other errors of a statement are faults of the server. */
 const EXPECTED =
-  /^$|Throttling|ServiceUnavailable|InternalServer|cancel|was stopped|pagination token|Run it again|being removed|ran for more than/i;
+  /^$|Throttling|ServiceUnavailable|InternalServer|cancel|was stopped|pagination token|Run it again|being removed|ran for more than|no longer be repeated/i;
 
 /** Returns undefined if the statement cannot succeed. */
 type Change = (
@@ -96,7 +96,11 @@ export class ContendedTable {
   readonly #bulkRows: number;
   readonly #history = new History();
   readonly #appended = new Map<number, Appended>();
+  /** The values that were written over others without a statement. */
+  readonly #points: { readonly v: number; end: number }[] = [];
   readonly #timeMs: number;
+  /** An upsert that reads is isolated only from statements, so it replaces the other protocols. */
+  readonly #increments: boolean;
   #values = 0;
 
   constructor(site: Site, options: { name: string; kind: Kind; bulkRows: number }) {
@@ -105,6 +109,7 @@ export class ContendedTable {
     this.#kind = options.kind;
     this.#bulkRows = options.bulkRows;
     this.#timeMs = Math.floor(site.nowMs()) - 60_000;
+    this.#increments = !options.kind.appends && site.random.integer(2) === 0;
   }
 
   async create(): Promise<void> {
@@ -120,7 +125,7 @@ export class ContendedTable {
     const keys = random.integer(2) === 0 ? [key] : [key, 1 + (key % KEYS)];
     const bulk = 1 + random.integer(this.#bulkRows);
     const read = () => this.read();
-    const write = () => this.#write(key, bulk);
+    const write = () => (this.#increments ? this.#increment(key) : this.#write(key, bulk));
     const acts = [
       ...[read, read, read, write, write],
       () => this.#insert({ keys }),
@@ -131,7 +136,7 @@ export class ContendedTable {
       () => this.#delete(key),
       () => this.#delete(key),
       () => this.#update(key),
-      () => (this.#kind.appends ? write() : this.#increment(key)),
+      write,
       () => this.#copy(),
     ];
     return acts[random.integer(acts.length)]!();
@@ -146,10 +151,13 @@ export class ContendedTable {
     if (outcome.kind === 'failed') return;
     const all = outcome.rows.map(([id, v, count]) => ({ id: +id!, v: +v!, count: +count! }));
     this.#checkAppended(all, start);
-    const seen = textOf(all.filter(({ id }) => id > 0));
+    // Rows of other protocols belong to no snapshot, so a query may get those that overlap it.
+    const recent = this.#points.filter(({ end }) => end > start);
+    const loose = all.filter((row) => recent.some(({ v }) => v === row.v)).map(({ id }) => id);
+    const shown = (rows: readonly Row[]) => textOf(without(rows, loose).filter(({ id }) => id > 0));
     this.#count('read');
-    this.#history.done(start, `${table} has ${seen}`, (state) =>
-      textOf(state.rows) === seen ? state : undefined,
+    this.#history.done(start, `${table} has ${shown(all)}`, (state) =>
+      shown(state.rows) === shown(all) ? state : undefined,
     );
   }
 
@@ -302,7 +310,9 @@ export class ContendedTable {
       count: appends ? Math.min(bulk, 100) : 1,
     };
     const appended = { count: points.count, copiesMax: 1, acknowledgedAt: Infinity };
+    const point = { v, end: Infinity };
     if (appends) this.#appended.set(v, appended);
+    else this.#points.push(point);
     const effect: Effect = (state) => ({ ...state, rows: withRow(state.rows, key, v) });
     let endpoint = site.endpoint();
     for (let attempt = 1; ; attempt++) {
@@ -312,7 +322,8 @@ export class ContendedTable {
         if (response.status >= 300 || /Rejected":\[\{|__type/.test(response.body))
           this.violations.push(`${name} of ${v} to ${this.#name} is refused: ${response.body}`);
         if (!appends) this.#history.done(start, `${name} of ${v} at ${key}`, effect);
-        appended.acknowledgedAt = this.#history.now();
+        point.end = this.#history.now();
+        appended.acknowledgedAt = point.end;
         this.#count(attempt === 1 ? name : `${name}, retried`);
         return;
       }

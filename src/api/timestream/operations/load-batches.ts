@@ -60,7 +60,7 @@ const WHOLE: ReadonlySet<string> = new Set([
 const REJECTED_PER_TURN = 5000;
 
 export function loadBatches<Header extends BatchHeader>(
-  { catalog }: Needs<'catalog'>,
+  { catalog, peers }: Needs<'catalog' | 'peers'>,
   encoding: BatchEncoding<Header>,
 ): Handler {
   return async (body, { caller, accountId, fencingTokens = '' }) => {
@@ -75,6 +75,9 @@ export function loadBatches<Header extends BatchHeader>(
       if (at > body.length) throw validation('A part has fewer bytes than its first line says.');
       const { TargetDatabaseName: database, TargetTableName: table } = header;
       caller.require('timestream:WriteRecords', tableResource({ database, table }));
+      // Another member may have just created it, and no client retries this outcome.
+      if (peers && !catalog.forAccount(accountId).findTable({ database, table }))
+        await catalog.catchUp();
       try {
         const loaded = await encoding.load(header, {
           bytes: body.subarray(end + 1, at),

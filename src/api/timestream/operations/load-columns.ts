@@ -15,7 +15,7 @@ const HEADER = {
   IsKnown: flag,
 };
 
-export function loadColumns(deps: Needs<'catalog' | 'ingest'>): Handler {
+export function loadColumns(deps: Needs<'catalog' | 'ingest' | 'peers'>): Handler {
   const loads = new ColumnLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Row',
