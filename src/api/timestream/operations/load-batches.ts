@@ -60,7 +60,7 @@ const WHOLE: ReadonlySet<string> = new Set([
 const REJECTED_PER_TURN = 5000;
 
 export function loadBatches<Header extends BatchHeader>(
-  { catalog, peers }: Needs<'catalog' | 'peers'>,
+  { catalog, peers }: Needs<'catalog'> & Partial<Needs<'peers'>>,
   encoding: BatchEncoding<Header>,
 ): Handler {
   return async (body, { caller, accountId, fencingTokens = '' }) => {

@@ -15,7 +15,7 @@ const HEADER = {
   IsKnown: flag,
 };
 
-export function loadColumns(deps: Needs<'catalog' | 'ingest' | 'peers'>): Handler {
+export function loadColumns(deps: Needs<'catalog' | 'ingest'> & Partial<Needs<'peers'>>): Handler {
   const loads = new ColumnLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Row',

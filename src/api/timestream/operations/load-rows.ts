@@ -23,7 +23,7 @@ const HEADER = {
   HasEmptyTexts: flag,
 };
 
-export function loadRows(deps: Needs<'catalog' | 'ingest' | 'peers'>): Handler {
+export function loadRows(deps: Needs<'catalog' | 'ingest'> & Partial<Needs<'peers'>>): Handler {
   const loads = new RowLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Line',
