@@ -102,6 +102,7 @@ export class ContendedTable {
   /** An upsert that reads is isolated only from statements, so it replaces the other protocols. */
   readonly #increments: boolean;
   #values = 0;
+  #lastSeen = new Set<number>();
 
   constructor(site: Site, options: { name: string; kind: Kind; bulkRows: number }) {
     this.site = site;
@@ -155,6 +156,7 @@ export class ContendedTable {
     const recent = this.#points.filter(({ end }) => end > start);
     const loose = all.filter((row) => recent.some(({ v }) => v === row.v)).map(({ id }) => id);
     const shown = (rows: readonly Row[]) => textOf(without(rows, loose).filter(({ id }) => id > 0));
+    if (table === this.#name) this.#lastSeen = new Set(all.map(({ v }) => v));
     this.#count('read');
     this.#history.done(start, `${table} has ${shown(all)}`, (state) =>
       shown(state.rows) === shown(all) ? state : undefined,
@@ -212,7 +214,8 @@ export class ContendedTable {
     );
     const name = `insert of ${v} at ${keys}, and ${bulk} more`;
     const running = this.#change(end ?? 'insert', name, `/* ${v} */ ${sql}`, ({ rows, begun }) => {
-      if (end === 'invalid') return undefined;
+      // Nothing deletes the bulk, so the last query shows whether the statement has committed.
+      if (end === 'invalid' || (bulk > 0 && !this.#lastSeen.has(v))) return undefined;
       const added = [...keys.map((id) => ({ id, count: 1 })), { id: BULK_ID, count: bulk }]
         .filter(({ count }) => count > 0)
         .map((row) => ({ ...row, v, missedBy: begun }));
@@ -327,7 +330,9 @@ export class ContendedTable {
         this.#count(attempt === 1 ? name : `${name}, retried`);
         return;
       }
-      if (!appends) this.#history.inDoubt(start, `${name} of ${v} at ${key}`, effect);
+      // Two attempts in doubt can take effect at any later moments, as more could.
+      if (!appends && attempt <= 2)
+        this.#history.inDoubt(start, `${name} of ${v} at ${key}`, effect);
       await pause(site);
       // A request without an id is recognized only by the process that has refused it.
       const isRemembered = response.status !== 0 && endpoint.isUnchanged();

@@ -29,6 +29,8 @@ interface Operation {
   readonly end: number;
 }
 
+const STATES_MAX = 500_000;
+
 export class History {
   readonly #operations: Operation[] = [];
   #moments = 0;
@@ -54,7 +56,7 @@ export class History {
       if (firstEnd === Infinity) return true;
       const key = `${left};${state.rows.map((row) => JSON.stringify(row)).sort()}`;
       if (seen.has(key)) return false;
-      seen.add(key);
+      if (seen.add(key).size > STATES_MAX) throw new Error(`too many orders of\n${this}`);
       return left.some((at) => {
         const after = all[at]!.start < firstEnd ? all[at]!.effect(state) : undefined;
         return after !== undefined && search(left.toSpliced(left.indexOf(at), 1), after);
