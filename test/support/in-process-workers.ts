@@ -7,7 +7,7 @@ import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts
 import type { Statement, Work } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
-import type { EncodedPage, PageSource } from '../../src/query/execute/run/worker-protocol.ts';
+import type { EncodedPage, PageSource } from '../../src/query/results/pages.ts';
 import {
   type ColumnImage,
   type DecodableObject,

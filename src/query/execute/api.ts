@@ -1,32 +1,20 @@
 /** Public interface of query execution. */
 
-export { CHANGE_ACTIONS } from './prepare/analyse-allowed.ts';
-export {
-  keyCollision,
-  type MutationStep,
-  measureInUse,
-  type Precondition,
-  sharedKeyQuery,
-} from './prepare/plan-mutation.ts';
-export type { PrepareOptions } from './prepare/plan-statement.ts';
-export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
-export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
-export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
-export { inRange, qualifiedName, timeColumnOf } from './prepare/view-queries.ts';
-export { arrowFraming } from './run/encoding/arrow/arrow-stream.ts';
+export { CHANGE_ACTIONS } from '../resolve/analyse-allowed.ts';
+export { inRange, qualifiedName, timeColumnOf } from '../resolve/view-queries.ts';
+export { arrowFraming } from '../results/encoding/arrow/arrow-stream.ts';
 export {
   type ColumnInfo,
   columnInfoJson,
   columnsOfInfo,
   sqlTypeOf,
   type WireType,
-} from './run/encoding/column-info.ts';
-export type { ResultFraming } from './run/encoding/columnar-encoder.ts';
-export { type PageEncoding, transcode, WIRE_ENCODINGS } from './run/encoding/encodings.ts';
-export { parquetFraming } from './run/encoding/parquet-pages.ts';
-export { type ResultRow, scalarText, valuesOf } from './run/encoding/typed-values.ts';
-export { columnsOf, type FixedResult } from './run/fixed-pages.ts';
-export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
+} from '../results/encoding/column-info.ts';
+export type { ResultFraming } from '../results/encoding/columnar-encoder.ts';
+export { type PageEncoding, transcode, WIRE_ENCODINGS } from '../results/encoding/encodings.ts';
+export { parquetFraming } from '../results/encoding/parquet-pages.ts';
+export { type ResultRow, scalarText, valuesOf } from '../results/encoding/typed-values.ts';
+export { columnsOf, type FixedResult } from '../results/fixed-pages.ts';
 export type {
   ChangeRows,
   ChangeTable,
@@ -34,7 +22,25 @@ export type {
   RowsChange,
   ViewObjects,
   ViewReplacement,
-} from './service/change-rows.ts';
+} from '../statements/mutations/change-rows.ts';
+export {
+  keyCollision,
+  type MutationStep,
+  measureInUse,
+  type Precondition,
+  sharedKeyQuery,
+} from '../statements/mutations/plan-mutation.ts';
+export type { FileOfRows, SelectedRows } from '../statements/mutations/selected-rows.ts';
+export type { BackupReport, MemberReport } from '../statements/show/present-rows.ts';
+export type {
+  InsertRequest,
+  InsertResult,
+  StatementSender,
+  TableStatements,
+} from '../statements/table-statements.ts';
+export type { PrepareOptions } from './prepare/plan-statement.ts';
+export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
+export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
@@ -43,12 +49,6 @@ export {
   type QueryRequest,
   type QueryService,
 } from './service/query-service.ts';
-export type {
-  InsertRequest,
-  InsertResult,
-  StatementSender,
-  TableStatements,
-} from './service/table-statements.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
 export type { SnapshotLender } from './threads/snapshot-lender.ts';
 export type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './threads/snapshot-loan.ts';

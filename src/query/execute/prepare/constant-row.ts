@@ -3,7 +3,7 @@ import type { AnalysedQuery } from '../../analyse/api.ts';
 import type { ColumnId, Expression } from '../../analyse/typed.ts';
 import { formatDouble } from '../../functions/format-double.ts';
 import { addDefinitions } from '../../plan/kernel-input.ts';
-import type { FixedResult } from '../run/fixed-pages.ts';
+import type { FixedResult } from '../../results/fixed-pages.ts';
 
 /** Types whose constants are written as the engine writes them. */
 const TYPES: ReadonlySet<string> = new Set(['boolean', 'integer', 'bigint', 'double', 'varchar']);

@@ -12,8 +12,8 @@ import {
   type Overlap,
   scannedShares,
 } from '../../../scan/api.ts';
+import { summable } from '../../physical/scanned-table.ts';
 import { fileVerdict, type KernelScan } from './object-fragments.ts';
-import { summable } from './scanned-table.ts';
 
 type OverlapPart = Pick<GroupsFragment, 'kernel' | 'sources'>;
 

@@ -16,11 +16,11 @@ import { type Lookups, prunedTiles, type TileSources } from '../../../scan/api.t
 import { canHold, type TileIndex, type TileObject } from '../../../tiles/api.ts';
 import { type Unload, VARCHAR } from '../../analyse/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
+import { kindsOf } from '../../physical/scanned-table.ts';
 import type { QueryPlan, ScanPlan } from '../../plan/api.ts';
 import { printPlan } from '../../plan/print-plan.ts';
-import type { FixedResult } from '../run/fixed-pages.ts';
+import type { FixedResult } from '../../results/fixed-pages.ts';
 import type { OpenScan } from './scan-sources.ts';
-import { kindsOf } from './scanned-table.ts';
 
 /** Returns the line about the target of an UNLOAD, which is above the plan of its query. */
 export function unloadLines(unload: Unload | undefined): readonly string[] {

@@ -14,6 +14,7 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { asFiles, hotOf, kindsOf, objectsOf, without } from '../../physical/scanned-table.ts';
 import { columnName } from '../../plan/api.ts';
 import { dividedOverlap } from './divided-overlap.ts';
 import { separateLateObjects } from './late-objects.ts';
@@ -24,7 +25,6 @@ import {
   objectFragments,
 } from './object-fragments.ts';
 import type { ColumnScan } from './scan-caches.ts';
-import { asFiles, hotOf, kindsOf, objectsOf, without } from './scanned-table.ts';
 
 export interface StatementScan extends KernelScan {
   /** The groups that other members have sent for their hot rows. */

@@ -26,6 +26,7 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { kindsOf, largeObjects, summable } from '../../physical/scanned-table.ts';
 import {
   type Answered,
   type Division,
@@ -38,7 +39,6 @@ import {
 import type { KernelScan, ObjectFragments } from './object-fragments.ts';
 import { exactWork, isOfOneThread, workOfOneThread } from './one-thread-work.ts';
 import type { OpenScan } from './scan-sources.ts';
-import { kindsOf, largeObjects, summable } from './scanned-table.ts';
 
 /** Returns undefined if SQL should read the scan. */
 export function kernelWork(open: OpenScan, scan: StatementScan): KernelWork | undefined {

@@ -15,9 +15,9 @@ import {
   shareObjects,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import type { DescribedSources, ScannedTable } from '../../physical/scanned-table.ts';
 import type { ScanCaches } from './scan-caches.ts';
 import type { ScanDeps } from './scan-sources.ts';
-import type { DescribedSources, ScannedTable } from './scanned-table.ts';
 
 export interface ObjectFragments {
   /** The sources of each fragment. */

@@ -16,6 +16,7 @@ import {
   sampledTexts,
   seriesKeyValues,
 } from '../../../scan/api.ts';
+import { kindsOf } from '../../physical/scanned-table.ts';
 import {
   type Division,
   divide,
@@ -26,7 +27,6 @@ import {
 } from './kernel-sources.ts';
 import type { KernelScan } from './object-fragments.ts';
 import type { OpenScan } from './scan-sources.ts';
-import { kindsOf } from './scanned-table.ts';
 
 /** Like kernelWork(), for either side of a semi-join. */
 export function joinWork(open: OpenScan, scan: StatementScan): KernelWork | undefined {

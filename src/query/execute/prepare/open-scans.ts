@@ -40,6 +40,14 @@ import {
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { isLargeJoin } from '../../lower/api.ts';
+import type { ScannedTable } from '../../physical/scanned-table.ts';
+import {
+  asFiles,
+  DescribedSources,
+  hotOf,
+  kindsOf,
+  objectsOf,
+} from '../../physical/scanned-table.ts';
 import type { DirectResult, DirectRows } from '../../plan/api.ts';
 import { reportOf, type ScanReport } from './explain.ts';
 import type { KernelWork } from './kernel-sources.ts';
@@ -49,8 +57,6 @@ import { joinWork } from './one-thread-work.ts';
 import { isCheapToOrder } from './ordering-cost.ts';
 import { ScanCaches } from './scan-caches.ts';
 import { type OpenScan, openScan, type ScanDeps, withoutDisabled } from './scan-sources.ts';
-import type { ScannedTable } from './scanned-table.ts';
-import { asFiles, DescribedSources, hotOf, kindsOf, objectsOf } from './scanned-table.ts';
 import { type RequestedRows, searchWork } from './search-work.ts';
 import { tableRelation } from './table-relation.ts';
 

@@ -2,7 +2,7 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
 import { rowsOf, type TileSources } from '../../../scan/api.ts';
-import { hotOf } from './scanned-table.ts';
+import { hotOf } from '../../physical/scanned-table.ts';
 
 /**
  * Above this fraction of out-of-order rows, sorting all rows in SQL is faster than handling each

@@ -10,7 +10,7 @@ import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { PLAN_CACHE_CONSTANTS_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
-import { CatalogLookup } from './catalog-lookup.ts';
+import { CatalogLookup } from '../../resolve/catalog-lookup.ts';
 import { fingerprintOf, PlanCache, positionsOf } from './plan-cache.ts';
 import { prepareStatement, type StatementDeps } from './prepare-statement.ts';
 

@@ -28,7 +28,7 @@ import type { KernelInput } from '../../plan/kernel-input.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { QueryPlan } from '../../plan/plan-query.ts';
 import { pruningAndRest, type ScanPlan } from '../../plan/scan-plan.ts';
-import type { CatalogLookup, Use } from './catalog-lookup.ts';
+import type { CatalogLookup, Use } from '../../resolve/catalog-lookup.ts';
 
 /** The constants of one statement, in the order of its text. */
 type Constants = readonly Pick<FingerprintConstant, 'kind' | 'text'>[];

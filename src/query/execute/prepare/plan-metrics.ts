@@ -26,8 +26,8 @@ import { foldTime, foldToNanos } from '../../plan/fold.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { QueryPlan } from '../../plan/plan-query.ts';
 import { columnName, type ScanPlan } from '../../plan/scan-plan.ts';
-import type { CatalogLookup } from './catalog-lookup.ts';
-import { type MetricTable, metricTables } from './metric-tables.ts';
+import type { CatalogLookup } from '../../resolve/catalog-lookup.ts';
+import { type MetricTable, metricTables } from '../../resolve/metric-tables.ts';
 
 export interface SeriesScanPlan {
   readonly plan: ScanPlan;

@@ -38,17 +38,13 @@ import {
   probeOf,
   type QueryPlan,
 } from '../../plan/api.ts';
-import { type WireType, wireType } from '../run/encoding/column-info.ts';
-import type { FixedResult } from '../run/fixed-pages.ts';
-import { UNLOAD_COLUMNS } from '../unload/files-task.ts';
-import { analysed } from './analyse-allowed.ts';
-import { CatalogLookup, type Reader, type Use } from './catalog-lookup.ts';
-import { catalogRows, type HotTiles } from './catalog-rows.ts';
-import { constantRow } from './constant-row.ts';
-import { explainResult } from './explain.ts';
-import { changeOfMarkers } from './marker-changes.ts';
-import type { FoundQuery, PlanCache } from './plan-cache.ts';
-import { MetricsPlanner, type PlannedMetrics, planPromqlCalls } from './plan-metrics.ts';
+import { analysed } from '../../resolve/analyse-allowed.ts';
+import { CatalogLookup, type Reader, type Use } from '../../resolve/catalog-lookup.ts';
+import { isExtensionOf } from '../../resolve/view-queries.ts';
+import { type WireType, wireType } from '../../results/encoding/column-info.ts';
+import { UNLOAD_COLUMNS } from '../../results/files/files-task.ts';
+import type { FixedResult } from '../../results/fixed-pages.ts';
+import { changeOfMarkers } from '../../statements/mutations/marker-changes.ts';
 import {
   ALTER_COLUMNS,
   definitionColumns,
@@ -56,8 +52,12 @@ import {
   type Mutation,
   mutationColumns,
   planMutation,
-} from './plan-mutation.ts';
-import { isExtensionOf } from './view-queries.ts';
+} from '../../statements/mutations/plan-mutation.ts';
+import { catalogRows, type HotTiles } from '../../statements/show/catalog-rows.ts';
+import { constantRow } from './constant-row.ts';
+import { explainResult } from './explain.ts';
+import type { FoundQuery, PlanCache } from './plan-cache.ts';
+import { MetricsPlanner, type PlannedMetrics, planPromqlCalls } from './plan-metrics.ts';
 
 export interface PlanningDeps {
   /** The catalog of the caller's account. */

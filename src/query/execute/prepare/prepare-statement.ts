@@ -32,17 +32,18 @@ import {
 } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
+import { ScannedTable } from '../../physical/scanned-table.ts';
 import type { DirectResult } from '../../plan/api.ts';
 import { type PlannedPasses, type QueryPlan, sqlPlan, windowPasses } from '../../plan/api.ts';
+import type { Use } from '../../resolve/catalog-lookup.ts';
+import { type FilesTask, UNLOAD_COLUMNS } from '../../results/files/files-task.ts';
+import { insertColumns } from '../../statements/mutations/plan-mutation.ts';
 import { nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
-import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
-import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
 import { explainLines, explainResult, unloadLines } from './explain.ts';
 import { OpenScans } from './open-scans.ts';
 import type { PlannedMetrics } from './plan-metrics.ts';
-import { insertColumns } from './plan-mutation.ts';
 import {
   type AlterStatement,
   type ChangeStatement,
@@ -55,7 +56,6 @@ import {
 } from './plan-statement.ts';
 import { dropAll, planLookups, type StatementLookups } from './scan-lookups.ts';
 import type { ScanDeps } from './scan-sources.ts';
-import { ScannedTable } from './scanned-table.ts';
 
 export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
   readonly catalog: Pick<AccountCatalog, 'state' | 'position'>;

@@ -14,8 +14,8 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { DescribedSources, kindsOf, type ScannedTable } from '../../physical/scanned-table.ts';
 import type { ScanDeps } from './scan-sources.ts';
-import { DescribedSources, kindsOf, type ScannedTable } from './scanned-table.ts';
 
 /** A scan that can read columns. */
 export interface ColumnScan {

@@ -6,10 +6,10 @@ import {
   type Lookups,
   type ScanFilters,
 } from '../../../scan/api.ts';
+import { ScannedTable } from '../../physical/scanned-table.ts';
 import { seriesFiltersOf } from '../../plan/api.ts';
 import type { PlannedQuery } from './plan-statement.ts';
 import { type ScanDeps, withoutDisabled } from './scan-sources.ts';
-import { ScannedTable } from './scanned-table.ts';
 
 /** The lookups of a statement's scans, by scan id. They are valid only for its plan. */
 export interface StatementLookups {

@@ -20,8 +20,8 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { hotOf, kindsOf, type ScannedTable } from '../../physical/scanned-table.ts';
 import type { LocalReaders } from '../run/scan-placement.ts';
-import { hotOf, kindsOf, type ScannedTable } from './scanned-table.ts';
 
 export interface ScanDeps {
   readonly memory: MemoryStore;

@@ -9,9 +9,9 @@ import {
   type TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { objectsOf } from '../../physical/scanned-table.ts';
 import { separateLateObjects } from './late-objects.ts';
 import type { TableScan } from './object-fragments.ts';
-import { objectsOf } from './scanned-table.ts';
 
 export type RequestedRows = Pick<RowsFragment, 'columns' | 'filters' | 'top'>;
 

@@ -21,8 +21,8 @@ import { PinClient, SummaryCache } from '../../../magnetic/api.ts';
 import { imageMemory, Slabs } from '../../../memory/api.ts';
 import { OrdinalCache, TileDictionaries, ZONE_MAPS } from '../../../scan/api.ts';
 import { registerFunctions } from '../../functions/register-functions.ts';
-import type { FilesLocation } from '../unload/files-task.ts';
-import { SparePages } from './page-buffer.ts';
+import type { FilesLocation } from '../../results/files/files-task.ts';
+import { SparePages } from '../../results/page-buffer.ts';
 import { ThreadRun } from './thread-run.ts';
 import type { FromWorker, ToWorker, WorkerSettings } from './worker-protocol.ts';
 

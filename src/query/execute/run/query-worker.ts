@@ -22,15 +22,10 @@ import { type PinObject, PinServer } from '../../../magnetic/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
 import type { RunFailureKind } from '../../../scan/api.ts';
 import { RunFailure } from '../../../scan/api.ts';
-import { isSparePage } from './page-buffer.ts';
+import { isSparePage } from '../../results/page-buffer.ts';
+import type { EncodedPage, PageRequest } from '../../results/pages.ts';
 import type { Work } from './statement.ts';
-import type {
-  EncodedPage,
-  FromWorker,
-  PageRequest,
-  ToWorker,
-  WorkerSettings,
-} from './worker-protocol.ts';
+import type { FromWorker, ToWorker, WorkerSettings } from './worker-protocol.ts';
 
 interface PendingPage {
   readonly resolve: (page: EncodedPage) => void;

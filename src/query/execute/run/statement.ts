@@ -15,7 +15,7 @@ import type {
 } from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
 import type { DirectResult } from '../../plan/api.ts';
-import type { FilesTask } from '../unload/files-task.ts';
+import type { FilesTask } from '../../results/files/files-task.ts';
 
 export type Statement = SqlStatement | GroupsStatement | RowsStatement | MetricsStatement;
 

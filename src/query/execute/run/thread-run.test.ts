@@ -7,10 +7,10 @@ import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import type { SqlType } from '../../analyse/types.ts';
-import type { PageEncoding } from './encoding/encodings.ts';
-import { type ResultRow, valuesOf } from './encoding/typed-values.ts';
+import type { PageEncoding } from '../../results/encoding/encodings.ts';
+import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
+import type { PageRequest } from '../../results/pages.ts';
 import { ThreadRun } from './thread-run.ts';
-import type { PageRequest } from './worker-protocol.ts';
 
 let engine: Engine;
 

@@ -35,14 +35,14 @@ import {
   TileScanSource,
 } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
-import type { FilesLocation } from '../unload/files-task.ts';
-import { ResultFiles } from '../unload/result-files.ts';
+import type { FilesLocation } from '../../results/files/files-task.ts';
+import { ResultFiles } from '../../results/files/result-files.ts';
+import type { SparePages } from '../../results/page-buffer.ts';
+import { PageWriter } from '../../results/page-encoder.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
 import { DirectStream } from './direct-stream.ts';
-import type { SparePages } from './page-buffer.ts';
-import { PageWriter } from './page-encoder.ts';
 import { nearBins } from './scan-placement.ts';
 import type { GroupsStatement, RowsStatement, SqlStatement, Statement, Work } from './statement.ts';
-import type { EncodedPage, PageRequest, PageSource } from './worker-protocol.ts';
 
 export type PageResult =
   | { readonly kind: 'page'; readonly page: EncodedPage }

@@ -32,11 +32,12 @@ import type {
   ReadRequest,
   ReadResult,
 } from '../../../scan/api.ts';
+import type { EncodedPage, PageSource } from '../../results/pages.ts';
 import type { WorkerPoolMetrics } from '../service/metrics.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import { QueryWorker } from './query-worker.ts';
 import type { Statement, Work } from './statement.ts';
-import type { EncodedPage, PageSource, WorkerSettings } from './worker-protocol.ts';
+import type { WorkerSettings } from './worker-protocol.ts';
 
 export interface WorkerPoolSettings extends Omit<WorkerSettings, 'tempDir' | 'memoryCeiling'> {
   /**

@@ -1,6 +1,6 @@
 /** Runs a statement in another way if one of its scans gives up, which happens before any page. */
 import { RunFailure } from '../../../scan/api.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../run/worker-protocol.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
 
 export class FallbackPages implements PageSource {
   #source: PageSource;

@@ -36,7 +36,7 @@ import type { Logger } from '../../../host/logger.ts';
 import type { MemoryConsumers } from '../../../host/memory-budget.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import type { RunningQuery } from '../prepare/present-rows.ts';
+import type { RunningQuery } from '../../statements/show/present-rows.ts';
 import type { QueryRun, RunFacts } from './query-run.ts';
 
 /** Bytes that a run takes besides its last page, approximately. */

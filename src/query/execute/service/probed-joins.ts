@@ -11,10 +11,10 @@ import { RunFailure } from '../../../scan/api.ts';
 import { literal } from '../../analyse/build.ts';
 import type { ColumnId, Expression } from '../../analyse/typed.ts';
 import { type Probe, planQuery } from '../../plan/api.ts';
+import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
+import type { PageSource } from '../../results/pages.ts';
 import type { PlannedQuery, ProbesNeeded } from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
-import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
-import type { PageSource } from '../run/worker-protocol.ts';
 
 export interface ProbeRunner {
   open(planned: PlannedQuery): Promise<PreparedStatement>;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { RunFailure } from '../../../scan/api.ts';
-import { columnsOf, FixedPages } from '../run/fixed-pages.ts';
+import { columnsOf, FixedPages } from '../../results/fixed-pages.ts';
 import { QueryRun } from './query-run.ts';
 
 const FOREVER = new Promise<void>(() => {});

@@ -19,6 +19,20 @@ import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ManifestsNeeded } from '../../../tiles/api.ts';
 import { withEquivalent } from '../../edit/api.ts';
+import { type PageEncoding, pageBytesMax } from '../../results/encoding/encodings.ts';
+import type { FixedResult } from '../../results/fixed-pages.ts';
+import type {
+  ChangeRows,
+  ChangeTable,
+  RowsChange,
+} from '../../statements/mutations/change-rows.ts';
+import {
+  type BackupReport,
+  isSeenBy,
+  type MemberReport,
+  withPresentRows,
+} from '../../statements/show/present-rows.ts';
+import type { TableStatements } from '../../statements/table-statements.ts';
 import {
   type FixedStatement,
   type PlannedQuery,
@@ -27,16 +41,7 @@ import {
   type ValidatedStatement,
 } from '../prepare/plan-statement.ts';
 import { LookupsNeeded, type PreparedStatement } from '../prepare/prepare-statement.ts';
-import {
-  type BackupReport,
-  isSeenBy,
-  type MemberReport,
-  withPresentRows,
-} from '../prepare/present-rows.ts';
-import { type PageEncoding, pageBytesMax } from '../run/encoding/encodings.ts';
-import type { FixedResult } from '../run/fixed-pages.ts';
 import { SnapshotLender } from '../threads/snapshot-lender.ts';
-import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
 import { isLong } from './long-statements.ts';
@@ -51,7 +56,6 @@ import {
   StatementPreparer,
   type StatementRequest,
 } from './statement-preparer.ts';
-import type { TableStatements } from './table-statements.ts';
 
 /**
  * With a token the statement may be empty, for clients that do not repeat it. Only the same access

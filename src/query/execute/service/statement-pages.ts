@@ -41,30 +41,35 @@ import {
 } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { noteOn } from '../../analyse/api.ts';
-import { markersUnchanged } from '../prepare/marker-changes.ts';
-import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
+import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
+import { FetchedPages } from '../../results/fetched-pages.ts';
+import { FixedPages } from '../../results/fixed-pages.ts';
+import { SparePages } from '../../results/page-buffer.ts';
+import type { PageRequest, PageSource } from '../../results/pages.ts';
+import { InsertPages } from '../../statements/insert-pages.ts';
+import type {
+  ChangeRows,
+  ChangeTable,
+  RowsChange,
+} from '../../statements/mutations/change-rows.ts';
+import { markersUnchanged } from '../../statements/mutations/marker-changes.ts';
+import { ALTER_COLUMNS } from '../../statements/mutations/plan-mutation.ts';
+import type { StatementSender, TableStatements } from '../../statements/table-statements.ts';
+import { UnloadPages } from '../../statements/unload-pages.ts';
 import type {
   AlterStatement,
   ChangeStatement,
   DefinitionStatement,
 } from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
-import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
-import { FixedPages } from '../run/fixed-pages.ts';
-import { SparePages } from '../run/page-buffer.ts';
 import { fitsInPlace } from '../run/scan-placement.ts';
 import { mayGiveUp, type Statement, withRead } from '../run/statement.ts';
 import { InPlaceRun, type RunningThread } from '../run/thread-run.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
-import type { PageRequest, PageSource } from '../run/worker-protocol.ts';
-import { UnloadPages } from '../unload/unload-pages.ts';
-import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
+import { AnalyzePages } from './analyze-pages.ts';
 import { FallbackPages } from './fallback-pages.ts';
-import { AnalyzePages, FetchedPages } from './fetched-pages.ts';
-import { InsertPages } from './insert-pages.ts';
 import type { QueryMetrics } from './metrics.ts';
 import type { StatementPreparer, StatementRequest } from './statement-preparer.ts';
-import type { StatementSender, TableStatements } from './table-statements.ts';
 
 export interface StatementPagesOptions {
   readonly catalog: Catalog;

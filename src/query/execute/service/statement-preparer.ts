@@ -32,6 +32,7 @@ import {
   sendFragments,
 } from '../../../scan/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
+import type { ViewReplacement } from '../../statements/mutations/change-rows.ts';
 import { PlanCache } from '../prepare/plan-cache.ts';
 import {
   type PlannedQuery,
@@ -48,7 +49,6 @@ import {
   type StatementDeps,
 } from '../prepare/prepare-statement.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
-import type { ViewReplacement } from './change-rows.ts';
 import { errorOfFailure } from './client-errors.ts';
 import { isLong, LongStatements, planUntilCurrent } from './long-statements.ts';
 import type { QueryMetrics } from './metrics.ts';

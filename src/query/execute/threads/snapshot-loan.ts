@@ -3,7 +3,7 @@ import type { FastPath } from '../../../base/fast-paths.ts';
 import type { SchemaJson, TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotDescriptor, SnapshotRequest } from '../../../memory/api.ts';
 import type { CachedObject } from '../../../scan/api.ts';
-import type { Use } from '../prepare/catalog-lookup.ts';
+import type { Use } from '../../resolve/catalog-lookup.ts';
 
 /** A table's catalog entry, with which a request thread plans its statements. */
 export interface TableCopy {

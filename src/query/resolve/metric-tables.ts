@@ -1,0 +1,55 @@
+/** Finds the tables that have the samples of a table's metrics. */
+import { validation } from '../../base/errors.ts';
+import { markersOf, NAME_LABEL } from '../../base/metric-names.ts';
+import type { TableEntry } from '../../catalog/api.ts';
+import {
+  isNumeric,
+  labelSources,
+  parsePromql,
+  resultLabels,
+  TableMetrics,
+} from '../../promql/api.ts';
+import type { TableRef } from '../analyse/schema-lookup.ts';
+
+export interface MetricTable {
+  readonly name: TableRef;
+  readonly metrics: TableMetrics;
+}
+
+interface Tables {
+  entry(name: TableRef): TableEntry | undefined;
+}
+
+/** Returns the marker table and then the table itself, as far as they exist. */
+export function metricTables(
+  tables: Tables,
+  name: TableRef,
+  isTranslated = true,
+): readonly MetricTable[] {
+  const owner = tables.entry(name);
+  if (owner === undefined) return [];
+  if (owner.view !== undefined || owner.schema.traits?.isLookup) {
+    const what = `${name.database}.${name.table} is ${owner.view ? 'a view' : 'a lookup table'}`;
+    const reader = isTranslated ? 'PromQL' : 'remote read';
+    throw validation(`${what}, and ${reader} needs a table${owner.view ? '' : ' with times'}.`);
+  }
+  return [markersOf(name), name].flatMap((each) => {
+    const schema = tables.entry(each)?.schema;
+    return schema
+      ? { name: each, metrics: TableMetrics.of(schema, owner.schema, isTranslated) }
+      : [];
+  });
+}
+
+/** Returns the labels that become columns of promql(). Throws ValidationException. */
+export function promqlLabels(tables: Tables, name: TableRef, text: string): readonly string[] {
+  const root = parsePromql(text);
+  if (!isNumeric(root))
+    throw validation(`promql() needs a scalar or an instant vector, not a ${root.type}.`);
+  const all = metricTables(tables, name);
+  const labels = resultLabels(root, (matchers) => [
+    NAME_LABEL,
+    ...all.flatMap(({ metrics }) => [...labelSources(metrics, metrics.select(matchers)).keys()]),
+  ]);
+  return [...new Set(labels)].sort();
+}

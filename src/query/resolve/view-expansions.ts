@@ -1,0 +1,125 @@
+/**
+ * Expands the views of one statement, and resolves the names in their queries.
+ *
+ * A plain view reads its tables with the caller's permissions. A materialized view needs none for
+ * its source, of which it also sees the rows that have expired but are still stored.
+ */
+import { assertDefined } from '../../base/assert.ts';
+import { validation } from '../../base/errors.ts';
+import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../base/limits/views.ts';
+import { unionOf, withoutAll } from '../../base/ms-ranges.ts';
+import {
+  type AccountState,
+  type CatalogState,
+  finalBins,
+  isMaterialized,
+  liveBins,
+  type MaterializedView,
+  type SchemaColumn,
+  type ShownColumn,
+  shownColumns,
+  type TableEntry,
+} from '../../catalog/api.ts';
+import type { TableField } from '../analyse/api.ts';
+import type { ColumnRef, ExpandedView, SchemaLookup } from '../analyse/schema-lookup.ts';
+import {
+  isStillValid,
+  materializedViewQuery,
+  type PlannedView,
+  plainViewQuery,
+  withZones,
+} from './view-queries.ts';
+
+export class ViewExpansions {
+  readonly #state: AccountState;
+  readonly #all: TableEntry[] = [];
+  readonly #planned: PlannedView[] = [];
+
+  constructor(state: AccountState) {
+    this.#state = state;
+  }
+
+  /** The views that the statement reads, directly or not. */
+  get all(): readonly TableEntry[] {
+    return this.#all;
+  }
+
+  areValidIn(state: Pick<CatalogState, 'tables' | 'tiles'>): boolean {
+    return this.#planned.every((planned) => isStillValid(planned, state));
+  }
+
+  /** `tables` resolves names on behalf of the caller. Throws ValidationException. */
+  plain(view: TableEntry, tables: Omit<SchemaLookup, 'schema'>, depth: number): ExpandedView {
+    this.#count(view);
+    if (depth > VIEW_DEPTH_MAX) {
+      throw validation(`Views are nested more than ${VIEW_DEPTH_MAX} deep, or read one another.`);
+    }
+    return {
+      query: plainViewQuery(view),
+      lookup: { ...tables, schema: () => view.view?.schema, session: () => 'instants' },
+    };
+  }
+
+  materialized(view: MaterializedView, includesExpired: boolean): ExpandedView {
+    this.#count(view);
+    const scans = unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX);
+    const planned = { view, scans, live: withoutAll(scans, finalBins(view.materialization)) };
+    this.#planned.push(planned);
+    const { source: id, sourceColumns } = view.materialization;
+    const source = this.#state.tables.get(id);
+    const isOwn = (database: string, table: string) =>
+      database === view.database && table === view.name;
+    const lookup: SchemaLookup = {
+      database: () => view,
+      session: () => 'instants',
+      view: (database, table) =>
+        !isOwn(database, table) && isMaterialized(source)
+          ? this.materialized(source, true)
+          : undefined,
+      table(database, table) {
+        const isSource = !isOwn(database, table);
+        const columns = fieldsOf(assertDefined(isSource ? source : view, 'the source').schema);
+        const visible = isSource
+          ? columns.filter((each) => sourceColumns.includes((each.stored ?? each).name))
+          : columns;
+        const ref = {
+          database,
+          table,
+          ...((isSource || includesExpired) && { includesExpired: true }),
+        };
+        return { ref, columns: visible };
+      },
+    };
+    const query = materializedViewQuery(planned, source, includesExpired);
+    // Expired bins are read only by the server itself, which needs instants.
+    return { query: includesExpired ? query : withZones(view, query), lookup };
+  }
+
+  #count(view: TableEntry): void {
+    if (this.#all.push(view) <= VIEW_REFERENCES_MAX) return;
+    throw validation(`A statement can read views at most ${VIEW_REFERENCES_MAX} times.`);
+  }
+}
+
+export function fieldsOf(schema: TableEntry['schema']): readonly TableField[] {
+  return shownColumns(schema).map((shown) => {
+    const { name, type, stored } = shown;
+    const field = columnRef(shown);
+    const isSame = name === stored.name && type === stored.type;
+    return isSame ? field : { ...field, stored: columnRef(stored) };
+  });
+}
+
+export function columnRef({ name, kind, type }: SchemaColumn | ShownColumn): ColumnRef {
+  return { name, kind, type: { kind: type } };
+}
+
+/**
+ * Returns the result columns of a materialized view as if it were a table, or none for a plain one.
+ */
+export function declaredColumns({ view }: TableEntry): readonly ColumnRef[] {
+  return (view?.columns ?? []).flatMap(({ name, type, stored }) => {
+    if (stored === undefined) return [];
+    return { name, kind: stored.kind, type: { kind: type as typeof stored.type | 'integer' } };
+  });
+}
