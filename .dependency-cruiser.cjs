@@ -48,6 +48,31 @@ const entryPoints = LAYERS.flat()
     to: { path: `^src/${directory}/`, pathNot: ['/api\\.ts$'] },
   }));
 
+/** The subdirectories of `query`. Each imports only from those before it. */
+const QUERY_STAGES = [
+  'parse',
+  'analyse|functions',
+  'edit',
+  'plan',
+  'lower',
+  'results',
+  'resolve',
+  'physical',
+  'statements',
+  'execute/run',
+  'execute/prepare',
+  'execute/service|execute/threads',
+];
+
+function oneWay(root, stages) {
+  return stages.slice(0, -1).map((stage, at) => ({
+    name: `${stage.split(/\W/).join('-')}-imports-no-later-stage`,
+    severity: 'error',
+    from: { path: `^${root}/(${stage})/`, pathNot: NOT_A_TEST },
+    to: { path: `^${root}/(${stages.slice(at + 1).join('|')})/` },
+  }));
+}
+
 const PURE =
   '^src/(base|codecs/(arrow|columns|compression|csv|line-protocol|parquet/untrusted|text|xlsx)|tiles|import|query/(parse|analyse|plan|lower))/';
 
@@ -55,25 +80,7 @@ module.exports = {
   forbidden: [
     ...upwards,
     ...entryPoints,
-    {
-      name: 'query-flows-one-way',
-      comment: 'parse ← analyse ← plan ← lower ← execute',
-      severity: 'error',
-      from: { path: '^src/query/(parse|analyse|plan|lower)/', pathNot: NOT_A_TEST },
-      to: { path: '^src/query/execute/' },
-    },
-    {
-      name: 'parse-imports-no-later-stage',
-      severity: 'error',
-      from: { path: '^src/query/parse/', pathNot: NOT_A_TEST },
-      to: { path: '^src/query/(analyse|plan|lower|execute)/' },
-    },
-    {
-      name: 'analyse-imports-no-later-stage',
-      severity: 'error',
-      from: { path: '^src/query/analyse/', pathNot: NOT_A_TEST },
-      to: { path: '^src/query/(plan|lower|execute)/' },
-    },
+    ...oneWay('src/query', QUERY_STAGES),
     {
       name: 'pure-code-does-no-io',
       comment: 'These folders use no module of Node.js.',

@@ -62,10 +62,12 @@ export const METRIC_MODULES = [
   {
     module: 'query/execute/service/metrics',
     title: 'Query',
-    make: (m, registry) => {
-      m.queryMetrics(registry);
-      m.workerPoolMetrics(registry);
-    },
+    make: (m, registry) => m.queryMetrics(registry),
+  },
+  {
+    module: 'query/execute/run/metrics',
+    title: 'Query workers',
+    make: (m, registry) => m.workerPoolMetrics(registry),
   },
   {
     module: 'scan/metrics',

@@ -22,7 +22,7 @@ export type { SetAsideReason } from './garbage-collector.ts';
 export { groupTextBytes, largeColumnsOf } from './large-columns.ts';
 export type { ObjectReferences } from './live-objects.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
-export type { ManifestCache } from './manifest-cache.ts';
+export type { ManifestCache, ManifestHold } from './manifest-cache.ts';
 export {
   type GetObject,
   isManifestKey,

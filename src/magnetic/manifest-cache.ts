@@ -40,6 +40,13 @@ export interface ManifestCacheOptions extends ManifestLimits {
   readonly onLost: (lost: ManifestLost) => void;
 }
 
+/** Keeps the manifests that one reader has loaded. */
+export interface ManifestHold {
+  /** Throws ServiceError if they are too many, cannot be read, or keep being replaced. */
+  load(manifests: readonly Manifest[]): Promise<void>;
+  release(): void;
+}
+
 interface Held {
   readonly bytes: number;
   holders: number;
@@ -95,26 +102,37 @@ export class ManifestCache {
    * each time. Throws ServiceError if the manifests are too many or cannot be read.
    */
   async reading<T>(attempt: () => T | Promise<T>): Promise<T> {
-    const own = new Map<string, Held>();
-    const lost = new Map<string, ManifestLost>();
+    const hold = this.newHold();
     try {
-      for (let tries = 0; tries < MANIFEST_TRIES_MAX; tries++) {
+      for (;;) {
         try {
           return await attempt();
         } catch (error) {
           if (!(error instanceof ManifestsNeeded)) throw error;
-          // A manifest may be deleted once it is inlined, so it is lost only if it is needed again.
-          for (const { key } of error.manifests) {
-            if (lost.has(key)) this.#options.onLost(lost.get(key)!);
-          }
-          await this.#load(error.manifests, own, lost);
+          await hold.load(error.manifests);
         }
       }
     } finally {
-      for (const [key, held] of own) this.#release(key, held);
+      hold.release();
     }
-    const text = 'The older tiles of the table are changing too fast. Retry the request.';
-    throw new ServiceError('ThrottlingException', text);
+  }
+
+  newHold(): ManifestHold {
+    const own = new Map<string, Held>();
+    const lost = new Map<string, ManifestLost>();
+    let loads = 0;
+    return {
+      load: async (manifests) => {
+        // A manifest may be deleted once it is inlined, so it is lost only if it is needed again.
+        for (const { key } of manifests) if (lost.has(key)) this.#options.onLost(lost.get(key)!);
+        if (++loads < MANIFEST_TRIES_MAX) return await this.#load(manifests, own, lost);
+        const text = 'The older tiles of the table are changing too fast. Retry the request.';
+        throw new ServiceError('ThrottlingException', text);
+      },
+      release: () => {
+        for (const [key, held] of own) this.#release(key, held);
+      },
+    };
   }
 
   /** Drops a manifest that the index no longer names. */

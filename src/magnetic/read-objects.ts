@@ -64,24 +64,30 @@ const EXPECTED_SHARE = 5;
 
 /** A SELECT with the columns named as object-layout.ts says; undefined when there are no objects. */
 export function objectsRelation(read: ObjectsRead): string | undefined {
-  const isPlain = ({ base, visibility }: ReadableObject) => !(base || visibility);
-  const plain = read.objects.filter(isPlain);
-  const selects = read.objects.flatMap((object) =>
-    isPlain(object) ? [] : selectOf({ ...read, objects: [object.base ?? object] }, object),
-  );
-  if (plain.length > 0) selects.push(selectOf({ ...read, objects: plain }));
+  // Each join has buffers that DuckDB cannot spill, so objects that are read alike share one.
+  const alike = new Map<string, ReadableObject[]>();
+  for (const object of read.objects) {
+    const { base, visibility } = object;
+    const key = `${base !== undefined} ${JSON.stringify(visibility)}`;
+    alike
+      .set(key, alike.get(key) ?? [])
+      .get(key)!
+      .push(object);
+  }
+  const selects = [...alike.values()].map((objects) => selectOf({ ...read, objects }));
   return selects.length === 0 ? undefined : selects.join(' UNION ALL ');
 }
 
-/** `part` is present if only some rows of the only file count. */
-function selectOf(read: ObjectsRead, part?: ReadableObject): string {
-  const { objects, where, expectsAll = false } = read;
+/** The objects have the same visibility, and either all or none of them are deletion lists. */
+function selectOf(read: ObjectsRead): string {
+  const { where, expectsAll = false } = read;
+  const objects = read.objects.map((object) => object.base ?? object);
+  const { base, visibility } = read.objects[0]!;
   assert(read.columns.length > 0, 'a relation has columns');
-  const list = part?.base && part.path;
   const columns = read.columns.map(objectColumn);
   const conditions = [
     ...(where === undefined ? [] : conditionsOf(where)),
-    ...(part?.visibility === undefined ? [] : visibilityConditions(part.visibility)),
+    ...(visibility === undefined ? [] : visibilityConditions(visibility)),
   ];
   const stored = new Map(
     [...columns, ...conditions.map(({ column }) => column)].map((column) => [
@@ -92,23 +98,31 @@ function selectOf(read: ObjectsRead, part?: ReadableObject): string {
   const { hasPositions, named } = read;
   const items = columns.map((column) => `${valueText(column, named)} AS ${column.name}`);
   if (hasPositions) items.push('file_row_number AS position');
-  const options = hasPositions || named || list ? ['file_row_number = true'] : [];
+  const options = hasPositions || named || base ? ['file_row_number = true'] : [];
   const condition = conditions.map(({ text }) => text).join(' AND ');
   const factor = expectsAll ? EXPECTED_SHARE ** conditions.length : 1;
   const expected = objects.map(({ path, rows }) => ({ path, rows: rows * factor }));
   return (
     `SELECT ${items.join(', ')} FROM ${objectSource(expected, [...stored.values()], options)} AS o` +
-    (list === undefined ? '' : joinText({ path: list, selection: 'others' }, 'd')) +
-    (named === undefined ? '' : joinText(named, 'n')) +
+    (base === undefined ? '' : withoutListedRows(read.objects)) +
+    (named === undefined ? '' : joinText(named)) +
     (condition === '' ? '' : ` WHERE ${condition}`)
   );
 }
 
 const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT', updated: 'INNER' } as const;
 
-function joinText({ path, selection }: RowSelector, alias: string): string {
+function joinText({ path, selection }: RowSelector): string {
   const file = `read_parquet(${plainLiteral(path)})`;
-  return ` ${JOINS[selection]} JOIN ${file} AS ${alias} ON o.file_row_number = ${alias}.position`;
+  return ` ${JOINS[selection]} JOIN ${file} AS n ON o.file_row_number = n.position`;
+}
+
+/** The lists are in the order of their bases, so a list has the `file_index` of its base. */
+function withoutListedRows(lists: readonly ReadableObject[]): string {
+  const paths = lists.map(({ path }) => plainLiteral(path)).join(', ');
+  const file = `read_parquet([${paths}], hive_partitioning = false)`;
+  const listed = `SELECT file_index AS list, position AS listed FROM ${file}`;
+  return ` ANTI JOIN (${listed}) AS d ON o.file_index = d.list AND o.file_row_number = d.listed`;
 }
 
 function valueText(column: ObjectColumn, named: RowSelector | undefined): string {

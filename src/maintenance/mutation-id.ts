@@ -1,6 +1,6 @@
 /**
  * Chooses the id of a mutation. It is derived from the statement's ClientToken, so a retry gets the
- * same id on every member, even if the first attempt changed no rows and therefore left no record.
+ * same id on every member.
  */
 import { createHash } from 'node:crypto';
 import type { CatalogState } from '../catalog/api.ts';

@@ -110,9 +110,11 @@ const DELETION_BYTES = 150;
 /** The second attempt converts what was written during the first, which leaves little for a pause. */
 const UNPAUSED_TRIES = 2;
 
-/** The combined outcome of the mutation. The record is undefined if nothing changes. */
+/** The combined outcome of the mutation. The record is undefined if there is nothing to commit. */
 interface Decision {
   readonly result: MutationResult;
+  /** Nothing changes. A record then only keeps a retry from finding rows that are written later. */
+  readonly isEmpty?: boolean;
   readonly record: Extract<TileRecord, { kind: 'rows-changed' }> | undefined;
 }
 
@@ -170,7 +172,6 @@ class Mutation {
       decision = await this.#decided();
       this.#options.reached('change: recorded');
       await this.#options.catalogBarrier();
-      if (decision.result.rows === 0 && decision.record === undefined) this.#checkErased();
       return decision.result;
     } finally {
       if (!this.#isCommitting)
@@ -356,7 +357,7 @@ class Mutation {
       offloaded = this.#manifestsChangedBy(decision?.record, state);
       if (offloaded.length > 0) decision = undefined;
       const record = decision?.record;
-      if (record === undefined) return undefined;
+      if (record === undefined || decision?.isEmpty) return record;
       const tiles = record.tiles.map(({ tile }) => tile);
       const whole = { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
       if (Buffer.byteLength(JSON.stringify(whole)) > METADATA_RECORD_BYTES_MAX)
@@ -403,7 +404,9 @@ class Mutation {
         throw measureInUse(droppedMeasure);
     }
     const atMs = this.#options.clock.nowMs();
-    return decide(this.#seenIn(state), this.#change, this.#outcomes, atMs);
+    const decision = decide(this.#seenIn(state), this.#change, this.#outcomes, atMs);
+    if (decision.isEmpty) this.#checkErased();
+    return decision;
   }
 
   /** Retires the new objects that the record does not reference. */
@@ -462,20 +465,16 @@ function decide(
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
   const [rows = 0, restoredRows = 0] = counts;
   const result = { mutationId, rows, restoredRows };
+  const done = { v: 1, kind: 'rows-changed', rows, atMs, mutationId, tiles } as const;
   if (
     tiles.length === 0 &&
     !isPermanent &&
     (droppedMeasure ?? replacement ?? typeChange) === undefined
   ) {
-    return { result, record: undefined };
+    return { result, isEmpty: true, record: id ? { ...done, id } : undefined };
   }
   const record: Decision['record'] = {
-    v: 1,
-    kind: 'rows-changed',
-    rows,
-    atMs,
-    mutationId,
-    tiles,
+    ...done,
     changed,
     ...(id && { id }),
     ...(typeChange && { typeChange }),

@@ -130,6 +130,8 @@ describe('a seal', () => {
         sealedRows.push(taken.statistics.rows);
         return taken;
       },
+      usageOf: (generation) => memory.usageOf(generation),
+      snapshotsOfReplaced: (...args) => memory.snapshotsOfReplaced(...args),
       // While the first generation is drained, a write opens the next one, which is frozen too.
       async freeze(generation) {
         await memory.freeze(generation);

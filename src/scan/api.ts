@@ -96,7 +96,7 @@ export { LastValueCache } from './last-values/last-value-cache.ts';
 export type { LastRowsRequest } from './last-values/read-last-rows.ts';
 export { keysOnly } from './lookup/distinct-terms.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
-export { SeriesLookups } from './lookup/series-lookups.ts';
+export { SeriesLookups, type StartLookups } from './lookup/series-lookups.ts';
 export { cachedTexts, canRunWhole, sampledTexts } from './many-texts.ts';
 export {
   fragmentRunnerMetrics,
@@ -143,20 +143,22 @@ export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export { type StreamedScan, StreamedScanSource } from './streamed-scan.ts';
 export {
+  type SnapshotDeps,
+  TableSnapshot,
+  type TileContents,
+  withinRetention,
+} from './table-snapshot.ts';
+export {
   type ClusterSnapshotDeps,
   earlierPoint,
   hasLocalRows,
   isOutdated,
+  neededManifests,
   passReadBarrier,
-  type SnapshotDeps,
   type SnapshotReader,
   type TableRead,
-  TableSnapshot,
-  type TileContents,
-  takeClusterSnapshot,
-  takeLocalSnapshot,
-  withinRetention,
-} from './table-snapshot.ts';
+  takeSnapshot,
+} from './take-snapshot.ts';
 export { withKnownCodes } from './text-lookups.ts';
 export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
@@ -165,6 +167,5 @@ export {
   prunedEntries,
   prunedTiles,
   type TileSources,
-  withAllManifests,
 } from './tile-sources.ts';
 export { replacedRowsOf } from './visible-tiles.ts';

@@ -1,31 +1,21 @@
 /**
- * Takes a consistent snapshot of tables. Queries and Iceberg snapshots use it.
+ * A consistent snapshot of tables, which take-snapshot.ts takes for queries and for Iceberg.
  *
- *     read barrier ─► plan the reads ─► fetch remote hot rows ─► open: tile index, hot rows, pins
- *                           ▲                    │
- *                           └────────────────────┴── a generation is gone, or a table has changed
- *
- * A single server has all hot rows, so it only opens the snapshot. Opening is synchronous: a seal
- * moves rows from a generation to an object, so a reader that yielded between taking its sources
- * could see a row twice or not at all. All objects are held while the snapshot opens. Afterwards it
- * keeps only the hot rows, holds and pins that were taken through it, until it is released.
+ * Opening it is synchronous: a seal moves rows from a generation to an object, so a reader that
+ * yielded between taking its sources could see a row twice or not at all. All objects are held
+ * while the snapshot opens. Afterwards it keeps only the hot rows, holds and pins that were taken
+ * through it, until it is released.
  *
  * A snapshot has a position in the metadata log. It lacks the rows of all statements that had not
  * committed there, and has the rows that they replace. No reader has to know more about them.
- *
- * Reading offloaded tiles throws ManifestsNeeded, so callers open snapshots in
- * ManifestCache.reading().
  *
  * This file does not deduplicate rows (tile-sources.ts) or choose the members that send them
  * (remote/send-fragments.ts).
  */
 import { larger } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
-import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
-import { ServiceError } from '../base/errors.ts';
-import { SNAPSHOT_TRIES_MAX } from '../base/limits/cluster.ts';
+import type { GenerationId, LogIndex, Nanos, TableId } from '../base/brand.ts';
 import {
-  type Catalog,
   type CatalogState,
   mayHaveSealed,
   type OpenInsert,
@@ -41,9 +31,7 @@ import {
   type TileIndex,
   type TileObject,
 } from '../tiles/api.ts';
-import type { DueRows } from './fragment/fragment.ts';
-import { RemoteRows, type RequestedRows } from './remote/remote-rows.ts';
-import { type SendingOptions, sendFragments } from './remote/send-fragments.ts';
+import type { RemoteRows, RequestedRows } from './remote/remote-rows.ts';
 import { prunedTiles, type SourcesDeps, type TileSources, tileSources } from './tile-sources.ts';
 import { visibleTile } from './visible-tiles.ts';
 
@@ -54,34 +42,6 @@ export interface SnapshotDeps {
   };
   readonly memory: Pick<MemoryStore, 'snapshot'>;
   readonly magnetic: Pick<MagneticStore, 'snapshot' | 'manifests'>;
-}
-
-/** What a cluster member needs to fetch the hot rows that other members hold. */
-export interface ClusterSnapshotDeps extends SnapshotDeps, Omit<SendingOptions, 'due'> {
-  readonly catalog: Pick<Catalog, 'state' | 'position' | 'commitsSince' | 'catchUp'>;
-  readonly memory: MemoryStore;
-  /** Cancels the fetching of remote rows. */
-  readonly signal?: AbortSignal;
-}
-
-/** One scan of a table. `table` is the entry with which the scan was planned. */
-export interface TableRead extends RequestedRows {
-  /** Whether the scan must have every column, including those that are added after planning. */
-  readonly needsAllColumns?: boolean;
-  /** Checks what else the plan has assumed about the catalog. */
-  readonly isValidIn?: (state: SnapshotDeps['catalog']['state']) => boolean;
-}
-
-/** One attempt to read from a snapshot. */
-export interface SnapshotReader<T> {
-  readonly reads: readonly TableRead[];
-  /**
-   * Takes all sources without awaiting. The result is responsible for releasing the snapshot.
-   * Returns undefined if it needs rows for which only aggregated groups were fetched.
-   */
-  open(snapshot: TableSnapshot): T | undefined;
-  /** Returns the error for remote rows that exceed REMOTE_ROWS_BYTES_MAX. */
-  tooManyRows(): ServiceError;
 }
 
 /** The sources of one tile, not deduplicated. */
@@ -96,16 +56,10 @@ interface Resource {
   release(): void;
 }
 
-type ScanOfTable = Pick<TableRead, 'scanId' | 'table' | 'request' | 'seesUncommitted'>;
-
-/** The point from which a member of a cluster reads. Every row committed before it is due. */
-export interface ReadPoint {
-  readonly position: LogIndex;
-  readonly due: DueRows;
-}
+export type ScanOfTable = Pick<RequestedRows, 'scanId' | 'table' | 'request' | 'seesUncommitted'>;
 
 /** What a snapshot needs if its position is not the latest one. */
-interface EarlierPoint {
+export interface EarlierPoint {
   readonly position: LogIndex;
   /** The statements on its tables that have ended since. */
   readonly ended: readonly OpenInsert[];
@@ -127,7 +81,8 @@ export class TableSnapshot {
   readonly position: LogIndex;
   /** All stored objects, with the rows of statements that have not committed. */
   readonly tiles: TileIndex;
-  readonly #uncommitted: readonly OpenInsert[];
+  /** The statements, of any table, that had not committed at its position. */
+  readonly uncommitted: readonly OpenInsert[];
   readonly #magnetic: MagneticSnapshot<SnapshotDeps['catalog']['state']>;
   readonly #deps: SnapshotDeps;
   readonly #remoteRows: RemoteRows | undefined;
@@ -140,7 +95,7 @@ export class TableSnapshot {
   ) {
     const { open } = magnetic.state.inserts;
     this.position = earlier?.position ?? deps.catalog.position;
-    this.#uncommitted = earlier?.ended.length ? [...open, ...earlier.ended] : open;
+    this.uncommitted = earlier?.ended.length ? [...open, ...earlier.ended] : open;
     this.tiles = deps.magnetic.manifests.view(magnetic.state.tiles);
     this.#magnetic = magnetic;
     this.#deps = deps;
@@ -153,7 +108,7 @@ export class TableSnapshot {
    */
   static take<T>(
     deps: SnapshotDeps,
-    open: SnapshotReader<T>['open'],
+    open: (snapshot: TableSnapshot) => T | undefined,
     earlier?: EarlierPoint,
   ): T | undefined {
     const magnetic = deps.magnetic.snapshot(deps.catalog);
@@ -279,8 +234,8 @@ export class TableSnapshot {
   }
 
   #hiddenFrom({ table, seesUncommitted }: Omit<ScanOfTable, 'scanId'>): readonly OpenInsert[] {
-    if (this.#uncommitted.length === 0) return this.#uncommitted;
-    return seesUncommitted ? [] : this.#uncommitted.filter((insert) => insert.table === table.id);
+    if (this.uncommitted.length === 0) return this.uncommitted;
+    return seesUncommitted ? [] : this.uncommitted.filter((insert) => insert.table === table.id);
   }
 
   #visible(scan: Omit<ScanOfTable, 'scanId'>, tile: Tile): Tile {
@@ -294,7 +249,7 @@ export class TableSnapshot {
     request: SnapshotRequest,
     rows?: RowsPerSeries,
   ): TileSnapshot {
-    const hidden = this.#uncommitted.length === 0 ? undefined : this.uncommittedIds(scan);
+    const hidden = this.uncommitted.length === 0 ? undefined : this.uncommittedIds(scan);
     return (
       this.#remoteRows?.snapshot(scan.scanId, generation, request) ??
       this.#deps.memory.snapshot(generation, request, rows, hidden)
@@ -304,133 +259,5 @@ export class TableSnapshot {
   #hold<R extends Resource>(resource: R): R {
     this.#held.add(resource);
     return resource;
-  }
-}
-
-/** Opens a snapshot in a process that has all hot rows. It is released if `open` throws. */
-export function takeLocalSnapshot<T>(deps: SnapshotDeps, open: SnapshotReader<T>['open']): T {
-  return assertDefined(TableSnapshot.take(deps, open), 'a reader of local rows');
-}
-
-/**
- * Opens a snapshot that has every write that the cluster acknowledged before the call. `plan` is
- * called after the read barrier, and again for each retry. Throws ServiceUnavailableException if
- * some rows are currently unavailable, and RunFailure if it is cancelled.
- */
-export async function takeClusterSnapshot<T>(
-  deps: ClusterSnapshotDeps,
-  plan: () => SnapshotReader<T> | Promise<SnapshotReader<T>>,
-): Promise<T> {
-  let fetching = { ...deps, ...(await passReadBarrier(deps)) };
-  for (let tries = 0; tries < SNAPSHOT_TRIES_MAX; tries++) {
-    const reader = await plan();
-    let attempt = await fetchAndOpen(fetching, reader, reader.reads);
-    if (attempt.kind === 'needs-rows') {
-      const asRows = reader.reads.map((read) => ({ ...read, kernel: undefined }));
-      attempt = await fetchAndOpen(fetching, reader, asRows);
-    }
-    if (attempt.kind === 'opened') return attempt.result;
-    // The position may have become too old, here or on a member that holds rows.
-    fetching = { ...deps, ...(await passReadBarrier(deps)) };
-  }
-  const text = 'The table kept changing while its recent rows were fetched. Retry the request.';
-  throw new ServiceError('ServiceUnavailableException', text);
-}
-
-/**
- * A statement passes the catalog barrier after it is opened, and after it is committed. A current
- * member therefore knows every statement that has rows, and every commit that has been
- * acknowledged. The position is taken first, so that the rows of those commits are due.
- */
-export async function passReadBarrier({
-  catalog,
-  others,
-}: Pick<ClusterSnapshotDeps, 'catalog' | 'others'>): Promise<ReadPoint> {
-  const catchingUp = others.untilCurrent?.();
-  if (catchingUp !== undefined) await catchingUp;
-  const { position } = catalog;
-  return { position, due: await others.pass() };
-}
-
-/** Returns undefined if the tables can no longer be shown as they were at the position. */
-export function earlierPoint(
-  { catalog, position }: Pick<ClusterSnapshotDeps & ReadPoint, 'catalog' | 'position'>,
-  scans: readonly Pick<TableRead, 'table'>[],
-): EarlierPoint | undefined {
-  const ended: OpenInsert[] = [];
-  for (const table of new Set(scans.map((scan) => scan.table.id))) {
-    const since = catalog.commitsSince(table, position);
-    if (since === undefined || since.hasLaterObjects) return undefined;
-    ended.push(...since.ended);
-  }
-  return { position, ended };
-}
-
-/** Whether this member holds all hot rows of a scan, up to the read barrier `due`. */
-export function hasLocalRows(
-  deps: Pick<ClusterSnapshotDeps, 'catalog' | 'memory' | 'others'> & ReadPoint,
-  scan: ScanOfTable,
-): boolean {
-  const read = { ...scan, columns: [], kernel: undefined };
-  return new RemoteRows(deps.memory).missing(read, placementOf(deps)).length === 0;
-}
-
-function placementOf(deps: Parameters<typeof hasLocalRows>[0]) {
-  const { catalog, memory, others, due, position } = deps;
-  const isLocal = (shard: ShardId) =>
-    others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0);
-  return { tiles: catalog.state.tiles, layout: catalog.state, isLocal, position };
-}
-
-/** Whether a scan must be planned again, because its table has changed in a way that affects it. */
-export function isOutdated(
-  { table, columns, needsAllColumns = false, isValidIn }: TableRead,
-  state: SnapshotDeps['catalog']['state'],
-): boolean {
-  if (isValidIn?.(state) === false) return true;
-  const schema = state.tables.get(table.id)?.schema;
-  if (schema === table.schema) return false;
-  // Compactions remove the values of a dropped column, so reading one would give partial results.
-  return schema === undefined || needsAllColumns || columns.some((id) => schema.isDropped(id));
-}
-
-type Attempt<T> =
-  | { readonly kind: 'opened'; readonly result: T }
-  | { readonly kind: 'outdated' | 'needs-rows' };
-
-async function fetchAndOpen<T>(
-  deps: ClusterSnapshotDeps & ReadPoint,
-  reader: SnapshotReader<T>,
-  reads: readonly TableRead[],
-): Promise<Attempt<T>> {
-  const { catalog, memory } = deps;
-  const remoteRows = new RemoteRows(memory);
-  let result: T | undefined;
-  try {
-    // Generations can start and shards can move during a fetch, so it repeats until none is missing.
-    for (;;) {
-      if (reads.some((read) => isOutdated(read, catalog.state))) return { kind: 'outdated' };
-      const missing = reads.flatMap((read) => remoteRows.missing(read, placementOf(deps)));
-      if (missing.length === 0) break;
-      const sent = await sendFragments(missing, deps, deps.signal ?? new AbortController().signal);
-      if (sent.kind === 'too-many') throw reader.tooManyRows();
-      if (sent.kind !== 'read') {
-        // The generation was sealed or its table was deleted. The metadata log says which.
-        await catalog.catchUp();
-        return { kind: 'outdated' };
-      }
-      for (const [at, rows] of sent.rows.entries()) await remoteRows.add(missing[at]!, rows);
-    }
-    // Nothing has been awaited since the last check, so the snapshot has all rows that it found.
-    const { tiles } = catalog.state;
-    if (reads.some((read) => remoteRows.hasOutdatedGroups(read, tiles))) {
-      return { kind: 'needs-rows' };
-    }
-    const point = earlierPoint(deps, reads);
-    if (point === undefined) return { kind: 'outdated' };
-    result = TableSnapshot.take(deps, (own) => reader.open(own), { ...point, remoteRows });
-    return result === undefined ? { kind: 'needs-rows' } : { kind: 'opened', result };
-  } finally {
-    if (result === undefined) remoteRows.drop();
   }
 }

@@ -29,7 +29,6 @@ import {
   canHold,
   generationsOf,
   type IndexEntries,
-  ManifestsNeeded,
   overlap,
   type SpaceRange,
   spaceRangesOf,
@@ -162,7 +161,7 @@ function overlapsLastValues(
 
 /**
  * Returns the tiles that can have rows for a scan, and the space that it reads. If `candidates` are
- * given, no other tiles are considered. Throws ManifestsNeeded.
+ * given, no other tiles are considered. Their manifests must be loaded.
  */
 export function prunedTiles(
   index: TileIndex,
@@ -177,11 +176,7 @@ export function prunedTiles(
     return { tiles: isEmpty ? [] : candidates.filter(isRequested), space };
   }
   if (space === undefined) return { tiles: index.within(table.id, ranges[0]), space };
-  try {
-    return { tiles: [...new Set(ranges.flatMap((range) => index.within(table.id, range)))], space };
-  } catch (error) {
-    throw withAllManifests(error, index, () => [{ table, request }]);
-  }
+  return { tiles: [...new Set(ranges.flatMap((range) => index.within(table.id, range)))], space };
 }
 
 /** Like prunedTiles(), but returns manifests instead of the tiles in them. */
@@ -196,19 +191,6 @@ export function prunedEntries(
     tiles: [...new Set(all.flatMap(({ tiles }) => tiles))],
     manifests: [...new Set(all.flatMap(({ manifests }) => manifests))],
   };
-}
-
-/** Widens ManifestsNeeded to those of all scans, so that they are loaded in one round. */
-export function withAllManifests(
-  error: unknown,
-  index: TileIndex,
-  scans: () => readonly { readonly table: TableEntry; readonly request: SnapshotRequest }[],
-): unknown {
-  if (!(error instanceof ManifestsNeeded)) return error;
-  const all = scans().flatMap(
-    ({ table, request }) => prunedEntries(index, table, request).manifests,
-  );
-  return new ManifestsNeeded([...error.manifests, ...all]);
 }
 
 function rangesOf(table: TableEntry, request: SnapshotRequest) {

@@ -174,6 +174,11 @@ export class TileIndex {
     return tiles;
   }
 
+  /** Whether within() can return the tiles of the manifest. If so, this view keeps them. */
+  hasLoaded(manifest: Manifest): boolean {
+    return this.#loaded?.(manifest) !== undefined;
+  }
+
   /** Like within(), but returns manifests instead of the tiles in them. */
   entries(table: TableId, range: Partial<Rectangle> = {}): IndexEntries {
     const tree = this.#trees.get(table);

@@ -110,3 +110,9 @@ test('a filtered lookup table prunes a join', async () => {
   const plan = await database.query(`EXPLAIN ${JOINS[1]!.replace('$', 'iot.log')}`);
   expect(JSON.stringify(plan)).toContain('join_pruning');
 });
+
+test('integer literals in VALUES prune a join on an integer key', async () => {
+  const sql = 'SELECT sum(v) FROM iot.log t JOIN (VALUES 7, 8) k(id) ON t.id = k.id';
+  await expectSame(sql);
+  expect(JSON.stringify(await database.query(`EXPLAIN ${sql}`))).toContain('id in [7, 8]');
+});

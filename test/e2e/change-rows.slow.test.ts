@@ -200,3 +200,17 @@ test('a mutation selects rows by a value that looks like generated SQL', async (
   expect(await life.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
   expect(await life.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
 });
+
+test('the retry of a DELETE that found nothing leaves the rows that were written since', async () => {
+  await life.createTable('retried');
+  await life.write('retried', [point('other', await life.now(), 1)]);
+  const QueryString = "DELETE FROM life.retried WHERE host = 'later'";
+  const command = { QueryString, ClientToken: 'd'.repeat(40) };
+  const ask = async () => (await life.server.query.send(new QueryCommand(command))).Rows;
+  expect(await ask()).toEqual([{ Data: [{ ScalarValue: '0' }] }]);
+  await life.write('retried', [point('later', await life.now(), 2)]);
+  await life.server.stop();
+  life = await startLife({ tileRows: 500, dataDir: life.server.dataDir });
+  expect(await ask()).toEqual([{ Data: [{ ScalarValue: '0' }] }]);
+  expect(await life.rows('SELECT count(*) FROM life.retried')).toEqual([['2']]);
+});

@@ -2,8 +2,8 @@
 import { readRows } from '../../src/engine/api.ts';
 import type { Random } from '../../src/host/random.ts';
 import type { ResultRow, RowsChange } from '../../src/query/execute/api.ts';
-import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
 import { OWNER } from '../support/new-catalog.ts';
+import { prepareAtOnce } from '../support/prepare-at-once.ts';
 import { isPositive, randomCondition } from './sim-query.ts';
 import type { SimRecord } from './sim-record.ts';
 import type { TableModel } from './table-model.ts';
@@ -16,7 +16,7 @@ export async function changeBy(
   sql: string,
 ): Promise<number> {
   const parts = { catalog: catalog.own, caller: OWNER, memory, magnetic, clock };
-  const prepared = prepareStatement(sql, parts);
+  const prepared = prepareAtOnce(sql, parts);
   if (prepared.kind !== 'change') throw new Error(`${sql} changes no rows`);
   const execute: RowsChange['execute'] = async (text) =>
     (await readRows(queryEngine, text)) as ResultRow[];

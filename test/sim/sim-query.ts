@@ -1,7 +1,6 @@
 /** The simulation's queries, which run in this thread, and the results that the model expects. */
 
 import type { Random } from '../../src/host/random.ts';
-import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
 import { withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import {
@@ -11,6 +10,7 @@ import {
   TileDictionaries,
 } from '../../src/scan/api.ts';
 import { OWNER } from '../support/new-catalog.ts';
+import { prepareAtOnce } from '../support/prepare-at-once.ts';
 import { type ReadonlyRow, rowOf, rowText, type SimRecord, timeText } from './sim-record.ts';
 import type { Ground, World } from './world.ts';
 
@@ -30,7 +30,7 @@ export function openQuery(
   query: { readonly sql: string; readonly kernels: boolean },
 ): OpenQuery {
   const { sql, kernels } = query;
-  const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, {
+  const prepared = prepareAtOnce(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, {
     catalog: catalog.own,
     caller: OWNER,
     memory,

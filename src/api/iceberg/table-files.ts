@@ -20,6 +20,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
 import { VIEW_SCANS_MAX } from '../../base/limits/views.ts';
 import { floorMs, intersectionOf, type MsRange, msRangeOf, unionOf } from '../../base/ms-ranges.ts';
+import { done, runWaits } from '../../base/waits.ts';
 import {
   type Catalog,
   isMaterialized,
@@ -50,8 +51,7 @@ import {
   type TableRead,
   type TableSnapshot,
   type TileContents,
-  takeClusterSnapshot,
-  takeLocalSnapshot,
+  takeSnapshot,
   withinRetention,
 } from '../../scan/api.ts';
 import { generationsOf, type TileObject } from '../../tiles/api.ts';
@@ -171,10 +171,9 @@ export class TableFiles {
       ({ rectangle }) => timeLo <= rectangle.timeLo && rectangle.timeHi <= timeHi,
     );
     checkFileCount(sumOf(inside, ({ totals }) => totals.tiles + totals.objects));
-    const taken = await magnetic.manifests.reading(() =>
-      shared
-        ? takeClusterSnapshot({ ...shared, magnetic }, () => this.#reader(name))
-        : takeLocalSnapshot(this.#deps, this.#reader(name).open),
+    const reader = () => done(this.#reader(name));
+    const taken = await runWaits(
+      takeSnapshot(this.#deps, shared && { ...shared, magnetic }, reader),
     );
     const { snapshot, table, atMs, oldest, tiles, live } = taken;
     const made: MadeFile[] = [];

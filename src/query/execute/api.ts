@@ -38,10 +38,11 @@ export type {
   StatementSender,
   TableStatements,
 } from '../statements/table-statements.ts';
-export type { PrepareOptions } from './prepare/plan-statement.ts';
-export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
+export type { PrepareOptions } from '../statements/validate-statement.ts';
+export { type ValidatedStatement, validateStatement } from '../statements/validate-statement.ts';
+export { workerPoolMetrics } from './run/metrics.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
-export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
+export { type QueryMetrics, queryMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
 export {

@@ -29,7 +29,6 @@ import {
   type ScanFilters,
   type ScanKernel,
   type SizeThresholds,
-  type TableRead,
   type TileSource,
   type TileSources,
   withinRetention,
@@ -86,19 +85,10 @@ export class ScannedTable {
     return kernel ? needsLastRowsOnly(kernel, this.request) : this.plan.lastRows === true;
   }
 
-  /** Describes the scan to a snapshot. With `allowsGroups`, other members may run its kernel. */
-  read(allowsGroups: boolean): TableRead {
-    const { plan, table, request, seesUncommitted } = this;
-    const planned = allowsGroups && !plan.kernel?.isSubquery ? this.kernel : undefined;
-    const kernel = planned && isDivisible(planned) ? planned : undefined;
-    return {
-      scanId: plan.scan,
-      table,
-      request,
-      seesUncommitted,
-      columns: this.measures.map(({ id }) => id),
-      kernel,
-    };
+  /** The kernel, if other members may run it on their rows. */
+  get divisibleKernel(): ScanKernel | undefined {
+    const planned = this.plan.kernel?.isSubquery ? undefined : this.kernel;
+    return planned && isDivisible(planned) ? planned : undefined;
   }
 
   /** Filters that leave out rows before SQL reads them. */

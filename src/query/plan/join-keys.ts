@@ -19,7 +19,7 @@ import { equalityOf, type SimplePredicate } from './predicate.ts';
 
 /** Pairs of a column and one whose values it must have for the condition to be true. */
 function restrictionsOf(condition: Expression): readonly (readonly [ColumnId, ColumnId])[] {
-  const equality = equalityOf(condition);
+  const equality = equalityOf(mapOperands(condition, withoutWidening));
   if (equality !== undefined) {
     const { left, right } = equality;
     return [
@@ -30,6 +30,12 @@ function restrictionsOf(condition: Expression): readonly (readonly [ColumnId, Co
   if (condition.kind !== 'quantified' || condition.value.kind !== 'column') return [];
   const isIn = condition.operator === '=' && condition.quantifier === 'any';
   return isIn ? [[condition.value.column, condition.query.column.id]] : [];
+}
+
+/** An integer that is compared with a bigint has a cast, which changes no value. */
+function withoutWidening(operand: Expression): Expression {
+  if (operand.kind !== 'cast' || operand.type.kind !== 'bigint') return operand;
+  return operand.value.type.kind === 'integer' ? operand.value : operand;
 }
 
 /** Knows all values, apart from NULL, that some columns of a statement can have. */
@@ -73,7 +79,7 @@ export class KnownKeys {
 }
 
 function isKeyType(type: string): boolean {
-  return type === 'varchar' || type === 'bigint';
+  return type === 'varchar' || type === 'bigint' || type === 'integer';
 }
 
 function isNull(expression: Expression): boolean {
@@ -112,14 +118,18 @@ function definitionsIn(relation: Relation): readonly { column: Column; expressio
 }
 
 export interface Probe {
-  /** It returns more than JOIN_KEYS_MAX rows if there are too many. */
+  /** It returns one row more than the most keys that are wanted, if there are too many. */
   readonly query: AnalysedQuery;
   /** The column of the statement for which each of its own stands. */
   readonly keys: readonly ColumnId[];
 }
 
 /** Returns undefined unless the scan has conditions of its own, and is joined by some column. */
-export function probeOf(statement: AnalysedQuery, input: KernelInput): Probe | undefined {
+export function probeOf(
+  statement: AnalysedQuery,
+  input: KernelInput,
+  keysMax: number,
+): Probe | undefined {
   const isForeign = (each: Expression): boolean =>
     (each.kind === 'column' && !input.sources.has(each.column)) ||
     (each.kind === 'call' && each.overload.volatility === 'volatile') ||
@@ -151,7 +161,7 @@ export function probeOf(statement: AnalysedQuery, input: KernelInput): Probe | u
     aggregates: [],
     groupings: [],
   };
-  const limit = BigInt(JOIN_KEYS_MAX + 1);
+  const limit = BigInt(keysMax + 1);
   const relation: Relation = { kind: 'sort', input: groups, keys: [], limit };
   const columns = keys.map((column) => ({ name: '', type: column.type, column, aliased: false }));
   const query = { ...statement, relation, columns, lastColumn };

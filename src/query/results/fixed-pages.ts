@@ -18,6 +18,10 @@ export function columnsOf(
   return Object.entries(kinds).map(([name, kind]) => ({ name, type: { kind } }));
 }
 
+export function explainResult(lines: readonly string[]): FixedResult {
+  return { columns: columnsOf({ 'Query Plan': 'varchar' }), rows: lines.map((line) => [line]) };
+}
+
 export class FixedPages implements PageSource {
   readonly isImmediate = true;
   readonly #rows: FixedResult['rows'];

@@ -15,7 +15,7 @@ import { needsLastRowsOnly } from '../last-values/last-rows-rule.ts';
 import type { LastValueCache } from '../last-values/last-value-cache.ts';
 import { columnsIn } from '../object-cache/cached-object.ts';
 import type { ObjectCache } from '../object-cache/object-cache.ts';
-import { prunedTiles } from '../tile-sources.ts';
+import { prunedEntries, prunedTiles } from '../tile-sources.ts';
 import { distinctColumn, isRequestedWhole } from './distinct-terms.ts';
 import { isSearchable } from './find-series.ts';
 import type { LookupRequest, Lookups } from './lookup-request.ts';
@@ -51,7 +51,7 @@ export class SeriesLookups {
     return blocks.isUsable && catalog.state.tiles.sizeOf(id).objects > 0;
   }
 
-  /** Returns undefined if the scan has nothing to look up. Throws ManifestsNeeded. */
+  /** Returns undefined if the scan has nothing to look up. It loads no manifests. */
   plan(request: LookupRequest, caches: LookupCaches): StartLookups | undefined {
     const { catalog, magnetic } = this.#options;
     const { rows, seriesFilters, kernel } = request;
@@ -61,6 +61,10 @@ export class SeriesLookups {
     if (!(column || isFiltered || isNarrowed)) return undefined;
     const objectsIn = (index: TileIndex) => {
       const view = magnetic.manifests.view(index);
+      // They are loaded by now, unless the last-value cache stands in for all objects.
+      const manifests =
+        view.manifests.size === 0 ? [] : prunedEntries(view, request.table, rows).manifests;
+      if (!manifests.every((manifest) => view.hasLoaded(manifest))) return [];
       const indexed = this.#indexedObjects(view, request, (object) =>
         column
           ? isRequestedWhole(object, rows, kernel)

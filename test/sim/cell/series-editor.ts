@@ -261,10 +261,9 @@ export class SeriesEditor {
     { after, count }: { readonly after: SeriesRows; readonly count?: number },
   ): Promise<Executed> {
     const executed = await this.#table.execute(sql);
-    const { result, isClean } = executed;
+    const { result } = executed;
     model.states = result === undefined ? [model.rows, after] : [after];
-    // A statement that changes nothing leaves no record by which its duplicate would be recognized.
-    if (result === undefined || (!isClean && result['rows'] === '0')) this.#open = undefined;
+    if (result === undefined) this.#open = undefined;
     if (result !== undefined && count !== undefined && Number(result['rows']) !== count) {
       this.#table.violations.push(`${result['rows']} rows are changed, not ${count}, by ${sql}`);
     }

@@ -14,12 +14,11 @@ import type { TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import { type Lookups, prunedTiles, type TileSources } from '../../../scan/api.ts';
 import { canHold, type TileIndex, type TileObject } from '../../../tiles/api.ts';
-import { type Unload, VARCHAR } from '../../analyse/api.ts';
+import type { Unload } from '../../analyse/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
 import { kindsOf } from '../../physical/scanned-table.ts';
 import type { QueryPlan, ScanPlan } from '../../plan/api.ts';
 import { printPlan } from '../../plan/print-plan.ts';
-import type { FixedResult } from '../../results/fixed-pages.ts';
 import type { OpenScan } from './scan-sources.ts';
 
 /** Returns the line about the target of an UNLOAD, which is above the plan of its query. */
@@ -99,10 +98,6 @@ function prunedBy({ time, measureNames, dimensionEquals }: ScanPlan): string {
     ...dimensionEquals.map(({ dimension, values }) => `${dimension} in [${values.join(', ')}]`),
   ].filter((reason) => reason !== undefined);
   return reasons.length === 0 ? '; nothing to prune by' : `; pruned by ${reasons.join(' and ')}`;
-}
-
-export function explainResult(lines: readonly string[]): FixedResult {
-  return { columns: [{ name: 'Query Plan', type: VARCHAR }], rows: lines.map((line) => [line]) };
 }
 
 /** How much a scan reads, compared with the size of its table. */

@@ -7,12 +7,13 @@ import { beforeAll, describe, expect, it, test } from 'vitest';
 import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
+import { prepareAtOnce } from '../../../../test/support/prepare-at-once.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { PLAN_CACHE_CONSTANTS_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import { CatalogLookup } from '../../resolve/catalog-lookup.ts';
 import { fingerprintOf, PlanCache, positionsOf } from './plan-cache.ts';
-import { prepareStatement, type StatementDeps } from './prepare-statement.ts';
+import type { StatementDeps } from './prepare-statement.ts';
 
 let world: IngestWorld;
 let magnetic: MagneticStore;
@@ -59,7 +60,7 @@ function prepared(sql: string, forms?: PlanCache): unknown {
     ...(forms === undefined ? {} : { forms }),
   };
   try {
-    const statement = prepareStatement(sql, deps);
+    const statement = prepareAtOnce(sql, deps);
     if (statement.kind !== 'query') return statement.kind;
     statement.release();
     const { columns, bytesScanned } = statement;

@@ -5,17 +5,15 @@ import {
   type LookupRequest,
   type Lookups,
   type ScanFilters,
+  type StartLookups,
 } from '../../../scan/api.ts';
-import { ScannedTable } from '../../physical/scanned-table.ts';
+import type { ScannedTable } from '../../physical/scanned-table.ts';
 import { seriesFiltersOf } from '../../plan/api.ts';
 import type { PlannedQuery } from './plan-statement.ts';
 import { type ScanDeps, withoutDisabled } from './scan-sources.ts';
 
-/** The lookups of a statement's scans, by scan id. They are valid only for its plan. */
-export interface StatementLookups {
-  readonly planned: PlannedQuery;
-  readonly byScan: ReadonlyMap<number, Lookups>;
-}
+/** The lookups of a statement's scans, by scan id. */
+export type StatementLookups = ReadonlyMap<number, Lookups>;
 
 const LAST_ROW = { count: 1, isNewestFirst: true };
 
@@ -65,37 +63,38 @@ function isOfSeriesOnly({
   return rowFilters.length === 0 && (time.from ?? time.until) === undefined;
 }
 
-/**
- * Returns undefined if there is nothing to look up. Otherwise the function must be called before
- * the next await, and its result be dropped. Throws ManifestsNeeded.
- */
-export function planLookups(
+/** Returns undefined if there is nothing to look up. Otherwise the result must be dropped. */
+export function lookUp(
   planned: PlannedQuery,
-  deps: ScanDeps,
-): ((isCancelled: () => boolean) => Promise<StatementLookups>) | undefined {
-  const { plan, lookup, nowNanos, fastPaths } = planned;
+  tables: readonly ScannedTable[],
+  deps: ScanDeps & { readonly signal?: (() => AbortSignal) | undefined },
+): Promise<StatementLookups> | undefined {
+  const { fastPaths } = planned;
   const allowed = fastPaths.disabled.length === 0 ? deps : withoutDisabled(deps, fastPaths);
   const { seriesLookups } = allowed;
   if (seriesLookups === undefined) return undefined;
-  const starts = plan.scans.flatMap((scan) => {
-    const table = lookup.entry(scan.table);
-    if (table === undefined || !seriesLookups.hasObjects(table)) return [];
-    const request = lookupRequestOf(new ScannedTable(scan, lookup, nowNanos), planned);
-    const start = seriesLookups.plan(request, allowed);
-    return start === undefined ? [] : { scan: scan.scan, start };
+  const starts = tables.flatMap((scanned) => {
+    if (!seriesLookups.hasObjects(scanned.table)) return [];
+    const start = seriesLookups.plan(lookupRequestOf(scanned, planned), allowed);
+    return start === undefined ? [] : { scan: scanned.plan.scan, start };
   });
-  if (starts.length === 0) return undefined;
-  return async (isCancelled) => {
-    const byScan = new Map<number, Lookups>();
-    const runs = starts.map(async ({ scan, start }) => byScan.set(scan, await start(isCancelled)));
-    const failed = (await Promise.allSettled(runs)).find((run) => run.status === 'rejected');
-    if (failed === undefined) return { planned, byScan };
-    dropAll({ planned, byScan });
-    throw failed.reason;
-  };
+  return starts.length === 0 ? undefined : runAll(starts, deps.signal?.());
+}
+
+async function runAll(
+  starts: readonly { readonly scan: number; readonly start: StartLookups }[],
+  signal: AbortSignal | undefined,
+): Promise<StatementLookups> {
+  const byScan = new Map<number, Lookups>();
+  const isCancelled = () => signal?.aborted === true;
+  const runs = starts.map(async ({ scan, start }) => byScan.set(scan, await start(isCancelled)));
+  const failed = (await Promise.allSettled(runs)).find((run) => run.status === 'rejected');
+  if (failed === undefined) return byScan;
+  dropAll(byScan);
+  throw failed.reason;
 }
 
 /** The rows stay readable in the snapshots that have been taken of them. */
 export function dropAll(lookups: StatementLookups | undefined): void {
-  for (const each of lookups?.byScan.values() ?? []) dropLookups(each);
+  for (const each of lookups?.values() ?? []) dropLookups(each);
 }

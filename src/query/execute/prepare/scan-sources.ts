@@ -19,7 +19,7 @@ import {
   type TableSnapshot,
   type TileSources,
 } from '../../../scan/api.ts';
-import type { TileObject } from '../../../tiles/api.ts';
+import type { TileIndex, TileObject } from '../../../tiles/api.ts';
 import { hotOf, kindsOf, type ScannedTable } from '../../physical/scanned-table.ts';
 import type { LocalReaders } from '../run/scan-placement.ts';
 
@@ -115,6 +115,19 @@ export function takeSources(
     lastValueCache?.want(table.id, objects, measures);
   }
   return { sources, isReplaced: lastRows.cached?.covers };
+}
+
+/** Whether the last-value cache has all that the scan needs of objects. */
+export function lastValuesCover(
+  { needsLastRowsOnly, table, request, measures }: Omit<RequestedScan, 'scanId'>,
+  tiles: TileIndex,
+  { lastValueCache }: Pick<ScanDeps, 'lastValueCache'>,
+  fastPaths?: FastPaths,
+): boolean {
+  const isAllowed =
+    !fastPaths || (fastPaths.allows('last_rows') && fastPaths.allows('last_value_cache'));
+  if (!isAllowed || !needsLastRowsOnly) return false;
+  return lastValueCache?.find(tiles, table.id, request, measures)?.tiles !== undefined;
 }
 
 export function openScan(

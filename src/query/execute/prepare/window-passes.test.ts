@@ -8,8 +8,8 @@ import { expectReferenceResult } from '../../../../test/differential/compare.ts'
 import { Database, withDatabase } from '../../../../test/differential/database.ts';
 import { OWNER } from '../../../../test/support/new-catalog.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
+import { prepareAtOnce } from '../../../../test/support/prepare-at-once.ts';
 import { FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
-import { prepareStatement } from './prepare-statement.ts';
 
 function rowOf(at: number, value = (at * 37) % 101): Row {
   const cells = [
@@ -73,7 +73,7 @@ test.each([
     await write(hot, [FIRST, rowOf(1), rowOf(2)], 1);
     const { catalog, memory, clock } = hot.world;
     const deps = { catalog: catalog.own, caller: OWNER, memory, clock, engineBytesMax: 1 };
-    const prepared = prepareStatement(sql, { ...deps, magnetic: await newMagnetic() });
+    const prepared = prepareAtOnce(sql, { ...deps, magnetic: await newMagnetic() });
     if (prepared.kind !== 'query') return expect.fail('no query');
     prepared.release();
     expect(prepared.planned.fastPaths.used.has('window_passes')).toBe(expected);

@@ -2,13 +2,14 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
+import { prepareAtOnce } from '../../../../test/support/prepare-at-once.ts';
 import type { GenerationId, TileId } from '../../../base/brand.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { TileSource } from '../../../scan/api.ts';
 import { readFragment } from '../../../scan/fragment/read-fragment.ts';
 import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import { openNeededRows } from '../../../scan/search/search-rows.ts';
-import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
+import type { PreparedQuery } from '../prepare/open-statement.ts';
 import { fitsInPlace, nearBins, takeLocalFragments } from './scan-placement.ts';
 import { type GroupsStatement, type RowsStatement, type Statement, withRead } from './statement.ts';
 import { InPlaceRun } from './thread-run.ts';
@@ -35,7 +36,7 @@ beforeAll(async () => {
 
 function prepared(sql: string, { catalog, memory, clock } = world): PreparedQuery {
   const parts = { catalog: catalog.own, memory, magnetic, clock, caller: OWNER };
-  const statement = prepareStatement(sql, parts);
+  const statement = prepareAtOnce(sql, parts);
   if (statement.kind !== 'query') throw new Error(`${sql} is no query`);
   return statement;
 }

@@ -8,7 +8,7 @@ import { createLogger } from '../../../host/logger.ts';
 import { createRegistry } from '../../../host/metrics.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import { workerPoolMetrics } from '../service/metrics.ts';
+import { workerPoolMetrics } from './metrics.ts';
 import { WorkerPool } from './worker-pool.ts';
 
 /** Timers that the test advances. */

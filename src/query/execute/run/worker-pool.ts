@@ -33,8 +33,8 @@ import type {
   ReadResult,
 } from '../../../scan/api.ts';
 import type { EncodedPage, PageSource } from '../../results/pages.ts';
-import type { WorkerPoolMetrics } from '../service/metrics.ts';
 import { MemoryWatch } from './memory-watch.ts';
+import type { WorkerPoolMetrics } from './metrics.ts';
 import { QueryWorker } from './query-worker.ts';
 import type { Statement, Work } from './statement.ts';
 import type { WorkerSettings } from './worker-protocol.ts';

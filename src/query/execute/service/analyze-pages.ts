@@ -1,9 +1,8 @@
 /** The pages of EXPLAIN ANALYZE. */
 import type { Clock } from '../../../host/clock.ts';
-import { FixedPages } from '../../results/fixed-pages.ts';
+import { explainResult, FixedPages } from '../../results/fixed-pages.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
-import { explainResult } from '../prepare/explain.ts';
-import type { PreparedQuery } from '../prepare/prepare-statement.ts';
+import type { PreparedQuery } from '../prepare/open-statement.ts';
 
 /** The plan and timings of the attempt that finally ran. */
 type Analyzed = NonNullable<PreparedQuery['analyzed']> & {

@@ -15,28 +15,6 @@ export interface QueryMetrics {
   readonly indexLookups: Counter;
 }
 
-/** Metrics of the worker pool as a whole. */
-export interface WorkerPoolMetrics {
-  readonly memory: Gauge;
-  readonly memoryStops: Counter;
-}
-
-export function workerPoolMetrics(registry: Registry): WorkerPoolMetrics {
-  const registers = [registry];
-  return {
-    memory: new Gauge({
-      name: 'tessera_query_memory_bytes',
-      help: 'Process memory above the idle baseline that no store or cache accounts for.',
-      registers,
-    }),
-    memoryStops: new Counter({
-      name: 'tessera_query_memory_stops_total',
-      help: 'Queries stopped because the process held too much memory.',
-      registers,
-    }),
-  };
-}
-
 const BUCKETS = [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 
 export function queryMetrics(registry: Registry): QueryMetrics {

@@ -17,7 +17,6 @@ import { nowNanos } from '../../../host/clock.ts';
 import { randomId } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
-import { ManifestsNeeded } from '../../../tiles/api.ts';
 import { withEquivalent } from '../../edit/api.ts';
 import { type PageEncoding, pageBytesMax } from '../../results/encoding/encodings.ts';
 import type { FixedResult } from '../../results/fixed-pages.ts';
@@ -33,20 +32,14 @@ import {
   withPresentRows,
 } from '../../statements/show/present-rows.ts';
 import type { TableStatements } from '../../statements/table-statements.ts';
-import {
-  type FixedStatement,
-  type PlannedQuery,
-  type PrepareOptions,
-  ProbesNeeded,
-  type ValidatedStatement,
-} from '../prepare/plan-statement.ts';
-import { LookupsNeeded, type PreparedStatement } from '../prepare/prepare-statement.ts';
+import type { PrepareOptions, ValidatedStatement } from '../../statements/validate-statement.ts';
+import type { PreparedQuery } from '../prepare/open-statement.ts';
+import type { FixedStatement } from '../prepare/plan-statement.ts';
+import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import { SnapshotLender } from '../threads/snapshot-lender.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
-import { isLong } from './long-statements.ts';
 import { OpenRuns } from './open-runs.ts';
-import { prepareProbed } from './probed-joins.ts';
 import { scanInsights } from './query-insights.ts';
 import type { QueryResult } from './query-result.ts';
 import { invalidToken, type QueryPage, QueryRun } from './query-run.ts';
@@ -67,14 +60,6 @@ export interface QueryRequest extends StatementRequest {
   readonly maxRows: number | undefined;
   readonly nextToken: string | undefined;
   readonly clientToken: string | undefined;
-  /** Whether the last page has QueryInsights. Only the value of the first call counts. */
-  readonly insights: boolean;
-  /**
-   * Returns a signal that aborts when the client disconnects. The query then ends immediately or,
-   * with a ClientToken, after a delay. Signals are expensive to create, so only calls that wait
-   * request one.
-   */
-  readonly signal: () => AbortSignal;
   /** The longest time to wait for a page. With 0 the statement is planned, and gets a token. */
   readonly waitMs?: number;
   /** The encoding of this call's rows. The default is Timestream JSON. */
@@ -247,102 +232,56 @@ class Queries implements LocalQueryService {
   async #begin(request: QueryRequest): Promise<RunPage> {
     const { metrics, clock } = this.#options;
     const { result } = request;
-    if (result !== undefined) return this.#join(request, { kind: 'fixed', result, uses: [] });
-    const longStartMs = isLong(request.sql) ? clock.elapsedMs() : undefined;
-    try {
-      const preparing = this.#prepareAsync(request);
-      let planned: PlannedQuery | undefined;
-      try {
-        return this.#join(request, preparing && (await preparing), longStartMs);
-      } catch (error) {
-        if (error instanceof LookupsNeeded) planned = error.planned;
-        else if (!(error instanceof ManifestsNeeded)) throw error;
-      }
-      const { isBusy } = this.#runs;
-      const startMs = clock.elapsedMs();
-      const prepared = await this.#preparer.prepareAfterReading(
-        request,
-        request.signal(),
-        isBusy,
-        planned,
-      );
-      return this.#join(request, prepared, startMs);
-    } catch (error) {
-      if (error instanceof ProbesNeeded) return await this.#beginProbed(request, error);
-      metrics.queries.inc({ outcome: 'refused' });
-      throw request.promql ? error : withEquivalent(error, request.sql);
-    }
-  }
-
-  async #beginProbed(request: QueryRequest, needed: ProbesNeeded): Promise<RunPage> {
-    const { metrics, clock } = this.#options;
     const startMs = clock.elapsedMs();
     try {
-      const prepared = await prepareProbed(needed, {
-        open: (plan) => this.#preparer.open(plan, request, request.signal(), this.#runs.isBusy),
-        pagesOf: (probe) => this.#pages.of(probe, { queryId: '', request }),
-      });
-      return this.#join(request, prepared, startMs);
+      if (result !== undefined) return this.#start(request, { kind: 'fixed', result, uses: [] });
+      const pagesOf = (probe: PreparedQuery) => this.#pages.of(probe, { queryId: '', request });
+      const preparing = this.#preparer.prepare(request, { isBusy: this.#runs.isBusy, pagesOf });
+      if (!(preparing instanceof Promise)) return this.#start(request, preparing);
+      const prepared = await preparing;
+      // The client may have retried the call meanwhile.
+      const earlier = this.#earlier(request);
+      if (earlier !== undefined && prepared.kind === 'query') prepared.release();
+      return earlier ?? this.#start(request, prepared);
     } catch (error) {
       metrics.queries.inc({ outcome: 'refused' });
-      throw error;
-    }
-  }
-
-  /** Starts the run, unless the client has retried the call while it was being prepared. */
-  #join(request: QueryRequest, prepared?: PreparedStatement, startMs?: number): RunPage {
-    const earlier = prepared && this.#earlier(request);
-    if (earlier !== undefined) {
-      if (prepared?.kind === 'query') prepared.release();
-      return earlier;
-    }
-    const run = this.#start(request, prepared, startMs ?? this.#options.clock.elapsedMs());
-    if (request.clientToken !== undefined) this.#clientTokens.remember(request, run.facts.queryId);
-    return { run, page: 0 };
-  }
-
-  /** Returns undefined if the statement can be prepared synchronously. */
-  #prepareAsync(request: QueryRequest): Promise<PreparedStatement> | undefined {
-    const { isBusy } = this.#runs;
-    if (isLong(request.sql)) return this.#preparer.prepareLong(request, request.signal(), isBusy);
-    return this.#options.shared && this.#preparer.prepareShared(request, request.signal(), isBusy);
-  }
-
-  #start(request: QueryRequest, ready: PreparedStatement | undefined, startMs: number): QueryRun {
-    const { metrics, clock } = this.#options;
-    const { sql, caller } = request;
-    const { accessKeyId: principal, accountId } = caller;
-    try {
-      this.#makeSpace(accountId, ready);
-      const found = ready ?? this.#preparer.prepare(request, this.#runs.isBusy);
-      const prepared = found.kind === 'fixed' ? this.#present(found, caller) : found;
-      const isFixed = prepared.kind === 'fixed';
-      const read = prepared.kind === 'query' ? prepared : undefined;
-      const queryId = this.#newQueryId();
-      const source = this.#pages.of(prepared, { queryId, request });
-      const run = new QueryRun({
-        queryId,
-        sql,
-        principal,
-        accountId,
-        uses: prepared.uses,
-        columns: isFixed ? prepared.result.columns : prepared.columns,
-        bytesScanned: read?.bytesScanned ?? 0,
-        ...(request.insights && { insights: scanInsights(read?.reports() ?? [], nowNanos(clock)) }),
-        source,
-        measures: isFixed ? undefined : this.#options,
-        isRepeatable: request.clientToken !== undefined,
-      });
-      const isWriting = read?.unloaded ?? read?.planned.insertion;
-      if (isWriting || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
-      this.#runs.add(run);
-      metrics.bytesScanned.inc(run.facts.bytesScanned);
-      const fastPaths = isFixed ? prepared.fastPaths : read?.planned.fastPaths;
-      for (const path of fastPaths?.used ?? []) metrics.fastPaths.inc({ path });
-      return run;
+      throw request.promql ? error : withEquivalent(error, request.sql);
     } finally {
       metrics.duration.observe({ stage: 'plan' }, (clock.elapsedMs() - startMs) / 1000);
     }
+  }
+
+  #start(request: QueryRequest, found: PreparedStatement): RunPage {
+    const { metrics, clock } = this.#options;
+    const { sql, caller } = request;
+    const { accessKeyId: principal, accountId } = caller;
+    this.#makeSpace(accountId, found);
+    const prepared = found.kind === 'fixed' ? this.#present(found, caller) : found;
+    const isFixed = prepared.kind === 'fixed';
+    const read = prepared.kind === 'query' ? prepared : undefined;
+    const queryId = this.#newQueryId();
+    const source = this.#pages.of(prepared, { queryId, request });
+    const run = new QueryRun({
+      queryId,
+      sql,
+      principal,
+      accountId,
+      uses: prepared.uses,
+      columns: isFixed ? prepared.result.columns : prepared.columns,
+      bytesScanned: read?.bytesScanned ?? 0,
+      ...(request.insights && { insights: scanInsights(read?.reports() ?? [], nowNanos(clock)) }),
+      source,
+      measures: isFixed ? undefined : this.#options,
+      isRepeatable: request.clientToken !== undefined,
+    });
+    const isWriting = read?.unloaded ?? read?.planned.insertion;
+    if (isWriting || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
+    this.#runs.add(run);
+    metrics.bytesScanned.inc(run.facts.bytesScanned);
+    const fastPaths = isFixed ? prepared.fastPaths : read?.planned.fastPaths;
+    for (const path of fastPaths?.used ?? []) metrics.fastPaths.inc({ path });
+    if (request.clientToken !== undefined) this.#clientTokens.remember(request, queryId);
+    return { run, page: 0 };
   }
 
   #newQueryId(): string {
@@ -351,11 +290,11 @@ class Queries implements LocalQueryService {
   }
 
   /** Releases the statement's snapshot if the query is throttled. */
-  #makeSpace(accountId: string, prepared: PreparedStatement | undefined): void {
+  #makeSpace(accountId: string, prepared: PreparedStatement): void {
     try {
       this.#runs.makeSpace(accountId);
     } catch (error) {
-      if (prepared?.kind === 'query') prepared.release();
+      if (prepared.kind === 'query') prepared.release();
       throw error;
     }
   }

@@ -2,8 +2,7 @@
  * Decides where a prepared statement runs:
  *
  *     its rows are known ────────────────────────────────────► in this thread
- *     it changes rows or a table ────────────────────────────► in maintenance (change-rows.ts)
- *     it defines a table or a database ──────────────────────► in jobs (table-statements.ts)
+ *     it changes rows, a table or a database ────────────────► statements/command-pages.ts
  *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
  *     all others ─► objects fetched, fragments read ─► admitted ─► in a query worker
  *
@@ -15,7 +14,6 @@
  * limited and accounts are served in turn (semaphore.ts).
  */
 
-import { crc32 } from 'node:zlib';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import {
@@ -26,7 +24,7 @@ import {
   QUERY_QUEUE_MS_MAX,
 } from '../../../base/limits/query.ts';
 import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
-import { type Catalog, lastUpsertOf, queryConcurrencyOf } from '../../../catalog/api.ts';
+import { type Catalog, queryConcurrencyOf } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
@@ -40,28 +38,21 @@ import {
   TooManyGroups,
 } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
-import { noteOn } from '../../analyse/api.ts';
 import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
 import { FetchedPages } from '../../results/fetched-pages.ts';
 import { FixedPages } from '../../results/fixed-pages.ts';
 import { SparePages } from '../../results/page-buffer.ts';
 import type { PageRequest, PageSource } from '../../results/pages.ts';
-import { InsertPages } from '../../statements/insert-pages.ts';
-import type {
-  ChangeRows,
-  ChangeTable,
-  RowsChange,
-} from '../../statements/mutations/change-rows.ts';
-import { markersUnchanged } from '../../statements/mutations/marker-changes.ts';
-import { ALTER_COLUMNS } from '../../statements/mutations/plan-mutation.ts';
-import type { StatementSender, TableStatements } from '../../statements/table-statements.ts';
+import {
+  type CommandDeps,
+  commandPages,
+  type ExecuteSql,
+  insertPages,
+} from '../../statements/command-pages.ts';
+import type { RowsChange } from '../../statements/mutations/change-rows.ts';
 import { UnloadPages } from '../../statements/unload-pages.ts';
-import type {
-  AlterStatement,
-  ChangeStatement,
-  DefinitionStatement,
-} from '../prepare/plan-statement.ts';
-import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
+import type { PreparedQuery } from '../prepare/open-statement.ts';
+import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import { fitsInPlace } from '../run/scan-placement.ts';
 import { mayGiveUp, type Statement, withRead } from '../run/statement.ts';
 import { InPlaceRun, type RunningThread } from '../run/thread-run.ts';
@@ -71,7 +62,7 @@ import { FallbackPages } from './fallback-pages.ts';
 import type { QueryMetrics } from './metrics.ts';
 import type { StatementPreparer, StatementRequest } from './statement-preparer.ts';
 
-export interface StatementPagesOptions {
+export interface StatementPagesOptions extends CommandDeps {
   readonly catalog: Catalog;
   readonly workerPool: QueryPool;
   readonly slabs: Slabs;
@@ -80,11 +71,7 @@ export interface StatementPagesOptions {
   readonly metrics: QueryMetrics;
   readonly memoryBudget?: MemoryConsumers;
   readonly buckets?: BucketsOf;
-  readonly changeRows?: ChangeRows;
-  readonly changeTable?: ChangeTable;
-  readonly tableStatements?: TableStatements;
   readonly preparer: StatementPreparer;
-  readonly clientError: (error: unknown, queryId: string) => unknown;
 }
 
 /** Fragment results by scan id. */
@@ -151,9 +138,13 @@ export class StatementPages {
     const { request } = context;
     const queueing = queueingOf(request);
     if (request.isReadOnly) requireReadOnly(prepared);
-    if (prepared.kind === 'change') return this.#changing(prepared, context);
-    if (prepared.kind === 'alter') return this.#altering(prepared, request);
-    if (prepared.kind === 'definition') return this.#defining(prepared, request);
+    if (prepared.kind !== 'query' && prepared.kind !== 'fixed') {
+      const execute: ExecuteSql = (sql, kinds, signal) => {
+        const types = kinds.map((kind) => ({ kind }));
+        return this.#execute({ kind: 'sql', types, sql, scans: [] }, queueing, signal);
+      };
+      return commandPages(prepared, { ...context, execute }, this.#options);
+    }
     const openAlone: Attempts['openAlone'] = (planned, signal) =>
       this.#options.preparer.openAlone(planned, request, signal);
     if (prepared.kind === 'fixed' || prepared.analyzed === undefined) {
@@ -175,76 +166,6 @@ export class StatementPages {
     };
     const source = this.#resultOf(prepared, attempts, context);
     return new AnalyzePages(source, () => ({ ...analyzed, readers }), this.#options.clock);
-  }
-
-  #changing(
-    { mutation, ofMarkers, columns }: ChangeStatement,
-    { queryId, request }: QueryContext,
-  ): PageSource {
-    const { caller, sentBy } = request;
-    const changeRows = assertDefined(this.#options.changeRows, 'what changes rows');
-    const id = idempotencyKey(request);
-    return new FetchedPages(async (signal) => {
-      const execute: RowsChange['execute'] = (text, kinds) => {
-        const types = kinds.map((kind) => ({ kind }));
-        return this.#execute(
-          { kind: 'sql', types, sql: text, scans: [] },
-          queueingOf(request),
-          signal,
-        );
-      };
-      const replacement = request.serverStep?.replacement;
-      const run = { execute, caller, id, queryId, replacement, ...(sentBy && { sentBy }) };
-      const { rows, restoredRows, mutationId } = await changeRows({ ...mutation, ...run }, signal);
-      if (ofMarkers !== undefined) {
-        const change = { ...ofMarkers, ...run, id: id && `${id} markers`, partOf: mutationId };
-        await changeRows(change, signal).catch((error: Error) => {
-          throw markersUnchanged(ofMarkers, error);
-        });
-      }
-      const values = new Map([
-        ['rows', String(rows)],
-        ['restored_rows', String(restoredRows)],
-        ['mutation_id', mutationId],
-        ['result', 'true'],
-      ]);
-      const row = columns.map(({ name }) => assertDefined(values.get(name), `column ${name}`));
-      return new FixedPages({ columns, rows: [row] });
-    });
-  }
-
-  #altering({ request }: AlterStatement, { caller, sentBy }: QueryContext['request']): PageSource {
-    const changeTable = assertDefined(this.#options.changeTable, 'what changes tables');
-    return new FetchedPages(async () => {
-      await changeTable(request, { caller, ...(sentBy && { sentBy }) });
-      return new FixedPages({ columns: ALTER_COLUMNS, rows: [['true']] });
-    });
-  }
-
-  #defining({ definition, columns }: DefinitionStatement, sender: StatementSender): PageSource {
-    const statements = assertDefined(this.#options.tableStatements, 'what defines tables');
-    return new FetchedPages(async (signal) => {
-      signal.throwIfAborted();
-      await statements.define(definition, sender);
-      return new FixedPages({ columns, rows: [['true', noteOn(definition) ?? []].flat()] });
-    });
-  }
-
-  #inserting(source: PageSource, prepared: PreparedQuery, context: QueryContext): PageSource {
-    const { planned, position: readAt } = prepared;
-    const { queryId, request: sender } = context;
-    const insertion = assertDefined(planned.insertion, 'an insertion');
-    const tableId = planned.lookup.entry(insertion.table)?.id;
-    const { inserts } = planned.lookup.state;
-    const lastUpsert = tableId === undefined ? undefined : lastUpsertOf(inserts, tableId);
-    const clientError = (error: unknown) => this.#options.clientError(error, queryId);
-    const key = idempotencyKey(sender);
-    return new InsertPages(source, {
-      request: { ...insertion, tableId, lastUpsert, readAt, clientError, key },
-      queryId,
-      sender,
-      statements: assertDefined(this.#options.tableStatements, 'what inserts rows'),
-    });
   }
 
   /** Runs SQL in a query worker, and resolves with all rows of its small result. */
@@ -274,7 +195,9 @@ export class StatementPages {
     const { queryId, request } = context;
     const source = this.#rowsOf(prepared, attempts);
     if (prepared.kind === 'query' && prepared.planned.insertion !== undefined) {
-      return this.#inserting(source, prepared, context);
+      const { insertion, lookup } = prepared.planned;
+      const read = { insertion, lookup, readAt: prepared.position };
+      return insertPages(source, read, context, this.#options);
     }
     const unloaded = prepared.kind === 'query' ? prepared.unloaded : undefined;
     if (unloaded === undefined) return source;
@@ -398,11 +321,6 @@ export class StatementPages {
 
 function queueingOf({ caller, queueMsMax = QUERY_QUEUE_MS_MAX }: StatementRequest): Queueing {
   return { accountId: caller.accountId, queueMsMax };
-}
-
-/** Identifies a statement across its retries. It is undefined without a ClientToken. */
-function idempotencyKey({ sql, caller, clientToken }: QueryContext['request']): string | undefined {
-  return clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
 }
 
 /** Releases the statement's snapshots if it is rejected. */

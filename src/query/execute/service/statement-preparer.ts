@@ -1,13 +1,9 @@
-/**
- * Prepares the statements of a query service and dispatches their fragments:
- *
- *     single server     prepareStatement()                           fragments: query workers
- *     cluster           prepareShared(), which fetches hot rows      fragments: all processes
- */
+/** Prepares the statements of a query service, and dispatches their fragments. */
 
 import { assertDefined } from '../../../base/assert.ts';
 import type { TableId } from '../../../base/brand.ts';
 import type { Caller } from '../../../base/caller.ts';
+import { runWaits } from '../../../base/waits.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Logger } from '../../../host/logger.ts';
@@ -33,19 +29,17 @@ import {
 } from '../../../scan/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import type { ViewReplacement } from '../../statements/mutations/change-rows.ts';
-import { PlanCache } from '../prepare/plan-cache.ts';
 import {
-  type PlannedQuery,
   type PrepareOptions,
   type ValidatedStatement,
   validateInSteps,
   validateStatement,
-} from '../prepare/plan-statement.ts';
+} from '../../statements/validate-statement.ts';
+import { PlanCache } from '../prepare/plan-cache.ts';
+import type { PlannedQuery } from '../prepare/plan-statement.ts';
 import {
   type PreparedStatement,
-  prepareShared,
-  prepareStatement,
-  prepareWithLookups,
+  prepare,
   type StatementDeps,
 } from '../prepare/prepare-statement.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
@@ -93,6 +87,14 @@ export interface StatementRequest {
   /** Present for Prometheus's protocols. The text of the statement then only describes it. */
   readonly promql?: MetricsRequest;
   readonly caller: Caller;
+  /** Whether the last page has QueryInsights. Only the value of the first call counts. */
+  readonly insights: boolean;
+  /**
+   * Returns a signal that aborts when the client disconnects. The query then ends immediately or,
+   * with a ClientToken, after a delay. Signals are expensive to create, so only calls that wait
+   * request one.
+   */
+  readonly signal: () => AbortSignal;
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
   /** Present for Trino clients. */
@@ -136,7 +138,11 @@ export class StatementPreparer {
       session: undefined,
       stepOn: undefined,
       promql: undefined,
-      runsProbes: true,
+      cluster: undefined,
+      planSlowly: undefined,
+      pagesOf: undefined,
+      isReported: undefined,
+      signal: undefined,
       forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
@@ -154,48 +160,15 @@ export class StatementPreparer {
   }
 
   /**
-   * Prepares a statement over local rows. While other queries are running, each statement uses one
-   * thread: splitting it would cost more CPU time and delay the others. Throws ManifestsNeeded,
-   * LookupsNeeded or, like all methods that plan a statement for the first time, ProbesNeeded.
+   * Returns a promise only if the statement has to wait for something. While other queries are
+   * running, each statement uses one thread: splitting it would cost more CPU time and delay the
+   * others.
    */
-  prepare(request: StatementRequest, isBusy: boolean): PreparedStatement {
-    return prepareStatement(request.sql, this.#depsFor(request, isBusy));
-  }
-
-  /** Like prepare(), but first reads the manifests and series indexes that the statement needs. */
-  prepareAfterReading(
+  prepare(
     request: StatementRequest,
-    signal: AbortSignal,
-    isBusy: boolean,
-    planned?: PlannedQuery,
-  ): Promise<PreparedStatement> {
-    return this.#local(request, signal, this.#depsFor(request, isBusy), planned);
-  }
-
-  /** Prepares a statement in a cluster, with hot rows that are sufficiently up to date. */
-  prepareShared(
-    request: StatementRequest,
-    signal: AbortSignal,
-    isBusy: boolean,
-  ): Promise<PreparedStatement> {
-    return this.#shared(request, signal, this.#depsFor(request, isBusy));
-  }
-
-  /** Prepares a long statement, on a single server or in a cluster, without blocking for long. */
-  async prepareLong(
-    request: StatementRequest,
-    signal: AbortSignal,
-    isBusy: boolean,
-  ): Promise<PreparedStatement> {
-    const { sql, caller } = request;
-    const { shared } = this.#options;
-    const deps = this.#depsFor(request, isBusy);
-    // The plan must see every change to the catalog that the cluster has acknowledged.
-    await shared?.others.pass();
-    const planned = await this.#long.run(planUntilCurrent(sql, deps), caller.accountId, signal);
-    if (planned.kind !== 'query') return planned;
-    if (shared === undefined) return await this.#local(request, signal, deps, planned);
-    return await this.#shared(request, signal, deps, planned);
+    { isBusy, pagesOf }: Pick<StatementDeps, 'pagesOf'> & { readonly isBusy: boolean },
+  ): PreparedStatement | Promise<PreparedStatement> {
+    return this.#run(request, this.#depsFor(request, request.signal, isBusy, pagesOf));
   }
 
   /** Returns the columns and parameters of a statement without running it. */
@@ -215,77 +188,42 @@ export class StatementPreparer {
     request: StatementRequest,
     signal: AbortSignal,
   ): Promise<PreparedStatement> {
-    const { sharing: _, ...deps } = this.#depsFor(request, true);
-    return await this.#reopen(planned, request, signal, { ...deps, hasManyGroups: true });
+    const { sharing: _, ...deps } = this.#depsFor(request, () => signal, true, undefined);
+    return await this.#run(request, { ...deps, hasManyGroups: true }, planned);
   }
 
-  /** Opens the scans of a plan. If that is out of date, the request is planned again. */
-  open(planned: PlannedQuery, request: StatementRequest, signal: AbortSignal, isBusy: boolean) {
-    return this.#reopen(planned, request, signal, this.#depsFor(request, isBusy));
-  }
-
-  #reopen(
-    planned: PlannedQuery,
+  #depsFor(
     request: StatementRequest,
-    signal: AbortSignal,
-    own: StatementDeps,
-  ) {
-    const deps = { ...own, runsProbes: false };
-    return this.#options.shared === undefined
-      ? this.#local(request, signal, deps, planned)
-      : this.#shared(request, signal, deps, planned);
-  }
-
-  #depsFor(request: StatementRequest, isBusy: boolean): StatementDeps {
-    const { caller, schema, session, serverStep } = request;
-    const catalog = this.#options.catalog.forAccount(caller.accountId);
-    return {
+    signal: () => AbortSignal,
+    isBusy: boolean,
+    pagesOf: StatementDeps['pagesOf'],
+  ): StatementDeps {
+    const { sql, caller, schema, session, serverStep } = request;
+    const { shared } = this.#options;
+    const account = caller.accountId;
+    const deps: StatementDeps = {
       ...this.#deps,
-      catalog,
+      catalog: this.#options.catalog.forAccount(account),
       caller,
       schema,
       session,
       stepOn: serverStep?.table,
       promql: request.promql,
       readers: isBusy ? undefined : this.#deps.readers,
+      cluster: shared && { ...this.#options, ...shared, signal: signal(), account },
+      planSlowly: isLong(sql)
+        ? () => this.#long.run(planUntilCurrent(sql, deps), account, signal())
+        : undefined,
+      pagesOf,
+      isReported: request.insights,
+      signal,
     };
+    return deps;
   }
 
-  #local(
-    { sql }: StatementRequest,
-    signal: AbortSignal,
-    deps: StatementDeps,
-    planned?: PlannedQuery,
-  ): Promise<PreparedStatement> {
-    const options = { planned, isCancelled: () => signal.aborted };
-    return this.#withManifests(() => prepareWithLookups(sql, deps, options), signal);
-  }
-
-  #shared(
-    { sql, caller }: StatementRequest,
-    signal: AbortSignal,
-    deps: StatementDeps,
-    planned?: PlannedQuery,
-  ): Promise<PreparedStatement> {
-    const { others, metrics } = assertDefined(this.#options.shared, 'a cluster');
-    const cluster = { ...this.#options, others, metrics, signal, account: caller.accountId };
-    return this.#withManifests(() => prepareShared(sql, deps, cluster, planned), signal);
-  }
-
-  async #withManifests(
-    prepare: () => PreparedStatement | Promise<PreparedStatement>,
-    signal: AbortSignal,
-  ): Promise<PreparedStatement> {
-    let prepared: PreparedStatement | undefined;
-    try {
-      prepared = await this.#options.magnetic.manifests.reading(prepare);
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    }
-    // If the client has disconnected, release the statement here: no run exists yet to do so.
-    if (prepared !== undefined && !signal.aborted) return prepared;
-    if (prepared?.kind === 'query') prepared.release();
-    throw errorOfFailure(new RunFailure('cancelled', ''), '');
+  #run({ sql }: StatementRequest, deps: StatementDeps, planned?: PlannedQuery) {
+    const prepared = runWaits(prepare(sql, deps, planned));
+    return prepared instanceof Promise ? unlessAborted(prepared, deps.signal!()) : prepared;
   }
 
   /** Sends fragments to other processes or, on a single server, to the query workers. */
@@ -304,4 +242,17 @@ export class StatementPreparer {
     if (response.kind === 'refused') throw new RunFailure('user', response.text);
     return response.kind === 'read' ? response.parts : undefined;
   }
+}
+
+async function unlessAborted(
+  preparing: Promise<PreparedStatement>,
+  signal: AbortSignal,
+): Promise<PreparedStatement> {
+  const prepared = await preparing.catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
+  // If the client has disconnected, release the statement here: no run exists yet to do so.
+  if (prepared !== undefined && !signal.aborted) return prepared;
+  if (prepared?.kind === 'query') prepared.release();
+  throw errorOfFailure(new RunFailure('cancelled', ''), '');
 }

@@ -14,12 +14,18 @@ import {
 } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
-import { earlierPoint, hasLocalRows, passReadBarrier, TableSnapshot } from '../../../scan/api.ts';
-import { ManifestsNeeded } from '../../../tiles/api.ts';
+import {
+  earlierPoint,
+  hasLocalRows,
+  neededManifests,
+  passReadBarrier,
+  TableSnapshot,
+} from '../../../scan/api.ts';
+import type { TileIndex } from '../../../tiles/api.ts';
 import type { TableRef } from '../../analyse/schema-lookup.ts';
 import { CatalogLookup, type Use } from '../../resolve/catalog-lookup.ts';
 import { type ColumnInfo, columnsOfInfo } from '../../results/encoding/column-info.ts';
-import { takeSources } from '../prepare/scan-sources.ts';
+import { lastValuesCover, takeSources } from '../prepare/scan-sources.ts';
 import type { ClientTokens } from '../service/client-tokens.ts';
 import type { QueryResult } from '../service/query-result.ts';
 import type { PreparerOptions } from '../service/statement-preparer.ts';
@@ -99,6 +105,9 @@ export class SnapshotLender {
     const earlier = cluster && earlierPoint(cluster, [scan]);
     if (cluster && !(earlier && hasLocalRows(cluster, scan))) return undefined;
     const lend = (snapshot: TableSnapshot): LentSnapshot | undefined => {
+      const isCachedIn = (tiles: TileIndex) => lastValuesCover(scan, tiles, this.#options);
+      const reads = [{ table, request, isCachedIn }];
+      if (neededManifests(reads, snapshot.tiles, snapshot.uncommitted).length > 0) return undefined;
       const fastPaths: FastPath[] = [];
       const { sources } = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
       const { hot, objects, overlaps } = sources;
@@ -110,12 +119,7 @@ export class SnapshotLender {
       this.#loans.set(queryId, { snapshot, uses, bytesScanned, waiting: [] });
       return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned, fastPaths };
     };
-    try {
-      return TableSnapshot.take(this.#options, lend, earlier);
-    } catch (error) {
-      if (error instanceof ManifestsNeeded) return undefined;
-      throw error;
-    }
+    return TableSnapshot.take(this.#options, lend, earlier);
   }
 
   /** Ends a loan. `result` is present if the query has succeeded and has a client token. */

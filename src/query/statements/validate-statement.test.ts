@@ -1,7 +1,7 @@
 /** Tests what PrepareQuery says of statements that are extensions of Timestream's language. */
 import { expect, test } from 'vitest';
-import { newCatalog, OWNER } from '../../../../test/support/new-catalog.ts';
-import { validateStatement } from './plan-statement.ts';
+import { newCatalog, OWNER } from '../../../test/support/new-catalog.ts';
+import { validateStatement } from './validate-statement.ts';
 
 test('EXPLAIN has the column of its plan, and the parameters of its query', async () => {
   const { catalog, clock } = await newCatalog();

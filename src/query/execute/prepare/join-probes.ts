@@ -1,0 +1,140 @@
+/**
+ * Prunes a join by the keys of a filtered lookup table (plan/join-keys.ts):
+ *
+ *   probe ─► plan with the keys ─► snapshot ─► probe again ─► a new key? ─► plan without keys
+ *
+ * The second probe makes sure that the pruning hides no row of the statement's snapshot.
+ */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import {
+  JOIN_KEYS_MAX,
+  JOIN_PROBES_MAX,
+  QUERY_PAGE_BYTES_MAX,
+} from '../../../base/limits/query.ts';
+import { type Waits, waitFor } from '../../../base/waits.ts';
+import type { MemoryStore } from '../../../memory/api.ts';
+import { RunFailure } from '../../../scan/api.ts';
+import { generationsOf } from '../../../tiles/api.ts';
+import { literal } from '../../analyse/build.ts';
+import type { ColumnId, Expression } from '../../analyse/typed.ts';
+import { type Probe, planQuery, probeOf, type ScanPlan } from '../../plan/api.ts';
+import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
+import type { PageSource } from '../../results/pages.ts';
+import type { PreparedQuery } from './open-statement.ts';
+import type { PlannedQuery, PlannedStatement } from './plan-statement.ts';
+
+type Opened = Exclude<PlannedStatement, PlannedQuery> | PreparedQuery;
+
+export interface ProbeRunner {
+  /** Prepares a plan as it is. If that is out of date, the statement's text is planned instead. */
+  open(planned: PlannedQuery): Waits<Opened>;
+  pagesOf(prepared: PreparedQuery): PageSource;
+  readonly memory: Pick<MemoryStore, 'usageOf'>;
+}
+
+export interface JoinKeys {
+  readonly pruned: PlannedQuery;
+  /** Returns the statement if no key has been added before its snapshot, and else another one. */
+  confirm(prepared: PreparedQuery): Waits<Opened>;
+}
+
+/** So few keys cost less than the probe itself. */
+const KEYS_MIN = 100;
+/** Each key is searched in each object, which takes as long as joining this many rows in all. */
+const ROWS_PER_KEY = 1000;
+
+/** Returns undefined if the statement has no keys by which it is worth pruning. */
+export function* readJoinKeys(
+  planned: PlannedQuery,
+  runner: ProbeRunner,
+): Waits<JoinKeys | undefined> {
+  const found = new Map<Probe, readonly ResultRow[]>();
+  const probed = new Map<ColumnId, readonly Expression[]>();
+  for (const { probe, keysMax } of probesOf(planned, runner)) {
+    const rows = yield* rowsOf(probe, planned, runner, keysMax);
+    if (rows === undefined) continue;
+    found.set(probe, rows);
+    for (const [at, { type }] of probe.query.columns.entries()) {
+      const values = rows.map((row) => literal(row[at] as string | bigint | null, type));
+      probed.set(probe.keys[at]!, values);
+    }
+  }
+  if (found.size === 0) return undefined;
+  return {
+    pruned: { ...planned, plan: planQuery(planned.query, { ...planned, probed }) },
+    *confirm(prepared) {
+      let isComplete = false;
+      try {
+        isComplete = yield* areAllKeys(found, planned, runner);
+      } finally {
+        if (!isComplete) prepared.release();
+      }
+      // A fallback takes a new snapshot, for which the keys may not hold.
+      return isComplete ? { ...prepared, planned } : yield* runner.open(planned);
+    },
+  };
+}
+
+function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, runner: ProbeRunner) {
+  if (metrics !== undefined || !fastPaths.allows('join_pruning')) return [];
+  const isSmall = ({ table }: ScanPlan) => lookup.entry(table)?.schema.traits?.isLookup;
+  const small = plan.scans.filter(isSmall);
+  if (small.length === 0 || small.length === plan.scans.length) return [];
+  const rowsIn = (scan: ScanPlan): number => {
+    const { tiles, manifests } = lookup.state.tiles.entries(lookup.entry(scan.table)!.id);
+    const hot = tiles.flatMap(generationsOf).map((each) => runner.memory.usageOf(each));
+    const stored = [
+      ...tiles.flatMap(({ objects }) => objects),
+      ...manifests.map((one) => one.totals),
+    ];
+    return sumOf([...hot, ...stored], (part) => part?.rows ?? 0);
+  };
+  const largest = Math.max(...plan.scans.filter((scan) => !isSmall(scan)).map(rowsIn));
+  return small.slice(0, JOIN_PROBES_MAX).flatMap((scan) => {
+    // With more than half of the keys, most rows are read all the same.
+    const worthwhile = Math.min(rowsIn(scan) / 2, largest / ROWS_PER_KEY);
+    const keysMax = Math.min(JOIN_KEYS_MAX, Math.max(KEYS_MIN, Math.floor(worthwhile)));
+    const probe = scan.input && probeOf(query, scan.input, keysMax);
+    return probe ? { probe, keysMax } : [];
+  });
+}
+
+function* areAllKeys(
+  found: ReadonlyMap<Probe, readonly ResultRow[]>,
+  planned: PlannedQuery,
+  runner: ProbeRunner,
+): Waits<boolean> {
+  for (const [probe, rows] of found) {
+    const known = probe.keys.map((_, at) => new Set(rows.map((row) => row[at])));
+    const now = yield* rowsOf(probe, planned, runner, rows.length);
+    if (!now?.every((row) => row.every((value, at) => known[at]!.has(value)))) return false;
+  }
+  return true;
+}
+
+/** Returns undefined if the keys are too many, or cannot be read. */
+function* rowsOf(
+  { query }: Probe,
+  { lookup, fastPaths, nowNanos, times }: PlannedQuery,
+  runner: ProbeRunner,
+  keysMax: number,
+): Waits<readonly ResultRow[] | undefined> {
+  const context = { lookup, fastPaths, nowNanos, times, explained: undefined };
+  const planned = { ...context, kind: 'query', query, plan: planQuery(query, context) } as const;
+  const prepared = yield* runner.open(planned);
+  if (prepared.kind !== 'query') return undefined;
+  if (prepared.planned !== planned) return void prepared.release();
+  const source = runner.pagesOf(prepared);
+  try {
+    const request = { rowsMax: keysMax + 1, bytesMax: QUERY_PAGE_BYTES_MAX };
+    const page = yield* waitFor(source.page({ ...request, encoding: 'values' }));
+    if (!page.last) source.cancel();
+    const rows = valuesOf(page.rows);
+    return page.last && rows.length <= keysMax ? rows : undefined;
+  } catch (error) {
+    // A condition may fail for a row that the statement itself never tests.
+    if (error instanceof RunFailure) return undefined;
+    throw error;
+  }
+}

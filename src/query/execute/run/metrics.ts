@@ -1,0 +1,25 @@
+/** The metrics of the worker pool as a whole. */
+import { Gauge } from 'prom-client';
+import { Counter } from '../../../host/hot-metrics.ts';
+import type { Registry } from '../../../host/metrics.ts';
+
+export interface WorkerPoolMetrics {
+  readonly memory: Gauge;
+  readonly memoryStops: Counter;
+}
+
+export function workerPoolMetrics(registry: Registry): WorkerPoolMetrics {
+  const registers = [registry];
+  return {
+    memory: new Gauge({
+      name: 'tessera_query_memory_bytes',
+      help: 'Process memory above the idle baseline that no store or cache accounts for.',
+      registers,
+    }),
+    memoryStops: new Counter({
+      name: 'tessera_query_memory_stops_total',
+      help: 'Queries stopped because the process held too much memory.',
+      registers,
+    }),
+  };
+}
