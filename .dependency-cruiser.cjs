@@ -11,6 +11,7 @@ const LAYERS = [
   ['tiles', 'import'],
   ['catalog'],
   ['memory', 'magnetic'],
+  ['operators'],
   ['ingest', 'scan'],
   ['promql'],
   ['query'],
@@ -64,6 +65,21 @@ const QUERY_STAGES = [
   'execute/service|execute/threads',
 ];
 
+/** The same for `scan`. */
+const SCAN_STAGES = [
+  'kernel',
+  'read',
+  'execute',
+  'select',
+  'cache',
+  'lookup',
+  'remote',
+  'snapshot',
+];
+
+/** The same for `query/physical`, whose other files come after these. */
+const PHYSICAL_STAGES = ['rules', 'choose', 'explain'];
+
 function oneWay(root, stages) {
   return stages.slice(0, -1).map((stage, at) => ({
     name: `${stage.split(/\W/).join('-')}-imports-no-later-stage`,
@@ -74,13 +90,15 @@ function oneWay(root, stages) {
 }
 
 const PURE =
-  '^src/(base|codecs/(arrow|columns|compression|csv|line-protocol|parquet/untrusted|text|xlsx)|tiles|import|query/(parse|analyse|plan|lower))/';
+  '^src/(base|codecs/(arrow|columns|compression|csv|line-protocol|parquet/untrusted|text|xlsx)|tiles|import|operators|query/(parse|analyse|plan|lower|physical))/';
 
 module.exports = {
   forbidden: [
     ...upwards,
     ...entryPoints,
     ...oneWay('src/query', QUERY_STAGES),
+    ...oneWay('src/query/physical', PHYSICAL_STAGES),
+    ...oneWay('src/scan', SCAN_STAGES),
     {
       name: 'pure-code-does-no-io',
       comment: 'These folders use no module of Node.js.',

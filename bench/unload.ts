@@ -79,9 +79,7 @@ async function unload(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise
   const run = new ThreadRun(
     { engine, slabs: new Slabs(), dictionaries: new TileDictionaries(), files },
     {
-      kind: 'sql',
-      sql: 'SELECT * FROM source',
-      scans: [],
+      root: { kind: 'sql', text: 'SELECT * FROM source', inputs: [] },
       types: TYPES.map((kind): SqlType => ({ kind })),
       files: {
         names: NAMES,
@@ -102,7 +100,7 @@ async function unload(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise
   let bytes = 0;
   for (let isLast = false; !isLast; ) {
     const response = await run.page({ rowsMax: 1, bytesMax: 1 });
-    if (response.kind === 'failed') throw new Error(response.text);
+    if (response.kind !== 'page') throw new Error(JSON.stringify(response));
     for (const file of response.page.files?.finished ?? []) bytes += file.bytes;
     isLast = response.page.last;
   }

@@ -33,3 +33,15 @@ test('a scan without a time predicate gets advice to add one', () => {
   );
   expect(planFacts(limited).advice).toEqual([]);
 });
+
+test('the operators are parsed with their depth and their figures', () => {
+  const operators = [
+    'Operators:',
+    '  sql  (3 rows, 90 bytes, 1.25 ms)',
+    '    parquet scan 1: 2 files  (at most 500 rows, 4000 bytes)',
+  ];
+  expect(planFacts(LINES.toSpliced(3, 0, ...operators, '')).operators).toMatchObject([
+    { depth: 0, name: 'sql', rows: 3, bytes: 90, ms: 1.25 },
+    { depth: 1, name: 'parquet scan 1: 2 files', rows: 500, bytes: 4000, ms: undefined },
+  ]);
+});

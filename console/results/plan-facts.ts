@@ -3,8 +3,20 @@ export interface PlanFacts {
   /** The lines of the plan tree. */
   readonly tree: readonly string[];
   readonly steps: readonly { readonly name: string; readonly ms: number }[];
+  readonly operators: readonly OperatorFacts[];
   readonly scans: readonly ScanFacts[];
   readonly advice: readonly string[];
+}
+
+export interface OperatorFacts {
+  /** Its position in the tree, and the number of operators above it. */
+  readonly ordinal: number;
+  readonly depth: number;
+  readonly name: string;
+  readonly rows: number;
+  readonly bytes: number;
+  /** Undefined for files that DuckDB reads, whose rows and bytes are upper bounds. */
+  readonly ms: number | undefined;
 }
 
 export interface ScanFacts {
@@ -20,6 +32,7 @@ export interface ScanFacts {
 }
 
 const SCAN = /^((?:Scan|Tile kernel) \d+): (.*)$/s;
+const OPERATOR = /^( +)(.*?) {2}\((?:at most )?(\d+) rows, (\d+) bytes(?:, ([\d.]+) ms)?\)$/;
 const STEP = /([a-z][a-z ]*) ([\d.]+) ms/g;
 /** A scan without a time condition triggers advice if it reads more rows than this. */
 const MANY_ROWS = 1_000_000;
@@ -30,7 +43,16 @@ export function planFacts(lines: readonly string[]): PlanFacts {
   const time = lines.find((line) => line.startsWith('Time: ')) ?? '';
   const steps = [...time.matchAll(STEP)].map(([, name = '', ms]) => ({ name, ms: Number(ms) }));
   const tree = firstScan < 0 ? lines : lines.slice(0, firstScan);
-  return { tree, steps: ownTimes(steps), scans, advice: adviceOf(scans, tree) };
+  const operators = lines.slice(tree.length).flatMap((line, at) => operatorOf(line, at) ?? []);
+  return { tree, steps: ownTimes(steps), operators, scans, advice: adviceOf(scans, tree) };
+}
+
+function operatorOf(line: string, ordinal: number): OperatorFacts | undefined {
+  const [, indent, name = '', rows, bytes, ms] = OPERATOR.exec(line) ?? [];
+  if (indent === undefined) return undefined;
+  const size = { rows: Number(rows), bytes: Number(bytes) };
+  const depth = indent.length / 2 - 1;
+  return { ordinal, depth, name, ...size, ms: ms === undefined ? undefined : Number(ms) };
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Run } from '../query/run.ts';
 import { isQuery } from '../server/query.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText, msText } from '../texts.ts';
-import { type PlanFacts, planFacts, type ScanFacts } from './plan-facts.ts';
+import { type OperatorFacts, type PlanFacts, planFacts, type ScanFacts } from './plan-facts.ts';
 
 export function Plan({ run }: { run: Run }) {
   const { sql } = run.expanded;
@@ -23,6 +23,16 @@ export function Plan({ run }: { run: Run }) {
         </p>
       ))}
       <Steps steps={found.steps} />
+      {found.operators.length > 0 && (
+        <>
+          <h3>Operators</h3>
+          <FactTable
+            rows={found.operators}
+            keyOf={({ ordinal }) => String(ordinal)}
+            columns={OPERATOR_COLUMNS}
+          />
+        </>
+      )}
       {found.scans.length > 0 && (
         <>
           <h3>Scans</h3>
@@ -56,6 +66,17 @@ function Steps({ steps }: Pick<PlanFacts, 'steps'>) {
     </>
   );
 }
+
+/** Spaces that the browser does not collapse. */
+const INDENT = '\u00a0'.repeat(4);
+const bound = ({ ms }: OperatorFacts) => (ms === undefined ? '≤ ' : '');
+
+const OPERATOR_COLUMNS: readonly FactColumn<OperatorFacts>[] = [
+  { head: 'Operator', kind: 'name', cell: ({ depth, name }) => INDENT.repeat(depth) + name },
+  { head: 'Rows', kind: 'number', cell: (each) => bound(each) + countText(each.rows) },
+  { head: 'Size', kind: 'number', cell: (each) => bound(each) + bytesText(each.bytes) },
+  { head: 'Time', kind: 'number', cell: ({ ms }) => (ms === undefined ? '–' : msText(ms)) },
+];
 
 const share = (of: ScanFacts['tiles']) => (of ? `${of.read} of ${of.all}` : '–');
 

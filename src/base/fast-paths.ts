@@ -96,3 +96,6 @@ export class FastPaths {
  *     noOtherFields(rest);
  */
 export function noOtherFields<Rest>(_rest: Rest & Record<keyof Rest, never>): void {}
+
+/** The same for a type, in code that every small query runs: collecting a rest is slow. */
+export function noFieldsLeft<_Rest extends Partial<Record<keyof _Rest, never>>>(): void {}

@@ -1,11 +1,12 @@
 /** Tests which processes read for a member while others have another version. */
+
 import { serialize } from 'node:v8';
 import { afterEach, expect, it } from 'vitest';
 import { InProcessBus } from '../../test/support/in-process-bus.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';
-import { FRAGMENT_FORMAT, type FragmentsRequest } from '../scan/api.ts';
+import { aggregateOf, FRAGMENT_FORMAT, type FragmentsRequest } from '../operators/api.ts';
 import { ClusterReaders } from './cluster-readers.ts';
 import { MEMBER_ROLE, Members } from './members.ts';
 
@@ -18,23 +19,17 @@ const SHARD = 1 as ShardId;
 const KERNEL = { keys: [], aggregates: [], time: {}, seriesFilters: [], rowFilters: [] };
 const REQUEST: FragmentsRequest = {
   due: new Map([[SHARD, 7 as LogIndex]]),
-  parts: [
-    {
-      kind: 'part',
-      scanId: 1,
-      kernel: KERNEL,
-      names: [],
-      sources: [
-        {
-          kind: 'generation',
-          generation: 3 as GenerationId,
-          shard: SHARD,
-          rivals: [],
-          rows: { fromTime: 0n as Nanos, untilTime: 1n as Nanos },
-          columns: [4],
-        },
-      ],
-    },
+  fragments: [
+    aggregateOf(KERNEL, { scanId: 1, names: [] }, [
+      {
+        kind: 'generation',
+        generation: 3 as GenerationId,
+        shard: SHARD,
+        overlaps: [],
+        rows: { fromTime: 0n as Nanos, untilTime: 1n as Nanos },
+        columns: [4],
+      },
+    ]),
   ],
 };
 

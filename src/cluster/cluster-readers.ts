@@ -20,8 +20,8 @@ import {
   FRAGMENT_FORMAT,
   type FragmentsRequest,
   type FragmentsResponse,
-  type RemoteReaders,
-} from '../scan/api.ts';
+} from '../operators/api.ts';
+import type { RemoteReaders } from '../scan/api.ts';
 import type { Bus } from '../substrate/bus/api.ts';
 import {
   COMMON_ROWS_VERSION,

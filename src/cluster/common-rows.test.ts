@@ -1,16 +1,14 @@
 /** Tests that members of the first release and of this one read each other's messages. */
+
 import { deserialize } from 'node:v8';
 import { expect, test } from 'vitest';
 import { FIRST_RELEASE } from '../../test/support/first-release-rows.ts';
 import { ALL_TIME, readRows, rowText } from '../../test/support/memory-model.ts';
 import { assertDefined } from '../base/assert.ts';
 import { createMemoryStore } from '../memory/api.ts';
-import {
-  type FragmentsRequest,
-  type FragmentsResponse,
-  readFragment,
-  TileDictionaries,
-} from '../scan/api.ts';
+import { type FragmentsRequest, type FragmentsResponse, withSplits } from '../operators/api.ts';
+import { TileDictionaries } from '../scan/api.ts';
+import { runFragment } from '../scan/execute/execute.ts';
 import { commonRequest, fromCommonResponse, serveCommonRequest } from './common-rows.ts';
 
 const { request, answer } = FIRST_RELEASE;
@@ -50,8 +48,8 @@ test('a request means the same to both', async () => {
   const parts = await understood();
   expect(parts).toMatchObject({
     due: new Map([[1, 1]]),
-    parts: [
-      { sources: [{ kind: 'generation', generation: 1, shard: 1, columns: [4, 5, 6, 7, 8] }] },
+    fragments: [
+      { splits: [{ kind: 'generation', generation: 1, shard: 1, columns: [4, 5, 6, 7, 8] }] },
     ],
   });
   expect(deserialize(commonRequest(parts))).toEqual(deserialize(request));
@@ -59,21 +57,21 @@ test('a request means the same to both', async () => {
 
 test('rows of the first release are read, and sent as it would send them', async () => {
   const read = fromCommonResponse(answer, await understood());
-  const { tiles } = assertDefined(read.kind === 'read' ? read.parts[0] : undefined, 'a part');
+  const { tiles } = assertDefined(read.kind === 'read' ? read.results[0] : undefined, 'a part');
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
   const tile = await memory.adoptImage(assertDefined(tiles[0]?.image, 'an image'));
   const { descriptor } = tile.snapshot(ALL_TIME);
   expect(readRows(memory.slabs, descriptor).map(rowText)).toEqual(ROWS);
 
-  const readHere = async ({ parts }: FragmentsRequest): Promise<FragmentsResponse> => {
+  const readHere = async ({ fragments }: FragmentsRequest): Promise<FragmentsResponse> => {
     // The first member's statistics counted the bytes of a column more.
     const { statistics } = assertDefined(tiles[0], 'a tile');
     const sent = [4, 5, 6, 7, 8];
     const source = { kind: 'tile' as const, tile: { ...descriptor, statistics }, place: 0, sent };
     const thread = { engine: undefined, slabs: memory.slabs, dictionaries: new TileDictionaries() };
-    const deps = { turn: async () => {}, signal };
-    const rows = await readFragment({ ...parts[0]!, sources: [source] }, thread, deps);
-    return { kind: 'read', parts: [assertDefined(rows, 'rows')] };
+    const deps = { turn: async () => {}, signal, readings: [] };
+    const rows = await runFragment(withSplits(fragments[0]!, [source]), thread, deps);
+    return { kind: 'read', results: [assertDefined(rows, 'rows')] };
   };
   expect(opened(await serveCommonRequest(request, signal, readHere))).toEqual(opened(answer));
 });

@@ -7,11 +7,20 @@
  * Members with the same FRAGMENT_FORMAT send fragments instead (cluster-readers.ts), which can
  * return aggregated groups. The request, the response and each image in it use V8 serialization.
  */
+
 import { deserialize, serialize } from 'node:v8';
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, LogIndex, ShardId } from '../base/brand.ts';
-import type { SnapshotRequest, SnapshotStatistics, TileImage } from '../memory/api.ts';
-import type { Fragment, FragmentsRequest, FragmentsResponse, RemoteReaders } from '../scan/api.ts';
+import type { RowBounds } from '../base/types.ts';
+import type { SnapshotStatistics, TileImage } from '../memory/api.ts';
+import {
+  type Fragment,
+  type FragmentsRequest,
+  type FragmentsResponse,
+  NO_FILTER,
+  scanOf,
+} from '../operators/api.ts';
+import type { RemoteReaders } from '../scan/api.ts';
 
 export const MEMBER_ROWS_PATH = '/member/rows';
 /** The first release only accepts requests that carry its own version. */
@@ -20,7 +29,7 @@ export const COMMON_ROWS_VERSION = '0.1.0';
 interface RequestedRows {
   readonly shard: ShardId;
   readonly generation: GenerationId;
-  readonly rows: SnapshotRequest;
+  readonly rows: RowBounds;
   readonly columns: readonly number[];
 }
 
@@ -44,13 +53,13 @@ type RowsResponse =
   | Exclude<FragmentsResponse, { readonly kind: 'read' }>;
 
 /** Builds a request for the raw rows that the fragments read. */
-export function commonRequest({ due, parts }: FragmentsRequest): Uint8Array {
-  const request: RowsRequest = { due: [...due], wanted: parts.flatMap(requestedBy) };
+export function commonRequest({ due, fragments }: FragmentsRequest): Uint8Array {
+  const request: RowsRequest = { due: [...due], wanted: fragments.flatMap(requestedBy) };
   return serialize(request);
 }
 
-function requestedBy({ sources }: Fragment): readonly RequestedRows[] {
-  return sources.map((source) => {
+function requestedBy(fragment: Fragment): readonly RequestedRows[] {
+  return scanOf(fragment).splits.map((source) => {
     if (source.kind !== 'generation') throw new Error('only members of one version share objects');
     const { shard, generation, rows, columns } = source;
     return { shard, generation, rows, columns };
@@ -60,7 +69,7 @@ function requestedBy({ sources }: Fragment): readonly RequestedRows[] {
 /** Converts a fallback response into the response to the original fragments. */
 export function fromCommonResponse(
   body: Uint8Array,
-  { parts }: FragmentsRequest,
+  { fragments }: FragmentsRequest,
 ): FragmentsResponse {
   const response = deserialize(body) as RowsResponse;
   if (response.kind !== 'rows') return response;
@@ -71,7 +80,7 @@ export function fromCommonResponse(
   let first = 0;
   return {
     kind: 'read',
-    parts: parts.map(({ sources }) => {
+    results: fragments.map(scanOf).map(({ splits: sources }) => {
       const own = tiles.slice(first, first + sources.length);
       first += sources.length;
       return { groups: [], tiles: own };
@@ -86,20 +95,20 @@ export async function serveCommonRequest(
   readHere: RemoteReaders['readHere'],
 ): Promise<Uint8Array> {
   const { due, wanted } = deserialize(body) as RowsRequest;
-  const parts = wanted.map((rows): Fragment => {
-    const sources = [{ kind: 'generation', rivals: [], ...rows } as const];
-    return { kind: 'part', scanId: 0, sources, columns: [] };
+  const fragments = wanted.map((rows): Fragment => {
+    const splits = [{ kind: 'generation', overlaps: [], ...rows } as const];
+    return { kind: 'scan', scanId: 0, splits, filter: NO_FILTER, columns: [] };
   });
-  const response = await readHere({ due: new Map(due), parts }, signal);
+  const response = await readHere({ due: new Map(due), fragments }, signal);
   return serialize(response.kind === 'read' ? toCommonResponse(response) : response);
 }
 
 function toCommonResponse({
-  parts,
+  results,
 }: Extract<FragmentsResponse, { readonly kind: 'read' }>): RowsResponse {
   return {
     kind: 'rows',
-    parts: parts.map(({ tiles }) => {
+    parts: results.map(({ tiles }) => {
       const { image, statistics } = assertDefined(tiles[0], 'the rows of a generation');
       return { kind: 'image', blocks: [serialize(assertDefined(image, 'an image'))], statistics };
     }),

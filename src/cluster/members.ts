@@ -10,7 +10,7 @@ import { RECORDS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { MemberRole } from '../host/config/config.ts';
 import type { Timers } from '../host/timers.ts';
-import { FRAGMENT_FORMAT } from '../scan/api.ts';
+import { FRAGMENT_FORMAT } from '../operators/api.ts';
 import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
 import { isSkewed } from './clock-differences.ts';
 import { BATCH_FORMAT } from './forwarded-batch.ts';
@@ -40,7 +40,7 @@ export interface Member {
   readonly applied: ReadonlyMap<ShardId, number>;
   /** Undefined for older versions, which do not report it. */
   readonly version?: string | undefined;
-  /** Its FRAGMENT_FORMAT (scan/fragment/fragment.ts); undefined for the first release. */
+  /** Its FRAGMENT_FORMAT (operators/fragment.ts); undefined for the first release. */
   readonly partsFormat?: number | undefined;
   /** Its BATCH_FORMAT (forwarded-batch.ts); undefined up to version 0.4.0. */
   readonly batchFormat?: number | undefined;

@@ -32,7 +32,7 @@ import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import { abortAfter, nextTurn, type Timers, within } from '../host/timers.ts';
 import type { MemoryStore } from '../memory/api.ts';
-import type { DueRows } from '../scan/api.ts';
+import type { DueRows } from '../operators/api.ts';
 import { type Bus, BusError } from '../substrate/bus/api.ts';
 import { allShards, FIRST_SHARD } from '../tiles/api.ts';
 import { MEMBER_ROLE } from './members.ts';

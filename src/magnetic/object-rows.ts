@@ -8,7 +8,7 @@
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { STREAMED_BATCH_BYTES } from '../base/limits/store.ts';
-import { ALL_TIMES } from '../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../base/types.ts';
 import {
   decodeChunk,
   footerOf,
@@ -19,7 +19,6 @@ import {
 } from '../codecs/parquet/api.ts';
 import { type EncodedTexts, type VectorView, viewOf } from '../engine/api.ts';
 import { type Disk, readWhole } from '../host/disk.ts';
-import type { ObjectPredicate } from '../tiles/api.ts';
 import { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent, KeyColumn } from './object-layout.ts';
 import type { ReadableObject } from './read-objects.ts';
@@ -45,7 +44,7 @@ export interface BatchColumn {
 export interface RowsRead {
   readonly object: ReadableObject;
   readonly columns: readonly ColumnContent[];
-  readonly where: ObjectPredicate;
+  readonly where: RowBounds;
 }
 
 export async function* objectRows(
@@ -102,7 +101,7 @@ async function deletedRows(disk: Disk, list: string, rows: number): Promise<Uint
 async function selectedRows(
   file: ObjectColumns,
   group: RowGroup,
-  { fromTime, untilTime, measureNames, dimensions = new Map() }: ObjectPredicate,
+  { fromTime, untilTime, measureNames, dimensions = new Map() }: RowBounds,
   isDeleted: Uint8Array | undefined,
 ): Promise<Int32Array> {
   let positions: Int32Array = new Int32Array(group.until - group.from);

@@ -13,9 +13,9 @@ import {
   written,
 } from '../../test/support/objects.ts';
 import type { Nanos } from '../base/brand.ts';
+import type { RowBounds } from '../base/types.ts';
 import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import type { ObjectPredicate } from '../tiles/api.ts';
 import {
   type ColumnContent,
   objectLayout,
@@ -134,7 +134,7 @@ describe('objectsRelation()', () => {
       ts_version: 1n,
       c0: Number(i),
     }));
-    const wherever: [string, Partial<Record<keyof ObjectPredicate, unknown>>, number[]][] = [
+    const wherever: [string, Partial<Record<keyof RowBounds, unknown>>, number[]][] = [
       ['all times', {}, [0, 1, 2, 3]],
       ['from a time on', { fromTime: base + 1n }, [1, 2, 3]],
       ['until a time, exclusive', { untilTime: base + 2n }, [0, 1]],
@@ -152,7 +152,7 @@ describe('objectsRelation()', () => {
       const read = {
         objects: [object],
         columns: [{ kind: 'measure', columnId: 0, type: 'double' } as const],
-        where: { ...ALL_TIME, ...where } as ObjectPredicate,
+        where: { ...ALL_TIME, ...where } as RowBounds,
       };
       const found = await readObjects(bench.engine, read);
       expect(found.map(([value]) => value).toSorted()).toEqual(expected);

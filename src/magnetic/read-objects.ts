@@ -16,7 +16,8 @@
  * refer to the base.
  */
 import { assert } from '../base/assert.ts';
-import type { ObjectPredicate, Visibility } from '../tiles/api.ts';
+import type { RowBounds } from '../base/types.ts';
+import type { Visibility } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn, TYPES } from './object-layout.ts';
 import { optionalColumn, plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
@@ -36,7 +37,7 @@ export interface ObjectsRead {
   /** The columns to read, in the order that the relation has; at least one. */
   readonly columns: readonly ColumnContent[];
   /** If given, only rows that satisfy this are read. */
-  readonly where?: ObjectPredicate;
+  readonly where?: RowBounds;
   /** Whether DuckDB is to expect that all rows satisfy it. */
   readonly expectsAll?: boolean;
   /** A further column, `position`, says where each row is in its object. */
@@ -224,7 +225,7 @@ interface Condition {
   readonly text: string;
 }
 
-function conditionsOf(where: ObjectPredicate): readonly Condition[] {
+function conditionsOf(where: RowBounds): readonly Condition[] {
   const { fromTime, untilTime, measureNames, dimensions } = where;
   const time = objectColumn({ kind: 'time' });
   const conditions: Condition[] = [];

@@ -47,13 +47,13 @@ import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MagneticSnapshot } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
+import { RunFailure } from '../operators/api.ts';
 import {
   type ChangeRows,
   type MutationResult,
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
-import { RunFailure } from '../scan/api.ts';
 import {
   canHold,
   generationsOf,

@@ -18,7 +18,7 @@ import type {
   SortKey,
 } from '../magnetic/api.ts';
 import type { SlabHandle, SnapshotDescriptor } from '../memory/api.ts';
-import type { DecodedObject } from '../scan/api.ts';
+import type { DecodedObject } from '../operators/api.ts';
 import type { Slot } from '../tiles/api.ts';
 import type { RecordBudget } from './record-budget.ts';
 

@@ -15,7 +15,7 @@ import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Timers } from '../host/timers.ts';
-import { RunFailure } from '../scan/api.ts';
+import { RunFailure } from '../operators/api.ts';
 import { generationsOf, type TileObject } from '../tiles/api.ts';
 import { DueTiles } from './due-tiles.ts';
 import { ExpiryClock, type ExpiryClockOptions } from './expiry-clock.ts';

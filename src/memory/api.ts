@@ -33,7 +33,6 @@ export type {
   SeriesDefinition,
   SeriesTimes,
   SnapshotDescriptor,
-  SnapshotRequest,
   SnapshotStatistics,
   SpaceCoordinate,
   TileImage,

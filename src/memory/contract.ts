@@ -1,6 +1,7 @@
 /** The types of the memory store's public interface. Higher layers import them from api.ts. */
 
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
+import type { RowBounds } from '../base/types.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import type { LentMemory } from './chunks/arena.ts';
@@ -94,15 +95,6 @@ export interface RowOfBatch {
   readonly series: Pick<SeriesDefinition, 'dimensions' | 'measureName'>;
 }
 
-export interface SnapshotRequest {
-  /** The range of times is half-open: fromTime ≤ time < untilTime. */
-  readonly fromTime: Nanos;
-  readonly untilTime: Nanos;
-  /** Dimension id → allowed values; a series must match all of them. */
-  readonly dimensions?: ReadonlyMap<number, readonly string[]>;
-  readonly measureNames?: readonly string[];
-}
-
 /** Which of the requested rows a snapshot has: all, or only the last one of each series. */
 export type RowsPerSeries = 'all' | 'last';
 
@@ -186,7 +178,7 @@ export interface TileImage {
 export interface RemoteTile {
   /** All memory of the tile: rows, strings, series and indexes. */
   readonly bytes: number;
-  snapshot(request: SnapshotRequest): TileSnapshot;
+  snapshot(request: RowBounds): TileSnapshot;
   /** Runs the conflict check for a row against this tile. An amendment loses to any row. */
   outcomeOf(row: RowOfBatch): RowOutcome;
   /** Frees the memory of the rows once no snapshot sees them. */
@@ -350,7 +342,7 @@ export interface MemoryStore {
    */
   snapshot(
     generation: GenerationId,
-    request: SnapshotRequest,
+    request: RowBounds,
     rows?: RowsPerSeries,
     hiddenLoads?: readonly string[],
   ): TileSnapshot;

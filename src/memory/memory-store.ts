@@ -14,7 +14,7 @@ import { smaller } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
-import { ALL_TIMES } from '../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../base/types.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import { type LentMemory, SharedArena } from './chunks/arena.ts';
@@ -34,7 +34,6 @@ import type {
   RowsPerSeries,
   SeriesDefinition,
   SeriesTimes,
-  SnapshotRequest,
   TileImage,
   TileSnapshot,
   TimeExtent,
@@ -208,7 +207,7 @@ class HotTiles implements MemoryStore {
 
   snapshot(
     generation: GenerationId,
-    request: SnapshotRequest,
+    request: RowBounds,
     rows?: RowsPerSeries,
     hiddenLoads?: readonly string[],
   ): TileSnapshot {

@@ -1,7 +1,7 @@
 /** Runs a task in a query worker. Its functions throw EvaluationError and RunFailure. */
 import { assert } from '../base/assert.ts';
 import type { ScanSource } from '../engine/api.ts';
-import type { ReadContext, ReadingThread } from '../scan/api.ts';
+import type { ReadingThread, RunContext } from '../scan/api.ts';
 import { Budget } from './budget.ts';
 import { Annotations } from './evaluate/annotations.ts';
 import { evaluate, resultOf } from './evaluate/evaluate.ts';
@@ -17,7 +17,7 @@ import type { MetricsTask, PromqlQuery } from './task.ts';
 export async function responseOf(
   task: MetricsTask,
   thread: ReadingThread,
-  reading: ReadContext,
+  reading: RunContext,
 ): Promise<readonly Uint8Array[]> {
   const { output, limit = Infinity, warnings } = task;
   const run = runOf(task, thread, reading);
@@ -36,7 +36,7 @@ export async function responseOf(
 export async function resultRowsOf(
   task: MetricsTask,
   thread: ReadingThread,
-  reading: ReadContext,
+  reading: RunContext,
 ): Promise<ScanSource> {
   const { output, rows } = task;
   assert(output.kind === 'query' && rows !== undefined, 'only a query has rows');
@@ -44,7 +44,7 @@ export async function resultRowsOf(
   return new ResultRows(series, output.steps, rows);
 }
 
-function runOf(task: MetricsTask, thread: ReadingThread, reading: ReadContext): TaskRun {
+function runOf(task: MetricsTask, thread: ReadingThread, reading: RunContext): TaskRun {
   return { task, thread, reading, budget: new Budget(task.bytesMax, () => reading.turn()) };
 }
 

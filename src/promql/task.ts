@@ -1,5 +1,5 @@
 /** What a client asks of a table's metrics, and the work that a query worker gets for it. */
-import type { FragmentSource, SeriesFilter } from '../scan/api.ts';
+import type { Scan } from '../operators/api.ts';
 import type { Selection } from './evaluate/steps.ts';
 import type { Expression, Steps } from './parse/ast.ts';
 import type { OtlpNames, ValueColumn } from './storage/table-metrics.ts';
@@ -42,8 +42,7 @@ export interface MetricMapping {
 export interface SeriesScan extends MetricMapping {
   /** The names of the table's dimensions, by id. */
   readonly dimensions: readonly string[];
-  readonly sources: readonly FragmentSource[];
-  readonly seriesFilters: readonly SeriesFilter[];
+  readonly input: Scan;
   /** Whether each object is fetched when it is read, as they do not fit on the disk together. */
   readonly isStreamed: boolean;
 }

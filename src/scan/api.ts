@@ -1,153 +1,71 @@
 /**
- * Exports what higher layers use to read rows: scan sources, their SQL table interface, the
- * fragments that other processes read, and kernels, which aggregate rows in place in memory.
+ * Finds, caches and reads the rows of tables, and runs the operators over them. Each subdirectory
+ * imports only from those before it:
  *
- *   ScanKernel (plain data, from the planner) + tiles of a snapshot ──► GroupsSource ──► SQL
- *
- * A kernel returns the same results as SQL for the most common dashboard queries. It is faster
- * because tiles store their columns series by series: series predicates are evaluated once, bins
- * follow from the time order, and each column is summed in one tight loop.
+ *   kernel     filters and aggregates over vectors
+ *   read       the vectors and tiles of an object
+ *   execute    runs operators in one thread
+ *   select     the hot rows and objects that a scan needs, and which of them overlap
+ *   cache      decoded objects, packed columns and last values
+ *   lookup     few series, through the series indexes
+ *   remote     fragments for other threads and processes
+ *   snapshot   one point in time of all this
  */
 
-export { columnRequest } from './column-cache/column-request.ts';
-export type { ColumnImage, PackRequest } from './column-cache/pack-column.ts';
-export { EarlierRows } from './earlier-rows.ts';
-export { exactKernel } from './exact-states.ts';
+export type { ColumnRequest } from './cache/column-cache.ts';
+export { EarlierRows } from './cache/earlier-rows.ts';
+export { LastValueCache } from './cache/last-value-cache.ts';
+export { ObjectCache } from './cache/object-cache.ts';
+export { type OpenOperator, openOperator } from './execute/execute.ts';
+export { meterCursors, type RunContext, readingOf, timed, VALUE_BYTES } from './execute/meters.ts';
+export { openTile } from './execute/open-tiles.ts';
+export { type ReadRequest, type ReadResult, serveRead } from './execute/read-request.ts';
 export {
-  type DueRows,
-  FRAGMENT_FORMAT,
-  type Fragment,
-  type FragmentResult,
-  type FragmentSource,
-  type FragmentsRequest,
-  type FragmentsResponse,
-  type GroupsFragment,
-  isTopByTime,
-  type ObjectSource,
-  type OverlapSource,
-  type RowsColumn,
-  type RowsFragment,
-  type TileSource,
-  type TopRows,
-} from './fragment/fragment.ts';
-export { FragmentRunner, type FragmentRunnerOptions } from './fragment/fragment-runner.ts';
-export type { GroupsSource } from './fragment/groups-source.ts';
-export { objectTiles } from './fragment/object-tiles.ts';
-export { openRows, openTile, type ReadContext, type ReadingThread } from './fragment/open-tiles.ts';
-export {
-  type ReadRequest,
-  type ReadResult,
-  readFragment,
-  readGroups,
-} from './fragment/read-fragment.ts';
-export { isDivisible, splitFragment } from './fragment/split-fragment.ts';
-export { TileDictionaries } from './fragment/tile-dictionaries.ts';
-export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
-export { BIN_NANOS_MAX, BIN_NANOS_MIN } from './kernel/groups/time-bins.ts';
-export { columnsRead, mapColumns, textsParsed, textsParsedBy } from './kernel/map-columns.ts';
+  SAMPLED_ROWS_MIN,
+  type Sample,
+  sampledSeriesGroups,
+  sampledValues,
+  sampleOf,
+} from './execute/sampled-values.ts';
+export { scanBySeries } from './execute/series-scan.ts';
+export { StreamedScanSource } from './execute/streamed-scan.ts';
+export { encodeGroups } from './kernel/groups/encoded-groups.ts';
+export type { PartialColumn } from './kernel/groups/key-values.ts';
+export type { PartialGroups } from './kernel/groups/partial-groups.ts';
+export { isSummable } from './kernel/groups/summed-groups.ts';
 export { FilledColumn } from './kernel/results/filled-column.ts';
-export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
+export { computedColumn } from './kernel/results/result-values.ts';
 export { firstRows, inOrder } from './kernel/results/row-order.ts';
 export { ZONE_MAPS } from './kernel/rows/chunk-ranges.ts';
 export { ColumnView } from './kernel/rows/column-view.ts';
 export { type OpenTile, SliceRows } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
-export type { ScanFilters } from './kernel/rows/row-selection.ts';
-export { narrowed } from './kernel/rows/time-ranges.ts';
-export type {
-  Arithmetic,
-  Computed,
-  ComputedType,
-  KernelAggregate,
-  KernelColumn,
-  KernelComparison,
-  KernelKey,
-  KernelWindow,
-  Moment,
-  NumberFunction,
-  Operand,
-  PairStatistic,
-  RowFilter,
-  RowValue,
-  ScanKernel,
-  SeriesFilter,
-  TextCondition,
-  TextFunction,
-  TimeRange,
-} from './kernel/scan-kernel.ts';
-export { semiJoinsOf, valueKeysOf } from './kernel/scan-kernel.ts';
+export { TIME } from './kernel/rows/stored-cells.ts';
 export { OrdinalCache } from './kernel/texts/ordinal-cache.ts';
-export { readsBySeries } from './kernel/vector-run.ts';
-export {
-  extentsOf,
-  fitsKernel,
-  groupsMax,
-  isBySeriesAndTime,
-  isInMemory,
-  kernelCells,
-  overlapCells,
-  rowsOf,
-  summedCells,
-  timesOf,
-} from './kernel-extents.ts';
-export { coversObject, knownGroups } from './known-groups.ts';
-export { keepsLastRows, needsLastRowsOnly } from './last-values/last-rows-rule.ts';
-export { LastValueCache } from './last-values/last-value-cache.ts';
-export type { LastRowsRequest } from './last-values/read-last-rows.ts';
-export { keysOnly } from './lookup/distinct-terms.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups, type StartLookups } from './lookup/series-lookups.ts';
-export { cachedTexts, canRunWhole, sampledTexts } from './many-texts.ts';
 export {
   fragmentRunnerMetrics,
   type RemoteFragmentMetrics,
   remoteFragmentMetrics,
 } from './metrics.ts';
-export {
-  type CachedObject,
-  cachedBytes,
-  columnsIn,
-  type DecodableObject,
-  type DecodedObject,
-  type DecodeRequest,
-  decodableObject,
-  isDecodable,
-  measuresOf,
-  textBytesOf,
-} from './object-cache/cached-object.ts';
-export { ObjectCache } from './object-cache/object-cache.ts';
-export { contentOf } from './object-fields.ts';
-export {
-  balancedShares,
-  blockBytesMax,
-  hasShortSeries,
-  isQuickerAsFile,
-  isWorthSharing,
-  prefersColumns,
-  readersOf,
-  rowGroupBytes,
-  type Sharing,
-  scannedShares,
-  scansFiles,
-  searchesObjects,
-  shareObjects,
-} from './object-reading.ts';
-export { lateSeries } from './overlap/late-series.ts';
-export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
-export { requestedRows } from './reading-costs.ts';
+export type { ColumnImage, PackRequest } from './read/packed/pack-column.ts';
+export type { ReadingThread } from './read/read-context.ts';
+export { TileDictionaries } from './read/tile-dictionaries.ts';
+export { FragmentRunner, type FragmentRunnerOptions } from './remote/fragment-runner.ts';
+export { byPreference, type Sharing } from './remote/preferred-readers.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
-export { RunFailure, type RunFailureKind, TooManyGroups } from './run-failure.ts';
-export { sampledSeriesGroups, sampledValues } from './sampled-values.ts';
-export { openNeededRows } from './search/search-rows.ts';
-export { seriesKeyValues } from './series-key-values.ts';
-export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
-export { type StreamedScan, StreamedScanSource } from './streamed-scan.ts';
+export { Overlaps } from './select/overlaps.ts';
+export { withKnownCodes } from './select/text-lookups.ts';
 export {
-  type SnapshotDeps,
-  TableSnapshot,
-  type TileContents,
-  withinRetention,
-} from './table-snapshot.ts';
+  type MemorySource,
+  type Overlap,
+  prunedEntries,
+  prunedTiles,
+  type TileSources,
+} from './select/tile-sources.ts';
+export { replacedRowsOf } from './select/visible-tiles.ts';
+export { TableSnapshot, type TileContents, withinRetention } from './snapshot/table-snapshot.ts';
 export {
   type ClusterSnapshotDeps,
   earlierPoint,
@@ -158,14 +76,4 @@ export {
   type SnapshotReader,
   type TableRead,
   takeSnapshot,
-} from './take-snapshot.ts';
-export { withKnownCodes } from './text-lookups.ts';
-export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
-export {
-  type MemorySource,
-  type Overlap,
-  prunedEntries,
-  prunedTiles,
-  type TileSources,
-} from './tile-sources.ts';
-export { replacedRowsOf } from './visible-tiles.ts';
+} from './snapshot/take-snapshot.ts';

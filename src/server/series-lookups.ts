@@ -1,8 +1,9 @@
 /** Builds what reads objects through their series indexes, with its block cache. */
 import { BLOCK_CACHE_SHARE } from '../base/limits/series-index.ts';
 import { cacheInHeap } from '../host/memory-budget.ts';
+import { THRESHOLDS } from '../operators/api.ts';
 import type { QueryMetrics } from '../query/execute/api.ts';
-import { SeriesLookups, SIZE_THRESHOLDS } from '../scan/api.ts';
+import { SeriesLookups } from '../scan/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { Stores } from './stores.ts';
 
@@ -18,7 +19,7 @@ export function newSeriesLookups(
     magnetic,
     memory,
     blocks,
-    thresholds: SIZE_THRESHOLDS,
+    thresholds: THRESHOLDS,
     counter: metrics.indexLookups,
     onFailed: (err, key) =>
       logger.warn({ err, key }, 'a ranged read of an object failed; reading the whole object'),

@@ -11,7 +11,7 @@ export {
   type OffloadedRange,
 } from './manifest.ts';
 export { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
-export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
+export { canHold, type SpaceRange, spaceRangesOf } from './pruning.ts';
 export {
   type KeyRange,
   MEASURE_NAME_ID,

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { newObject } from '../../test/support/tile-history.ts';
 import type { Nanos } from '../base/brand.ts';
 import { hash32 } from '../base/hash.ts';
-import { canHold, type ObjectPredicate, spaceRangesOf } from './pruning.ts';
+import type { RowBounds } from '../base/types.ts';
+import { canHold, spaceRangesOf } from './pruning.ts';
 import type { TileObject } from './tile-object.ts';
 
 interface Row {
@@ -21,7 +22,7 @@ const row: fc.Arbitrary<Row> = fc.record({
     .dictionary(fc.constantFrom('0', '1', '2'), text)
     .map((values) => new Map(Object.entries(values).map(([id, value]) => [Number(id), value]))),
 });
-const predicate: fc.Arbitrary<ObjectPredicate> = fc.record(
+const predicate: fc.Arbitrary<RowBounds> = fc.record(
   {
     fromTime: fc.bigInt({ min: 0n, max: 9n }).map((time) => time as Nanos),
     untilTime: fc.bigInt({ min: 0n, max: 10n }).map((time) => time as Nanos),
@@ -49,7 +50,7 @@ function objectOf(rows: readonly Row[], few: number): TileObject {
   };
 }
 
-function matches({ time, measureName, dimensions }: Row, predicate: ObjectPredicate): boolean {
+function matches({ time, measureName, dimensions }: Row, predicate: RowBounds): boolean {
   return (
     predicate.fromTime <= time &&
     time < predicate.untilTime &&
@@ -84,7 +85,7 @@ describe('canHold', () => {
 
   test('prunes an object by times, names, values and missing dimensions', () => {
     const object = objectOf([{ time: 5n, measureName: 'cpu', dimensions: new Map([[3, 'x']]) }], 1);
-    const holds = (more: Partial<ObjectPredicate>) =>
+    const holds = (more: Partial<RowBounds>) =>
       canHold(object, { fromTime: 0n as Nanos, untilTime: 9n as Nanos, ...more });
     expect(holds({})).toBe(true);
     expect(holds({ fromTime: 5n as Nanos, untilTime: 6n as Nanos })).toBe(true);

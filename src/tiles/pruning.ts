@@ -2,24 +2,15 @@
  * Pruning: determines the space ranges and objects that a query can skip. Pruning is conservative:
  * it never skips a matching row, but may keep ranges and objects that have none.
  */
-import type { Nanos } from '../base/brand.ts';
+
 import { hash32 } from '../base/hash.ts';
+import type { RowBounds } from '../base/types.ts';
 import { MEASURE_NAME_ID, RANGE_CHARS_MAX } from './series-facts.ts';
 import type { Rectangle } from './tile.ts';
 import type { TileObject } from './tile-object.ts';
 
-export interface ObjectPredicate {
-  readonly fromTime: Nanos;
-  /** Exclusive end of the requested time range. */
-  readonly untilTime: Nanos;
-  /** If given, a row has one of these measure names. */
-  readonly measureNames?: readonly string[];
-  /** For each dimension id that is given, a row has one of these values. */
-  readonly dimensions?: ReadonlyMap<number, readonly string[]>;
-}
-
 /** Returns false when no row of the object can match the predicate. */
-export function canHold(object: TileObject, predicate: ObjectPredicate): boolean {
+export function canHold(object: TileObject, predicate: RowBounds): boolean {
   if (object.maxTime < predicate.fromTime || object.minTime >= predicate.untilTime) return false;
   const { measureNames, dimensions } = predicate;
   if (measureNames !== undefined && !mayContain(object, MEASURE_NAME_ID, measureNames))

@@ -27,6 +27,12 @@ import {
   viewObjects,
 } from '../../src/maintenance/api.ts';
 import {
+  decodableObject,
+  measuresOf,
+  THRESHOLDS,
+  type Thresholds,
+} from '../../src/operators/api.ts';
+import {
   columnInfoJson,
   createQueryService,
   queryMetrics,
@@ -35,18 +41,14 @@ import {
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
   type ClusterSnapshotDeps,
-  decodableObject,
   FragmentRunner,
   fragmentRunnerMetrics,
   LastValueCache,
-  measuresOf,
   ObjectCache,
   Overlaps,
   type RemoteReaders,
   remoteFragmentMetrics,
   SeriesLookups,
-  SIZE_THRESHOLDS,
-  type SizeThresholds,
 } from '../../src/scan/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 import { InPlaceSealer } from '../sim/in-place-sealer.ts';
@@ -58,29 +60,32 @@ import { newMagnetic } from '../support/new-magnetic.ts';
 import { NO_AUDIT_LOG } from '../support/no-audit-log.ts';
 import { NO_QUERIES } from '../support/no-queries.ts';
 import { SPILL_FOLDER } from '../support/spill-folder.ts';
+import { forcedThresholds } from './plans/forced-thresholds.ts';
 import { type Result, resultOfPages } from './results.ts';
 
 export const REFERENCE_HINT = '/*+ NO_FAST_PATHS */ ';
 
 const MB = 1024 * 1024;
-const LOWERED: SizeThresholds = {
+const LOWERED: Thresholds = {
+  ...THRESHOLDS,
   summaryRowsMin: 1,
   fileRowsMin: 1,
   extractedRowsMax: 1000,
   fileShareMax: 1,
   parallelCellsMin: 200,
-  mergedCells: SIZE_THRESHOLDS.mergedCells,
   manyTextsMin: 3,
   manySeriesMin: 1,
   lookupShareMax: 1,
 };
 
 /** Divides every scan among the query workers, however few rows it has. */
-const DIVIDED: SizeThresholds = { ...SIZE_THRESHOLDS, parallelCellsMin: 1, mergedCells: 0 };
+const DIVIDED: Thresholds = { ...THRESHOLDS, parallelCellsMin: 1, mergedCells: 0 };
 
 interface ExecutorSettings {
-  readonly thresholds: SizeThresholds;
+  readonly thresholds: Thresholds;
   readonly cacheBytes: number;
+  /** Whether each statement has other thresholds, which force plans at random. */
+  readonly isForced?: true;
   /** Whether another member holds the hot rows, and other processes read the objects. */
   readonly isRemote?: true;
   /** Whether a request thread gets the statement first. */
@@ -94,16 +99,18 @@ interface ExecutorSettings {
 }
 
 const EXECUTOR_SETTINGS = {
-  default: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB },
+  default: { thresholds: THRESHOLDS, cacheBytes: 64 * MB },
   large: { thresholds: LOWERED, cacheBytes: 64 * MB },
   divided: { thresholds: DIVIDED, cacheBytes: 64 * MB },
   cold: { thresholds: LOWERED, cacheBytes: 1 },
-  'cold-default': { thresholds: SIZE_THRESHOLDS, cacheBytes: 1 },
+  'cold-default': { thresholds: THRESHOLDS, cacheBytes: 1 },
   remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
-  thread: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
+  thread: { thresholds: THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
   streamed: { thresholds: LOWERED, cacheBytes: 1, isStreamed: true, hasMemory: true },
   files: { thresholds: LOWERED, cacheBytes: 1, hasMemory: true },
   columns: { thresholds: LOWERED, cacheBytes: 64 * MB, hasMemory: true, hasColumnsOnly: true },
+  forced: { thresholds: THRESHOLDS, cacheBytes: 64 * MB, hasMemory: true, isForced: true },
+  'cold-forced': { thresholds: THRESHOLDS, cacheBytes: 1, hasMemory: true, isForced: true },
 } satisfies Record<string, ExecutorSettings>;
 
 type QueryService = ReturnType<typeof createQueryService>;
@@ -171,6 +178,7 @@ export class Database {
   readonly #executors = new Map<Executor, QueryService>();
   readonly #caches = new Map<Executor, ObjectCache>();
   readonly #thread: SmallQueries;
+  readonly #forced = { ...THRESHOLDS };
   readonly #lastValueCaches = new Map<Executor, LastValueCache>();
 
   /** Updates of the last-value caches wait for this promise. */
@@ -366,6 +374,8 @@ export class Database {
 
   async query(sql: string, executor: Executor = 'default'): Promise<Result> {
     const service = this.#executors.get(executor) as QueryService;
+    if ('isForced' in EXECUTOR_SETTINGS[executor])
+      Object.assign(this.#forced, forcedThresholds(sql));
     const result = await this.#inMainThread(sql, service);
     if (!('hasThread' in EXECUTOR_SETTINGS[executor])) return result;
     // A thread attempts only statements that it has seen before, and whose plan is cached by now.
@@ -477,13 +487,15 @@ export class Database {
 
   #newExecutor(name: Executor): QueryService {
     const {
-      thresholds,
+      thresholds: fixed,
+      isForced,
       cacheBytes,
       isRemote,
       isStreamed,
       hasMemory,
       hasColumnsOnly,
     }: ExecutorSettings = EXECUTOR_SETTINGS[name];
+    const thresholds = isForced ? this.#forced : fixed;
     const { catalog, memory, clock } = this.world;
     const magnetic = isStreamed ? this.#uncached : this.#magnetic;
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
@@ -511,7 +523,7 @@ export class Database {
       ...stores,
       objectCache,
       threads: workers.workers,
-      groupedCellsMin: 1,
+      thresholds: { ...THRESHOLDS, groupedCellsMin: 1 },
       read: (part, signal, pinObject) => workers.read(part, signal, pinObject),
       metrics: fragmentRunnerMetrics(createRegistry()),
       hot: { catalog, isHeld: () => true },

@@ -23,10 +23,16 @@ import {
 } from '../../src/maintenance/seal-protocol.ts';
 import { ThreadSealer } from '../../src/maintenance/sealer.ts';
 import type { TileSnapshot } from '../../src/memory/api.ts';
+import {
+  aggregateOf,
+  type Fragment,
+  NO_FILTER,
+  type StreamedScan,
+} from '../../src/operators/api.ts';
 import { QueryWorker } from '../../src/query/execute/run/query-worker.ts';
-import type { SqlStatement, Work } from '../../src/query/execute/run/statement.ts';
+import type { Work } from '../../src/query/execute/run/thread-run.ts';
 import type { FromWorker, ToWorker } from '../../src/query/execute/run/worker-protocol.ts';
-import type { Fragment, GroupsFragment } from '../../src/scan/api.ts';
+import type { PhysicalPlan, Sql } from '../../src/query/physical/physical-plan.ts';
 import { generationsOf, WHOLE_PLANE } from '../../src/tiles/api.ts';
 import { newIngest } from '../support/new-ingest.ts';
 import { newMagnetic } from '../support/new-magnetic.ts';
@@ -95,14 +101,11 @@ async function newWorld() {
   return { ...ingest, magnetic, snapshots, generations, settings };
 }
 
-const sql = (text: string, more: Partial<SqlStatement> = {}): SqlStatement => ({
-  kind: 'sql',
-  sql: text,
+const sql = (text: Sql['text'], ...inputs: StreamedScan[]): PhysicalPlan => ({
+  root: { kind: 'sql', text, inputs },
   types: [{ kind: 'varchar' }],
-  scans: [],
-  ...more,
 });
-const unloaded = (format: 'CSV' | 'PARQUET'): SqlStatement => {
+const unloaded = (format: 'CSV' | 'PARQUET'): PhysicalPlan => {
   const unload = {
     bucket: 'b',
     prefix: '',
@@ -114,25 +117,19 @@ const unloaded = (format: 'CSV' | 'PARQUET'): SqlStatement => {
     hasHeader: true,
     fileBytesMax: 2 ** 20,
   };
-  return sql(`SELECT 'x' FROM range(3000)`, { files: { unload, names: ['x'] } });
+  return { ...sql(`SELECT 'x' FROM range(3000)`), files: { unload, names: ['x'] } };
 };
 
-const partOf = (snapshots: readonly TileSnapshot[], grouped?: typeof GROUPED): Fragment => {
-  const sources = snapshots.map(({ descriptor: tile }, place) => {
-    return { kind: 'tile', tile, place, ...(!grouped && { sent: [0] }) } as const;
-  });
-  const part = { kind: 'part', scanId: 1, sources } as const;
-  return grouped ? { ...part, ...grouped } : { ...part, columns: [] };
+const tilesOf = (snapshots: readonly TileSnapshot[]) =>
+  snapshots.map(({ descriptor: tile }, place) => ({ kind: 'tile', tile, place }) as const);
+const sentRows = (snapshots: readonly TileSnapshot[]): Fragment => {
+  const splits = tilesOf(snapshots).map((split) => ({ ...split, sent: [0] }));
+  return { kind: 'scan', scanId: 1, splits, filter: NO_FILTER, columns: [] };
 };
-const GROUPED: Pick<GroupsFragment, 'kernel' | 'names' | 'groupsBytesMax'> = {
-  names: [],
-  kernel: {
-    time: {},
-    keys: [{ kind: 'series', column: { kind: 'dimension', dimensionId: 0 } }],
-    aggregates: [{ kind: 'count-rows' }],
-    seriesFilters: [],
-    rowFilters: [],
-  },
+const grouped = (snapshots: readonly TileSnapshot[]) => {
+  const keys = [{ kind: 'series', column: { kind: 'dimension', dimensionId: 0 } }] as const;
+  const kernel = { ...NO_FILTER, keys, aggregates: [{ kind: 'count-rows' }] } as const;
+  return aggregateOf(kernel, { scanId: 1, names: [] }, tilesOf(snapshots));
 };
 
 const TIME = { kind: 'time' } as const;
@@ -181,6 +178,7 @@ test('a query worker exchanges every kind of message', async () => {
     const run = worker.start(work, () => {});
     for (let isLast = false; !isLast; ) {
       const page = await worker.page(run, PAGE);
+      if (page === undefined) break;
       pages.push({ ...page, bytes: page.rows.length });
       isLast = page.last;
       page.free?.();
@@ -197,19 +195,17 @@ test('a query worker exchanges every kind of message', async () => {
       expect(files).toMatchObject({ files: { finished: [{ rows: 3000 }], isComplete: true } });
       expect(end?.last).toBe(true);
     }
-    const [rows] = await pagesOf(partOf(snapshots));
+    const [rows] = await pagesOf(sentRows(snapshots));
     expect(rows?.read?.tiles[0]?.image?.slabs[0]?.length).toBeGreaterThan(100);
-    const [groups] = await pagesOf(partOf(snapshots, GROUPED));
+    const [groups] = await pagesOf(grouped(snapshots));
     expect(groups?.read?.groups[0]?.length).toBeGreaterThan(10);
-    const [tooMany] = await pagesOf(partOf(snapshots, { ...GROUPED, groupsBytesMax: 0 }));
-    expect(tooMany).not.toHaveProperty('read');
+    expect(await pagesOf({ ...grouped(snapshots), groupsBytesMax: 0 })).toEqual([]);
     await expect(pagesOf(sql(`SELECT error('no')`))).rejects.toThrow('no');
-    const streams = [
-      { scanId: 1, objects: [UNFETCHABLE], columns: [TIME], where: ALL_TIMES, rowsEstimated: 1 },
-    ];
+    const scan = { scanId: 1, objects: [UNFETCHABLE], columns: [TIME], where: ALL_TIMES };
+    const stream = { kind: 'streamed-scan', ...scan, rowsEstimated: 1 } as const;
     const { pinObject, released } = failingPins();
     const streamed = worker.start(
-      { ...sql(''), sql: ['SELECT time::VARCHAR FROM ', 1], streams },
+      sql(['SELECT time::VARCHAR FROM ', 1], stream),
       () => {},
       pinObject,
     );

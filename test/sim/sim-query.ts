@@ -1,14 +1,11 @@
 /** The simulation's queries, which run in this thread, and the results that the model expects. */
 
 import type { Random } from '../../src/host/random.ts';
-import { withRead } from '../../src/query/execute/run/statement.ts';
+import { type Exchange, type FragmentResult, THRESHOLDS } from '../../src/operators/api.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import {
-  type FragmentResult,
-  readFragment,
-  SIZE_THRESHOLDS,
-  TileDictionaries,
-} from '../../src/scan/api.ts';
+import { afterExchanges, exchangesOf } from '../../src/query/physical/physical-plan.ts';
+import { TileDictionaries } from '../../src/scan/api.ts';
+import { runFragment } from '../../src/scan/execute/execute.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { prepareAtOnce } from '../support/prepare-at-once.ts';
 import { type ReadonlyRow, rowOf, rowText, type SimRecord, timeText } from './sim-record.ts';
@@ -21,7 +18,7 @@ export interface OpenQuery {
 }
 
 /** Makes small objects take the path of large ones, through the column cache. */
-const BY_COLUMNS = { readsFragments: true, thresholds: { ...SIZE_THRESHOLDS, fileRowsMin: 1 } };
+const BY_COLUMNS = { readsFragments: true, thresholds: { ...THRESHOLDS, fileRowsMin: 1 } };
 
 /** Opens a query, which sees the rows as they are at this moment. */
 export function openQuery(
@@ -47,17 +44,22 @@ export function openQuery(
     async rows() {
       const dictionaries = new TileDictionaries();
       const room = { engine: queryEngine, slabs: memory.slabs, dictionaries };
-      const read = new Map<number, FragmentResult[]>();
-      const reading = { turn: async () => {}, signal: new AbortController().signal };
-      for (const part of [...prepared.parts, ...prepared.localFragments]) {
-        const result = await readFragment(part, room, reading);
-        read.set(part.scanId, [...(read.get(part.scanId) ?? []), result!]);
+      const read = new Map<Exchange, FragmentResult[]>();
+      const context = { turn: async () => {}, signal: new AbortController().signal, readings: [] };
+      for (const exchange of exchangesOf(prepared.physical)) {
+        const results: FragmentResult[] = [];
+        for (const each of exchange.fragments)
+          results.push((await runFragment(each, room, context))!);
+        read.set(exchange, results);
       }
-      const run = new ThreadRun(room, withRead(prepared.statement, read));
+      const run = new ThreadRun(
+        room,
+        afterExchanges(prepared.physical, (each) => read.get(each)!),
+      );
       const page = await run.page({ rowsMax: 1e6, bytesMax: 2 ** 28 });
       await run.close();
       prepared.release();
-      if (page.kind === 'failed') throw new Error(`${sql}: ${page.text}`);
+      if (page.kind !== 'page') throw new Error(`${sql}: ${JSON.stringify(page)}`);
       const parsed = JSON.parse(`[${Buffer.from(page.page.rows).toString()}]`) as {
         readonly Data: readonly { readonly ScalarValue?: string }[];
       }[];

@@ -38,9 +38,8 @@ import {
 } from '../../src/memory/api.ts';
 import type { ChangeRows } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
-import { decodeObject } from '../../src/scan/decode-object.ts';
-import { LastValueCache } from '../../src/scan/last-values/last-value-cache.ts';
-import { ObjectCache } from '../../src/scan/object-cache/object-cache.ts';
+import { LastValueCache, ObjectCache } from '../../src/scan/api.ts';
+import { decodeObject } from '../../src/scan/read/decode-object.ts';
 import { addSlabConsumers } from '../../src/server/memory-budget.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
 import { DirectoryObjects } from '../../src/substrate/objects/api.ts';

@@ -1,25 +1,28 @@
 /** Runs statements in this thread, as the query workers of a server do in theirs. */
+
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
 import type { Engine } from '../../src/engine/api.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { type PinObject, SummaryCache } from '../../src/magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
-import type { Statement, Work } from '../../src/query/execute/run/statement.ts';
-import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
-import type { EncodedPage, PageSource } from '../../src/query/results/pages.ts';
 import {
-  type ColumnImage,
   type DecodableObject,
   type Fragment,
   type FragmentResult,
-  type LastRowsRequest,
+  RunFailure,
+} from '../../src/operators/api.ts';
+import { ThreadRun, type Work } from '../../src/query/execute/run/thread-run.ts';
+import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
+import type { PhysicalPlan } from '../../src/query/physical/physical-plan.ts';
+import type { Attempt, EncodedPage } from '../../src/query/results/pages.ts';
+import {
+  type ColumnImage,
   OrdinalCache,
   type PackRequest,
   type ReadingThread,
-  RunFailure,
   TileDictionaries,
 } from '../../src/scan/api.ts';
+import type { LastRowsRequest } from '../../src/scan/read/read-last-rows.ts';
 
 const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY };
 const MANY_ROWS = 100_000;
@@ -53,8 +56,8 @@ export class InProcessWorkers implements QueryPool {
     this.#options = options;
   }
 
-  run(statement: Statement, release: () => void, pinObject?: PinObject): PageSource {
-    return this.#start(statement, release, pinObject);
+  run(plan: PhysicalPlan, release: () => void, pinObject?: PinObject): Attempt {
+    return this.#start(plan, release, pinObject);
   }
 
   async read(
@@ -63,19 +66,19 @@ export class InProcessWorkers implements QueryPool {
     pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
     signal.throwIfAborted();
-    return (await this.#start(part, () => {}, pinObject).page(WHOLE)).read;
+    return (await this.#start(part, () => {}, pinObject).page(WHOLE))?.read;
   }
 
   async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
-    const { read } = await this.#start({ kind: 'decode', object, lent }, () => {}).page(WHOLE);
-    return read!.tiles[0]!.image!;
+    const page = await this.#start({ kind: 'decode', object, lent }, () => {}).page(WHOLE);
+    return page!.read!.tiles[0]!.image!;
   }
 
   async pack(request: PackRequest): Promise<ColumnImage> {
-    return (await this.#start(request, () => {}).page(WHOLE)).read!.column!;
+    return (await this.#start(request, () => {}).page(WHOLE))!.read!.column!;
   }
 
-  #start(work: Work, release: () => void, pinObject?: PinObject): PageSource {
+  #start(work: Work, release: () => void, pinObject?: PinObject): Attempt {
     const { during = (each) => each(), pinning, onKilled } = this.#options;
     const run = new ThreadRun(this.#thread, work, pinObject);
     let isOver = false;
@@ -88,15 +91,18 @@ export class InProcessWorkers implements QueryPool {
     };
     // Simulated members share one engine, which would keep the results of those that are killed.
     const forget = onKilled?.(() => void during(() => run.close()));
-    const page = async (request: Parameters<ThreadRun['page']>[0]): Promise<EncodedPage> => {
+    const page = async (
+      request: Parameters<ThreadRun['page']>[0],
+    ): Promise<EncodedPage | undefined> => {
       if (isOver) throw new RunFailure('cancelled', 'cancelled');
       const answer = await run.page(request);
       if (answer.kind === 'failed') {
         await end();
         throw new RunFailure(answer.failure, answer.text);
       }
-      if (answer.page.last) await end();
-      return answer.page;
+      const made = answer.kind === 'page' ? answer.page : undefined;
+      if (made?.last !== false) await end();
+      return made;
     };
     return {
       page(request) {

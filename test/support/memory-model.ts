@@ -4,13 +4,12 @@
  * appends are resolved manually.
  */
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../../src/base/brand.ts';
-import type { StoredType } from '../../src/base/types.ts';
+import type { RowBounds, StoredType } from '../../src/base/types.ts';
 import {
   type MemoryStore,
   type SeriesDefinition,
   type Slabs,
   type SnapshotDescriptor,
-  type SnapshotRequest,
   TileCursor,
   TileReader,
   WriteBatch,
@@ -20,7 +19,7 @@ import type { Log, LogEntry } from '../../src/substrate/wal/api.ts';
 export const TILE = 7 as GenerationId;
 export const TABLE = 3 as TableId;
 export const SHARD = 0 as ShardId;
-export const ALL_TIME: SnapshotRequest = {
+export const ALL_TIME: RowBounds = {
   fromTime: -(2n ** 63n) as Nanos,
   untilTime: (2n ** 63n) as Nanos,
 };

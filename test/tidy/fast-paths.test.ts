@@ -14,19 +14,20 @@ const TREE = 'query/analyse/typed.ts';
 /** A file, the text after which a field is added, and the fast paths that have to notice it. */
 const TYPES: readonly (readonly [file: string, after: string, noticedBy: readonly string[]])[] = [
   [
-    'scan/kernel/scan-kernel.ts',
-    'interface ScanKernel<C = KernelColumn> {',
-    ['known-groups', 'summed-groups', 'split-fragment', 'plan-cache'],
+    'operators/kernel.ts',
+    'interface Aggregation<C = KernelColumn> {',
+    ['needed-rows', 'summed-groups', 'kernel', 'plan-cache'],
   ],
   [
-    'scan/fragment/fragment.ts',
-    'interface RowsFragment extends FragmentBase {',
-    ['search-rows', 'scan-placement'],
+    'operators/filter.ts',
+    'interface Filter<C = KernelColumn> {',
+    ['needed-rows', 'summed-groups', 'kernel', 'plan-cache'],
   ],
-  ['memory/contract.ts', 'interface SnapshotRequest {', ['known-groups', 'summed-groups']],
+  ['operators/operators.ts', 'interface Scan extends Metered {', ['search-rows', 'placement']],
+  ['base/types.ts', 'interface RowBounds {', ['needed-rows', 'filter']],
   ['query/plan/scan-plan.ts', 'interface ScanPlan {', ['scanned-table', 'plan-cache']],
   ['query/plan/plan-query.ts', 'interface QueryPlan {', ['plan-cache']],
-  ['query/plan/direct.ts', 'interface DirectResult {', ['scan-placement']],
+  ['query/plan/direct.ts', 'interface DirectResult {', ['near-bins']],
   [TREE, 'interface AggregateCall {', ['kernel-aggregates', 'kernel-rule', 'divided-grouping']],
   [TREE, "readonly kind: 'aggregate';", ['kernel-rule', 'divided-grouping', 'scan-plan']],
   [TREE, "readonly kind: 'filter';", ['kernel-input', 'scan-plan']],

@@ -43,10 +43,10 @@ import {
 } from '../../magnetic/api.ts';
 import { planSeal, type ThreadSealer, withViewRows } from '../../maintenance/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
+import { measuresOf } from '../../operators/api.ts';
 import type { ResultRow } from '../../query/execute/api.ts';
 import {
   type ClusterSnapshotDeps,
-  measuresOf,
   type SnapshotReader,
   type TableRead,
   type TableSnapshot,

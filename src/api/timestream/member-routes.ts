@@ -27,7 +27,7 @@ import {
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { errorResponse, unknownOperation } from '../../http/respond.ts';
 import type { Ingest, RecordBatch } from '../../ingest/api.ts';
-import { FRAGMENT_FORMAT } from '../../scan/api.ts';
+import { FRAGMENT_FORMAT } from '../../operators/api.ts';
 import type { Operation } from './operation.ts';
 import { WriteRecordsDecoder } from './write-records/decoder.ts';
 import { mergeRecords } from './write-records/merge.ts';

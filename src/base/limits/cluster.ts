@@ -96,11 +96,6 @@ export const FRAGMENTS_PER_PROCESS_MAX = 4;
  */
 export const REMOTE_ROWS_BYTES_MAX = 512 * 1024 * 1024;
 /**
- * Below this number of cells, a process returns raw rows (about 200 KB) instead of groups, so that
- * the requester can run a small statement entirely in its main thread.
- */
-export const ROWS_GROUPED_CELLS_MIN = 25_000;
-/**
  * Attempts to take a table snapshot whose tiles change while remote rows are fetched. Even one
  * retry is rare.
  */

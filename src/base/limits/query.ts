@@ -233,11 +233,6 @@ export const SCAN_CELLS_MAX = 262_144;
 // --- reading rows ---
 
 /**
- * Cells up to which SQL computes percentiles and distinct counts, for which it buffers all values:
- * a few hundred megabytes.
- */
-export const SQL_VALUES_MAX = 20_000_000;
-/**
  * Time for which the background decoding of an object waits for running queries. It is about what
  * decoding takes, so a server under constant load spends half of one thread on filling its cache.
  */
@@ -259,39 +254,14 @@ export const SERIES_TIMES_BYTES_MAX = 32 * 1024 * 1024;
  * statement: this takes 0.1 ms for each object.
  */
 export const OVERLAP_SERIES_MAX = 2000;
-/** The series of an object that a scan of its cached columns matches with those of late rows. */
-export const LATE_OBJECT_SERIES_MAX = 10_000;
 /** Objects whose uses are counted. The least recently used ones are forgotten. */
 export const OBJECTS_COUNTED_MAX = 10_000;
 
-/**
- * Cells that a statement may read in the main thread: about a millisecond. A round trip to a worker
- * takes a fifth of that on an idle machine, and several times as long on a busy one.
- */
-export const IN_PLACE_CELLS_MAX = 400_000;
-/**
- * Cells that a statement may read in the main thread if the estimate was wrong: 5 ms, with yields.
- */
-export const IN_PLACE_CELLS_GUESSED_MAX = 2_000_000;
-/**
- * Bytes of strings that filters may read in the main thread, if all have the maximum length: about
- * 10 ms. Typical strings take a fraction of that.
- */
-export const IN_PLACE_FILTER_BYTES_MAX = 8 * 1024 * 1024;
-/** Result cells that may be formatted in the main thread: about a millisecond. */
-export const IN_PLACE_RESULT_CELLS_MAX = 10_000;
-/** Rows that are sorted by time without SQL, which is faster for more. */
-export const DIRECT_SORT_ROWS_MAX = 10_000;
 /**
  * Cells that a kernel reads before yielding to the event loop: one or two milliseconds. SQL in the
  * same thread waits that long several times per statement.
  */
 export const KERNEL_CELLS_PER_TURN = 500_000;
-/**
- * Rows that a statement may extract from objects directly instead of using SQL, which has a startup
- * cost of ten milliseconds.
- */
-export const EXTRACTED_ROWS_MAX = 100_000;
 /** Series that are built of one large object to compare them with late rows: about 15 MB. */
 export const EXTRACTED_SERIES_MAX = 25_000;
 /** Summary cells that are merged before yielding to the event loop: a millisecond. */
@@ -314,41 +284,11 @@ export const LAST_VALUE_UPDATES_UNUSED_MAX = 64;
 /** Queries that do not try to cache a table's last values again after an attempt has failed. */
 export const LAST_VALUE_REQUESTS_SKIPPED = 100;
 /**
- * Minimum rows for which SQL uses all cores: tens of milliseconds of work. Starting and stopping
- * the threads takes one millisecond.
- */
-export const LARGE_SQL_ROWS_MIN = 300_000;
-/**
- * Minimum cells for which a fragment goes to a second thread: about three milliseconds. Dispatching
- * it and merging its groups takes half a millisecond.
- */
-export const FRAGMENT_CELLS_MIN = 1_500_000;
-/**
- * Maximum cells per fragment. Threads switch statements between fragments, so this bounds how long
- * statements wait for each other: about 40 ms. Smaller fragments cost more in total, because each
- * has its own groups.
- */
-export const FRAGMENT_CELLS_MAX = 16_000_000;
-/**
  * Matching rows that a thread collects before it leaves the rest of its fragment to the thread that
  * returns the result: ten pages.
  */
 export const SEARCHED_ROWS_MAX = 10_000;
 
-/** The rows that one thread fetches from objects for a search. With more, SQL reads the objects. */
-export const FOUND_BYTES_MAX = 8 * 1024 * 1024;
-/**
- * Cells that a kernel reads in the time in which one column of a cell of a summary is merged: about
- * 25 ns.
- */
-export const SUMMED_CELLS = 10;
-/**
- * Groups times aggregates that a kernel holds at once, of up to 32 bytes each. Larger groupings are
- * left to DuckDB, which can use the disk.
- */
-export const KERNEL_STATES_MAX = 4 * 1024 * 1024;
-/** Memory of a kernel that groups or counts many strings, if its worker's share is not smaller. */
-export const KERNEL_TEXT_BYTES_MAX = 2 * 1024 ** 3;
 /** Each query worker caches ordinals of strings in this fraction of its share of the memory. */
 export const ORDINAL_CACHE_SHARE = 1 / 4;
 /** The largest size of that cache. */
@@ -359,12 +299,6 @@ export const ORDINAL_CACHE_BYTES_MAX = 512 * 1024 * 1024;
  * left to DuckDB.
  */
 export const KERNEL_EXPRESSION_NODES_MAX = 200;
-
-/**
- * Series, counted per tile, whose time ranges the main thread checks to prove that no two of a
- * partition interleave. This takes up to 5 ms. With more series, DuckDB sorts the rows.
- */
-export const ORDERED_SERIES_MAX = 20_000;
 
 /**
  * Maximum size of a regular expression that runs in DuckDB: its length, and its number of character

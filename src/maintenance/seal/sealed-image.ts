@@ -12,7 +12,7 @@ import {
   type RowSink,
 } from '../../magnetic/api.ts';
 import { SealedTile } from '../../memory/api.ts';
-import { cachedBytes, type DecodedObject, isDecodable } from '../../scan/api.ts';
+import { cachedBytes, type DecodedObject, isDecodable } from '../../operators/api.ts';
 
 export interface DecodingSink extends RowSink {
   /** The estimated size of the decoded object. */

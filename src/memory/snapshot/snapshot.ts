@@ -11,7 +11,7 @@
 
 import type { Nanos } from '../../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
-import { ALL_TIMES } from '../../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import {
   ADDRESS,
@@ -28,12 +28,7 @@ import {
   STRIDE,
 } from '../chunks/chunk.ts';
 import { bigintOf, clampInt64, hiOf, isLess, loOf } from '../chunks/halves.ts';
-import type {
-  SnapshotDescriptor,
-  SnapshotRequest,
-  SnapshotStatistics,
-  TileSnapshot,
-} from '../contract.ts';
+import type { SnapshotDescriptor, SnapshotStatistics, TileSnapshot } from '../contract.ts';
 import { loadCodeOf } from '../log/stored-value.ts';
 import type { HotTile } from '../tile/hot-tile.ts';
 
@@ -58,7 +53,7 @@ interface Selection {
 export function takeSnapshot(
   arena: SharedArena,
   tile: HotTile,
-  request: SnapshotRequest,
+  request: RowBounds,
   { series = tile.series.select(request), hiddenLoads }: Selection = {},
 ): TileSnapshot {
   return pinned(arena, describe(tile, request, { series, hiddenLoads }));
@@ -68,7 +63,7 @@ export function takeSnapshot(
 export function takeLastRows(
   arena: SharedArena,
   tile: HotTile,
-  request: SnapshotRequest,
+  request: RowBounds,
   { hiddenLoads }: Pick<Selection, 'hiddenLoads'> = {},
 ): TileSnapshot {
   const selected = tile.series.select(request);
@@ -103,7 +98,7 @@ export function snapshotsOf(
   arena: SharedArena,
   tile: HotTile,
   rows: number,
-): (request: SnapshotRequest) => TileSnapshot {
+): (request: RowBounds) => TileSnapshot {
   let whole: Description | undefined;
   return (request) => {
     const { fromTime, untilTime, dimensions, measureNames } = request;
@@ -143,7 +138,7 @@ function pinned(arena: SharedArena, description: Description): TileSnapshot {
 
 function describe(
   tile: HotTile,
-  request: SnapshotRequest,
+  request: RowBounds,
   { series: selected = tile.series.select(request), hiddenLoads }: Selection = {},
 ): Description {
   const seriesMax = selected?.length ?? tile.series.count;
@@ -218,7 +213,7 @@ class SliceCollector {
 
   constructor(
     tile: HotTile,
-    request: SnapshotRequest,
+    request: RowBounds,
     slicesHint: number,
     hiddenLoads: Selection['hiddenLoads'],
   ) {

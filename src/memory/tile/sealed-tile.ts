@@ -11,7 +11,7 @@
 
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
-import { ALL_TIMES } from '../../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { EncodedTexts, VectorView } from '../../engine/api.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import { type Block, setNull } from '../chunks/block.ts';
@@ -20,13 +20,7 @@ import { ChunkLayout } from '../chunks/layout.ts';
 import type { LentChunks } from '../chunks/lent-chunks.ts';
 import type { ColumnDefinition } from '../chunks/packed-column.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
-import type {
-  RemoteTile,
-  SeriesDefinition,
-  SnapshotDescriptor,
-  SnapshotRequest,
-  TileImage,
-} from '../contract.ts';
+import type { RemoteTile, SeriesDefinition, SnapshotDescriptor, TileImage } from '../contract.ts';
 import { takeSnapshot } from '../snapshot/snapshot.ts';
 import { TileReader } from '../snapshot/tile-reader.ts';
 import { HotTile } from './hot-tile.ts';
@@ -161,7 +155,7 @@ export class SealedTile {
    * Returns the requested rows for readers in this thread, once all columns have been filled. They
    * are readable until `drop()`, which also frees the tile.
    */
-  open(rows: SnapshotRequest): SealedRows {
+  open(rows: RowBounds): SealedRows {
     this.#publish();
     const { descriptor, release } = takeSnapshot(this.#arena, this.#tile, rows);
     const drop = (): void => {

@@ -2,7 +2,7 @@
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
 import { SLOT_DIMENSION } from '../../base/names.ts';
-import type { SeriesFilter } from '../../scan/api.ts';
+import type { SeriesFilter } from '../../operators/api.ts';
 import { acceptedValues, type Matcher, requiredPrefix } from '../matchers.ts';
 import { BOUND_LABELS, otlpLabelNames } from './otlp-names.ts';
 import type { StoredMeasure, TableMetrics } from './table-metrics.ts';

@@ -1,14 +1,13 @@
 /** Gathers the series of one selection from the tiles and objects of its scans. */
+
 import { sumOf } from '../../base/arithmetic.ts';
 import { PROMQL_SERIES_MAX } from '../../base/limits/promql.ts';
 import { NAME_LABEL } from '../../base/metric-names.ts';
 import {
-  isInMemory,
   type OpenTile,
-  objectTiles,
-  openRows,
-  type ReadContext,
   type ReadingThread,
+  type RunContext,
+  scanBySeries,
 } from '../../scan/api.ts';
 import { type Budget, SAMPLE_BYTES, SERIES_BYTES, SERIES_WORK } from '../budget.ts';
 import { EvaluationError } from '../errors.ts';
@@ -23,7 +22,7 @@ import { ColumnSamples, StoredSeries } from './stored-series.ts';
 export interface TaskRun {
   readonly task: MetricsTask;
   readonly thread: ReadingThread;
-  readonly reading: ReadContext;
+  readonly reading: RunContext;
   readonly budget: Budget;
 }
 
@@ -61,24 +60,21 @@ class SeriesReader {
   async add(scan: SeriesScan): Promise<void> {
     const { thread, reading: whole } = this.#run;
     const columns = scan.columns.map((column) => new ColumnSamples(column));
-    const tiles = [...(await openRows(scan.sources, thread, whole))];
-    const files = scan.sources.filter((source) => !isInMemory(source));
-    for (const source of files) {
-      if (source.kind !== 'object' && source.kind !== 'contest') continue;
-      const fetch = scan.isStreamed ? whole.fetch : undefined;
-      const reading = { turn: () => whole.turn(), signal: whole.signal, fetch };
-      const options = { thread, reading, seriesFilters: scan.seriesFilters };
-      for await (const { tiles: opened, drop } of objectTiles(source, options)) {
-        if (drop !== undefined) this.#drops.push(drop);
-        if (this.#needsSamples) {
-          this.#hold(sumOf(opened, ({ reader }) => reader.descriptor.statistics.bytes));
-          tiles.push(...opened);
-        } else {
-          await this.#addTiles(scan, opened, columns);
-          this.#drops.pop()?.();
-        }
+    const fetch = scan.isStreamed ? whole.fetch : undefined;
+    const { signal, readings } = whole;
+    const context = { turn: () => whole.turn(), signal, fetch, readings };
+    const tiles: OpenTile[] = [];
+    await scanBySeries(scan.input, thread, context, async ({ tiles: opened, drop, isInMemory }) => {
+      if (drop !== undefined) this.#drops.push(drop);
+      if (isInMemory) tiles.push(...opened);
+      else if (this.#needsSamples) {
+        this.#hold(sumOf(opened, ({ reader }) => reader.descriptor.statistics.bytes));
+        tiles.push(...opened);
+      } else {
+        await this.#addTiles(scan, opened, columns);
+        this.#drops.pop()?.();
       }
-    }
+    });
     await this.#addTiles(scan, tiles, columns);
   }
 

@@ -11,7 +11,7 @@
  * the final groups (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
  */
 
-import { valueKeysOf } from '../../scan/api.ts';
+import { valueKeysOf } from '../../operators/api.ts';
 import { mapInputs } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId } from '../analyse/typed.ts';
 import { dividedGrouping } from './divided-grouping.ts';

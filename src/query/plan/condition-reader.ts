@@ -11,7 +11,7 @@ import {
   type SeriesFilter,
   type TextCondition,
   type TimeRange,
-} from '../../scan/api.ts';
+} from '../../operators/api.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';

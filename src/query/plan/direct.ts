@@ -18,7 +18,7 @@
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { type Computed, isTopByTime, type ResultRef } from '../../scan/api.ts';
+import { type Computed, isTopByTime, type ResultRef } from '../../operators/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Column, ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';

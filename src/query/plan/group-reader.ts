@@ -20,7 +20,7 @@
 import { KERNEL_EXPRESSION_NODES_MAX } from '../../base/limits/query.ts';
 import { ALIGNED_OFFSETS_FROM, binAlignments } from '../../base/time/bins.ts';
 import { NANOS_PER_DAY } from '../../base/time/calendar.ts';
-import { BIN_NANOS_MAX } from '../../scan/api.ts';
+import { BIN_NANOS_MAX } from '../../operators/api.ts';
 import { literal } from '../analyse/build.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {

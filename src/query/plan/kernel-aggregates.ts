@@ -13,7 +13,7 @@ import type {
   PairStatistic,
   RowFilter,
   RowValue,
-} from '../../scan/api.ts';
+} from '../../operators/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { AggregateCall, Expression } from '../analyse/typed.ts';
 import { numberOf } from './condition-reader.ts';

@@ -3,14 +3,14 @@
 import {
   type Computed,
   type ComputedType,
+  type Filter,
   narrowed,
   type Operand,
   type RowFilter,
   type RowValue,
-  type ScanKernel,
   type SeriesFilter,
   textsParsed,
-} from '../../scan/api.ts';
+} from '../../operators/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
@@ -20,7 +20,7 @@ import type { PlanContext } from './plan-context.ts';
 import { type Compared, isComparison, isMeasure, undecided } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';
 
-export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'rowFilters'>;
+export type Filters = Filter<ColumnRef>;
 
 /** Returns undefined if any condition can only be evaluated by SQL. */
 export function readFilters(
@@ -102,7 +102,7 @@ function convertedFilters(
   return { filters: { time, seriesFilters, rowFilters }, isComplete };
 }
 
-type Filter = RowFilter<ColumnRef>;
+type OfRows = RowFilter<ColumnRef>;
 type Value = RowValue<ColumnRef>;
 
 /**
@@ -126,7 +126,7 @@ export class RowReader extends ValueReader<ColumnRef> {
   }
 
   /** Returns a filter that is true, false or NULL for the same rows as the condition. */
-  filter(expression: Expression): Filter | undefined {
+  filter(expression: Expression): OfRows | undefined {
     const condition = this.#input.resolve(expression);
     if (!this.hasCapacity()) return undefined;
     const range = this.conditions.timeRange(condition);
@@ -181,7 +181,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     return column && isMeasure(column) ? { column, type: column.type } : undefined;
   }
 
-  #comparison(condition: ExpressionOf<'between' | 'operation'>): Filter | undefined {
+  #comparison(condition: ExpressionOf<'between' | 'operation'>): OfRows | undefined {
     const compared = this.conditions.compared(condition);
     if (compared !== undefined) {
       const filters = complete(compared.map((each) => this.#compared(each)));
@@ -194,7 +194,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     return { kind: 'compare-two', operator, columns: [left, right] };
   }
 
-  #compared({ operator, value, constant }: Compared): Filter | undefined {
+  #compared({ operator, value, constant }: Compared): OfRows | undefined {
     if (isBoolean(constant)) {
       const flag = operator === '=' || operator === '<>' ? this.filter(value) : undefined;
       const isPlain = (operator === '=') === constant.value;
@@ -257,7 +257,7 @@ export class RowReader extends ValueReader<ColumnRef> {
 
 const NOTHING: Value = { kind: 'constant', value: null };
 
-function allOf(filters: readonly Filter[]): Filter | undefined {
+function allOf(filters: readonly OfRows[]): OfRows | undefined {
   const [first, ...others] = filters;
   return others.length === 0 ? first : { kind: 'and', operands: filters };
 }

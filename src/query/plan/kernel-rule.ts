@@ -20,7 +20,7 @@ import {
   type KernelKey,
   type KernelWindow,
   type ScanKernel,
-} from '../../scan/api.ts';
+} from '../../operators/api.ts';
 import { EPOCH_BIN } from '../analyse/functions/bin.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Column, Expression, Relation, RelationOf, WindowCall } from '../analyse/typed.ts';

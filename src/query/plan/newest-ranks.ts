@@ -11,7 +11,7 @@
  * expression may be evaluated on a measure before the rank is tested, as it might fail on those.
  */
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { keepsLastRows } from '../../scan/api.ts';
+import { keepsLastRows } from '../../operators/api.ts';
 import { anyWithin, walk } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId, WindowCall } from '../analyse/typed.ts';
 import { readFilters } from './kernel-filter.ts';

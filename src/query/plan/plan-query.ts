@@ -7,7 +7,7 @@
  */
 
 import { runSteps, type Steps } from '../../base/steps.ts';
-import { isTopByTime } from '../../scan/api.ts';
+import { isTopByTime } from '../../operators/api.ts';
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';
 import type { Column, Expression, Relation, RelationOf, ScanId } from '../analyse/typed.ts';

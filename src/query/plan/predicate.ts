@@ -8,7 +8,7 @@
  * predicate holds for NULL, so scan-plan.ts can also push them down through outer joins.
  */
 
-import { narrowed, type TimeRange } from '../../scan/api.ts';
+import { narrowed, type TimeRange } from '../../operators/api.ts';
 import { type Compared, comparisonsIn } from '../analyse/conditions.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';

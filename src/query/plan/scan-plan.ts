@@ -27,7 +27,7 @@
 
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { narrowed, type SeriesFilter, type TopRows } from '../../scan/api.ts';
+import { narrowed, type SeriesFilter, type TopRows } from '../../operators/api.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {

@@ -6,7 +6,7 @@
  */
 import { translateJavaRegexp } from '../../base/text/java-regexp.ts';
 import { readPath } from '../../base/text/json-value.ts';
-import type { TextCondition, TextFunction } from '../../scan/api.ts';
+import type { TextCondition, TextFunction } from '../../operators/api.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression } from '../analyse/typed.ts';

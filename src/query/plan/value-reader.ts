@@ -9,7 +9,7 @@ import type {
   ComputedType,
   NumberFunction,
   RowValue,
-} from '../../scan/api.ts';
+} from '../../operators/api.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { type SqlType, sameType } from '../analyse/types.ts';
 

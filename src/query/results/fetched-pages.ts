@@ -1,6 +1,6 @@
 /** A page source whose start is deferred. */
 import { ServiceError } from '../../base/errors.ts';
-import { RunFailure } from '../../scan/api.ts';
+import { RunFailure } from '../../operators/api.ts';
 import type { EncodedPage, PageRequest, PageSource } from './pages.ts';
 
 /**

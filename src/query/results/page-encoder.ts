@@ -5,7 +5,7 @@
 
 import { LONG_ROW_BYTES_MAX } from '../../base/limits/query.ts';
 import type { ResultStream, VectorView } from '../../engine/api.ts';
-import { RunFailure } from '../../scan/api.ts';
+import { RunFailure } from '../../operators/api.ts';
 import type { SqlType } from '../analyse/types.ts';
 import { encoderOf } from './encoding/encodings.ts';
 import type { SparePages } from './page-buffer.ts';

@@ -1,4 +1,5 @@
 /** A result is a sequence of pages, each of which is made when it is requested. */
+import type { Reading } from '../../operators/api.ts';
 import type { ReadResult } from '../../scan/api.ts';
 import type { PageEncoding } from './encoding/encodings.ts';
 import type { ResultFile, UnloadedSize } from './files/files-task.ts';
@@ -20,8 +21,10 @@ export interface EncodedPage {
   readonly last: boolean;
   /** The share of the rows that has been read, 0 … 1. It is 0 if no table is read. */
   readonly progress: number;
-  /** The result of a fragment, which has only one page; absent if there were too many groups. */
+  /** The result of a fragment, which has only one page. */
   readonly read?: ReadResult;
+  /** Present on the last page, if the operators have meters. */
+  readonly readings?: readonly Reading[];
   /** Files of an UNLOAD that have been finished since the page before (result-files.ts). */
   readonly files?: { readonly finished: readonly ResultFile[]; readonly isComplete: boolean };
   /** The size of an UNLOAD's output. Set on its result page. */
@@ -43,4 +46,9 @@ export interface PageSource {
   progress?(): number;
   /** Present if pages are made at once, so that no timer is needed for callers that wait. */
   readonly isImmediate?: true;
+}
+
+/** The pages of a plan whose operators may give up. Its first page is then undefined. */
+export interface Attempt extends Pick<PageSource, 'cancel'> {
+  page(request: PageRequest): Promise<EncodedPage | undefined>;
 }

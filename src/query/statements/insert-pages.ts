@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { ServiceError } from '../../base/errors.ts';
 import { INSERT_PAGE_BYTES_MAX } from '../../base/limits/batch-load.ts';
-import { RunFailure } from '../../scan/api.ts';
+import { RunFailure } from '../../operators/api.ts';
 import { noteOn } from '../analyse/api.ts';
 import { type ResultRow, valuesOf } from '../results/encoding/typed-values.ts';
 import { FixedPages } from '../results/fixed-pages.ts';

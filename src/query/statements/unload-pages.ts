@@ -14,7 +14,7 @@ import { assertDefined } from '../../base/assert.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../base/limits/buckets.ts';
 import { UNLOAD_UPLOADS_MAX } from '../../base/limits/unload.ts';
 import { randomUuid } from '../../host/random-id.ts';
-import { RunFailure } from '../../scan/api.ts';
+import { RunFailure } from '../../operators/api.ts';
 import type { Buckets } from '../../substrate/buckets/api.ts';
 import type { ResultColumn, Unload } from '../analyse/api.ts';
 import { columnInfoJson } from '../results/encoding/column-info.ts';

@@ -11,7 +11,14 @@
 
 import { assertDefined } from '../../base/assert.ts';
 import { GroupTable } from '../../base/group-table.ts';
-import { groupsMax } from '../kernel-extents.ts';
+import {
+  COSTS,
+  groupsMax,
+  type KernelKey,
+  type Reading,
+  type ScanKernel,
+  valueKeysOf,
+} from '../../operators/api.ts';
 import { BINNED_INTS, BinSlots } from './groups/bin-slots.ts';
 import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
 import { NO_SEGMENT, SeriesGroups } from './groups/series-groups.ts';
@@ -22,7 +29,6 @@ import { halvesColumn, type ResultColumn, textResults } from './results/results.
 import { type OpenTile, SliceRows } from './rows/open-tile.ts';
 import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
-import { type KernelKey, type ScanKernel, valueKeysOf } from './scan-kernel.ts';
 import { RUNS } from './states/accumulator.ts';
 import { States } from './states/states.ts';
 import type { OrdinalCache } from './texts/ordinal-cache.ts';
@@ -30,9 +36,6 @@ import { ScanOrdinals } from './texts/text-ordinals.ts';
 
 /** A block with this many slots is complete when its current group ends. */
 export const BLOCK_SLOTS = 16_384;
-/** The cost of a slice without its rows, counted in cells. */
-const SLICE_CELLS = 64;
-
 export class KernelRun implements GroupBlocks {
   readonly groupsExpected: number;
   /**
@@ -44,6 +47,8 @@ export class KernelRun implements GroupBlocks {
   readonly columns: readonly ResultColumn[];
   /** The number of rows that were read, or passed over because their times were enough. */
   rowsRead = 0;
+  /** Present for EXPLAIN ANALYZE. It counts the rows that pass the filters. */
+  meter: Reading | undefined;
   /** The current block is the last one. */
   isOver = false;
   isWhole = false;
@@ -171,10 +176,11 @@ export class KernelRun implements GroupBlocks {
     const count = rows.until - rows.from;
     this.rowsRead += count;
     if (this.#filters.apply(rows) && this.#preceding?.enter(rows) !== false) this.#addRows(rows);
-    return SLICE_CELLS + count * (1 + this.#states.accumulators.length);
+    return COSTS.sliceCells + count * (1 + this.#states.accumulators.length);
   }
 
   #addRows(rows: SliceRows): void {
+    if (this.meter !== undefined) this.meter.rows += rows.until - rows.from;
     RUNS.count = 0;
     this.#values?.bind(rows);
     if (this.#bins) this.#bins.cut(rows, this.#addRun);

@@ -2,16 +2,17 @@
  * Aggregates vectors from any source, in any order, into one block of groups. It treats dimensions
  * and times like measures, so many short series cost what a few long ones cost.
  */
+
 import { sumOf } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { type Reading, readsBySeries, refersToRows, type ScanKernel } from '../../operators/api.ts';
 import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
 import { SlotList } from './groups/slot-list.ts';
 import { ValueGroups } from './groups/value-groups.ts';
 import { BLOCK_SLOTS } from './kernel-run.ts';
 import type { ResultColumn } from './results/results.ts';
 import type { VectorRows, VectorSource } from './rows/open-tile.ts';
-import type { ScanKernel } from './scan-kernel.ts';
 import { RUNS } from './states/accumulator.ts';
 import { States } from './states/states.ts';
 import type { ScanOrdinals, TextSet } from './texts/text-ordinals.ts';
@@ -19,22 +20,14 @@ import type { ScanOrdinals, TextSet } from './texts/text-ordinals.ts';
 /** The memory of a slot for each key and aggregate, including the copy while it grows. */
 const COLUMN_BYTES = 48;
 
-/** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
-export function readsBySeries({ window, aggregates }: ScanKernel): boolean {
-  return window !== undefined || aggregates.some(({ kind }) => kind === 'time-series');
-}
-
-/** Whether results are read from rows, and so must be taken before the next row group is. */
-export function refersToRows({ aggregates }: ScanKernel): boolean {
-  return aggregates.some(({ kind }) => kind === 'first' || kind === 'last');
-}
-
 export class VectorRun implements GroupBlocks {
   readonly slots: SlotList;
   readonly columns: readonly ResultColumn[];
   readonly isWhole = true;
   readonly ordinals: ScanOrdinals;
   rowsRead = 0;
+  /** Present for EXPLAIN ANALYZE. It counts the rows that are added. */
+  meter: Reading | undefined;
   readonly #kernel: ScanKernel;
   readonly #sources: VectorSource[] = [];
   readonly #values: ValueGroups | undefined;
@@ -76,6 +69,7 @@ export class VectorRun implements GroupBlocks {
   add(rows: VectorRows): void {
     const values = this.#values;
     this.#sources[rows.source.index] = rows.source;
+    if (this.meter !== undefined) this.meter.rows += rows.until - rows.from;
     RUNS.count = 0;
     if (values === undefined) RUNS.push(0, rows.from, rows.until);
     else {

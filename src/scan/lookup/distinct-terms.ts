@@ -2,31 +2,16 @@
  * Answers a kernel that asks only for the distinct values of one key column, or for their number,
  * from the terms of series indexes. Such queries fill the drop-down lists of dashboards.
  */
-import { noOtherFields } from '../../base/fast-paths.ts';
-import type { SnapshotRequest } from '../../memory/api.ts';
+
+import type { RowBounds } from '../../base/types.ts';
+import { coversObject, type KernelColumn, keysOnly, type ScanKernel } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import type { PartialGroups } from '../kernel/groups/partial-groups.ts';
-import type { KernelColumn, ScanKernel } from '../kernel/scan-kernel.ts';
-import { coversObject } from '../known-groups.ts';
-
-/** Returns the columns whose values are all that the kernel takes from a row, if there are such. */
-export function keysOnly(kernel: ScanKernel): readonly KernelColumn[] | undefined {
-  const { keys, aggregates, rowFilters, window, seriesFilters: _, time: _time, ...rest } = kernel;
-  noOtherFields(rest);
-  const columns = [
-    ...keys.map((key) => (key.kind === 'series' ? key.column : undefined)),
-    ...aggregates.map((each) => (each.kind === 'distinct' ? each.column : undefined)),
-  ];
-  const isKey = (column: (typeof columns)[number]): column is KernelColumn =>
-    column?.kind === 'dimension' || column?.kind === 'measure_name';
-  const isPlain = rowFilters.length === 0 && window === undefined && columns.length > 0;
-  return isPlain && columns.every(isKey) ? columns : undefined;
-}
 
 /** Returns the column whose terms answer the kernel for the objects that are requested whole. */
 export function distinctColumn(
   kernel: ScanKernel,
-  { dimensions }: SnapshotRequest,
+  { dimensions }: RowBounds,
 ): KernelColumn | undefined {
   const [column, other] = keysOnly(kernel) ?? [];
   const isFiltered = kernel.seriesFilters.length + (dimensions?.size ?? 0) > 0;
@@ -35,7 +20,7 @@ export function distinctColumn(
 
 export function isRequestedWhole(
   object: TileObject,
-  request: SnapshotRequest,
+  request: RowBounds,
   kernel: ScanKernel,
 ): boolean {
   const { measureNames } = request;

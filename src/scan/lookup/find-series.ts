@@ -5,6 +5,7 @@
  *
  * Postings cannot answer NOT and IS NULL, so such conditions take part only in the test.
  */
+
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { TableEntry } from '../../catalog/api.ts';
@@ -12,17 +13,21 @@ import { scanDictionary } from '../../engine/api.ts';
 import {
   countUpTo,
   type IndexedSeries,
-  type KeyColumn,
   keyColumnsOf,
   type SeriesIndex,
   type TermSearch,
 } from '../../magnetic/api.ts';
 import type { SealedSeries } from '../../memory/api.ts';
+import {
+  equalityOf,
+  keyColumnOf,
+  type SeriesFilter,
+  type TextCondition,
+} from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import type { SeriesSource } from '../kernel/rows/open-tile.ts';
 import { seriesTest } from '../kernel/rows/series-filter.ts';
-import { equalityOf, matcherOf } from '../kernel/rows/text-test.ts';
-import type { KernelColumn, SeriesFilter, TextCondition } from '../kernel/scan-kernel.ts';
+import { matcherOf } from '../kernel/rows/text-test.ts';
 import type { Pacer } from './pacer.ts';
 
 export interface FoundSeries extends Pick<IndexedSeries, 'from' | 'until'> {
@@ -40,10 +45,6 @@ export function isSearchable(filter: SeriesFilter): boolean {
   if (filter.kind === 'and') return filter.operands.some(isSearchable);
   if (filter.kind === 'or') return filter.operands.every(isSearchable);
   return filter.kind === 'text' && equalityOf(filter.condition)?.isNegated !== true;
-}
-
-export function keyColumnOf(column: KernelColumn): KeyColumn {
-  return column.kind === 'dimension' ? column : { kind: 'measure-name' };
 }
 
 export class SeriesFinder {

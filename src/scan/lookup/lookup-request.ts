@@ -1,13 +1,14 @@
 /** What a scan asks of the series indexes of its objects, and what it gets. */
+
+import type { RowBounds } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
-import type { SharedTile, SnapshotRequest } from '../../memory/api.ts';
+import type { SharedTile } from '../../memory/api.ts';
+import type { CachedObject, ScanKernel, SeriesFilter } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
-import type { ScanKernel, SeriesFilter } from '../kernel/scan-kernel.ts';
-import type { CachedObject } from '../object-cache/cached-object.ts';
 
 export interface LookupRequest {
   readonly table: TableEntry;
-  readonly rows: SnapshotRequest;
+  readonly rows: RowBounds;
   readonly measures: CachedObject['columns'];
   /** Series that fail one of these are left out, like those that `rows` does not request. */
   readonly seriesFilters: readonly SeriesFilter[];

@@ -5,8 +5,8 @@
  * No row is in two objects, so the rows that were found in different objects add up.
  */
 import type { SharedTile } from '../../memory/api.ts';
+import { seriesKeyOf } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
-import { seriesKeyOf } from '../object-cache/cached-object.ts';
 import type { FoundSeries } from './find-series.ts';
 import type { LookupRequest } from './lookup-request.ts';
 

@@ -16,8 +16,8 @@ import {
   type SeriesIndex,
 } from '../../magnetic/api.ts';
 import type { SealedColumn, SealedTiles, SharedTile } from '../../memory/api.ts';
+import { type CachedObject, columnsIn } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
-import { type CachedObject, columnsIn } from '../object-cache/cached-object.ts';
 import type { FoundSeries } from './find-series.ts';
 import type { LookupRequest } from './lookup-request.ts';
 import type { Pacer } from './pacer.ts';

@@ -1,6 +1,6 @@
 /** Lookups run in the main thread, so they pause now and then for writes and other queries. */
 import { nextTurn } from '../../host/timers.ts';
-import { RunFailure } from '../run-failure.ts';
+import { RunFailure } from '../../operators/api.ts';
 
 /** Work is counted in decoded bytes. This many take about two milliseconds. */
 const WORK_PER_TURN = 1024 * 1024;

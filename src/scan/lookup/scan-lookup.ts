@@ -20,14 +20,18 @@ import {
 } from '../../base/limits/series-index.ts';
 import { allEnded, type BlockCache, type ObjectBlocks, SeriesIndex } from '../../magnetic/api.ts';
 import type { SealedTiles, SharedTile } from '../../memory/api.ts';
+import {
+  type KernelColumn,
+  keyColumnOf,
+  RunFailure,
+  requestedSeriesFilters,
+  type ScanKernel,
+  type Thresholds,
+} from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
-import { encodeGroups } from '../fragment/fragment.ts';
-import { requestedSeriesFilters } from '../kernel/groups/summed-groups.ts';
-import type { KernelColumn, ScanKernel } from '../kernel/scan-kernel.ts';
-import { RunFailure } from '../run-failure.ts';
-import type { SizeThresholds } from '../size-thresholds.ts';
+import { encodeGroups } from '../kernel/groups/encoded-groups.ts';
 import { groupsOfTerms } from './distinct-terms.ts';
-import { keyColumnOf, SeriesFinder } from './find-series.ts';
+import { SeriesFinder } from './find-series.ts';
 import { dropLookups, type LookupRequest, type Lookups } from './lookup-request.ts';
 import { NearestFirst } from './nearest-first.ts';
 import { ObjectLookup } from './object-lookup.ts';
@@ -36,7 +40,7 @@ import type { Pacer } from './pacer.ts';
 export interface LookupDeps {
   readonly memory: SealedTiles;
   readonly blocks: BlockCache;
-  readonly thresholds: SizeThresholds;
+  readonly thresholds: Thresholds;
   /** Called if an object cannot be read through its index. */
   readonly onFailed: (error: unknown, key: string) => void;
 }

@@ -7,15 +7,15 @@
  * Lookups precede the snapshot, which cannot wait. Objects are immutable, so the rows of an object
  * are valid in any snapshot that has it, and an object that has been added since is scanned.
  */
+
+import type { RowBounds } from '../../base/types.ts';
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
-import type { SnapshotRequest } from '../../memory/api.ts';
+import { columnsIn, needsLastRowsOnly } from '../../operators/api.ts';
 import { canHold, type TileIndex, type TileObject, UNSPLIT } from '../../tiles/api.ts';
-import { needsLastRowsOnly } from '../last-values/last-rows-rule.ts';
-import type { LastValueCache } from '../last-values/last-value-cache.ts';
-import { columnsIn } from '../object-cache/cached-object.ts';
-import type { ObjectCache } from '../object-cache/object-cache.ts';
-import { prunedEntries, prunedTiles } from '../tile-sources.ts';
+import type { LastValueCache } from '../cache/last-value-cache.ts';
+import type { ObjectCache } from '../cache/object-cache.ts';
+import { prunedEntries, prunedTiles } from '../select/tile-sources.ts';
 import { distinctColumn, isRequestedWhole } from './distinct-terms.ts';
 import { isSearchable } from './find-series.ts';
 import type { LookupRequest, Lookups } from './lookup-request.ts';
@@ -129,7 +129,7 @@ export class SeriesLookups {
 }
 
 /** Whether the tile index shows that the request has all series of the object. */
-function hasOnlyRequested(object: TileObject, request: SnapshotRequest): boolean {
+function hasOnlyRequested(object: TileObject, request: RowBounds): boolean {
   const { measureNames, dimensions = [] } = request;
   const isAmong = (listed: readonly string[] | undefined, requested: readonly string[]) =>
     listed?.every((value) => requested.includes(value)) === true;

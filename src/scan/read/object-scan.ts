@@ -11,17 +11,20 @@ import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import { type RowGroup, type RowRange, zstdDecoder } from '../../codecs/parquet/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { SummaryCache } from '../../magnetic/api.ts';
-import { extractOf } from '../decode-object.ts';
-import { rangesIn, withoutDeletedRows } from '../deletion-list.ts';
-import type { ObjectSource } from '../fragment/fragment.ts';
-import type { ReadContext, ReadingThread } from '../fragment/open-tiles.ts';
-import { requestedSeriesFilters } from '../kernel/groups/summed-groups.ts';
+import {
+  type Filter,
+  narrowed,
+  type ObjectSplit,
+  requestedSeriesFilters,
+  requiredValues,
+} from '../../operators/api.ts';
 import { VectorRows } from '../kernel/rows/open-tile.ts';
-import { type Prefilter, RowFilters, type ScanFilters } from '../kernel/rows/row-selection.ts';
-import { narrowed } from '../kernel/rows/time-ranges.ts';
+import { type Prefilter, RowFilters } from '../kernel/rows/row-selection.ts';
 import type { ScanOrdinals } from '../kernel/texts/text-ordinals.ts';
-import { RewrittenRows } from '../overlap/rewritten-rows.ts';
-import { requiredValues } from './required-values.ts';
+import { extractOf } from './decode-object.ts';
+import { rangesIn, withoutDeletedRows } from './deletion-list.ts';
+import type { ReadContext, ReadingThread } from './read-context.ts';
+import { RewrittenRows } from './rewritten-rows.ts';
 import { type GroupRows, RowGroupReader } from './row-group-reader.ts';
 
 export interface ObjectScanDeps {
@@ -55,14 +58,14 @@ export class GroupScan {
 }
 
 export async function* scanObject(
-  filters: ScanFilters,
-  source: ObjectSource,
+  filters: Filter,
+  source: ObjectSplit,
   deps: ObjectScanDeps,
 ): AsyncGenerator<GroupScan, void> {
   const { resident: object, rows: request } = source;
   const { thread, reading, ordinals } = deps;
   const summaries = thread.summaries ?? new SummaryCache(nodeDisk, 0);
-  const reader = new RowGroupReader(source, thread.slabs, await zstdDecoder());
+  const reader = new RowGroupReader(source, thread.slabs, await zstdDecoder(), reading.meter);
   const release = await reading.fetch?.(source.file.key);
   try {
     const { ranges, seriesFilters } = await selectRows(filters, source, deps, summaries);
@@ -97,8 +100,8 @@ function groupsIn(
 
 /** Resolves with the rows to read, and the conditions on series that they still have to pass. */
 async function selectRows(
-  { seriesFilters }: ScanFilters,
-  { resident: object, rows: request }: ObjectSource,
+  { seriesFilters }: Filter,
+  { resident: object, rows: request }: ObjectSplit,
   { thread: { engine }, reading }: ObjectScanDeps,
   summaries: SummaryCache,
 ) {

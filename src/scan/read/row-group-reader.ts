@@ -3,6 +3,7 @@
  * the column cache or else from the file, when an operator first asks for it. A row group in which
  * no row passes a filter therefore costs only that filter's column.
  */
+
 import {
   type ChunkLocation,
   type Decompress,
@@ -11,15 +12,19 @@ import {
   type RowRange,
 } from '../../codecs/parquet/api.ts';
 import { BlockingFile } from '../../host/blocking-file.ts';
+import { systemClock } from '../../host/clock.ts';
 import type { Slabs } from '../../memory/api.ts';
-import { PackedChunk } from '../column-cache/packed-chunk.ts';
-import { PackedTexts } from '../column-cache/packed-texts.ts';
-import type { ObjectSource } from '../fragment/fragment.ts';
+import {
+  type CachedObject,
+  fieldIdOf,
+  type KernelColumn,
+  type ObjectSplit,
+  type Reading,
+} from '../../operators/api.ts';
 import type { ColumnChunk, OpenRowGroup, ZoneMap } from '../kernel/rows/open-tile.ts';
-import type { KernelColumn } from '../kernel/scan-kernel.ts';
-import type { CachedObject } from '../object-cache/cached-object.ts';
-import { fieldIdOf } from '../object-fields.ts';
 import { FileChunk } from './file-chunk.ts';
+import { PackedChunk } from './packed/packed-chunk.ts';
+import { PackedTexts } from './packed/packed-texts.ts';
 
 /** Some rows of a row group, in ascending ranges that count from its first row. */
 export interface GroupRows {
@@ -46,17 +51,19 @@ export class RowGroupReader implements OpenRowGroup {
   readonly place: number;
   readonly minTime: bigint;
   readonly maxTime: bigint;
-  readonly #source: ObjectSource;
+  readonly #source: ObjectSplit;
   readonly #slabs: Slabs;
   readonly #decompress: Decompress;
   readonly #times: ZoneMap;
   readonly #byId = new Map<number, Field>();
   /** A kernel may describe one column by several objects. */
   readonly #byColumn = new Map<KernelColumn, Field>();
+  readonly #meter: Reading | undefined;
   #file: BlockingFile | undefined;
   #rows: GroupRows | undefined;
 
-  constructor(source: ObjectSource, slabs: Slabs, decompress: Decompress) {
+  constructor(source: ObjectSplit, slabs: Slabs, decompress: Decompress, meter?: Reading) {
+    this.#meter = meter;
     this.place = source.place;
     this.minTime = source.resident.minTime;
     this.maxTime = source.resident.maxTime;
@@ -140,13 +147,20 @@ export class RowGroupReader implements OpenRowGroup {
     field.location = group.columns.get(field.id);
     const address = this.#source.cached?.get(field.id)?.chunks[ordinal];
     field.packed?.moveTo(this.#slabs, address!, group.until - group.from);
+    if (this.#meter && field.packed) this.#meter.bytes += field.location?.bytes ?? 0;
   }
 
   #decode(location: ChunkLocation): FileChunk {
     const { group, ranges } = this.#rows!;
     const needed = { from: ranges[0]!.from, until: ranges.at(-1)!.until };
     const rows = group.until - group.from;
-    return new FileChunk(this.#opened(), location, { rows, needed }, this.#decompress);
+    const startMs = systemClock.elapsedMs();
+    const chunk = new FileChunk(this.#opened(), location, { rows, needed }, this.#decompress);
+    if (this.#meter !== undefined) {
+      this.#meter.bytes += location.bytes;
+      this.#meter.ms += systemClock.elapsedMs() - startMs;
+    }
+    return chunk;
   }
 }
 

@@ -7,10 +7,24 @@
  * rows, partial groups are fetched instead. These are valid only while no other source has the same
  * rows.
  */
+
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, LogIndex, ShardId } from '../../base/brand.ts';
+import type { RowBounds } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
-import type { MemoryStore, RemoteTile, SnapshotRequest, TileSnapshot } from '../../memory/api.ts';
+import type { MemoryStore, RemoteTile, TileSnapshot } from '../../memory/api.ts';
+import {
+  aggregateOf,
+  type Fragment,
+  type FragmentResult,
+  type FragmentTile,
+  type GenerationSplit,
+  hasOverlaps,
+  NO_FILTER,
+  type ScanKernel,
+  scanOf,
+  type TimeSpan,
+} from '../../operators/api.ts';
 import {
   canHold,
   generationsOf,
@@ -19,22 +33,13 @@ import {
   type Tile,
   type TileIndex,
 } from '../../tiles/api.ts';
-import {
-  type Fragment,
-  type FragmentResult,
-  type FragmentTile,
-  type GenerationSource,
-  hasOverlaps,
-  type TimeSpan,
-} from '../fragment/fragment.ts';
-import type { ScanKernel } from '../kernel/scan-kernel.ts';
-import { prunedEntries } from '../tile-sources.ts';
+import { prunedEntries } from '../select/tile-sources.ts';
 
 /** Says which rows and columns a scan reads of its table. */
 export interface RequestedRows {
   readonly scanId: number;
   readonly table: TableEntry;
-  readonly request: SnapshotRequest;
+  readonly request: RowBounds;
   /** Ids of the measure columns that the scan reads. */
   readonly columns: readonly number[];
   /** Without a kernel, raw rows are always fetched, never groups. */
@@ -73,21 +78,21 @@ export class RemoteRows {
   ): readonly Fragment[] {
     const { scanId, table, request: rows, columns, kernel, seesUncommitted } = requested;
     const seen = seesUncommitted ? {} : { asOf: { table: table.id, position: deps.position } };
-    const byShard = new Map<ShardId, GenerationSource[]>();
+    const byShard = new Map<ShardId, GenerationSplit[]>();
     for (const tile of prunedEntries(deps.tiles, table, rows).tiles) {
       const shard = shardOf(tile.id, deps.layout);
       if (deps.isLocal(shard)) continue;
-      const rivals = overlapsIn(tile, rows);
+      const overlaps = overlapsIn(tile, rows);
       for (const generation of generationsOf(tile)) {
         if (this.#rows.has(keyOf(scanId, generation))) continue;
         const sources = byShard.get(shard) ?? [];
-        sources.push({ kind: 'generation', generation, shard, rows, columns, rivals, ...seen });
+        sources.push({ kind: 'generation', generation, shard, rows, columns, overlaps, ...seen });
         byShard.set(shard, sources);
       }
     }
-    return [...byShard.values()].map((sources) => {
-      const fragment = { kind: 'part', scanId, sources } as const;
-      return kernel ? { ...fragment, kernel, names: [] } : { ...fragment, columns: [] };
+    return [...byShard.values()].map((splits): Fragment => {
+      if (kernel !== undefined) return aggregateOf(kernel, { scanId, names: [] }, splits);
+      return { kind: 'scan', scanId, splits, filter: NO_FILTER, columns: [] };
     });
   }
 
@@ -105,7 +110,8 @@ export class RemoteRows {
     });
   }
 
-  async add({ scanId, sources }: Fragment, { groups, tiles }: FragmentResult): Promise<void> {
+  async add(fragment: Fragment, { groups, tiles }: FragmentResult): Promise<void> {
+    const { scanId, splits: sources } = scanOf(fragment);
     this.#groups.set(scanId, [...(this.groupsOf(scanId) ?? []), ...groups]);
     const byGeneration = new Map(tiles.map((tile) => [tile.generation, tile]));
     for (const source of sources) {
@@ -120,11 +126,7 @@ export class RemoteRows {
    * Returns undefined if the rows were not fetched because they are in the local memory store. If
    * groups were fetched instead, the snapshot has the statistics of the rows but no rows.
    */
-  snapshot(
-    scanId: number,
-    generation: GenerationId,
-    rows: SnapshotRequest,
-  ): TileSnapshot | undefined {
+  snapshot(scanId: number, generation: GenerationId, rows: RowBounds): TileSnapshot | undefined {
     const fetched = this.#rows.get(keyOf(scanId, generation));
     if (fetched === undefined || fetched.tile !== undefined) return fetched?.tile?.snapshot(rows);
     const none = this.#memory.snapshot(generation, { ...rows, untilTime: rows.fromTime });
@@ -156,7 +158,7 @@ export class RemoteRows {
  * Returns the time ranges in which other sources of the tile may hold versions of its hot rows. If
  * the tile has two generations, that is all of time.
  */
-function overlapsIn(tile: Tile, rows: SnapshotRequest): readonly TimeSpan[] {
+function overlapsIn(tile: Tile, rows: RowBounds): readonly TimeSpan[] {
   if (generationsOf(tile).length > 1) return [ALWAYS];
   const objects = tile.objects.filter((object) => canHold(object, rows));
   return objects.map(({ minTime, maxTime }) => ({ from: minTime, to: maxTime }));

@@ -1,24 +1,22 @@
 /** Tests fragments whose processes are lost, reject them, or return too much data. */
+
 import { expect, test } from 'vitest';
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../../base/brand.ts';
 import { createRegistry } from '../../host/metrics.ts';
-import type {
-  Fragment,
-  FragmentSource,
-  FragmentsRequest,
-  FragmentsResponse,
-} from '../fragment/fragment.ts';
+import {
+  aggregateOf,
+  type Fragment,
+  type FragmentsRequest,
+  type FragmentsResponse,
+  type Split,
+} from '../../operators/api.ts';
 import { remoteFragmentMetrics } from '../metrics.ts';
 import { type RemoteReaders, sendFragments } from './send-fragments.ts';
 
 const rows = { fromTime: 0n as Nanos, untilTime: 1n as Nanos };
 const kernel = { keys: [], aggregates: [], time: {}, seriesFilters: [], rowFilters: [] };
-const partOf = (source: FragmentSource): Fragment => ({
-  kind: 'part',
-  scanId: 0,
-  sources: [source],
-  kernel,
-  names: [],
+const partOf = (source: Split): Fragment => ({
+  ...aggregateOf(kernel, { scanId: 1, names: [] }, [source]),
   groupsBytesMax: 10,
 });
 const OBJECTS = ['k1', 'k2', 'k3', 'k4'].map((key) =>
@@ -45,14 +43,14 @@ const HOT = [0, 1, 2].map((shard) =>
     generation: shard as GenerationId,
     rows,
     columns: [],
-    rivals: [],
+    overlaps: [],
     shard: shard as ShardId,
   }),
 );
 
-const answerTo = ({ parts }: FragmentsRequest, bytes = 1): FragmentsResponse => ({
+const answerTo = ({ fragments }: FragmentsRequest, bytes = 1): FragmentsResponse => ({
   kind: 'read',
-  parts: parts.map(() => ({ groups: [new Uint8Array(bytes)], tiles: [] })),
+  results: fragments.map(() => ({ groups: [new Uint8Array(bytes)], tiles: [] })),
 });
 
 interface Cluster {
@@ -119,7 +117,7 @@ test('hot rows of one process are asked for at once, and of the next holder when
     holders: (shard) => (shard === 2 ? ['b'] : ['a', 'b']),
     send: async (name, request) => {
       if (name === 'a') return { kind: 'missing' };
-      expect([...request.due.values()]).toEqual(request.parts.map(() => 7));
+      expect([...request.due.values()]).toEqual(request.fragments.map(() => 7));
       return answerTo(request);
     },
   });
@@ -164,8 +162,8 @@ test('a client that waits no longer has all parts stopped, and none sent again',
 
 test("the client's mistake is no other process's to repeat, and stops the others", async () => {
   const { asked, answer } = sent(OBJECTS, {
-    send: async (_, { parts }, signal) =>
-      parts[0] === OBJECTS[1]
+    send: async (_, { fragments }, signal) =>
+      fragments[0] === OBJECTS[1]
         ? { kind: 'refused', failure: 'user', text: 'no' }
         : await untilStopped(signal),
   });

@@ -8,6 +8,7 @@
  * A query therefore survives the failure of a remote process. All fragments in flight are cancelled
  * when the statement is cancelled, or when a response shows that it must run in a different way.
  */
+
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { LogIndex, ShardId } from '../../base/brand.ts';
@@ -21,16 +22,17 @@ import { Semaphore } from '../../base/semaphore.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
-import type {
-  DueRows,
-  Fragment,
-  FragmentResult,
-  FragmentsRequest,
-  FragmentsResponse,
-} from '../fragment/fragment.ts';
+import {
+  type DueRows,
+  type Fragment,
+  type FragmentResult,
+  type FragmentsRequest,
+  type FragmentsResponse,
+  RunFailure,
+  scanOf,
+} from '../../operators/api.ts';
 import type { RemoteFragmentMetrics } from '../metrics.ts';
-import { byPreference } from '../object-reading.ts';
-import { RunFailure } from '../run-failure.ts';
+import { byPreference } from './preferred-readers.ts';
 
 /** The other processes of a cluster, in their role as remote readers for this one. */
 export interface RemoteReaders {
@@ -75,13 +77,13 @@ const HERE = 'this process';
 
 /** Throws RunFailure if the rows cause a user error, or if the statement was cancelled. */
 export async function sendFragments(
-  parts: readonly Fragment[],
+  fragments: readonly Fragment[],
   options: SendingOptions,
   signal: AbortSignal,
 ): Promise<RemoteFragments> {
   const sender = new FragmentSender(options, signal);
   try {
-    await sender.send(parts, new Set());
+    await sender.send(fragments, new Set());
   } catch (error) {
     if (sender.outcome === undefined) throw error;
   } finally {
@@ -90,7 +92,7 @@ export async function sendFragments(
   if (sender.outcome !== undefined) return { kind: sender.outcome };
   return {
     kind: 'read',
-    rows: parts.map((fragment) => assertDefined(sender.rows.get(fragment), 'rows')),
+    rows: fragments.map((fragment) => assertDefined(sender.rows.get(fragment), 'rows')),
   };
 }
 
@@ -116,27 +118,27 @@ class FragmentSender {
   }
 
   /** Resolves when `rows` has the results of all fragments. Skips the processes in `failed`. */
-  async send(parts: readonly Fragment[], failed: ReadonlySet<string>): Promise<void> {
-    const requests: { readonly name: string | undefined; readonly parts: Fragment[] }[] = [];
-    for (const fragment of parts) {
-      const isHot = fragment.sources[0]?.kind === 'generation';
+  async send(fragments: readonly Fragment[], failed: ReadonlySet<string>): Promise<void> {
+    const requests: { readonly name: string | undefined; readonly fragments: Fragment[] }[] = [];
+    for (const fragment of fragments) {
+      const isHot = scanOf(fragment).splits[0]?.kind === 'generation';
       const name = this.#candidates(fragment).find((each) => !failed.has(each));
       // All hot rows of a process go in one request, so that they come from one consistent
       // snapshot.
       const together = isHot ? requests.find((request) => request.name === name) : undefined;
-      if (together === undefined) requests.push({ name, parts: [fragment] });
-      else together.parts.push(fragment);
+      if (together === undefined) requests.push({ name, fragments: [fragment] });
+      else together.fragments.push(fragment);
     }
     await Promise.all(
-      requests.map(({ name, parts: own }) =>
+      requests.map(({ name, fragments: own }) =>
         name === undefined ? this.#fallBack(own) : this.#sendTo(name, own, failed),
       ),
     );
   }
 
-  #candidates({ sources }: Fragment): readonly string[] {
+  #candidates(fragment: Fragment): readonly string[] {
     const { others } = this.#options;
-    const [first] = sources;
+    const [first] = scanOf(fragment).splits;
     if (first?.kind === 'generation') return others.holdersOf(first.shard);
     const { file } = assertDefined(first?.kind === 'object' ? first : undefined, 'an object');
     return byPreference(file.key, others.readers);
@@ -144,7 +146,7 @@ class FragmentSender {
 
   async #sendTo(
     name: string,
-    parts: readonly Fragment[],
+    fragments: readonly Fragment[],
     failed: ReadonlySet<string>,
   ): Promise<void> {
     const { others, metrics, logger } = this.#options;
@@ -153,62 +155,69 @@ class FragmentSender {
     try {
       response = await this.#permitsFor(name).run(async () => {
         this.#signal.throwIfAborted();
-        return await others.send(name, this.#requestOf(parts), signal);
+        return await others.send(name, this.#requestOf(fragments), signal);
       });
     } catch (err) {
       this.#throwIfCancelled();
       logger.warn({ err, process: name }, 'remote fragment failed; retrying on another member');
       response = { kind: 'missing' };
     }
-    metrics.parts.inc({ outcome: response.kind === 'missing' ? 'lost' : 'answered' }, parts.length);
-    if (response.kind === 'missing') await this.send(parts, new Set([...failed, name]));
-    else this.#handleResponse(parts, response, name);
+    metrics.parts.inc(
+      { outcome: response.kind === 'missing' ? 'lost' : 'answered' },
+      fragments.length,
+    );
+    if (response.kind === 'missing') await this.send(fragments, new Set([...failed, name]));
+    else this.#handleResponse(fragments, response, name);
   }
 
   /**
    * Handles fragments that no other process can read now. Objects are read locally. Hot rows will
    * soon have a new holder, so all members are retried.
    */
-  async #fallBack(parts: readonly Fragment[]): Promise<void> {
+  async #fallBack(fragments: readonly Fragment[]): Promise<void> {
     const { others, metrics, clock, timers } = this.#options;
-    const [first] = parts;
-    if (first?.sources[0]?.kind === 'object') {
+    const [first] = fragments;
+    if (first && scanOf(first).splits[0]?.kind === 'object') {
       metrics.parts.inc({ outcome: 'here' });
       this.#handleResponse(
-        parts,
-        await others.readHere(this.#requestOf(parts), this.#signal),
+        fragments,
+        await others.readHere(this.#requestOf(fragments), this.#signal),
         HERE,
       );
       return;
     }
-    if (clock.elapsedMs() > this.#untilMs) throw shardsUnavailable(parts);
+    if (clock.elapsedMs() > this.#untilMs) throw shardsUnavailable(fragments);
     await timers.sleep(SHARD_WATCH_MS);
     this.#throwIfCancelled();
-    await this.send(parts, new Set());
+    await this.send(fragments, new Set());
   }
 
-  #requestOf(parts: readonly Fragment[]): FragmentsRequest {
+  #requestOf(fragments: readonly Fragment[]): FragmentsRequest {
     const { due, account } = this.#options;
-    const shards = new Set(parts.flatMap(shardsOf));
+    const shards = new Set(fragments.flatMap(shardsOf));
     return {
-      parts,
+      fragments,
       account,
       // A shard that was added after the read barrier has no rows that the query must see.
       due: new Map([...shards].map((shard) => [shard, due.get(shard) ?? (0 as LogIndex)])),
     };
   }
 
-  #handleResponse(parts: readonly Fragment[], response: FragmentsResponse, reader: string): void {
+  #handleResponse(
+    fragments: readonly Fragment[],
+    response: FragmentsResponse,
+    reader: string,
+  ): void {
     switch (response.kind) {
       case 'read':
-        for (const [at, fragment] of parts.entries()) {
-          const rows = assertDefined(response.parts[at], 'the rows of a fragment');
+        for (const [at, fragment] of fragments.entries()) {
+          const rows = assertDefined(response.results[at], 'the rows of a fragment');
           this.rows.set(fragment, { ...rows, readers: [reader] });
           const bytes = sumOf(rows.groups, ({ length }) => length);
           this.#options.metrics.bytes.inc(bytes);
           this.#groupsBytes += bytes;
           const { groupsBytesMax = Number.POSITIVE_INFINITY } =
-            'kernel' in fragment ? fragment : {};
+            fragment.kind === 'aggregate' ? fragment : {};
           if (this.#groupsBytes > groupsBytesMax) this.#end('too-many');
         }
         return;
@@ -237,12 +246,14 @@ class FragmentSender {
   }
 }
 
-function shardsOf({ sources }: Fragment): readonly ShardId[] {
-  return sources.flatMap((source) => (source.kind === 'generation' ? source.shard : []));
+function shardsOf(fragment: Fragment): readonly ShardId[] {
+  return scanOf(fragment).splits.flatMap((source) =>
+    source.kind === 'generation' ? source.shard : [],
+  );
 }
 
-function shardsUnavailable(parts: readonly Fragment[]): ServiceError {
-  const shards = [...new Set(parts.flatMap(shardsOf))].join(', ');
+function shardsUnavailable(fragments: readonly Fragment[]): ServiceError {
+  const shards = [...new Set(fragments.flatMap(shardsOf))].join(', ');
   const text = `No member has the rows of shard ${shards} now. Retry the query.`;
   return new ServiceError('ServiceUnavailableException', text);
 }

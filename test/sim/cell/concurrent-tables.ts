@@ -46,6 +46,7 @@ function siteOf(cell: SimCell, random: Random): Site {
   return {
     random,
     database: 'sim',
+    hasMembers: true,
     paceMs: 150,
     nowMs: () => time.dayMs,
     sleep: (ms) => time.sleep(ms),

@@ -2,12 +2,13 @@
  * The ports of src/server/platform.ts for a simulated member. Work that production gives to other
  * threads runs in this one, on an engine that all members share, while simulated time stands still.
  */
+
 import { readRows } from '../../../src/engine/api.ts';
 import { MemoryBudget } from '../../../src/host/memory-budget.ts';
 import { fetchObject, type PinObject } from '../../../src/magnetic/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
-import type { Work } from '../../../src/query/execute/run/statement.ts';
-import type { FragmentSource } from '../../../src/scan/api.ts';
+import { type Split, scanOf } from '../../../src/operators/api.ts';
+import type { Work } from '../../../src/query/execute/run/thread-run.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
@@ -99,17 +100,18 @@ async function withFetched<T>(
 }
 
 function keysOf(work: Work): readonly string[] {
-  if (work.kind !== 'sql') return work.kind === 'part' ? keysIn(work.sources) : [];
-  const bySeries = (work.metrics ?? []).flatMap(({ scans }) => scans.flat());
-  return [
-    ...(work.streams ?? []).flatMap(({ objects }) => objects.map(({ key }) => key)),
-    ...bySeries.flatMap(({ sources, isStreamed }) => (isStreamed ? keysIn(sources) : [])),
-  ];
+  if (!('root' in work))
+    return work.kind === 'scan' || work.kind === 'aggregate' ? keysIn(scanOf(work).splits) : [];
+  return (work.root.kind === 'sql' ? work.root.inputs : []).flatMap((input) => {
+    if (input.kind === 'streamed-scan') return input.objects.map(({ key }) => key);
+    const bySeries = input.kind === 'promql' ? input.task.scans.flat() : [];
+    return bySeries.flatMap((scan) => (scan.isStreamed ? keysIn(scan.input.splits) : []));
+  });
 }
 
-function keysIn(sources: readonly FragmentSource[]): readonly string[] {
+function keysIn(sources: readonly Split[]): readonly string[] {
   return sources.flatMap((source) => {
-    if (source.kind === 'contest') return keysIn(source.objects);
+    if (source.kind === 'overlap') return keysIn(source.objects);
     return source.kind === 'object' ? source.file.key : [];
   });
 }

@@ -158,8 +158,11 @@ export class ContendedTable {
     const shown = (rows: readonly Row[]) => textOf(without(rows, loose).filter(({ id }) => id > 0));
     if (table === this.#name) this.#lastSeen = new Set(all.map(({ v }) => v));
     this.#count('read');
-    this.#history.done(start, `${table} has ${shown(all)}`, (state) =>
-      shown(state.rows) === shown(all) ? state : undefined,
+    this.#history.done(
+      start,
+      `${table} has ${shown(all)}`,
+      (state) => (shown(state.rows) === shown(all) ? state : undefined),
+      this.site.hasMembers,
     );
   }
 

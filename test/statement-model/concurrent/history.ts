@@ -27,6 +27,8 @@ interface Operation {
   readonly start: number;
   /** Infinite if the client has not learnt the outcome. It may then take effect later, or never. */
   readonly end: number;
+  /** Whether it may be ordered before others of its kind that had ended when it began. */
+  readonly mayLag?: boolean;
 }
 
 const STATES_MAX = 500_000;
@@ -40,8 +42,8 @@ export class History {
     return ++this.#moments;
   }
 
-  done(start: number, name: string, effect: Effect): void {
-    this.#operations.push({ name, effect, start, end: this.now() });
+  done(start: number, name: string, effect: Effect, mayLag = false): void {
+    this.#operations.push({ name, effect, start, end: this.now(), mayLag });
   }
 
   inDoubt(start: number, name: string, effect: Effect): void {
@@ -57,8 +59,12 @@ export class History {
       const key = `${left};${state.rows.map((row) => JSON.stringify(row)).sort()}`;
       if (seen.has(key)) return false;
       if (seen.add(key).size > STATES_MAX) throw new Error(`too many orders of\n${this}`);
+      const firstStrictEnd = Math.min(
+        ...left.map((at) => (all[at]!.mayLag ? Infinity : all[at]!.end)),
+      );
       return left.some((at) => {
-        const after = all[at]!.start < firstEnd ? all[at]!.effect(state) : undefined;
+        const { start, effect, mayLag } = all[at]!;
+        const after = start < (mayLag ? firstStrictEnd : firstEnd) ? effect(state) : undefined;
         return after !== undefined && search(left.toSpliced(left.indexOf(at), 1), after);
       });
     };

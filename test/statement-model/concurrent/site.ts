@@ -24,6 +24,8 @@ export interface Site {
   readonly database: string;
   /** A typical duration of a statement. */
   readonly paceMs: number;
+  /** Members learn of a commit one after the other, and all of them before it is acknowledged. */
+  readonly hasMembers?: boolean;
   nowMs(): number;
   sleep(ms: number): Promise<void>;
   endpoint(): Endpoint;

@@ -14,7 +14,7 @@ import {
 } from '../../../base/limits/query.ts';
 import { type Waits, waitFor } from '../../../base/waits.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure, type Thresholds } from '../../../operators/api.ts';
 import { generationsOf } from '../../../tiles/api.ts';
 import { literal } from '../../analyse/build.ts';
 import type { ColumnId, Expression } from '../../analyse/typed.ts';
@@ -31,6 +31,7 @@ export interface ProbeRunner {
   open(planned: PlannedQuery): Waits<Opened>;
   pagesOf(prepared: PreparedQuery): PageSource;
   readonly memory: Pick<MemoryStore, 'usageOf'>;
+  readonly thresholds: Thresholds;
 }
 
 export interface JoinKeys {
@@ -38,11 +39,6 @@ export interface JoinKeys {
   /** Returns the statement if no key has been added before its snapshot, and else another one. */
   confirm(prepared: PreparedQuery): Waits<Opened>;
 }
-
-/** So few keys cost less than the probe itself. */
-const KEYS_MIN = 100;
-/** Each key is searched in each object, which takes as long as joining this many rows in all. */
-const ROWS_PER_KEY = 1000;
 
 /** Returns undefined if the statement has no keys by which it is worth pruning. */
 export function* readJoinKeys(
@@ -90,11 +86,12 @@ function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, run
     ];
     return sumOf([...hot, ...stored], (part) => part?.rows ?? 0);
   };
+  const { joinKeysMin, rowsPerJoinKey } = runner.thresholds;
   const largest = Math.max(...plan.scans.filter((scan) => !isSmall(scan)).map(rowsIn));
   return small.slice(0, JOIN_PROBES_MAX).flatMap((scan) => {
     // With more than half of the keys, most rows are read all the same.
-    const worthwhile = Math.min(rowsIn(scan) / 2, largest / ROWS_PER_KEY);
-    const keysMax = Math.min(JOIN_KEYS_MAX, Math.max(KEYS_MIN, Math.floor(worthwhile)));
+    const worthwhile = Math.min(rowsIn(scan) / 2, largest / rowsPerJoinKey);
+    const keysMax = Math.min(JOIN_KEYS_MAX, Math.max(joinKeysMin, Math.floor(worthwhile)));
     const probe = scan.input && probeOf(query, scan.input, keysMax);
     return probe ? { probe, keysMax } : [];
   });

@@ -13,7 +13,6 @@ import { PLAN_CACHE_CONSTANTS_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import { CatalogLookup } from '../../resolve/catalog-lookup.ts';
 import { fingerprintOf, PlanCache, positionsOf } from './plan-cache.ts';
-import type { StatementDeps } from './prepare-statement.ts';
 
 let world: IngestWorld;
 let magnetic: MagneticStore;
@@ -51,7 +50,7 @@ async function writeMeasures(
 /** Returns the prepared statement or the error, without what differs between any two snapshots. */
 function prepared(sql: string, forms?: PlanCache): unknown {
   const { catalog, memory, clock } = world;
-  const deps: StatementDeps = {
+  const deps = {
     catalog: catalog.own,
     memory,
     magnetic,
@@ -67,7 +66,7 @@ function prepared(sql: string, forms?: PlanCache): unknown {
     return {
       bytesScanned,
       columns: columns.map(({ name, type }) => ({ name, type })),
-      statement: statement.statement,
+      physical: statement.physical,
     };
   } catch (error) {
     return String(error);

@@ -18,7 +18,7 @@ import {
 } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import { CacheCounts } from '../../../host/cache-counts.ts';
-import type { ScanKernel } from '../../../scan/api.ts';
+import type { ScanKernel } from '../../../operators/api.ts';
 import type { AnalysedQuery, ColumnRef } from '../../analyse/api.ts';
 import { mapOperands, operandsOf, walk, walkExpression } from '../../analyse/tree.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../../analyse/typed.ts';

@@ -15,7 +15,13 @@ import type { MetricsRequest } from '../../../promql/api.ts';
 import type { AnalysedQuery, Insertion, Unload } from '../../analyse/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
-import { type PlanContext, planQueryInSteps, type QueryPlan } from '../../plan/api.ts';
+import type { LogicalQuery } from '../../physical/choose-plan.ts';
+import {
+  MetricsPlanner,
+  type PlannedMetrics,
+  planPromqlCalls,
+} from '../../physical/plan-metrics.ts';
+import { type PlanContext, planQueryInSteps } from '../../plan/api.ts';
 import { analysed } from '../../resolve/analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from '../../resolve/catalog-lookup.ts';
 import type { FixedResult } from '../../results/fixed-pages.ts';
@@ -29,7 +35,6 @@ import {
 import type { HotTiles } from '../../statements/show/catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import type { FoundQuery, PlanCache } from './plan-cache.ts';
-import { MetricsPlanner, type PlannedMetrics, planPromqlCalls } from './plan-metrics.ts';
 
 export interface PlanningDeps {
   /** The catalog of the caller's account. */
@@ -63,19 +68,15 @@ export interface FixedStatement {
   readonly fastPaths?: FastPaths;
 }
 
-export interface PlannedQuery extends PlanContext {
+export interface PlannedQuery extends LogicalQuery {
   readonly kind: 'query';
   readonly query: AnalysedQuery;
-  readonly plan: QueryPlan;
-  readonly lookup: CatalogLookup;
   /** Set for EXPLAIN: `plan` shows only the plan, `run` (ANALYZE) also runs the statement. */
   readonly explained: 'plan' | 'run' | undefined;
   /** Present if the result goes to a bucket. */
   readonly unload?: Unload;
   /** Present if the result goes to a table. */
   readonly insertion?: Insertion;
-  /** Its reads by series, whose scans are also among those of the plan. */
-  readonly metrics?: readonly PlannedMetrics[];
   readonly times: PlanningTimes;
 }
 

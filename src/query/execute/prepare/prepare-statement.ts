@@ -1,7 +1,7 @@
 /**
  * Prepares a statement for execution, on a single server or in a cluster:
  *
- *     plan ─► keys of lookup tables ─► snapshot (scan/take-snapshot.ts) ─► scans opened
+ *     plan ─► keys of lookup tables ─► snapshot (scan/snapshot/take-snapshot.ts) ─► physical plan
  *
  * It yields whatever it has to wait for, and is synchronous if that is nothing. A snapshot holds
  * memory, so it is taken last and released when the statement ends.
@@ -17,9 +17,10 @@ import {
   type TableRead,
   takeSnapshot,
 } from '../../../scan/api.ts';
+import { tablesOf } from '../../physical/choose-plan.ts';
 import type { ScannedTable } from '../../physical/scanned-table.ts';
 import { type JoinKeys, type ProbeRunner, readJoinKeys } from './join-probes.ts';
-import { openStatement, type PreparedQuery, tablesOf } from './open-statement.ts';
+import { openStatement, type PreparedQuery } from './open-statement.ts';
 import {
   type PlannedQuery,
   type PlannedStatement,
@@ -54,45 +55,69 @@ export function* prepare(
   deps: StatementDeps,
   given?: PlannedQuery,
 ): Waits<PreparedStatement> {
-  const { pagesOf, planSlowly } = deps;
-  const open = (planned: PlannedQuery) => prepare(sql, { ...deps, pagesOf: undefined }, planned);
-  let unused = given;
-  let now: bigint | undefined;
-  let keys: JoinKeys | undefined;
-  let lookups: StatementLookups | undefined;
-  function* plan(): Waits<SnapshotReader<PreparedStatement>> {
-    dropAll(lookups);
-    lookups = undefined;
-    now ??= nowNanos(deps.clock);
+  const attempts = new Attempts(sql, deps, given);
+  let prepared: PreparedStatement;
+  try {
+    prepared = yield* takeSnapshot(deps, deps.cluster, () => attempts.plan());
+  } finally {
+    dropAll(attempts.lookups);
+  }
+  const { keys } = attempts;
+  return keys && prepared.kind === 'query' ? yield* keys.confirm(prepared) : prepared;
+}
+
+/**
+ * Plans a statement for each attempt to take its snapshot. A generator function that is created for
+ * each statement would instead keep all its variables alive until the next full garbage collection.
+ */
+class Attempts {
+  /** What the latest attempt has found. */
+  keys: JoinKeys | undefined;
+  lookups: StatementLookups | undefined;
+  readonly #sql: string;
+  readonly #deps: StatementDeps;
+  #unused: PlannedQuery | undefined;
+  #now: bigint | undefined;
+
+  constructor(sql: string, deps: StatementDeps, given: PlannedQuery | undefined) {
+    this.#sql = sql;
+    this.#deps = deps;
+    this.#unused = given;
+  }
+
+  *plan(): Waits<SnapshotReader<PreparedStatement>> {
+    const [sql, deps, unused] = [this.#sql, this.#deps, this.#unused];
+    const { pagesOf, planSlowly, memory, thresholds } = deps;
+    dropAll(this.lookups);
+    this.lookups = undefined;
+    this.#unused = undefined;
+    this.#now ??= nowNanos(deps.clock);
     const whole =
       (unused && isCurrent(unused, deps) ? unused : undefined) ??
-      (planSlowly ? yield* waitFor(planSlowly()) : planStatement(sql, deps, now));
-    unused = undefined;
+      (planSlowly ? yield* waitFor(planSlowly()) : planStatement(sql, deps, this.#now));
     // Other statements read no rows now, so their snapshot holds nothing.
     if (whole.kind !== 'query') return { reads: [], open: () => whole, tooManyRows };
+    const open = (planned: PlannedQuery) => prepare(sql, { ...deps, pagesOf: undefined }, planned);
     const mayProbe = pagesOf !== undefined && whole.plan.scans.length > 1;
-    keys = mayProbe
-      ? yield* readJoinKeys(whole, { open, pagesOf, memory: deps.memory })
+    this.keys = mayProbe
+      ? yield* readJoinKeys(whole, { open, pagesOf, memory, thresholds })
       : undefined;
-    const planned = keys?.pruned ?? whole;
+    return this.#readerOf(this.keys?.pruned ?? whole);
+  }
+
+  #readerOf(planned: PlannedQuery): SnapshotReader<PreparedStatement> {
+    const deps = this.#deps;
     const tables = tablesOf(planned, planned.plan);
     return {
       reads: readsOf(planned, tables, deps),
       lookUp: () =>
         lookUp(planned, tables, deps)?.then((found) => {
-          lookups = found;
+          this.lookups = found;
         }),
-      open: (snapshot) => openStatement({ planned, tables, lookups }, deps, snapshot),
+      open: (snapshot) => openStatement({ planned, tables, lookups: this.lookups }, deps, snapshot),
       tooManyRows,
     };
   }
-  let prepared: PreparedStatement;
-  try {
-    prepared = yield* takeSnapshot(deps, deps.cluster, plan);
-  } finally {
-    dropAll(lookups);
-  }
-  return keys && prepared.kind === 'query' ? yield* keys.confirm(prepared) : prepared;
 }
 
 function isCurrent(planned: PlannedQuery, deps: StatementDeps): boolean {

@@ -1,10 +1,9 @@
 /** Derives from a planned statement what its scans can look up in series indexes, and runs that. */
+import { isOfSeriesOnly, keysOnly } from '../../../operators/api.ts';
 import {
   dropLookups,
-  keysOnly,
   type LookupRequest,
   type Lookups,
-  type ScanFilters,
   type StartLookups,
 } from '../../../scan/api.ts';
 import type { ScannedTable } from '../../physical/scanned-table.ts';
@@ -51,16 +50,6 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
     kernel,
     ...(needsLastRow && planned.fastPaths.allows('last_rows') && { perSeries: LAST_ROW }),
   };
-}
-
-function isOfSeriesOnly({
-  time,
-  rowFilters,
-}: {
-  readonly time: ScanFilters['time'];
-  readonly rowFilters: readonly unknown[];
-}): boolean {
-  return rowFilters.length === 0 && (time.from ?? time.until) === undefined;
 }
 
 /** Returns undefined if there is nothing to look up. Otherwise the result must be dropped. */

@@ -1,63 +1,39 @@
 /**
  * Takes the sources of one scan from a table snapshot, with the help of the caches that its
- * statement may use. open-scans.ts decides how they are read.
+ * statement may use. The physical plan decides how they are read.
  */
 
 import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPath, FastPaths } from '../../../base/fast-paths.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import {
-  columnsIn,
-  type LastValueCache,
-  type Lookups,
-  type ObjectCache,
-  type Overlaps,
-  type SeriesLookups,
-  type Sharing,
-  type SizeThresholds,
-  type TableSnapshot,
-  type TileSources,
+import { columnsIn } from '../../../operators/api.ts';
+import type {
+  LastValueCache,
+  Lookups,
+  ObjectCache,
+  Overlaps,
+  SeriesLookups,
+  TableSnapshot,
 } from '../../../scan/api.ts';
 import type { TileIndex, TileObject } from '../../../tiles/api.ts';
-import { hotOf, kindsOf, type ScannedTable } from '../../physical/scanned-table.ts';
-import type { LocalReaders } from '../run/scan-placement.ts';
+import type { OpenScan, Resources } from '../../physical/choose/statistics.ts';
+import { hotOf, kindsOf } from '../../physical/rules/sources.ts';
+import type { ScannedTable } from '../../physical/scanned-table.ts';
 
-export interface ScanDeps {
+export interface ScanDeps extends Resources {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
-  /** The default is SIZE_THRESHOLDS. */
-  readonly thresholds?: SizeThresholds;
-  /** The memory limit of a query worker's engine. Without it, any amount is assumed to fit. */
-  readonly engineBytesMax?: number;
-  /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
   /** Without it, queries for the last row of each series read all objects. */
   readonly lastValueCache?: LastValueCache;
   /** Without it, no object is read through its series index. */
   readonly seriesLookups?: SeriesLookups;
-  /** How several processes share the reading of objects; absent if there is only one. */
-  readonly sharing?: Sharing;
-  /** Whether fragments and object summaries can be read before the statement runs. */
-  readonly readsFragments?: boolean;
-  /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
-  readonly readers?: LocalReaders | undefined;
-  /** Whether an earlier attempt has found too many groups or rows. */
-  readonly hasManyGroups?: boolean;
   /**
    * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
    * overlap are deduplicated.
    */
   readonly overlapFinder?: Pick<Overlaps, 'mayOverlap'>;
-}
-
-export interface OpenScan {
-  readonly scanned: ScannedTable;
-  readonly sources: TileSources;
-  /** Present if the last-value cache replaces objects. Returns whether it replaces this one. */
-  readonly isReplaced?: ((object: TileObject) => boolean) | undefined;
-  /** Present if series indexes have been read for the scan. */
-  readonly lookups?: Lookups | undefined;
 }
 
 /** Removes the dependencies that only disabled fast paths use. */

@@ -13,7 +13,8 @@ import {
   type VectorView,
 } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
-import { computedColumn, FilledColumn, firstRows, inOrder, RunFailure } from '../../../scan/api.ts';
+import { RunFailure } from '../../../operators/api.ts';
+import { computedColumn, FilledColumn, firstRows, inOrder } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
 

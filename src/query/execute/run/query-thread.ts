@@ -113,8 +113,8 @@ async function makePage(
   request: Parameters<ThreadRun['page']>[0],
 ): Promise<void> {
   const result = await threadRun.page(request);
-  if (result.kind === 'failed') {
-    send({ kind: 'failed', run, failure: result.failure, text: result.text });
+  if (result.kind !== 'page') {
+    send(result.kind === 'failed' ? { ...result, run } : { kind: 'page', run, page: undefined });
     await end(run);
     return;
   }

@@ -20,15 +20,14 @@ import { movable, post } from '../../../host/thread-messages.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { type PinObject, PinServer } from '../../../magnetic/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
-import type { RunFailureKind } from '../../../scan/api.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure, type RunFailureKind } from '../../../operators/api.ts';
 import { isSparePage } from '../../results/page-buffer.ts';
 import type { EncodedPage, PageRequest } from '../../results/pages.ts';
-import type { Work } from './statement.ts';
+import type { Work } from './thread-run.ts';
 import type { FromWorker, ToWorker, WorkerSettings } from './worker-protocol.ts';
 
 interface PendingPage {
-  readonly resolve: (page: EncodedPage) => void;
+  readonly resolve: (page: EncodedPage | undefined) => void;
   readonly reject: (failure: unknown) => void;
 }
 
@@ -147,7 +146,7 @@ export class QueryWorker {
   }
 
   /** Makes the next page of a run, one page at a time. Rejects with RunFailure, or as a fetch has. */
-  page(run: number, request: PageRequest): Promise<EncodedPage> {
+  page(run: number, request: PageRequest): Promise<EncodedPage | undefined> {
     const open = this.#runs.get(run);
     if (!open || open.ended) {
       const kind = this.#state === 'ended' ? 'internal' : 'cancelled';
@@ -219,7 +218,7 @@ export class QueryWorker {
     }
     const { pending } = run;
     run.pending = undefined;
-    if (message.kind === 'page') pending?.resolve(this.#withFree(message.page));
+    if (message.kind === 'page') pending?.resolve(message.page && this.#withFree(message.page));
     else if (run.ended) pending?.reject(new RunFailure(run.ended, message.text));
     else pending?.reject(run.pins?.error ?? new RunFailure(message.failure, message.text));
   }

@@ -3,9 +3,10 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
+import { assert } from '../../../base/assert.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';
-import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
+import { TileDictionaries } from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
 import type { PageEncoding } from '../../results/encoding/encodings.ts';
 import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
@@ -39,6 +40,7 @@ async function pagesOf(lengths: readonly number[], request: PageRequest): Promis
       pages.push(result.text);
       break;
     }
+    assert(result.kind === 'page', 'SQL does not give up');
     pages.push(Buffer.from(result.page.rows).toString());
     isLast = result.page.last;
   }
@@ -81,12 +83,12 @@ test('a page is cut where the next row would be one too many or not fit', async 
 
 function runOf(sql: string, type: SqlType): ThreadRun {
   const thread = { engine, slabs: new Slabs(), dictionaries: new TileDictionaries() };
-  return new ThreadRun(thread, { kind: 'sql', sql, types: [type], scans: [] });
+  return new ThreadRun(thread, { root: { kind: 'sql', text: sql, inputs: [] }, types: [type] });
 }
 
 async function nextPage(run: ThreadRun, encoding: PageEncoding, rowsMax = 1) {
   const result = await run.page({ rowsMax, bytesMax: 10_000, encoding });
-  if (result.kind === 'failed') throw new Error(result.text);
+  if (result.kind !== 'page') throw new Error(JSON.stringify(result));
   return result.page;
 }
 

@@ -62,7 +62,7 @@ const answer = (message) => {
 parentPort.on('message', (message) => {
   const { kind, run } = message;
   if (kind === 'run') runs.set(run, message.work);
-  const { sql } = runs.get(run) ?? {};
+  const sql = runs.get(run)?.root.text;
   const page = (rows, rowCount) =>
     answer({ kind: 'page', run, page: { rows: new Uint8Array(rows), rowCount, last: true, progress: 0 } });
   if (kind === 'page' && sql === 'rows') page([], 1);
@@ -77,7 +77,8 @@ parentPort.postMessage({ kind: 'ready' });
 `;
 
 const REQUEST = { rowsMax: 10, bytesMax: 1000 };
-const statement = (sql: string) => ({ kind: 'sql' as const, sql, types: [], scans: [] });
+const statement = (text: string) =>
+  ({ root: { kind: 'sql', text, inputs: [] }, types: [] }) as const;
 
 let room: WorkerPool | undefined;
 let residentBytes = 0;

@@ -2,7 +2,7 @@
  * A fixed-size pool of worker threads that run statements, so that a heavy query never delays write
  * acknowledgements in the main thread.
  *
- *   run(statement) ──► the least loaded worker ──► Run: page(), page(), … or cancel()
+ *   run(plan) ───────► the least loaded worker ──► Run: page(), page(), … or cancel()
  *   read(fragment) ──►            "            ──► groups or rows
  *
  * If a worker dies, its runs fail and a replacement is started. A worker that ignores a cancel is
@@ -12,6 +12,7 @@
  *
  * statement-pages.ts limits how many statements run concurrently.
  */
+
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import {
@@ -25,18 +26,14 @@ import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
-import type {
-  ColumnImage,
-  DecodableObject,
-  PackRequest,
-  ReadRequest,
-  ReadResult,
-} from '../../../scan/api.ts';
-import type { EncodedPage, PageSource } from '../../results/pages.ts';
+import type { DecodableObject } from '../../../operators/api.ts';
+import type { ColumnImage, PackRequest, ReadRequest, ReadResult } from '../../../scan/api.ts';
+import type { PhysicalPlan } from '../../physical/physical-plan.ts';
+import type { Attempt } from '../../results/pages.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import type { WorkerPoolMetrics } from './metrics.ts';
 import { QueryWorker } from './query-worker.ts';
-import type { Statement, Work } from './statement.ts';
+import type { Work } from './thread-run.ts';
 import type { WorkerSettings } from './worker-protocol.ts';
 
 export interface WorkerPoolSettings extends Omit<WorkerSettings, 'tempDir' | 'memoryCeiling'> {
@@ -120,8 +117,8 @@ export class WorkerPool {
    * `release` is called once, when the statement's sources are no longer being read. `pinObject`
    * is needed for the objects that are not pinned yet.
    */
-  run(statement: Statement, release: () => void, pinObject?: PinObject): PageSource {
-    return this.#start(this.#leastLoaded(), statement, release, pinObject);
+  run(plan: PhysicalPlan, release: () => void, pinObject?: PinObject): Attempt {
+    return this.#start(this.#leastLoaded(), plan, release, pinObject);
   }
 
   /**
@@ -136,7 +133,7 @@ export class WorkerPool {
   ): Promise<ReadResult | undefined> {
     const worker = this.#leastLoaded();
     const readers = [`query worker ${this.#workers.indexOf(worker) + 1}`];
-    let run: PageSource | undefined;
+    let run: Attempt | undefined;
     const ended = new Promise<void>((resolve) => {
       run = this.#start(worker, fragment, resolve, pinObject);
     });
@@ -145,7 +142,7 @@ export class WorkerPool {
     try {
       const making = assertDefined(run, 'a run').page(WHOLE);
       if (signal?.aborted) cancel();
-      const { read } = await making;
+      const read = (await making)?.read;
       return read && { ...read, readers };
     } finally {
       signal?.removeEventListener('abort', cancel);
@@ -167,7 +164,7 @@ export class WorkerPool {
     return assertDefined((await this.read(request))?.column, 'the image of a column');
   }
 
-  #start(worker: QueryWorker, work: Work, release: () => void, pinObject?: PinObject): PageSource {
+  #start(worker: QueryWorker, work: Work, release: () => void, pinObject?: PinObject): Attempt {
     const run = worker.start(work, release, pinObject);
     return {
       page: (request) => this.#counted(worker.page(run, request)),
@@ -191,7 +188,7 @@ export class WorkerPool {
     stopTimer();
   }
 
-  async #counted(page: Promise<EncodedPage>): Promise<EncodedPage> {
+  async #counted<Page>(page: Promise<Page>): Promise<Page> {
     const number = ++this.#lastPage;
     this.#pagesInProgress.add(number);
     try {

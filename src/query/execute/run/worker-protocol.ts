@@ -14,9 +14,9 @@
  */
 import type { PinRequest, PinResponse } from '../../../magnetic/api.ts';
 import type { SlabHandle } from '../../../memory/api.ts';
-import type { RunFailureKind } from '../../../scan/api.ts';
+import type { RunFailureKind } from '../../../operators/api.ts';
 import type { EncodedPage, PageRequest } from '../../results/pages.ts';
-import type { Work } from './statement.ts';
+import type { Work } from './thread-run.ts';
 
 export type ToWorker =
   | {
@@ -36,7 +36,8 @@ export type ToWorker =
 export type FromWorker =
   | { readonly kind: 'ready' }
   | { readonly kind: 'pong' }
-  | { readonly kind: 'page'; readonly run: number; readonly page: EncodedPage }
+  /** The page is undefined if an operator has given up. */
+  | { readonly kind: 'page'; readonly run: number; readonly page: EncodedPage | undefined }
   | {
       readonly kind: 'failed';
       readonly run: number;

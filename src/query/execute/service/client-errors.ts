@@ -2,7 +2,7 @@
 import { assertNever } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { QUERY_DURATION_MS_MAX } from '../../../base/limits/query.ts';
-import type { RunFailure } from '../../../scan/api.ts';
+import type { RunFailure } from '../../../operators/api.ts';
 import type { BucketError } from '../../../substrate/buckets/api.ts';
 
 /** The reason of an internal failure is only logged. */
@@ -10,7 +10,6 @@ export function errorOfFailure({ kind, message }: RunFailure, queryId: string): 
   switch (kind) {
     case 'user':
       return validation(message);
-    case 'too-many':
     case 'out-of-memory':
       return new ServiceError(
         'QueryExecutionException',
@@ -27,7 +26,6 @@ export function errorOfFailure({ kind, message }: RunFailure, queryId: string): 
         'QueryExecutionException',
         'The query was stopped before it had finished.',
       );
-    case 'for-worker':
     case 'internal':
       return new ServiceError(
         'InternalServerException',

@@ -1,29 +1,29 @@
-/** Runs a statement in another way if one of its scans gives up, which happens before any page. */
-import { RunFailure } from '../../../scan/api.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
+/** Runs a statement in another way if one of its operators gives up, which happens before any page. */
+
+import { RunFailure } from '../../../operators/api.ts';
+import type { Attempt, EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
 
 export class FallbackPages implements PageSource {
-  #source: PageSource;
-  #fallback: (() => PageSource) | undefined;
+  readonly #first: Attempt;
+  readonly #fallback: () => PageSource;
+  #second: PageSource | undefined;
+  #isCancelled = false;
 
-  constructor(first: PageSource, fallback: () => PageSource) {
-    this.#source = first;
+  constructor(first: Attempt, fallback: () => PageSource) {
+    this.#first = first;
     this.#fallback = fallback;
   }
 
   async page(request: PageRequest): Promise<EncodedPage> {
-    try {
-      return await this.#source.page(request);
-    } catch (error) {
-      if (!(error instanceof RunFailure && error.kind === 'too-many')) throw error;
-      if (this.#fallback === undefined) throw new RunFailure('cancelled', 'cancelled');
-      this.#source = this.#fallback();
-      return await this.#source.page(request);
-    }
+    const page = await (this.#second ?? this.#first).page(request);
+    if (page !== undefined) return page;
+    if (this.#isCancelled) throw new RunFailure('cancelled', 'cancelled');
+    this.#second = this.#fallback();
+    return await this.#second.page(request);
   }
 
   cancel(): void {
-    this.#fallback = undefined;
-    this.#source.cancel();
+    this.#isCancelled = true;
+    (this.#second ?? this.#first).cancel();
   }
 }

@@ -16,7 +16,7 @@ import type { Steps } from '../../../base/steps.ts';
 import type { AccountState } from '../../../catalog/api.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure } from '../../../operators/api.ts';
 import {
   type PlannedStatement,
   type PlanningDeps,

@@ -50,7 +50,7 @@ function newRun(queryId: string, isRepeatable = true, accountId = '1'): QueryRun
   const page = { rows: new Uint8Array(100), rowCount: 1, last: true, progress: 1 };
   const source = { page: () => Promise.resolve(page), cancel: () => {} };
   const about = { sql: 'SELECT 1', principal: 'me', accountId, columns: [], bytesScanned: 0 };
-  return new QueryRun({ queryId, source, isRepeatable, ...about });
+  return new QueryRun({ queryId, ...about }, { source, isRepeatable });
 }
 
 function filled(): { readonly runs: OpenRuns; readonly all: readonly QueryRun[] } {
@@ -210,7 +210,7 @@ it('an INSERT outlasts memory pressure between two polls, and explains a later e
     cancel: () => {},
     cancelNotice: () => 'Undo it.',
   };
-  const run = new QueryRun({ ...newRun('INSERT').facts, source, isRepeatable: false });
+  const run = new QueryRun(newRun('INSERT').facts, { source, isRepeatable: false });
   bench.runs.add(run);
   bench.runs.enter(run);
   bench.runs.leave(run);

@@ -218,5 +218,6 @@ export class OpenRuns {
   #end(run: QueryRun): void {
     this.#close(run);
     if (run.isWorthKeeping) this.#ended.set(run.facts.queryId, run);
+    else run.forget();
   }
 }

@@ -14,8 +14,8 @@ import type { Nanos } from '../../../base/brand.ts';
 import { FUTURE_WINDOW_MS } from '../../../base/limits/write.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import { WHOLE_PLANE } from '../../../tiles/api.ts';
+import type { ScanReport } from '../../physical/explain/scan-report.ts';
 import type { UnloadedSize } from '../../results/files/files-task.ts';
-import type { ScanReport } from '../prepare/explain.ts';
 
 /** The insights that are known when a query begins. */
 export interface ScanInsights {

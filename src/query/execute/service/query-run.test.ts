@@ -1,7 +1,7 @@
 /** How long calls for a page wait, and when its memory is given back. */
 import { expect, test } from 'vitest';
 import { ServiceError, validation } from '../../../base/errors.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure } from '../../../operators/api.ts';
 import { columnsOf, FixedPages } from '../../results/fixed-pages.ts';
 import { QueryRun } from './query-run.ts';
 
@@ -32,7 +32,7 @@ function newRun(
     columns: [],
     bytesScanned: 0,
   };
-  return { run: new QueryRun({ queryId: 'Q', source, isRepeatable, ...about }), freed };
+  return { run: new QueryRun({ queryId: 'Q', ...about }, { source, isRepeatable }), freed };
 }
 
 test('a page that was sent is freed when the next one is made, and not before', async () => {
@@ -98,7 +98,7 @@ test('a page that is requested again in another encoding has the same rows', asy
   const columns = columnsOf({ n: 'bigint' });
   const source = new FixedPages({ columns, rows: [['9223372036854775807']] });
   const facts = { queryId: 'Q', sql: '', principal: 'me', accountId: '1', bytesScanned: 0 };
-  const run = new QueryRun({ ...facts, columns, source, isRepeatable: true });
+  const run = new QueryRun({ ...facts, columns }, { source, isRepeatable: true });
   const first = await run.page(0, { ...LIMITS, encoding: 'trino' }, FOREVER);
   expect(`${Buffer.from(first.rows)}`).toBe('[9223372036854775807]');
   const again = await run.page(0, LIMITS, FOREVER);

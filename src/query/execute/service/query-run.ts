@@ -16,7 +16,7 @@ import { ServiceError, validation } from '../../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MAX, QUERY_DURATION_MS_MAX } from '../../../base/limits/query.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Timers } from '../../../host/timers.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure } from '../../../operators/api.ts';
 import type { ResultColumn } from '../../analyse/api.ts';
 import type { Reader, Use } from '../../resolve/catalog-lookup.ts';
 import { transcode } from '../../results/encoding/encodings.ts';
@@ -73,6 +73,14 @@ export interface RunMeasures {
   readonly timers: Pick<Timers, 'after'>;
 }
 
+export interface RunOptions {
+  readonly source: PageSource;
+  /** Whether the client may repeat the call that began the query. */
+  readonly isRepeatable: boolean;
+  /** Absent for rows that are known without reading any table. */
+  readonly measures?: RunMeasures | undefined;
+}
+
 export class QueryRun {
   readonly facts: RunFacts;
   /**
@@ -104,18 +112,7 @@ export class QueryRun {
   /** Set when a statement that has side effects is cancelled or times out. */
   #notice: string | undefined;
 
-  constructor({
-    source,
-    isRepeatable,
-    measures,
-    ...facts
-  }: RunFacts & {
-    readonly source: PageSource;
-    /** Whether the client may repeat the call that began the query. */
-    readonly isRepeatable: boolean;
-    /** Absent for rows that are known without reading any table. */
-    readonly measures?: RunMeasures | undefined;
-  }) {
+  constructor(facts: RunFacts, { source, isRepeatable, measures }: RunOptions) {
     this.facts = facts;
     this.#source = source;
     this.#clientHasToken = isRepeatable;
@@ -207,6 +204,11 @@ export class QueryRun {
     this.#clientHasToken = true;
     const progress = this.#source?.progress?.() ?? 0;
     return { rows: NO_ROWS, nextPage: number, progress };
+  }
+
+  /** Frees the last page of a query that no call can ask for again. */
+  forget(): void {
+    this.#latest = undefined;
   }
 
   /** Returns false if the query had ended already. */

@@ -15,7 +15,7 @@ import { QUERY_CALL_WAIT_MS_MIN } from '../../../base/limits/query.ts';
 import { UNLOAD_CALL_WAIT_MS_MAX } from '../../../base/limits/unload.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import { randomId } from '../../../host/random-id.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure } from '../../../operators/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
 import { withEquivalent } from '../../edit/api.ts';
 import { type PageEncoding, pageBytesMax } from '../../results/encoding/encodings.ts';
@@ -113,9 +113,8 @@ class Queries implements LocalQueryService {
     this.#options = options;
     this.#runs = new OpenRuns(options);
     this.#preparer = new StatementPreparer(options);
-    const { slabs } = options.memory;
     const clientError = this.#clientError.bind(this);
-    this.#pages = new StatementPages({ ...options, slabs, preparer: this.#preparer, clientError });
+    this.#pages = new StatementPages({ ...options, preparer: this.#preparer, clientError });
     this.#clientTokens = new ClientTokens(options.clock);
     const bytes = () => this.#clientTokens.bytes;
     options.memoryBudget?.add({ name: 'open_results', bytes, isInHeap: true });
@@ -261,7 +260,7 @@ class Queries implements LocalQueryService {
     const read = prepared.kind === 'query' ? prepared : undefined;
     const queryId = this.#newQueryId();
     const source = this.#pages.of(prepared, { queryId, request });
-    const run = new QueryRun({
+    const facts = {
       queryId,
       sql,
       principal,
@@ -270,11 +269,13 @@ class Queries implements LocalQueryService {
       columns: isFixed ? prepared.result.columns : prepared.columns,
       bytesScanned: read?.bytesScanned ?? 0,
       ...(request.insights && { insights: scanInsights(read?.reports() ?? [], nowNanos(clock)) }),
+    };
+    const run = new QueryRun(facts, {
       source,
       measures: isFixed ? undefined : this.#options,
       isRepeatable: request.clientToken !== undefined,
     });
-    const isWriting = read?.unloaded ?? read?.planned.insertion;
+    const isWriting = read?.planned.unload ?? read?.planned.insertion;
     if (isWriting || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
     this.#runs.add(run);
     metrics.bytesScanned.inc(run.facts.bytesScanned);

@@ -1,22 +1,30 @@
 /** Tests a statement that waits for objects and for other processes at once. */
+
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
+import { systemClock } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { StatementPages } from './statement-pages.ts';
 
-it('a statement fails as soon as an object cannot be fetched, and stops its parts', async () => {
+it('a statement fails as soon as an object cannot be fetched, and stops its fragments', async () => {
   const happened: string[] = [];
-  const send = async (_: unknown, signal: AbortSignal) => {
+  const readFragments = async (_: unknown, signal: AbortSignal) => {
     await once(signal, 'abort');
     happened.push('stopped');
+    return { kind: 'too-many' };
   };
   const workerPool = { workers: 1, summaryBytesMax: 0 };
-  const pages = new StatementPages({ workerPool, preparer: { send } } as never);
+  const pages = new StatementPages({
+    workerPool,
+    readFragments,
+    memory: {},
+    clock: systemClock,
+  } as never);
+  const exchange = { kind: 'exchange', to: 'processes', fragments: [{}] };
   const prepared = {
     kind: 'query',
     planned: {},
-    parts: [{ scanId: 1 }],
-    localFragments: [],
+    physical: { root: { kind: 'output', input: { kind: 'scan', gathered: [exchange] } } },
     fetch: () => Promise.reject(new Error('503 SlowDown')),
     release: () => void happened.push('released'),
   };

@@ -4,10 +4,9 @@
  *     its rows are known ────────────────────────────────────► in this thread
  *     it changes rows, a table or a database ────────────────► statements/command-pages.ts
  *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
- *     all others ─► objects fetched, fragments read ─► admitted ─► in a query worker
+ *     all others ─► objects fetched, exchanges run ─► admitted ─► in a query worker
  *
- * Fragments are read by other processes or by several local query workers. The rest of the
- * statement starts from their groups, or from the tiles in which they found rows.
+ * If an operator gives up, the statement is prepared again, with a plan for one worker.
  *
  * A page in progress occupies a thread of the process's thread pool. More concurrent pages than
  * cores would only slow each other down and leave no threads for file I/O, so concurrency is
@@ -24,25 +23,20 @@ import {
   QUERY_QUEUE_MS_MAX,
 } from '../../../base/limits/query.ts';
 import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
-import { type Catalog, queryConcurrencyOf } from '../../../catalog/api.ts';
-import type { Clock } from '../../../host/clock.ts';
-import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.ts';
+import { queryConcurrencyOf } from '../../../catalog/api.ts';
+import { cacheInHeap } from '../../../host/memory-budget.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
-import type { Timers } from '../../../host/timers.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
-import type { Slabs } from '../../../memory/api.ts';
-import {
-  type FragmentResult,
-  RunFailure,
-  TileDictionaries,
-  TooManyGroups,
-} from '../../../scan/api.ts';
+import { RunFailure, THRESHOLDS } from '../../../operators/api.ts';
+import { TileDictionaries } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
+import { afterExchanges, exchangesOf, type PhysicalPlan } from '../../physical/physical-plan.ts';
+import { fitsInPlace } from '../../physical/placement.ts';
 import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
 import { FetchedPages } from '../../results/fetched-pages.ts';
 import { FixedPages } from '../../results/fixed-pages.ts';
 import { SparePages } from '../../results/page-buffer.ts';
-import type { PageRequest, PageSource } from '../../results/pages.ts';
+import type { Attempt, PageRequest, PageSource } from '../../results/pages.ts';
 import {
   type CommandDeps,
   commandPages,
@@ -53,31 +47,19 @@ import type { RowsChange } from '../../statements/mutations/change-rows.ts';
 import { UnloadPages } from '../../statements/unload-pages.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';
-import { fitsInPlace } from '../run/scan-placement.ts';
-import { mayGiveUp, type Statement, withRead } from '../run/statement.ts';
-import { InPlaceRun, type RunningThread } from '../run/thread-run.ts';
-import type { QueryPool } from '../run/worker-pool.ts';
-import { AnalyzePages } from './analyze-pages.ts';
+import { InPlaceRun } from '../run/in-place-run.ts';
+import type { RunningThread } from '../run/thread-run.ts';
+import { Analysis } from './analysis.ts';
 import { FallbackPages } from './fallback-pages.ts';
-import type { QueryMetrics } from './metrics.ts';
-import type { StatementPreparer, StatementRequest } from './statement-preparer.ts';
+import { type ExchangeResults, runExchanges } from './run-exchanges.ts';
+import type { PreparerOptions, StatementPreparer, StatementRequest } from './statement-preparer.ts';
 
-export interface StatementPagesOptions extends CommandDeps {
-  readonly catalog: Catalog;
-  readonly workerPool: QueryPool;
-  readonly slabs: Slabs;
-  readonly clock: Clock;
-  readonly timers: Pick<Timers, 'after'>;
-  readonly metrics: QueryMetrics;
-  readonly memoryBudget?: MemoryConsumers;
+export interface StatementPagesOptions extends CommandDeps, PreparerOptions {
   readonly buckets?: BucketsOf;
   readonly preparer: StatementPreparer;
 }
 
-/** Fragment results by scan id. */
-type ReadScans = ReadonlyMap<number, readonly FragmentResult[]>;
-
-type Runnable = Pick<PreparedQuery, 'statement' | 'release' | 'pinObject'>;
+type Runnable = Pick<PreparedQuery, 'physical' | 'release' | 'pinObject'>;
 
 /** Whose turn a statement takes in the queue for workers, and how long it waits. */
 interface Queueing {
@@ -85,14 +67,12 @@ interface Queueing {
   readonly queueMsMax: number;
 }
 
-/** State shared by all attempts to run a statement. */
-interface Attempts extends Queueing {
-  /** Reopens the scans of a planned statement for single-threaded execution. */
-  readonly openAlone: (
-    planned: PreparedQuery['planned'],
-    signal: AbortSignal,
-  ) => Promise<PreparedStatement>;
-  readonly onRead: (scans: ReadScans) => void;
+/** One attempt to run a statement. */
+interface Running {
+  readonly request: StatementRequest;
+  readonly analysis: Analysis | undefined;
+  /** Whether an earlier plan has given up. */
+  readonly isSecond: boolean;
 }
 
 /** The request and its query id. UNLOAD names its files after the query id. */
@@ -122,7 +102,7 @@ export class StatementPages {
     options.memoryBudget?.add(cacheInHeap('summary_cache', summaries));
     this.#mainThread = {
       engine: undefined,
-      slabs: options.slabs,
+      slabs: options.memory.slabs,
       dictionaries: new TileDictionaries(),
       summaries,
       pages: new SparePages(),
@@ -136,52 +116,36 @@ export class StatementPages {
 
   of(prepared: PreparedStatement, context: QueryContext): PageSource {
     const { request } = context;
-    const queueing = queueingOf(request);
     if (request.isReadOnly) requireReadOnly(prepared);
-    if (prepared.kind !== 'query' && prepared.kind !== 'fixed') {
-      const execute: ExecuteSql = (sql, kinds, signal) => {
+    if (prepared.kind === 'fixed') return new FixedPages(prepared.result);
+    if (prepared.kind !== 'query') {
+      const execute: ExecuteSql = (text, kinds, signal) => {
+        const root = { kind: 'sql', text, inputs: [] } as const;
         const types = kinds.map((kind) => ({ kind }));
-        return this.#execute({ kind: 'sql', types, sql, scans: [] }, queueing, signal);
+        return this.#execute({ root, types }, queueingOf(request), signal);
       };
       return commandPages(prepared, { ...context, execute }, this.#options);
     }
-    const openAlone: Attempts['openAlone'] = (planned, signal) =>
-      this.#options.preparer.openAlone(planned, request, signal);
-    if (prepared.kind === 'fixed' || prepared.analyzed === undefined) {
-      return this.#resultOf(prepared, { ...queueing, openAlone, onRead: () => {} }, context);
-    }
-    let { analyzed } = prepared;
-    let readers: readonly string[] = [];
-    const attempts: Attempts = {
-      ...queueing,
-      openAlone: async (planned, signal) => {
-        const next = await openAlone(planned, signal);
-        if (next.kind === 'query' && next.analyzed !== undefined) analyzed = next.analyzed;
-        readers = [];
-        return next;
-      },
-      onRead: (scans) => {
-        readers = [...scans].map(readersLine);
-      },
-    };
-    const source = this.#resultOf(prepared, attempts, context);
-    return new AnalyzePages(source, () => ({ ...analyzed, readers }), this.#options.clock);
+    const analysis = prepared.analyzed && new Analysis(prepared.analyzed, this.#options.clock);
+    const rows = this.#rowsOf(prepared, { request, analysis, isSecond: false });
+    if (analysis === undefined) return this.#resultOf(rows, prepared, context);
+    return analysis.reportOn(this.#resultOf(analysis.watching(rows), prepared, context));
   }
 
   /** Runs SQL in a query worker, and resolves with all rows of its small result. */
   async #execute(
-    statement: Statement,
+    physical: PhysicalPlan,
     queueing: Queueing,
     signal: AbortSignal,
   ): ReturnType<RowsChange['execute']> {
-    const run = this.#inWorkerPool({ statement, release: () => {} }, queueing);
+    const run = this.#inWorkerPool({ physical, release: () => {}, pinObject: undefined }, queueing);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
       if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
       const pages: (readonly ResultRow[])[] = [];
       for (let isLast = false; !isLast; ) {
-        const page = await run.page(VALUES_PAGE);
+        const page = assertDefined(await run.page(VALUES_PAGE), 'a page of SQL');
         pages.push(valuesOf(page.rows));
         isLast = page.last;
       }
@@ -191,97 +155,76 @@ export class StatementPages {
     }
   }
 
-  #resultOf(prepared: PreparedStatement, attempts: Attempts, context: QueryContext): PageSource {
-    const { queryId, request } = context;
-    const source = this.#rowsOf(prepared, attempts);
-    if (prepared.kind === 'query' && prepared.planned.insertion !== undefined) {
-      const { insertion, lookup } = prepared.planned;
+  #resultOf(rows: PageSource, prepared: PreparedQuery, context: QueryContext): PageSource {
+    const { insertion, unload, lookup, query } = prepared.planned;
+    if (insertion !== undefined) {
       const read = { insertion, lookup, readAt: prepared.position };
-      return insertPages(source, read, context, this.#options);
+      return insertPages(rows, read, context, this.#options);
     }
-    const unloaded = prepared.kind === 'query' ? prepared.unloaded : undefined;
-    if (unloaded === undefined) return source;
+    if (unload === undefined) return rows;
+    const { queryId, request } = context;
     const buckets = assertDefined(this.#options.buckets, 'buckets')(request.caller.accountId);
-    return new UnloadPages(source, { ...unloaded, queryId, buckets });
+    return new UnloadPages(rows, { unload, columns: query.columns, queryId, buckets });
   }
 
-  #rowsOf(prepared: PreparedStatement, attempts: Attempts): PageSource {
-    if (prepared.kind === 'fixed') return new FixedPages(prepared.result);
-    assert(prepared.kind === 'query', 'a statement that changes rows reads none');
-    const { parts, localFragments, fetch, statement, planned } = prepared;
-    const isReady = fetch === undefined && parts.length + localFragments.length === 0;
-    const first = isReady ? this.#run(prepared, attempts) : this.#runAfterFetch(prepared, attempts);
-    if (isReady && !mayGiveUp(statement)) return first;
-    const alone = async (signal: AbortSignal) =>
-      this.#rowsOf(await attempts.openAlone(planned, signal), attempts);
-    return new FallbackPages(first, () => new FetchedPages(alone));
-  }
-
-  /** Runs a statement whose fragments have all been read. */
-  #run(runnable: Runnable, queueing: Queueing): PageSource {
-    const { statement, release } = runnable;
-    const inWorker = () => this.#inWorkerPool(runnable, queueing);
-    return fitsInPlace(statement)
-      ? new InPlaceRun(this.#mainThread, statement, { release, inWorker })
-      : inWorker();
-  }
-
-  #runAfterFetch(prepared: PreparedQuery, attempts: Attempts): PageSource {
-    const { statement, release, pinObject } = prepared;
+  #rowsOf(prepared: PreparedQuery, running: Running): PageSource {
+    const { physical, fetch, release } = prepared;
+    const exchanges = exchangesOf(physical);
+    if (fetch === undefined && exchanges.length === 0) return this.#run(prepared, running);
+    const { request, analysis } = running;
     return new FetchedPages(async (signal) => {
+      let results: ExchangeResults | undefined;
       try {
         signal.throwIfAborted();
-        const read = await this.#read(prepared, attempts, signal);
+        const account = request.caller.accountId;
+        const run = { account, fetched: fetch?.(), signal, onRun: analysis?.onExchangesRun };
+        results = await runExchanges(exchanges, run, this.#options);
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-        if (read === undefined) throw new TooManyGroups();
-        attempts.onRead(read);
-        return this.#run({ release, pinObject, statement: withRead(statement, read) }, attempts);
+        if (results !== undefined) return this.#runAfter(results, prepared, running);
       } catch (error) {
         release();
         throw error;
       }
+      release();
+      return await this.#again(prepared, running, signal);
     });
   }
 
-  /** Resolves with undefined if there are too many groups. */
-  async #read(
-    prepared: PreparedQuery,
-    { accountId: account }: Attempts,
-    signal: AbortSignal,
-  ): Promise<ReadScans | undefined> {
-    const { preparer } = this.#options;
-    const { parts, localFragments, fetch } = prepared;
-    const ending = new AbortController();
-    const both = AbortSignal.any([signal, ending.signal]);
-    const fetched = fetch?.();
-    const all = [...parts, ...localFragments];
-    const readLocal = async () => {
-      // Local fragments may need the objects that are being fetched.
-      await fetched;
-      return await preparer.read({ parts: localFragments, account }, both);
-    };
-    const work = [
-      parts.length === 0 ? [] : preparer.send({ parts, account }, both),
-      localFragments.length === 0 ? [] : readLocal(),
-    ] as const;
-    try {
-      const [sent, own] = await Promise.all([...work, fetched]);
-      if (sent === undefined || own === undefined) return undefined;
-      const scans = new Map<number, FragmentResult[]>(all.map(({ scanId }) => [scanId, []]));
-      for (const [at, rows] of [...sent, ...own].entries()) scans.get(all[at]!.scanId)?.push(rows);
-      return scans;
-    } catch (error) {
-      ending.abort();
-      await Promise.allSettled(work);
-      throw error;
-    }
+  #runAfter(results: ExchangeResults, prepared: PreparedQuery, running: Running): PageSource {
+    running.analysis?.addResults(results);
+    const physical = afterExchanges(prepared.physical, (exchange) => results.get(exchange)!);
+    return this.#run({ ...prepared, physical }, running);
+  }
+
+  /** Runs a plan that has no exchanges. */
+  #run(prepared: PreparedQuery, running: Running): PageSource {
+    const { physical, release } = prepared;
+    const inWorker = () =>
+      new FallbackPages(
+        this.#inWorkerPool(prepared, queueingOf(running.request)),
+        () => new FetchedPages((signal) => this.#again(prepared, running, signal)),
+      );
+    return fitsInPlace(physical, this.#options.thresholds ?? THRESHOLDS)
+      ? new InPlaceRun(this.#mainThread, physical, { release, inWorker })
+      : inWorker();
+  }
+
+  /** Resolves with the pages of another plan. The first one has released its snapshot. */
+  async #again({ planned }: PreparedQuery, running: Running, signal: AbortSignal) {
+    const { request, analysis, isSecond } = running;
+    assert(!isSecond, 'the second plan of a statement does not give up');
+    const next = await this.#options.preparer.openAlone(planned, request, signal);
+    if (next.kind === 'fixed') return new FixedPages(next.result);
+    assert(next.kind === 'query', 'a query stays one');
+    if (next.analyzed !== undefined) analysis?.restart(next.analyzed);
+    return this.#rowsOf(next, { request, analysis, isSecond: true });
   }
 
   /** Each page is admitted separately. The queueing time of the first page is limited. */
-  #inWorkerPool({ statement, release, pinObject }: Runnable, queueing: Queueing): PageSource {
+  #inWorkerPool({ physical, release, pinObject }: Runnable, queueing: Queueing): Attempt {
     const { accountId, queueMsMax } = queueing;
     const { workerPool, metrics, timers } = this.#options;
-    const run = workerPool.run(statement, release, pinObject);
+    const run = workerPool.run(physical, release, pinObject);
     let hasBegun = false;
     let leave: CancelWait = () => {};
     let stopTimer = (): void => {};
@@ -341,14 +284,4 @@ function overloadedError(): ServiceError {
     'ThrottlingException',
     'More queries are sent than can begin in time. Retry with back-off, or run fewer at once.',
   );
-}
-
-/** Returns the EXPLAIN ANALYZE line that lists the readers of a scan's fragments. */
-function readersLine([scan, parts]: readonly [number, readonly FragmentResult[]]): string {
-  const counts = new Map<string, number>();
-  for (const reader of parts.flatMap(({ readers = [] }) => readers)) {
-    counts.set(reader, (counts.get(reader) ?? 0) + 1);
-  }
-  const names = [...counts].sort().map(([reader, count]) => `${count} by ${reader}`);
-  return `Fragments of scan ${scan}: ${parts.length} read, ${names.join(', ')}`;
 }

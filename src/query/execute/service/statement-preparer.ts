@@ -1,6 +1,5 @@
-/** Prepares the statements of a query service, and dispatches their fragments. */
+/** Prepares the statements of a query service. */
 
-import { assertDefined } from '../../../base/assert.ts';
 import type { TableId } from '../../../base/brand.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { runWaits } from '../../../base/waits.ts';
@@ -11,21 +10,16 @@ import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.t
 import type { Timers } from '../../../host/timers.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
+import { RunFailure, THRESHOLDS, type Thresholds } from '../../../operators/api.ts';
 import type { MetricsRequest } from '../../../promql/api.ts';
-import {
-  type FragmentResult,
-  type FragmentsRequest,
-  type LastValueCache,
-  type ObjectCache,
-  type Overlaps,
-  type RemoteFragmentMetrics,
-  type RemoteReaders,
-  RunFailure,
-  type SeriesLookups,
-  type Sharing,
-  SIZE_THRESHOLDS,
-  type SizeThresholds,
-  sendFragments,
+import type {
+  LastValueCache,
+  ObjectCache,
+  Overlaps,
+  RemoteFragmentMetrics,
+  RemoteReaders,
+  SeriesLookups,
+  Sharing,
 } from '../../../scan/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import type { ViewReplacement } from '../../statements/mutations/change-rows.ts';
@@ -72,8 +66,8 @@ export interface PreparerOptions {
   readonly groupsBytesMax?: number;
   /** The memory limit of a query worker's engine. */
   readonly engineBytesMax?: number;
-  /** The default is SIZE_THRESHOLDS. */
-  readonly thresholds?: SizeThresholds;
+  /** The default is THRESHOLDS. */
+  readonly thresholds?: Thresholds;
   /** The other processes of the cluster; absent if there is only one process. */
   readonly shared?: {
     readonly others: RemoteReaders;
@@ -110,14 +104,6 @@ export interface StatementRequest {
   readonly serverStep?: { readonly table: TableId; readonly replacement?: ViewReplacement };
 }
 
-export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;
-
-/**
- * The result of each fragment; undefined if there are too many groups. A promise of this type
- * settles only after all local reads of the fragments have stopped.
- */
-type FragmentResults = readonly FragmentResult[] | undefined;
-
 export class StatementPreparer {
   readonly planCache = new PlanCache();
   readonly #options: PreparerOptions;
@@ -127,8 +113,7 @@ export class StatementPreparer {
 
   constructor(options: PreparerOptions) {
     this.#options = options;
-    const { shared, workerPool, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
-    const { parallelCellsMin: cellsMin, mergedCells } = thresholds;
+    const { shared, workerPool, groupsBytesMax, thresholds = THRESHOLDS } = options;
     const { planCache } = this;
     options.memoryBudget?.add(cacheInHeap('plan_cache', planCache));
     this.#deps = {
@@ -147,15 +132,8 @@ export class StatementPreparer {
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
-      readers: groupsBytesMax
-        ? {
-            threads: workerPool.workers,
-            groupsBytesMax,
-            cellsMin,
-            mergedCells,
-            slabs: options.memory.slabs,
-          }
-        : undefined,
+      thresholds,
+      readers: groupsBytesMax ? { threads: workerPool.workers, groupsBytesMax } : undefined,
     };
   }
 
@@ -182,7 +160,7 @@ export class StatementPreparer {
     return await this.#long.run(validateInSteps(sql, deps, options), caller.accountId);
   }
 
-  /** Reopens the scans of a planned statement for single-threaded execution. */
+  /** Chooses another physical plan, for one thread, after an operator has given up. */
   async openAlone(
     planned: PlannedQuery,
     request: StatementRequest,
@@ -224,23 +202,6 @@ export class StatementPreparer {
   #run({ sql }: StatementRequest, deps: StatementDeps, planned?: PlannedQuery) {
     const prepared = runWaits(prepare(sql, deps, planned));
     return prepared instanceof Promise ? unlessAborted(prepared, deps.signal!()) : prepared;
-  }
-
-  /** Sends fragments to other processes or, on a single server, to the query workers. */
-  async send(request: LocalFragmentsRequest, signal: AbortSignal): Promise<FragmentResults> {
-    const { shared } = this.#options;
-    if (shared === undefined) return await this.read(request, signal);
-    const deps = { ...this.#options, ...shared, due: new Map(), account: request.account };
-    const sent = await sendFragments(request.parts, deps, signal);
-    return sent.kind === 'read' ? sent.rows : undefined;
-  }
-
-  /** Reads fragments whose sources are open in the local query workers. */
-  async read(request: LocalFragmentsRequest, signal: AbortSignal): Promise<FragmentResults> {
-    const read = assertDefined(this.#options.readFragments, 'a reader of parts');
-    const response = await read({ ...request, due: new Map() }, signal);
-    if (response.kind === 'refused') throw new RunFailure('user', response.text);
-    return response.kind === 'read' ? response.parts : undefined;
   }
 }
 

@@ -10,6 +10,7 @@
  * than one from the main thread. In every other case, errors included, the main thread runs the
  * statement from the start.
  */
+
 import { LRUCache } from 'lru-cache';
 import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
@@ -25,18 +26,19 @@ import { type Clock, nowNanos } from '../../../host/clock.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import { movableCopy } from '../../../host/thread-messages.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
-import type { Slabs, SnapshotDescriptor } from '../../../memory/api.ts';
-import { extentsOf, fitsKernel, type ReadingThread, TileDictionaries } from '../../../scan/api.ts';
+import type { Slabs, SnapshotDescriptor, TileSnapshot } from '../../../memory/api.ts';
+import { THRESHOLDS } from '../../../operators/api.ts';
+import { type ReadingThread, TileDictionaries } from '../../../scan/api.ts';
+import type { Resources, Statistics } from '../../physical/choose/statistics.ts';
+import { choosePlan } from '../../physical/choose-plan.ts';
+import type { PhysicalPlan } from '../../physical/physical-plan.ts';
+import { fitsInPlace } from '../../physical/placement.ts';
 import { ScannedTable } from '../../physical/scanned-table.ts';
-import { columnName } from '../../plan/api.ts';
 import type { Reader } from '../../resolve/catalog-lookup.ts';
 import { columnInfoJson } from '../../results/encoding/column-info.ts';
 import type { EncodedPage } from '../../results/pages.ts';
-import { recordFastPaths } from '../prepare/open-statement.ts';
 import { fingerprintOf, PlanCache } from '../prepare/plan-cache.ts';
 import { type PlannedQuery, planStatement } from '../prepare/plan-statement.ts';
-import { fitsInPlace } from '../run/scan-placement.ts';
-import type { Statement } from '../run/statement.ts';
 import { ThreadRun } from '../run/thread-run.ts';
 import type { QueryMetrics } from '../service/metrics.ts';
 import type { QueryResult } from '../service/query-result.ts';
@@ -77,9 +79,17 @@ interface StatementHistory {
 /** The main thread checks the permissions that planning records. */
 const UNCHECKED: Reader = { require: () => {} };
 
+/** A lent snapshot has only rows in memory. */
+const NO_OBJECTS: Resources['magnetic'] = {
+  readable: () => assertDefined<never>(undefined, 'a store of objects'),
+  fits: () => true,
+  isAvailableLocally: () => false,
+};
+
 export class SmallQueries {
   readonly #options: SmallQueriesOptions;
   readonly #thread: ReadingThread;
+  readonly #resources: Resources;
   readonly #plans = new PlanCache();
   readonly #histories = new LRUCache<string, StatementHistory>({ max: PLAN_CACHE_ENTRIES_MAX });
   /** For each version of a table, a catalog that has only that table. */
@@ -89,6 +99,7 @@ export class SmallQueries {
     this.#options = options;
     const [dictionaries, summaries] = [new TileDictionaries(), new SummaryCache(nodeDisk, 1)];
     this.#thread = { engine: undefined, slabs: options.slabs, dictionaries, summaries };
+    this.#resources = { thresholds: THRESHOLDS, memory: options, magnetic: NO_OBJECTS };
   }
 
   /** Resolves with undefined if the main thread has to run the statement. */
@@ -154,15 +165,14 @@ export class SmallQueries {
     const plannedMs = clock.elapsedMs();
     let kept: KeptResult | undefined;
     try {
-      const statement = statementOf(planned, scanned, tiles);
-      const page = statement && (await this.#onlyPage(statement, maxRows));
-      if (statement === undefined || page === undefined) return undefined;
+      const physical = this.#choose(planned, scanned, tiles);
+      const page = physical && (await this.#onlyPage(physical, maxRows));
+      if (page === undefined) return undefined;
       const { rows } = page;
       if (clientToken !== undefined) {
         kept = { columnInfo: columnInfoJson(columns), rows: movableCopy([rows]) };
       }
       for (const path of snapshot.fastPaths) planned.fastPaths.recordUse(path);
-      recordFastPaths(statement, planned.plan, planned.fastPaths);
       this.#count(planned, { rows: page.rowCount, bytesScanned, startMs, plannedMs });
       return {
         queryId,
@@ -192,13 +202,24 @@ export class SmallQueries {
     }
   }
 
+  #choose(planned: PlannedQuery, scanned: ScannedTable, tiles: readonly SnapshotDescriptor[]) {
+    const hot = tiles.map(lentTile);
+    const sources = { space: undefined, hot, objects: [], overlaps: [] };
+    const statistics: Statistics = {
+      sourcesOf: (each) => ({ scanned: each, sources }),
+      table: () => scanned.table,
+      remoteGroups: () => undefined,
+    };
+    return choosePlan(planned, [scanned], statistics, this.#resources)?.physical;
+  }
+
   /** Returns undefined if the statement is too large, fails, or has further pages. */
   async #onlyPage(
-    statement: Statement,
+    physical: PhysicalPlan,
     rowsMax = Number.MAX_SAFE_INTEGER,
   ): Promise<EncodedPage | undefined> {
-    if (!fitsInPlace(statement)) return undefined;
-    const run = new ThreadRun(this.#thread, statement);
+    if (!fitsInPlace(physical, THRESHOLDS)) return undefined;
+    const run = new ThreadRun(this.#thread, physical);
     const result = await run.page({ rowsMax, bytesMax: QUERY_PAGE_BYTES_MAX });
     await run.close();
     return result.kind === 'page' && result.page.last ? result.page : undefined;
@@ -238,26 +259,8 @@ function onlyScanOf(planned: PlannedQuery): ScannedTable | undefined {
   return isDirect ? new ScannedTable(scan, lookup, now) : undefined;
 }
 
-/** Returns undefined if the kernel cannot run on these rows. */
-function statementOf(
-  { plan }: PlannedQuery,
-  scanned: ScannedTable,
-  tiles: readonly SnapshotDescriptor[],
-): Statement | undefined {
-  const { direct, directRows } = plan;
-  const { scan: scanId, kernel: planned } = scanned.plan;
-  const types = plan.outputs.map(({ type }) => type);
-  const sources = tiles.map((tile, place) => ({ kind: 'tile', tile, place }) as const);
-  if (directRows !== undefined) {
-    const columns = scanned.directColumns(directRows);
-    const filters = scanned.filtersOf(directRows.filters);
-    const scan = { kind: 'part', scanId, sources, columns, filters, top: scanned.top } as const;
-    return { kind: 'rows', types, scan, result: directRows.result };
-  }
-  const kernel = assertDefined(scanned.kernel, 'a kernel');
-  // A window needs rows in order, which only the main thread checks.
-  if (kernel.window !== undefined || !fitsKernel(kernel, extentsOf(sources))) return undefined;
-  const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
-  const scan = { kind: 'part', scanId, sources, kernel, names } as const;
-  return { kind: 'groups', types, scan, result: assertDefined(direct, 'a direct result') };
+/** The main thread releases the rows, and only it can look strings up. */
+function lentTile(descriptor: SnapshotDescriptor): TileSnapshot {
+  const { statistics } = descriptor;
+  return { descriptor, statistics, columns: () => [], codeOf: () => undefined, release() {} };
 }

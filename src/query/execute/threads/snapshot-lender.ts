@@ -3,17 +3,15 @@
  * checks permissions and client tokens, and takes the snapshots. It also keeps the results that a
  * client may ask for again, because the repeated call can arrive in any thread.
  */
+
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../../../base/arithmetic.ts';
 import type { Caller } from '../../../base/caller.ts';
 import type { FastPath } from '../../../base/fast-paths.ts';
-import {
-  IN_PLACE_CELLS_MAX,
-  QUERIES_ENDED_BYTES_MAX,
-  QUERY_IDLE_MS_MAX,
-} from '../../../base/limits/query.ts';
+import { QUERIES_ENDED_BYTES_MAX, QUERY_IDLE_MS_MAX } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
+import { THRESHOLDS } from '../../../operators/api.ts';
 import {
   earlierPoint,
   hasLocalRows,
@@ -112,7 +110,8 @@ export class SnapshotLender {
       const { sources } = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
       const { hot, objects, overlaps } = sources;
       if (objects.length + overlaps.length > 0) return undefined;
-      if (sumOf(hot, ({ statistics }) => statistics.rows) > IN_PLACE_CELLS_MAX) return undefined;
+      if (sumOf(hot, ({ statistics }) => statistics.rows) > THRESHOLDS.inPlaceCellsMax)
+        return undefined;
       const queryId = newQueryId();
       const bytesScanned = sumOf(hot, ({ object, statistics }) => (object ?? statistics).bytes);
       if (token !== undefined) clientTokens.remember(token, queryId);

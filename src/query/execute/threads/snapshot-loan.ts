@@ -1,8 +1,9 @@
 /** The plain data that passes between small-queries.ts and snapshot-lender.ts. */
 import type { FastPath } from '../../../base/fast-paths.ts';
+import type { RowBounds } from '../../../base/types.ts';
 import type { SchemaJson, TableEntry } from '../../../catalog/api.ts';
-import type { SnapshotDescriptor, SnapshotRequest } from '../../../memory/api.ts';
-import type { CachedObject } from '../../../scan/api.ts';
+import type { SnapshotDescriptor } from '../../../memory/api.ts';
+import type { CachedObject } from '../../../operators/api.ts';
 import type { Use } from '../../resolve/catalog-lookup.ts';
 
 /** A table's catalog entry, with which a request thread plans its statements. */
@@ -21,7 +22,7 @@ export interface SnapshotLoan {
   readonly version: number;
   /** The permissions that the statement needs. */
   readonly uses: readonly Use[];
-  readonly rows: SnapshotRequest;
+  readonly rows: RowBounds;
   readonly measures: CachedObject['columns'];
   /** Whether the statement needs only the last requested row of each series. */
   readonly needsLastRowsOnly: boolean;

@@ -6,6 +6,7 @@ import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
+import { assert } from '../../../base/assert.ts';
 import { UNLOAD_DISK_BYTES_MAX } from '../../../base/limits/unload.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
@@ -83,10 +84,8 @@ async function unload(
       files: place,
     },
     {
-      kind: 'sql',
-      sql: `SELECT ${items.join(', ')} ${after}`,
+      root: { kind: 'sql', text: `SELECT ${items.join(', ')} ${after}`, inputs: [] },
       types: columns.map(({ type }) => type),
-      scans: [],
       files: { unload: { ...DEFAULTS, ...options }, names: columns.map(({ name }) => name) },
     },
   );
@@ -95,6 +94,7 @@ async function unload(
     for (;;) {
       const answer = await run.page({ rowsMax: 1000, bytesMax: 1000 });
       if (answer.kind === 'failed') throw new Error(answer.text);
+      assert(answer.kind === 'page', 'SQL does not give up');
       if (answer.page.last) return written;
       for (const file of answer.page.files?.finished ?? []) {
         const bytes = await readFile(file.path);

@@ -19,7 +19,7 @@ import { assert } from '../../../base/assert.ts';
 import { UNLOAD_MEMORY_BYTES_MAX, UNLOAD_PARTITIONS_MAX } from '../../../base/limits/unload.ts';
 import type { ResultChunk, ResultStream } from '../../../engine/api.ts';
 import type { DiskFile } from '../../../host/disk.ts';
-import { RunFailure } from '../../../scan/api.ts';
+import { RunFailure } from '../../../operators/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
 import type { EncodedPage } from '../pages.ts';
 import { CsvFormat } from './csv-file.ts';

@@ -12,6 +12,7 @@ import {
   without,
   withoutAll,
 } from '../../../base/ms-ranges.ts';
+import type { RowBounds } from '../../../base/types.ts';
 import {
   type AccountState,
   binsAround,
@@ -25,14 +26,13 @@ import {
   storedRetention,
   type TableEntry,
 } from '../../../catalog/api.ts';
-import type { SnapshotRequest } from '../../../memory/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
 
 /** Throws ValidationException, with the condition that works. */
 export function requireFinalBins(
   state: AccountState,
   view: TableEntry,
-  { fromTime, untilTime }: SnapshotRequest,
+  { fromTime, untilTime }: RowBounds,
   nowNanos: bigint,
 ): void {
   const source = view.materialization && state.tables.get(view.materialization.source);

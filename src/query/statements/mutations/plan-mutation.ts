@@ -18,7 +18,7 @@ import { assert, assertDefined } from '../../../base/assert.ts';
 import { RowsLocked, type ServiceError, validation } from '../../../base/errors.ts';
 import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/hidden-columns.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
-import { ALL_TIMES } from '../../../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
 import type { TableEntry, TypeChange } from '../../../catalog/api.ts';
 import {
   LOAD,
@@ -27,7 +27,6 @@ import {
   REPLACED_BY,
   textLiterals,
 } from '../../../magnetic/api.ts';
-import type { SnapshotRequest } from '../../../memory/api.ts';
 import { withinRetention } from '../../../scan/api.ts';
 import {
   type AnalysedChange,
@@ -53,7 +52,7 @@ export interface Mutation {
   readonly name: TableRef;
   readonly table: TableEntry;
   /** The rows of all steps satisfy this. */
-  readonly request: SnapshotRequest;
+  readonly request: RowBounds;
   readonly steps: readonly MutationStep[];
   /** Whether the deleted rows also have to be erased from all files. */
   readonly isPermanent: boolean;
@@ -76,7 +75,7 @@ export interface Precondition {
    * statements have replaced, or those that a step has moved.
    */
   readonly among: 'current' | 'replaced' | 'locked' | 'moved';
-  readonly request: SnapshotRequest;
+  readonly request: RowBounds;
   /** Returns a query of one varchar column. For other rows, `current` may have their keys. */
   sqlFor(object: FileOfRows, current: readonly FileOfRows[]): string;
   errorFor(value: string, object: FileOfRows): ServiceError;
@@ -200,7 +199,7 @@ function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanCont
  * Finds a later import whose undo would restore rows of this one. A row that an ordinary write has
  * changed since does not block the undo, because no undo touches it.
  */
-function notReplacedSince(id: string, request: SnapshotRequest): Precondition {
+function notReplacedSince(id: string, request: RowBounds): Precondition {
   const [load, replacedBy] = [LOAD, REPLACED_BY].map((holds) => objectColumn(holds).name);
   const literal = textLiterals([id]);
   return {
@@ -237,7 +236,7 @@ function isNotLocked({ request, existsIn }: SelectedRows): Precondition {
   };
 }
 
-function hasUniqueKeys(request: SnapshotRequest): Precondition {
+function hasUniqueKeys(request: RowBounds): Precondition {
   return {
     kind: 'check',
     among: 'moved',
@@ -264,7 +263,7 @@ export function keyCollision(when = ''): ServiceError {
   );
 }
 
-function hasNoRows(measure: string, visible: SnapshotRequest): Precondition {
+function hasNoRows(measure: string, visible: RowBounds): Precondition {
   const request = { ...visible, measureNames: [measure] };
   return {
     kind: 'check',

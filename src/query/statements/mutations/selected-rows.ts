@@ -13,7 +13,7 @@ import type { Nanos } from '../../../base/brand.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/hidden-columns.ts';
 import { renderSql } from '../../../base/sql-template.ts';
-import { ALL_TIMES } from '../../../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
 import { retentionHorizon } from '../../../catalog/api.ts';
 import {
   type ColumnContent,
@@ -24,8 +24,7 @@ import {
   type RowSelector,
   textLiterals,
 } from '../../../magnetic/api.ts';
-import type { SnapshotRequest } from '../../../memory/api.ts';
-import { contentOf } from '../../../scan/api.ts';
+import { contentOf } from '../../../operators/api.ts';
 import type { AnalysedChange } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { ScannedTable } from '../../physical/scanned-table.ts';
@@ -43,7 +42,7 @@ export interface SelectedRows {
   /** Whether a DELETE keeps no copy of its rows, and also takes those that were deleted before. */
   readonly isPermanent: boolean;
   /** All rows that the statement is about satisfy this. */
-  readonly request: SnapshotRequest;
+  readonly request: RowBounds;
   /** Earlier rows have expired, and do not count in the statement's result. */
   readonly countedFrom: Nanos;
   /** Whether the statement is about rows that loads have replaced, which its condition says. */

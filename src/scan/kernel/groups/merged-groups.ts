@@ -9,10 +9,10 @@
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { type ScanDictionary, scanDictionary } from '../../../engine/api.ts';
+import { type Edge, type KernelKey, keyType, type ScanKernel } from '../../../operators/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import { halvesColumn } from '../results/results.ts';
-import type { KernelKey, ScanKernel } from '../scan-kernel.ts';
-import { AggregateStates, type Edge, keyType } from '../states/aggregate-states.ts';
+import { AggregateStates } from '../states/aggregate-states.ts';
 import { KeyValues, type PartialColumn } from './key-values.ts';
 import {
   type EdgeState,

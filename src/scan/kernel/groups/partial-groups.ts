@@ -9,11 +9,11 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { ColumnType, ListType } from '../../../engine/api.ts';
+import { type Edge, edgeOf, keyType, type ScanKernel } from '../../../operators/api.ts';
 import { FilledColumn } from '../results/filled-column.ts';
 import type { ResultColumn } from '../results/results.ts';
-import type { ScanKernel } from '../scan-kernel.ts';
 import type { SharedState } from '../states/accumulator.ts';
-import { aggregateType, type Edge, edgeOf, keyType } from '../states/aggregate-states.ts';
+import { aggregateType } from '../states/aggregate-states.ts';
 import type { PartialColumn } from './key-values.ts';
 
 export interface GroupStates {

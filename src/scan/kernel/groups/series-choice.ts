@@ -7,9 +7,9 @@
  * because each summary cell covers a single series.
  */
 import { assertDefined } from '../../../base/assert.ts';
+import type { Computed, KernelColumn, RowValue } from '../../../operators/api.ts';
 import type { SeriesSource } from '../rows/open-tile.ts';
 import { type SeriesTest, seriesTest } from '../rows/series-filter.ts';
-import type { Computed, KernelColumn, RowValue } from '../scan-kernel.ts';
 import type { SharedState } from '../states/accumulator.ts';
 
 export interface SeriesChoice {

@@ -12,9 +12,9 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { GroupTable } from '../../../base/group-table.ts';
 import { TextNumbers } from '../../../memory/api.ts';
+import type { KernelColumn, ScanKernel } from '../../../operators/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
 import { type SeriesTest, seriesCode, seriesTest } from '../rows/series-filter.ts';
-import type { KernelColumn, ScanKernel } from '../scan-kernel.ts';
 import { newInts } from '../small-arrays.ts';
 
 /** Marks the end of a group's segment list. */

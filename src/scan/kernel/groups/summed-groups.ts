@@ -17,20 +17,22 @@ import {
   SUMMARY_SPANS_NANOS,
   type SummaryDetail,
 } from '../../../magnetic/api.ts';
-import type { SnapshotRequest } from '../../../memory/api.ts';
+import {
+  type Computed,
+  dividesBins,
+  type Edge,
+  edgeOf,
+  type KernelAggregate,
+  type KernelColumn,
+  type KernelKey,
+  type Operand,
+  type ScanKernel,
+  type SeriesFilter,
+} from '../../../operators/api.ts';
 import type { SeriesSource } from '../rows/open-tile.ts';
 import { seriesTest } from '../rows/series-filter.ts';
-import type {
-  Computed,
-  KernelAggregate,
-  KernelColumn,
-  KernelKey,
-  Operand,
-  ScanKernel,
-  SeriesFilter,
-} from '../scan-kernel.ts';
 import type { SharedState } from '../states/accumulator.ts';
-import { type Edge, edgeOf, stateKeyOf } from '../states/aggregate-states.ts';
+import { stateKeyOf } from '../states/aggregate-states.ts';
 import type { DistinctTextState } from '../states/distinct-texts.ts';
 import type { PartialColumn } from './key-values.ts';
 import type { EdgeState, PartialGroups } from './partial-groups.ts';
@@ -92,23 +94,6 @@ function isInSummary(aggregate: KernelAggregate): boolean {
     default:
       return false;
   }
-}
-
-/** Returns whether each bin that the kernel groups by consists of whole spans of that length. */
-export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
-  return spanNanos > 0n && keys.every((key) => key.kind !== 'bin' || key.nanos % spanNanos === 0n);
-}
-
-/** Returns filters for the series that a scan requests, because a summary covers all series. */
-export function requestedSeriesFilters(request: SnapshotRequest): SeriesFilter[] {
-  const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
-  noOtherFields(rest);
-  const filterOf = (column: KernelColumn, texts: readonly string[]) =>
-    ({ kind: 'text', column, condition: { kind: 'in', texts } }) as const;
-  const filters = [...(dimensions ?? [])].map(([dimensionId, texts]) =>
-    filterOf({ kind: 'dimension', dimensionId }, texts),
-  );
-  return measureNames ? [...filters, filterOf({ kind: 'measure_name' }, measureNames)] : filters;
 }
 
 /** Returns the coarsest summary granularity that the kernel needs, to minimize merging. */

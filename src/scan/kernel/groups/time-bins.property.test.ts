@@ -3,8 +3,9 @@ import { expect, test } from 'vitest';
 import { floorTo } from '../../../base/arithmetic.ts';
 import { toBigInt } from '../../../base/int64.ts';
 import type { ChunkTimes } from '../../../memory/api.ts';
+import { BIN_NANOS_MAX, BIN_NANOS_MIN } from '../../../operators/api.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
-import { BIN_NANOS_MAX, BIN_NANOS_MIN, TimeBins } from './time-bins.ts';
+import { TimeBins } from './time-bins.ts';
 
 const TIME_MAX = 2n ** 63n - 1n;
 

@@ -7,12 +7,11 @@
  *
  * Most runs are in the bin after that of the previous run, which is found by integers alone.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { ChunkTimes } from '../../../memory/api.ts';
+import { BIN_NANOS_MAX, BIN_NANOS_MIN } from '../../../operators/api.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
-
-export const BIN_NANOS_MIN = 1_000_000n;
-export const BIN_NANOS_MAX = 1n << 52n;
 
 const LIMB = 2 ** 32;
 const EXACT_MAX = 2 ** 52;

@@ -12,14 +12,14 @@
  */
 import { type GroupTable, grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { columnTypeOf, type ResultColumn } from '../results/results.ts';
+import { columnTypeOf, type KernelKey, type ScanKernel } from '../../../operators/api.ts';
+import type { ResultColumn } from '../results/results.ts';
 import { BinStarts } from '../rows/bin-starts.ts';
 import { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
 import { NO_INTS, TIME } from '../rows/stored-cells.ts';
 import { vectorLoops } from '../rows/vector-loops.ts';
-import type { KernelKey, ScanKernel } from '../scan-kernel.ts';
 import type { Runs } from '../states/accumulator.ts';
 import type { ScanOrdinals } from '../texts/text-ordinals.ts';
 import { PairTable } from './pair-table.ts';

@@ -1,19 +1,14 @@
 /** Computes further columns of a result from those that it has, such as `round(avg(cpu), 2)`. */
+
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { VectorView } from '../../../engine/api.ts';
+import type { Computed, ResultRef } from '../../../operators/api.ts';
 import { calculated } from '../rows/calculations.ts';
 import { type ComputedValues, RowCells, type RowRange } from '../rows/column-view.ts';
-import type { Computed } from '../scan-kernel.ts';
 import { FilledColumn } from './filled-column.ts';
 
 const LIMB = 2 ** 32;
-
-/** A column of a result, by its number. */
-export interface ResultRef {
-  readonly kind: 'result';
-  readonly column: number;
-}
 
 /** Computes a double column from the first `rows` rows of the other columns. */
 export function computedColumn(

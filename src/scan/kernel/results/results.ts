@@ -1,9 +1,9 @@
 /** Computes the columns of a kernel's result from the states of its slots. */
 
-import type { ColumnType, ScanColumn, ScanDictionary } from '../../../engine/api.ts';
+import type { ScanColumn, ScanDictionary } from '../../../engine/api.ts';
+import type { KernelColumn, Moment, PairStatistic } from '../../../operators/api.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import { StoredCells } from '../rows/stored-cells.ts';
-import type { KernelColumn, Moment, Operand, PairStatistic } from '../scan-kernel.ts';
 import { newInts } from '../small-arrays.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
 import type { Moments } from '../states/moments.ts';
@@ -151,10 +151,4 @@ export function textResults(
       }
     },
   };
-}
-
-export function columnTypeOf(column: Operand): ColumnType {
-  if (column.kind === 'time') return 'bigint';
-  if (column.kind !== 'measure' && column.kind !== 'computed') return 'varchar';
-  return column.type === 'timestamp' ? 'bigint' : column.type;
 }

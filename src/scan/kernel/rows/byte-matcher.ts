@@ -6,7 +6,7 @@ import { assertNever } from '../../../base/assert.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { hash32Range } from '../../../base/hash.ts';
 import type { Utf8Span } from '../../../base/utf8-span.ts';
-import type { KernelComparison, TextCondition } from '../scan-kernel.ts';
+import type { KernelComparison, TextCondition } from '../../../operators/api.ts';
 
 export interface ByteMatcher {
   /** Whether testing a string takes about as long as locating it. */

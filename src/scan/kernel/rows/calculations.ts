@@ -6,8 +6,13 @@
 
 import { assert, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { RunFailure } from '../../run-failure.ts';
-import type { Arithmetic, ComputedType, NumberFunction, RowValue } from '../scan-kernel.ts';
+import {
+  type Arithmetic,
+  type ComputedType,
+  type NumberFunction,
+  type RowValue,
+  RunFailure,
+} from '../../../operators/api.ts';
 import { type BoundValues, type ComputedValues, RowCells, type RowRange } from './column-view.ts';
 import { numberLoops } from './number-loops.ts';
 

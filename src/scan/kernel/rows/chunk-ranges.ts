@@ -11,7 +11,7 @@
 import { LRUCache } from 'lru-cache';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { CacheCounts } from '../../../host/cache-counts.ts';
-import type { KernelComparison } from '../scan-kernel.ts';
+import type { KernelComparison } from '../../../operators/api.ts';
 import {
   BLOCK_ROWS,
   type ChunkColumn,

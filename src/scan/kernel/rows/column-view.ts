@@ -17,7 +17,7 @@
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { StoredType } from '../../../base/types.ts';
-import type { KernelColumn, Operand } from '../scan-kernel.ts';
+import type { KernelColumn, Operand } from '../../../operators/api.ts';
 import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { selectLoops } from './select-loops.ts';
 import { NO_BYTES, NO_DOUBLES, NO_INTS, StoredCells } from './stored-cells.ts';

@@ -1,6 +1,6 @@
 /** Compares two values in each row: columns, computed expressions or constants. */
 
-import type { KernelComparison } from '../scan-kernel.ts';
+import type { KernelComparison } from '../../../operators/api.ts';
 import { compared } from './chunk-ranges.ts';
 import { ALL_VALID, type ColumnView, type ComputedValues } from './column-view.ts';
 import {

@@ -1,6 +1,6 @@
 /** Computes with long vectors of numbers in WebAssembly (number-loops.wat), as select-loops.ts does. */
 import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
-import type { Arithmetic } from '../scan-kernel.ts';
+import type { Arithmetic } from '../../../operators/api.ts';
 import type { BoundValues, RowRange } from './column-view.ts';
 import { WASM } from './number-loops.generated.ts';
 import type { VectorRows } from './open-tile.ts';

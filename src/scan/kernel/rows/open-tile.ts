@@ -10,7 +10,7 @@
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
-import type { KernelColumn, KernelComparison } from '../scan-kernel.ts';
+import type { KernelColumn, KernelComparison } from '../../../operators/api.ts';
 
 export interface SourceDictionary extends ScanDictionary {
   /** An upper bound on the codes. */

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
-import type { TextCondition } from '../scan-kernel.ts';
+import type { TextCondition } from '../../../operators/api.ts';
 import { TextTable } from '../texts/text-table.ts';
 import { byteMatcher } from './byte-matcher.ts';
 import { PageSweep } from './page-sweep.ts';

@@ -4,7 +4,7 @@
  */
 import { isAscii } from 'node:buffer';
 import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
-import type { TextCondition } from '../scan-kernel.ts';
+import type { TextCondition } from '../../../operators/api.ts';
 import type { ByteMatcher } from './byte-matcher.ts';
 import type { RowRange } from './column-view.ts';
 import { WASM } from './find-literal.generated.ts';

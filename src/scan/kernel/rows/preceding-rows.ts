@@ -13,8 +13,8 @@
 
 import { assertDefined } from '../../../base/assert.ts';
 import { dividedSlices, TileReader } from '../../../memory/api.ts';
+import type { ScanKernel } from '../../../operators/api.ts';
 import { NO_SEGMENT, SeriesGroups } from '../groups/series-groups.ts';
-import type { ScanKernel } from '../scan-kernel.ts';
 import { IN_PLACE, type OpenTile, SliceRows, timeAt } from './open-tile.ts';
 import { RowFilters } from './row-selection.ts';
 import { TimeClamp } from './time-ranges.ts';

@@ -1,5 +1,5 @@
 /** Finds parts of a pattern that every match has, and that are cheaper to search for. Pure. */
-import type { TextCondition } from '../scan-kernel.ts';
+import type { TextCondition } from '../../../operators/api.ts';
 
 /**
  * The tokens of a regular expression that are understood: a plain character, a simple class, a

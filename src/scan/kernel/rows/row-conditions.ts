@@ -7,7 +7,7 @@
 
 import { assert, assertDefined, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import type { KernelComparison, Operand, RowFilter, SeriesFilter } from '../scan-kernel.ts';
+import type { KernelComparison, Operand, RowFilter, SeriesFilter } from '../../../operators/api.ts';
 import { ScanOrdinals } from '../texts/text-ordinals.ts';
 import { Constant } from './calculations.ts';
 import type { ColumnView } from './column-view.ts';

@@ -6,15 +6,13 @@
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { SliceFilter } from '../../../memory/api.ts';
-import type { ScanKernel } from '../scan-kernel.ts';
+import type { Filter } from '../../../operators/api.ts';
 import type { ScanOrdinals } from '../texts/text-ordinals.ts';
 import { type OpenTile, SliceRows, type VectorRows } from './open-tile.ts';
 import { AllTest, rowTest } from './row-conditions.ts';
 import { viewOf } from './row-values.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 import { TimeClamp } from './time-ranges.ts';
-
-export type ScanFilters = Pick<ScanKernel, 'time' | 'seriesFilters' | 'rowFilters'>;
 
 /** A cheap test that runs before the row filters. */
 export interface Prefilter {
@@ -30,7 +28,7 @@ export class RowSelection implements SliceFilter {
   #series = -1;
   #isSeriesPassing = false;
 
-  constructor(tile: OpenTile, filters: ScanFilters, ordinals?: ScanOrdinals) {
+  constructor(tile: OpenTile, filters: Filter, ordinals?: ScanOrdinals) {
     this.#tile = tile;
     this.#isPassing = seriesTest(filters.seriesFilters);
     this.#filters = new RowFilters(filters, ordinals);
@@ -53,10 +51,7 @@ export class RowFilters {
   readonly #test: AllTest | undefined;
   #passing: Int32Array | undefined;
 
-  constructor(
-    { time, rowFilters }: Pick<ScanFilters, 'time' | 'rowFilters'>,
-    ordinals?: ScanOrdinals,
-  ) {
+  constructor({ time, rowFilters }: Pick<Filter, 'time' | 'rowFilters'>, ordinals?: ScanOrdinals) {
     if ((time.from ?? time.until) !== undefined) this.#times = new TimeClamp(time);
     if (rowFilters.length === 0) return;
     this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf, ordinals)));

@@ -7,7 +7,7 @@
 
 import { assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import type { ComputedType, Operand, RowValue } from '../scan-kernel.ts';
+import type { ComputedType, Operand, RowValue } from '../../../operators/api.ts';
 import { Constant, calculated } from './calculations.ts';
 import {
   type BoundValues,

@@ -3,7 +3,7 @@
  * true, false, or undefined for NULL. The rows of a series count if all filters are true.
  */
 import { assert, assertNever } from '../../../base/assert.ts';
-import type { KernelColumn, SeriesFilter } from '../scan-kernel.ts';
+import type { KernelColumn, SeriesFilter } from '../../../operators/api.ts';
 import type { SeriesSource } from './open-tile.ts';
 import { TextTest } from './text-test.ts';
 

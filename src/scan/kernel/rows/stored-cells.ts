@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { TileReader } from '../../../memory/api.ts';
-import type { KernelColumn } from '../scan-kernel.ts';
+import type { KernelColumn } from '../../../operators/api.ts';
 import type { ColumnDictionary, VectorSource } from './open-tile.ts';
 
 export const TIME: KernelColumn = { kind: 'time' };

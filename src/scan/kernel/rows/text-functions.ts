@@ -6,7 +6,7 @@ import { expressionAtStart, groupOf, translateJavaRegexp } from '../../../base/t
 import { readPath, scalarAt } from '../../../base/text/json-value.ts';
 import { urlComponent, urlParameter } from '../../../base/text/url.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
-import type { TextFunction } from '../scan-kernel.ts';
+import type { TextFunction } from '../../../operators/api.ts';
 
 type TextTransform = (text: string) => string | null;
 

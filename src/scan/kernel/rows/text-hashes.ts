@@ -4,7 +4,7 @@
  */
 
 import { hash32Range } from '../../../base/hash.ts';
-import type { Operand } from '../scan-kernel.ts';
+import type { Operand } from '../../../operators/api.ts';
 import { ByDictionary } from './by-dictionary.ts';
 import { ColumnView, type ComputedValues, RowCells } from './column-view.ts';
 import type { VectorRows } from './open-tile.ts';

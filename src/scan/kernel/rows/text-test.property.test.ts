@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
-import type { TextCondition } from '../scan-kernel.ts';
+import type { TextCondition } from '../../../operators/api.ts';
 import type { SeriesSource, SourceDictionary } from './open-tile.ts';
 import { TextTest } from './text-test.ts';
 

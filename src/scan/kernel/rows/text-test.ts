@@ -12,7 +12,7 @@
 
 import { likeMatcher } from '../../../base/like-matcher.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
-import type { TextCondition } from '../scan-kernel.ts';
+import { type Equality, equalityOf, type TextCondition } from '../../../operators/api.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { ByDictionary } from './by-dictionary.ts';
 import { type ByteMatcher, byteMatcher } from './byte-matcher.ts';
@@ -178,18 +178,6 @@ export class TextTest {
     tested.results = larger;
     return larger;
   }
-}
-
-interface Equality {
-  readonly texts: readonly string[];
-  readonly isNegated: boolean;
-}
-
-/** Returns the constants of a condition that only asks whether a string is one of them. */
-export function equalityOf(condition: TextCondition): Equality | undefined {
-  if (condition.kind === 'in') return { texts: condition.texts, isNegated: false };
-  if (condition.kind !== 'compare' || !['=', '<>'].includes(condition.operator)) return undefined;
-  return { texts: [condition.text], isNegated: condition.operator === '<>' };
 }
 
 export function matcherOf(condition: TextCondition): (text: string) => boolean {

@@ -1,21 +1,13 @@
 /** Narrows vectors to ranges of time. */
 
 import { larger, smaller } from '../../../base/arithmetic.ts';
-import type { TimeRange } from '../scan-kernel.ts';
+import type { TimeRange } from '../../../operators/api.ts';
 import { type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import type { RowTest } from './row-test.ts';
 import { StoredCells, TIME } from './stored-cells.ts';
 import { vectorLoops } from './vector-loops.ts';
 
 const TIME_MAX = 2n ** 63n - 1n;
-
-/** Returns the range of the times that are in both ranges. */
-export function narrowed(a: TimeRange, b: TimeRange): TimeRange {
-  const from = a.from === undefined ? b.from : larger(a.from, b.from ?? a.from);
-  const until = a.until === undefined ? b.until : smaller(a.until, b.until ?? a.until);
-  if (from === undefined) return until === undefined ? {} : { until };
-  return until === undefined ? { from } : { from, until };
-}
 
 /**
  * The two halves of a time. The high half may exceed 32 bits, and the limit is then before or after

@@ -12,6 +12,17 @@ import { assert, assertDefined, assertNever } from '../../../base/assert.ts';
 import type { ColumnType, ListType, ScanSource } from '../../../engine/api.ts';
 import {
   columnTypeOf,
+  type Edge,
+  edgeOf,
+  type KernelAggregate,
+  type KernelColumn,
+  keyType,
+  type Moment,
+  type Operand,
+  type PairStatistic,
+  type ScanKernel,
+} from '../../../operators/api.ts';
+import {
   countColumn,
   doubleColumn,
   halvesColumn,
@@ -21,15 +32,6 @@ import {
 import { ColumnView } from '../rows/column-view.ts';
 import { viewOf } from '../rows/row-values.ts';
 import { TextHashes } from '../rows/text-hashes.ts';
-import type {
-  KernelAggregate,
-  KernelColumn,
-  KernelKey,
-  Moment,
-  Operand,
-  PairStatistic,
-  ScanKernel,
-} from '../scan-kernel.ts';
 import { ScanOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator } from './accumulator.ts';
 import { Counts, DoubleSums } from './accumulator.ts';
@@ -41,8 +43,6 @@ import { ListedValues } from './listed-values.ts';
 import { Moments } from './moments.ts';
 import { Percentiles } from './percentiles.ts';
 import { TimeSeries } from './time-series.ts';
-
-export type Edge = 'first' | 'last';
 
 /**
  * Returns the column as it is in the first or last row of each group. `at` is the number of the
@@ -226,39 +226,6 @@ export function stateKeyOf(aggregate: KernelAggregate): string | undefined {
   return `${STATES[aggregate.kind] ?? aggregate.kind} ${keyOf(aggregate.column)}`;
 }
 
-/**
- * Returns the row of a group, first or last, that supplies the aggregate's value. Returns undefined
- * for aggregates that depend on more than one row.
- */
-export function edgeOf(aggregate: KernelAggregate): Edge | undefined {
-  switch (aggregate.kind) {
-    case 'first':
-    case 'last':
-      return aggregate.kind;
-    case 'min':
-      return aggregate.column.kind === 'time' ? 'first' : undefined;
-    case 'max':
-      return aggregate.column.kind === 'time' ? 'last' : undefined;
-    default:
-      return undefined;
-  }
-}
-
-/** Returns whether the kernel reads at most the first or last row of each slice. */
-export function readsEdgesOnly({ keys, aggregates, rowFilters }: ScanKernel): boolean {
-  return (
-    rowFilters.length === 0 &&
-    keys.every(({ kind }) => kind === 'series') &&
-    aggregates.every((aggregate) => edgeOf(aggregate) !== undefined || isOfSeries(aggregate))
-  );
-}
-
-/** Whether the result depends on the series alone, and not on how many rows they have. */
-function isOfSeries(aggregate: KernelAggregate): boolean {
-  if (aggregate.kind !== 'distinct') return false;
-  return aggregate.column.kind !== 'measure' && aggregate.column.kind !== 'computed';
-}
-
 export function aggregateType(aggregate: KernelAggregate): ColumnType | ListType {
   switch (aggregate.kind) {
     case 'count-rows':
@@ -286,10 +253,6 @@ export function aggregateType(aggregate: KernelAggregate): ColumnType | ListType
     default:
       return 'double';
   }
-}
-
-export function keyType(key: KernelKey): ColumnType {
-  return key.kind === 'bin' ? 'bigint' : columnTypeOf(key.column);
 }
 
 /** The names and types of a kernel's results: first its keys, then its aggregates. */

@@ -7,6 +7,7 @@
 
 import { sumOf } from '../../../base/arithmetic.ts';
 import { grownInts } from '../../../base/group-table.ts';
+import type { KernelColumn } from '../../../operators/api.ts';
 import { NULL_NUMBER } from '../groups/key-values.ts';
 import { PairTable } from '../groups/pair-table.ts';
 import { ValueKey } from '../groups/value-keys.ts';
@@ -15,7 +16,6 @@ import { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, SliceRows, type VectorRows } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import { NO_INTS } from '../rows/stored-cells.ts';
-import type { KernelColumn } from '../scan-kernel.ts';
 import { extendedInts } from '../small-arrays.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';

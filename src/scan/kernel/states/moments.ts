@@ -4,9 +4,10 @@
  * row, so a long run is added up instead, as distances from its first row. A deviation or variance
  * is that of a column beside itself.
  */
+
+import type { Moment, PairStatistic } from '../../../operators/api.ts';
 import { ALL_VALID, type ColumnView } from '../rows/column-view.ts';
 import { NO_DOUBLES } from '../rows/stored-cells.ts';
-import type { Moment, PairStatistic } from '../scan-kernel.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 type MomentState = {

@@ -1,11 +1,12 @@
 /** Holds the states of a kernel's aggregates, and adds rows to them. */
+
+import type { Edge, KernelAggregate } from '../../../operators/api.ts';
 import type { GroupStates } from '../groups/partial-groups.ts';
 import { edgeColumn, type ResultColumn } from '../results/results.ts';
 import type { VectorRows, VectorSource } from '../rows/open-tile.ts';
-import type { KernelAggregate } from '../scan-kernel.ts';
 import type { ScanOrdinals } from '../texts/text-ordinals.ts';
 import type { Accumulator, Runs } from './accumulator.ts';
-import { AggregateStates, type Edge } from './aggregate-states.ts';
+import { AggregateStates } from './aggregate-states.ts';
 import { EdgeRows } from './edge-rows.ts';
 
 export class States {

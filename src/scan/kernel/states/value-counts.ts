@@ -11,12 +11,12 @@
  * The final state of a slot therefore depends only on its values, not on their order or on how they
  * were divided among threads and processes.
  */
+
 import { grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
+import { VALUES_EXACT_MAX } from '../../../operators/api.ts';
 import { grownDoubles } from './accumulator.ts';
 
-/** Maximum number of distinct values per slot that are counted exactly. */
-export const VALUES_EXACT_MAX = 1024;
 /**
  * A table is made coarser when it has more values than this, and before it is read. The result is
  * the same as if it never had more than VALUES_EXACT_MAX.

@@ -3,10 +3,10 @@
  * that hold for the whole scan. A code is translated when a row first has it.
  */
 import { sumOf } from '../../../base/arithmetic.ts';
+import type { Operand, TextFunction } from '../../../operators/api.ts';
 import type { ColumnDictionary, VectorSource } from '../rows/open-tile.ts';
 import { NO_DICTIONARY, NO_INTS } from '../rows/stored-cells.ts';
 import { type DerivedTexts, SharedDerivedTexts } from '../rows/text-functions.ts';
-import type { Operand, TextFunction } from '../scan-kernel.ts';
 import { ColumnOrdinals } from './ordinal-cache.ts';
 import type { TextTable } from './text-table.ts';
 

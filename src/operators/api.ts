@@ -1,0 +1,134 @@
+/**
+ * The operators that read and aggregate rows, as plain data, with their filters, kernels and
+ * costs. The planner builds them, and `scan` runs them in any thread of any process.
+ */
+
+export {
+  type CachedObject,
+  type CellKind,
+  type ColumnInCache,
+  type ColumnsInCache,
+  cachedBytes,
+  cachedCells,
+  chunkBytes,
+  columnsIn,
+  type DecodableObject,
+  type DecodedObject,
+  type DecodeRequest,
+  decodableObject,
+  isDecodable,
+  measuresOf,
+  type ObjectPart,
+  type PackedColumn,
+  type Points,
+  seriesKeyOf,
+  textBytesOf,
+  withLocalPaths,
+} from './cached-object.ts';
+export {
+  alwaysFits,
+  fitsKernel,
+  kernelCells,
+  overlapCells,
+  type SampledValues,
+  summedCells,
+} from './costs.ts';
+export { binsMax, extentsOf, groupsMax, isBySeriesAndTime, rowsOf, timesOf } from './extents.ts';
+export {
+  type Arithmetic,
+  type Computed,
+  type ComputedType,
+  type Equality,
+  equalityOf,
+  type Filter,
+  isOfSeriesOnly,
+  type KernelColumn,
+  type KernelComparison,
+  NO_FILTER,
+  type NumberFunction,
+  narrowed,
+  type Operand,
+  passesAll,
+  type ResultRef,
+  type RowFilter,
+  type RowValue,
+  requestedSeriesFilters,
+  type SeriesFilter,
+  semiJoinsOf,
+  type TextCondition,
+  type TextFunction,
+  type TimeRange,
+} from './filter.ts';
+export {
+  type DueRows,
+  FRAGMENT_FORMAT,
+  type FragmentsRequest,
+  type FragmentsResponse,
+} from './fragment.ts';
+export {
+  BIN_NANOS_MAX,
+  BIN_NANOS_MIN,
+  columnTypeOf,
+  countedTextsOf,
+  dividesBins,
+  type Edge,
+  edgeOf,
+  isDivisible,
+  type KernelAggregate,
+  type KernelKey,
+  type KernelWindow,
+  keyType,
+  type Moment,
+  type PairStatistic,
+  readsBySeries,
+  refersToRows,
+  type ScanKernel,
+  VALUES_EXACT_MAX,
+  valueKeysOf,
+} from './kernel.ts';
+export { columnsRead, mapColumns, mapFilter, textsParsed, textsParsedBy } from './map-columns.ts';
+export {
+  coversObject,
+  isMetadataOnly,
+  keepsLastRows,
+  keysOnly,
+  needsLastRowsOnly,
+} from './needed-rows.ts';
+export { contentOf, fieldIdOf, keyColumnOf, scanColumnOf } from './object-fields.ts';
+export {
+  type Aggregate,
+  aggregateOf,
+  type Blocks,
+  blocksOf,
+  type Exchange,
+  type Fragment,
+  type FragmentResult,
+  type FragmentTile,
+  type Gathered,
+  isTopByTime,
+  kernelOf,
+  type Metered,
+  type OutputColumn,
+  type Reading,
+  type Scan,
+  type StreamedScan,
+  scanOf,
+  type TopRows,
+  withExchange,
+  withResults,
+  withSplits,
+} from './operators.ts';
+export { requiredValues } from './required-values.ts';
+export { RunFailure, type RunFailureKind } from './run-failure.ts';
+export { splitFragment } from './split-fragment.ts';
+export {
+  type GenerationSplit,
+  hasOverlaps,
+  isInMemory,
+  type ObjectSplit,
+  type OverlapSplit,
+  type Split,
+  type TileSplit,
+  type TimeSpan,
+} from './splits.ts';
+export { COSTS, THRESHOLDS, type Thresholds } from './thresholds.ts';

@@ -1,0 +1,182 @@
+/**
+ * Describes an object to the thread that decodes it, and estimates the memory that it takes once it
+ * is decoded. Pure.
+ */
+import { sumOf } from '../base/arithmetic.ts';
+import { assertDefined } from '../base/assert.ts';
+import type { TableId } from '../base/brand.ts';
+import type { StoredType } from '../base/types.ts';
+import type { TableEntry } from '../catalog/api.ts';
+import type { MagneticStore, ReadableObject, StoredFile } from '../magnetic/api.ts';
+import type { LentMemory, RowOfBatch, TileImage } from '../memory/api.ts';
+import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
+
+/** An object to decode into the layout of a hot tile, with the requested columns. */
+export interface CachedObject extends ReadableObject {
+  readonly table: TableId;
+  readonly minTime: bigint;
+  readonly maxTime: bigint;
+  /** An upper bound on its series, if they may be many. */
+  readonly series?: number | undefined;
+  /** The dimensions that the object has, with their series keys. */
+  readonly dimensions: readonly { readonly id: number; readonly name: string }[];
+  /** The requested measure columns that exist in the object. */
+  readonly columns: readonly CachedColumn[];
+}
+
+interface CachedColumn {
+  readonly id: number;
+  readonly type: StoredType;
+  /** The size of its distinct strings, if the column is large (magnetic/large-columns.ts). */
+  readonly textBytes?: number;
+}
+
+/** The times that are needed of each series, by `seriesKeyOf()`. */
+export type Points = ReadonlyMap<string, readonly bigint[]>;
+
+/** With `points`, rows that are far from all of them need not be decoded. */
+export interface ObjectPart extends CachedObject {
+  readonly points?: Points;
+}
+
+export function seriesKeyOf({ dimensions, measureName }: RowOfBatch['series']): string {
+  const sorted = dimensions.toSorted((a, b) => a.id - b.id);
+  return JSON.stringify([measureName, ...sorted.flatMap(({ id, value }) => [id, value])]);
+}
+
+/** An object (`resident`) with its file, so that the file can be fetched and pinned locally. */
+export interface DecodableObject {
+  readonly file: StoredFile;
+  readonly resident: CachedObject;
+}
+
+/** Instructs a thread to decode an object into memory that the memory store has lent. */
+export interface DecodeRequest {
+  readonly kind: 'decode';
+  readonly object: ObjectPart;
+  readonly lent: LentMemory;
+}
+
+/** A decoded object that is not yet in shared memory. */
+export interface DecodedObject {
+  readonly image: TileImage;
+  readonly columns: CachedObject['columns'];
+}
+
+export function decodableObject(
+  object: TileObject,
+  deps: Pick<CachedObject, 'columns'> & {
+    readonly table: TableEntry;
+    readonly magnetic: Pick<MagneticStore, 'readable'>;
+  },
+): DecodableObject {
+  const { table, columns, magnetic } = deps;
+  const dimensions = object.dimensions.map((id) => ({
+    id,
+    name: assertDefined(table.schema.seriesKey(id), `dimension ${id}`),
+  }));
+  const { minTime, maxTime } = object;
+  const series = object.series?.count ?? (isDecodable(object, []) ? undefined : object.rows);
+  const about = { table: table.id, minTime, maxTime, dimensions, series };
+  const cached = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
+  return { file: fileOf(object), resident: cached };
+}
+
+/** Keeps only the fields that other processes need to locate the file. */
+function fileOf({ key, bytes, crc32, base }: StoredFile): StoredFile {
+  return { key, bytes, crc32, ...(base && { base: fileOf(base) }) };
+}
+
+/** Returns the object with the local paths of its files. */
+export function withLocalPaths<O extends DecodableObject>(object: O, magnetic: MagneticStore): O {
+  const { file, resident } = object;
+  const base = resident.base && { ...resident.base, path: magnetic.path(file.base!.key) };
+  return {
+    ...object,
+    resident: { ...resident, path: magnetic.path(file.key), ...(base && { base }) },
+  };
+}
+
+/** Returns all measure columns of a table. */
+export function measuresOf({ schema }: TableEntry): CachedObject['columns'] {
+  return schema.columns.flatMap((column) =>
+    column.kind === 'measure_value' || column.kind === 'multi'
+      ? [{ id: column.columnId, type: column.type }]
+      : [],
+  );
+}
+
+/** Returns the subset of `columns` that exists in the object, with the sizes of large ones. */
+export function columnsIn(
+  object: Pick<TileObject, 'columns' | 'largeColumns'>,
+  columns: CachedObject['columns'],
+): CachedObject['columns'] {
+  const present = columns.filter(({ id }) => object.columns.includes(id));
+  if (object.largeColumns === undefined) return present;
+  const large = new Map(object.largeColumns.map(({ id, textMib }) => [id, textMib]));
+  return present.map(({ id, type }) => {
+    if (!large.has(id)) return { id, type };
+    return { id, type, textBytes: (large.get(id) ?? Number.POSITIVE_INFINITY) * 2 ** 20 };
+  });
+}
+
+/**
+ * Whether these measure columns of an object may be decoded together into a tile.
+ * `textBytesMax` limits the strings of large columns. Tiles are cached by their file, so the rows
+ * that only one snapshot has of it are never decoded.
+ */
+export function isDecodable(
+  object: Pick<TileObject, 'columns' | 'largeColumns' | 'visibility'>,
+  columns: CachedObject['columns'],
+  textBytesMax = 0,
+): boolean {
+  if (object.visibility !== undefined) return false;
+  if (object.largeColumns === undefined) return true;
+  if (object.largeColumns.some(({ id }) => id === SERIES_KEYS)) return false;
+  return textBytesOf(columnsIn(object, columns)) <= textBytesMax;
+}
+
+export function textBytesOf(columns: CachedObject['columns']): number {
+  return sumOf(columns, ({ textBytes = 0 }) => textBytes);
+}
+
+/** Decoding and interning this many bytes of distinct strings takes as long as decoding a value. */
+const TEXT_CELL_BYTES = 4;
+/** Strings take this many times their size in a dictionary, with its directory and hash table. */
+const DICTIONARY_GROWTH = 1.5;
+
+/** Estimates the work of decoding, in values: the times, the requested columns, and strings. */
+export function cachedCells({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return rows * (1 + columns.length) + textBytesOf(columns) / TEXT_CELL_BYTES;
+}
+
+/** Estimates the size of the decoded rows: 8 bytes for each time, version and value. */
+export function chunkBytes({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return rows * 8 * (2 + columns.length);
+}
+
+/** Estimates the size of the decoded object. Its series are negligible. */
+export function cachedBytes(object: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return chunkBytes(object) + textBytesOf(object.columns) * DICTIONARY_GROWTH;
+}
+
+export type CellKind = 'double' | 'integer' | 'code' | 'boolean';
+
+export interface PackedColumn<Blocks = Int32Array> {
+  readonly kind: CellKind;
+  /** The number of rows that are not NULL, and of distinct strings. */
+  readonly values: number;
+  readonly texts: number;
+  readonly chunks: Blocks;
+  readonly pages: Blocks;
+}
+
+/** A column whose blocks are given by their addresses in the slabs. */
+export interface ColumnInCache extends PackedColumn {
+  /** It is never reused in a process. */
+  readonly id: number;
+  readonly bytes: number;
+}
+
+/** The cached columns of an object, by field id. */
+export type ColumnsInCache = ReadonlyMap<number, ColumnInCache>;

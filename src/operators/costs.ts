@@ -1,0 +1,122 @@
+/** Estimates the work and the memory of a kernel before it reads any rows. Pure. */
+
+import { sumOf } from '../base/arithmetic.ts';
+import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
+import { cachedCells } from './cached-object.ts';
+import { binsMax, type Extent, groupsMax, rowsOf } from './extents.ts';
+import {
+  countedTextsOf,
+  type KernelAggregate,
+  readsEdgesOnly,
+  type ScanKernel,
+  VALUES_EXACT_MAX,
+  valueKeysOf,
+} from './kernel.ts';
+import { columnsRead, textsParsedBy } from './map-columns.ts';
+import type { ObjectSplit, Split } from './splits.ts';
+import { COSTS, type Thresholds } from './thresholds.ts';
+/**
+ * The distinct key values seen in a sample, and the estimated number of further ones in all rows.
+ */
+export interface SampledValues {
+  readonly seen: number;
+  readonly unseen: number;
+}
+
+/**
+ * Returns whether the kernel stays within its limit of aggregate states. It holds the states of all
+ * groups in memory until the last row is read, whereas SQL can spill to disk. `seriesGroups`
+ * is an upper bound on the groups that the keys of the series make.
+ */
+export function fitsKernel(
+  kernel: ScanKernel,
+  extents: readonly Extent[],
+  thresholds: Thresholds,
+  {
+    values,
+    seriesGroups = Infinity,
+  }: { values?: SampledValues | undefined; seriesGroups?: number },
+): boolean {
+  const { keys, aggregates } = kernel;
+  const rows = rowsOf(extents);
+  if (values !== undefined && values.unseen > rows * thresholds.rareShareMax) return false;
+  if (alwaysFits(kernel, rows, thresholds)) return true;
+  const counted =
+    sumOf(aggregates, (each) => countedOf(each, kernel, extents, seriesGroups)) *
+    Math.max(1, (values?.seen ?? 0) / COSTS.keyValues);
+  // A string that is counted takes as much as a group.
+  const hasValues = valueKeysOf(kernel).length + countedTextsOf(kernel).length > 0;
+  const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
+  const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
+  const states = groups * (1 + aggregates.length);
+  return states + counted + rows * pointsOf(aggregates) <= thresholds.kernelStatesMax;
+}
+
+/** Each row adds at most one group, and one state, value and point for each aggregate. */
+export function alwaysFits({ aggregates }: ScanKernel, rows: number, limits: Thresholds): boolean {
+  return rows * (1 + 3 * aggregates.length) <= limits.kernelStatesMax;
+}
+
+/** Returns how many distinct values are kept to compute an aggregate. */
+function countedOf(
+  aggregate: KernelAggregate,
+  { keys }: ScanKernel,
+  extents: readonly Extent[],
+  seriesGroups: number,
+): number {
+  if (aggregate.kind !== 'percentile' && aggregate.kind !== 'distinct') return 0;
+  const { column } = aggregate;
+  if (column.kind !== 'measure' && column.kind !== 'computed') {
+    return groupsMax({ keys: [{ kind: 'series', column }, ...keys] }, extents);
+  }
+  const bounded = extents.map((each) => ({ ...each, series: Math.min(each.series, seriesGroups) }));
+  return Math.min(rowsOf(extents), groupsMax({ keys }, bounded) * VALUES_EXACT_MAX);
+}
+
+/** Returns how many points of time series are kept for each row. */
+function pointsOf(aggregates: readonly KernelAggregate[]): number {
+  return aggregates.filter(({ kind }) => kind === 'time-series').length;
+}
+
+/**
+ * Estimates the cost of reading the sources, in cells read by a kernel. Tile rows are counted from
+ * slice statistics, without reading them.
+ */
+export function kernelCells(kernel: ScanKernel, sources: readonly Split[]): number {
+  const { aggregated, filtered } = columnsRead(kernel);
+  const bins = kernel.keys.filter(({ kind }) => kind === 'bin').length;
+  const filtering = filtered > 0 ? COSTS.filterCells : 0;
+  const parsing = aggregated + filtered > 0 ? COSTS.parsingCells * textsParsedBy(kernel) : 0;
+  const perRow = readsEdgesOnly(kernel) ? 0 : aggregated + bins + filtering + parsing;
+  const perSummed = (1 + kernel.keys.length + kernel.aggregates.length) * COSTS.summedCells;
+  const cellsOf = (source: Split): number => {
+    switch (source.kind) {
+      case 'tile': {
+        const { rows, slices } = source.tile.statistics;
+        return COSTS.sliceCells * slices + rows * perRow;
+      }
+      case 'object':
+        if (source.isWhole) return summedCells(source) * perSummed;
+        return cachedCells(source.resident) * COSTS.decodedCells;
+      case 'overlap':
+        return overlapCells([source]) + sumOf([...source.objects, ...source.tiles], cellsOf);
+      case 'generation':
+        return 0;
+    }
+  };
+  return sumOf(sources, cellsOf);
+}
+
+/** Returns an upper bound on the number of cells in an object's summary. */
+export function summedCells({ resident }: ObjectSplit): number {
+  return resident.rows / SUMMARY_ROWS_PER_CELL_MIN;
+}
+
+/** Returns an upper bound on the cells that are read to deduplicate overlapping tiles. */
+export function overlapCells(sources: readonly Split[]): number {
+  const tiles = sources.flatMap((source) => (source.kind === 'overlap' ? source.tiles : []));
+  return sumOf(
+    tiles,
+    ({ tile }) => tile.statistics.rows + COSTS.sliceCells * tile.statistics.slices,
+  );
+}

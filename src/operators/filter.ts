@@ -1,0 +1,189 @@
+/**
+ * The conditions and expressions that operators evaluate, as plain data.
+ *
+ * The planner has its own names of columns (`C`), and operators use their ids in tiles
+ * (KernelColumn). map-columns.ts translates them. Times are nanoseconds since 1970.
+ */
+
+import { larger, smaller } from '../base/arithmetic.ts';
+import { noOtherFields } from '../base/fast-paths.ts';
+import type { RowBounds, StoredType } from '../base/types.ts';
+export type KernelColumn =
+  | { readonly kind: 'time' }
+  | { readonly kind: 'measure_name' }
+  | { readonly kind: 'dimension'; readonly dimensionId: number }
+  | { readonly kind: 'measure'; readonly columnId: number; readonly type: StoredType };
+
+/** A range of times in nanoseconds: `from <= time < until`. An end that is absent is open. */
+export interface TimeRange {
+  readonly from?: bigint;
+  readonly until?: bigint;
+}
+
+/** Returns the range of the times that are in both ranges. */
+export function narrowed(a: TimeRange, b: TimeRange): TimeRange {
+  const from = a.from === undefined ? b.from : larger(a.from, b.from ?? a.from);
+  const until = a.until === undefined ? b.until : smaller(a.until, b.until ?? a.until);
+  if (from === undefined) return until === undefined ? {} : { until };
+  return until === undefined ? { from } : { from, until };
+}
+
+export type KernelComparison = '=' | '<>' | '<' | '<=' | '>' | '>=';
+
+/** Compares a string with constants. Strings are ordered by their UTF-8 bytes. */
+export type TextCondition =
+  | { readonly kind: 'compare'; readonly operator: KernelComparison; readonly text: string }
+  | { readonly kind: 'in'; readonly texts: readonly string[] }
+  | { readonly kind: 'like'; readonly pattern: string; readonly escape?: string }
+  /** Whether functions return NULL. Like the others, it is NULL where the column itself is. */
+  | { readonly kind: 'is-null' }
+  /** Searches for a Java pattern that can be matched in linear time. Not for a kernel's series. */
+  | { readonly kind: 'regexp'; readonly pattern: string };
+
+export interface Equality {
+  readonly texts: readonly string[];
+  readonly isNegated: boolean;
+}
+
+/** Returns the constants of a condition that only asks whether a string is one of them. */
+export function equalityOf(condition: TextCondition): Equality | undefined {
+  if (condition.kind === 'in') return { texts: condition.texts, isNegated: false };
+  if (condition.kind !== 'compare' || !['=', '<>'].includes(condition.operator)) return undefined;
+  return { texts: [condition.text], isNegated: condition.operator === '<>' };
+}
+
+/** A function of a string that never fails. It is evaluated once for each dictionary entry. */
+export type TextFunction =
+  | { readonly name: `url_extract_${'protocol' | 'host' | 'path' | 'query' | 'fragment'}` }
+  | { readonly name: 'url_extract_parameter' | 'json_extract_scalar'; readonly argument: string }
+  /** The pattern can be matched in linear time, and has the group. */
+  | { readonly name: 'regexp_extract'; readonly pattern: string; readonly group: number }
+  /** Equals lower() as far as a comparison with ASCII characters can tell. */
+  | { readonly name: 'ascii_lower' };
+
+/**
+ * A filter that is decided once for each series, in SQL's three-valued logic. `column` is a
+ * dimension or measure_name.
+ */
+export type SeriesFilter<C = KernelColumn> =
+  | { readonly kind: 'text'; readonly column: C; readonly condition: TextCondition }
+  | { readonly kind: 'is-null'; readonly column: C }
+  | { readonly kind: 'and' | 'or'; readonly operands: readonly SeriesFilter<C>[] }
+  | { readonly kind: 'not'; readonly operand: SeriesFilter<C> };
+
+/** An input of a filter or aggregate: a column, or an expression over the columns of each row. */
+export type Operand<C = KernelColumn> = C | Computed<C>;
+
+export interface Computed<C = KernelColumn> {
+  readonly kind: 'computed';
+  readonly type: ComputedType;
+  readonly value: RowValue<C>;
+}
+
+export type ComputedType = 'double' | 'bigint' | 'timestamp';
+
+/** A column of a result, by its number. */
+export interface ResultRef {
+  readonly kind: 'result';
+  readonly column: number;
+}
+
+export type Arithmetic = '+' | '-' | '*' | '/' | '%';
+
+export type NumberFunction = 'abs' | 'ceil' | 'floor' | 'sqrt' | 'trunc';
+
+/**
+ * An expression, evaluated in the requested type. Integers support only sums, differences, products
+ * and absolute values, which fail on bigint overflow.
+ */
+export type RowValue<C = KernelColumn> =
+  /** `column` is a measure of the computed type, or a bigint that is read as a double. */
+  | { readonly kind: 'column'; readonly column: C }
+  /** The value that a measure has in the row before, as KernelWindow defines it. */
+  | { readonly kind: 'previous'; readonly column: C }
+  | { readonly kind: 'constant'; readonly value: number | bigint | null }
+  | {
+      readonly kind: 'arithmetic';
+      readonly operator: Arithmetic;
+      readonly operands: readonly [RowValue<C>, RowValue<C>];
+    }
+  /** The double nearest to a bigint, which is computed as such. */
+  | { readonly kind: 'from-bigint'; readonly operand: RowValue<C> }
+  | { readonly kind: 'function'; readonly name: NumberFunction; readonly operand: RowValue<C> }
+  /** Rounds half away from zero, to `decimals` decimal places. */
+  | { readonly kind: 'round'; readonly operand: RowValue<C>; readonly decimals: number }
+  /** The first branch whose condition is true has the value. */
+  | {
+      readonly kind: 'case';
+      readonly branches: readonly { readonly when: RowFilter<C>; readonly value: RowValue<C> }[];
+      readonly otherwise: RowValue<C>;
+    };
+
+/** A filter that is decided for each row, in SQL's three-valued logic. Columns are measures. */
+export type RowFilter<C = KernelColumn> =
+  /** `value` is a number where doubles are compared, also if they are read from a bigint. */
+  | {
+      readonly kind: 'compare';
+      readonly column: Operand<C>;
+      readonly operator: KernelComparison;
+      readonly value: number | bigint;
+    }
+  /** Both have the same type. */
+  | {
+      readonly kind: 'compare-two';
+      readonly operator: KernelComparison;
+      readonly columns: readonly [Computed<C>, Computed<C>];
+    }
+  /** The condition tests the result of applying `functions` to the column, in order. */
+  | {
+      readonly kind: 'text';
+      readonly column: C;
+      readonly condition: TextCondition;
+      readonly functions?: readonly TextFunction[];
+    }
+  /**
+   * A semi-join: the string is a key of the kernel of another scan. It is false where SQL may have
+   * NULL, so it is never an operand of another filter.
+   */
+  | { readonly kind: 'in-scan'; readonly column: C; readonly scan: number }
+  /** A boolean is true. */
+  | { readonly kind: 'flag'; readonly column: C }
+  | { readonly kind: 'is-null'; readonly column: Operand<C> }
+  | { readonly kind: 'time'; readonly range: TimeRange }
+  | { readonly kind: 'series'; readonly filter: SeriesFilter<C> }
+  | { readonly kind: 'and' | 'or'; readonly operands: readonly RowFilter<C>[] }
+  | { readonly kind: 'not'; readonly operand: RowFilter<C> };
+
+/** The conditions of a scan. A row passes if all of them are true. */
+export interface Filter<C = KernelColumn> {
+  readonly time: TimeRange;
+  readonly seriesFilters: readonly SeriesFilter<C>[];
+  readonly rowFilters: readonly RowFilter<C>[];
+}
+
+export const NO_FILTER: Filter<never> = { time: {}, seriesFilters: [], rowFilters: [] };
+
+/** Whether the filter passes or rejects whole series. */
+export function isOfSeriesOnly<C>({ time, rowFilters }: Filter<C>): boolean {
+  return rowFilters.length === 0 && (time.from ?? time.until) === undefined;
+}
+
+export function passesAll(filter: Filter): boolean {
+  return filter.seriesFilters.length === 0 && isOfSeriesOnly(filter);
+}
+
+export function semiJoinsOf<C>({ rowFilters }: Filter<C>) {
+  return rowFilters.filter((filter) => filter.kind === 'in-scan');
+}
+
+/** Returns the bounds on series as filters, for sources that have further series. */
+export function requestedSeriesFilters(request: RowBounds): SeriesFilter[] {
+  const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
+  noOtherFields(rest);
+  const filterOf = (column: KernelColumn, texts: readonly string[]) =>
+    ({ kind: 'text', column, condition: { kind: 'in', texts } }) as const;
+  const filters = [...(dimensions ?? [])].map(([dimensionId, texts]) =>
+    filterOf({ kind: 'dimension', dimensionId }, texts),
+  );
+  return measureNames ? [...filters, filterOf({ kind: 'measure_name' }, measureNames)] : filters;
+}

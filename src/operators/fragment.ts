@@ -1,0 +1,47 @@
+/**
+ * The messages in which fragments and their results travel. A fragment names no database or table,
+ * so any process can open its splits and pass it to a thread.
+ */
+
+import type { LogIndex, ShardId } from '../base/brand.ts';
+import type { Fragment, FragmentResult } from './operators.ts';
+
+/**
+ * Version of the wire format of requests and responses, including kernels and their aggregate
+ * states. Processes exchange fragments only if their versions match, so increment it whenever the
+ * format or its meaning changes. fragment-format.test.ts detects most such changes.
+ */
+export const FRAGMENT_FORMAT = 19;
+
+/**
+ * The read barrier: the WAL index of each shard that a query must see. It covers all entries that
+ * were acknowledged before the query began.
+ */
+export type DueRows = ReadonlyMap<ShardId, LogIndex>;
+
+// @format fragment-request
+/**
+ * Fragments that one process reads for another. Their hot rows come from one consistent snapshot.
+ */
+export interface FragmentsRequest {
+  /** The requesting account. Requests without one share a single queue. */
+  readonly account?: string | undefined;
+  /** The WAL index that the shard of each generation must have applied. */
+  readonly due: DueRows;
+  readonly fragments: readonly Fragment[];
+}
+
+// @format fragment-response
+export type FragmentsResponse =
+  | { readonly kind: 'read'; readonly results: readonly FragmentResult[] }
+  /** A generation has been sealed, its table has been deleted, or the position is too old. */
+  | { readonly kind: 'gone' }
+  /**
+   * The process does not hold the rows, or lags behind the read barrier. Another member may have
+   * them.
+   */
+  | { readonly kind: 'missing' }
+  /** The rows or groups exceed the size limit of a response. */
+  | { readonly kind: 'too-many' }
+  /** The rows caused a user error, which would occur on any process. */
+  | { readonly kind: 'refused'; readonly text: string };

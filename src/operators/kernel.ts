@@ -1,0 +1,179 @@
+/**
+ * Describes a kernel: a filter and an aggregation that run together, in one pass over the vectors.
+ *
+ *     SELECT keys, aggregates FROM tiles
+ *     WHERE time … AND series filters AND row filters GROUP BY keys
+ */
+
+import { noOtherFields } from '../base/fast-paths.ts';
+import type { ColumnType } from '../engine/api.ts';
+import {
+  type Filter,
+  type KernelColumn,
+  type Operand,
+  type RowFilter,
+  semiJoinsOf,
+  type TextFunction,
+} from './filter.ts';
+
+export type KernelKey<C = KernelColumn> =
+  /** `column` is a dimension or measure_name. */
+  | { readonly kind: 'series'; readonly column: C }
+  /** The key is the start of the bin that holds the time. A kernel has one such key at most. */
+  | { readonly kind: 'bin'; readonly nanos: bigint }
+  /** `column` is a measure, or computed of each row. */
+  | {
+      readonly kind: 'value';
+      readonly column: Operand<C>;
+      /** They are applied to a varchar measure, in order. */
+      readonly functions?: readonly TextFunction[];
+    };
+
+export function valueKeysOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
+  return keys.filter((key) => key.kind === 'value');
+}
+
+/** Returns the columns whose distinct strings are counted exactly, as if they were keys. */
+export function countedTextsOf({ aggregates }: ScanKernel): readonly KernelKey[] {
+  return aggregates.flatMap((each) =>
+    each.kind === 'distinct-texts' ? { kind: 'value', column: each.column } : [],
+  );
+}
+
+export type Moment = 'stddev_samp' | 'stddev_pop' | 'var_samp' | 'var_pop';
+
+export type PairStatistic = 'corr' | 'covar_samp' | 'covar_pop' | 'regr_slope' | 'regr_intercept';
+
+export type KernelAggregate<C = KernelColumn> =
+  | { readonly kind: 'count-rows' }
+  | { readonly kind: 'count'; readonly column: Operand<C> }
+  /** `column` is a double, or a bigint that is read as one. */
+  | { readonly kind: 'sum' | 'avg' | Moment; readonly column: Operand<C> }
+  /** A statistic of y, the `column`, and x, in the rows that have both. Both are read as doubles. */
+  | { readonly kind: PairStatistic; readonly column: Operand<C>; readonly x: Operand<C> }
+  /** `column` is a bigint. The statement fails if the sum does not fit a bigint. */
+  | { readonly kind: 'sum-integer'; readonly column: Operand<C> }
+  /** `column` is a double, bigint or timestamp, or the time. */
+  | { readonly kind: 'min' | 'max'; readonly column: Operand<C> }
+  /**
+   * The result is the column in the row with the smallest or largest time, where it may be NULL.
+   */
+  | { readonly kind: 'first' | 'last'; readonly column: C }
+  /**
+   * The result is the list of all values with their times. `column` is a double, bigint or
+   * timestamp.
+   */
+  | { readonly kind: 'time-series'; readonly column: C }
+  /** `at` is from 0 to 1. With several, the result is a list. `column` is a double or bigint. */
+  | {
+      readonly kind: 'percentile';
+      readonly column: Operand<C>;
+      readonly at: number | readonly number[];
+      /** Set for one percentile of doubles whose state is never merged (states/listed-values.ts). */
+      readonly isExact?: true;
+    }
+  /**
+   * The number of distinct values: approximate for a measure that is not a boolean, and exact for
+   * dimensions and measure_name.
+   */
+  | { readonly kind: 'distinct'; readonly column: Operand<C> }
+  /** The exact number of distinct values of a varchar measure. */
+  | { readonly kind: 'distinct-texts'; readonly column: C };
+
+export interface Aggregation<C = KernelColumn> {
+  readonly keys: readonly KernelKey<C>[];
+  readonly aggregates: readonly KernelAggregate<C>[];
+  /** Present if values of previous rows are read. One thread then has to read all rows. */
+  readonly window?: KernelWindow<C> | undefined;
+}
+
+export interface ScanKernel<C = KernelColumn> extends Filter<C>, Aggregation<C> {}
+
+/**
+ * Defines the previous row: rows are partitioned by `partition` (dimensions or measure_name) and
+ * ordered by time. Rows that fail a filter of the kernel do not count, but those that only fail a
+ * filter of the window do.
+ */
+export interface KernelWindow<C = KernelColumn> {
+  readonly partition: readonly C[];
+  readonly filters: readonly RowFilter<C>[];
+}
+
+/** The widths of the bins that a kernel can group by. */
+export const BIN_NANOS_MIN = 1_000_000n;
+export const BIN_NANOS_MAX = 1n << 52n;
+
+/** Maximum number of distinct values per slot that are counted exactly. */
+export const VALUES_EXACT_MAX = 1024;
+
+export function columnTypeOf(column: Operand): ColumnType {
+  if (column.kind === 'time') return 'bigint';
+  if (column.kind !== 'measure' && column.kind !== 'computed') return 'varchar';
+  return column.type === 'timestamp' ? 'bigint' : column.type;
+}
+
+export function keyType(key: KernelKey): ColumnType {
+  return key.kind === 'bin' ? 'bigint' : columnTypeOf(key.column);
+}
+
+export type Edge = 'first' | 'last';
+
+/**
+ * Returns the row of a group, first or last, that supplies the aggregate's value. Returns undefined
+ * for aggregates that depend on more than one row.
+ */
+export function edgeOf(aggregate: KernelAggregate): Edge | undefined {
+  switch (aggregate.kind) {
+    case 'first':
+    case 'last':
+      return aggregate.kind;
+    case 'min':
+      return aggregate.column.kind === 'time' ? 'first' : undefined;
+    case 'max':
+      return aggregate.column.kind === 'time' ? 'last' : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Returns whether the kernel reads at most the first or last row of each slice. */
+export function readsEdgesOnly({ keys, aggregates, rowFilters }: ScanKernel): boolean {
+  return (
+    rowFilters.length === 0 &&
+    keys.every(({ kind }) => kind === 'series') &&
+    aggregates.every((aggregate) => edgeOf(aggregate) !== undefined || isOfSeries(aggregate))
+  );
+}
+
+/** Whether the result depends on the series alone, and not on how many rows they have. */
+function isOfSeries(aggregate: KernelAggregate): boolean {
+  if (aggregate.kind !== 'distinct') return false;
+  return aggregate.column.kind !== 'measure' && aggregate.column.kind !== 'computed';
+}
+
+/** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
+export function readsBySeries({ window, aggregates }: ScanKernel): boolean {
+  return window !== undefined || aggregates.some(({ kind }) => kind === 'time-series');
+}
+
+/** Whether results are read from rows, and so must be taken before the next row group is. */
+export function refersToRows({ aggregates }: ScanKernel): boolean {
+  return aggregates.some(({ kind }) => kind === 'first' || kind === 'last');
+}
+
+/**
+ * Returns whether the kernel's groups over all rows can be merged from its groups over any division
+ * of the rows, so that several threads or processes can share the work.
+ */
+export function isDivisible(kernel: ScanKernel): boolean {
+  // Keys, filters and aggregate states depend only on the current row.
+  const { keys: _keys, aggregates: _aggregates, window, ...filters } = kernel;
+  const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
+  noOtherFields(rest);
+  return window === undefined && semiJoinsOf(kernel).length === 0;
+}
+
+/** Returns whether each bin that the kernel groups by consists of whole spans of that length. */
+export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
+  return spanNanos > 0n && keys.every((key) => key.kind !== 'bin' || key.nanos % spanNanos === 0n);
+}

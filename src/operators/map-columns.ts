@@ -1,0 +1,103 @@
+/**
+ * Maps or counts the columns that a kernel references. In filters and kernels, these are
+ * the non-computed values of the properties `column`, `x` and `partition`.
+ *
+ * Filters and computed values are walked by reflection. That is slow, so the keys and aggregates,
+ * which every small statement has, are read directly.
+ */
+
+import { sumOf } from '../base/arithmetic.ts';
+import type { Computed, Filter, Operand } from './filter.ts';
+import type { KernelAggregate, ScanKernel } from './kernel.ts';
+
+const OF_COLUMNS: ReadonlySet<string> = new Set(['column', 'x', 'partition']);
+
+export function mapColumns<A, B>(kernel: ScanKernel<A>, map: (column: A) => B): ScanKernel<B> {
+  const { keys, aggregates, time, seriesFilters, rowFilters, window } = kernel;
+  const within = (node: unknown) => mapped(node, '', map as (column: unknown) => unknown);
+  const operand = (column: Operand<A>) => (isComputed(column) ? within(column) : map(column));
+  const result = {
+    time,
+    seriesFilters: seriesFilters.map(within),
+    rowFilters: rowFilters.map(within),
+    keys: keys.map((key) => (key.kind === 'bin' ? key : { ...key, column: operand(key.column) })),
+    aggregates: aggregates.map((each) => {
+      if (each.kind === 'count-rows') return each;
+      const column = operand(each.column);
+      return 'x' in each ? { ...each, column, x: operand(each.x) } : { ...each, column };
+    }),
+  } satisfies Record<Exclude<keyof ScanKernel, 'window'>, unknown>;
+  return (window === undefined ? result : { ...result, window: within(window) }) as ScanKernel<B>;
+}
+
+export function mapFilter<A, B>(filter: Filter<A>, map: (column: A) => B): Filter<B> {
+  const { time, seriesFilters, rowFilters } = mapColumns(
+    { ...filter, keys: [], aggregates: [] },
+    map,
+  );
+  return { time, seriesFilters, rowFilters };
+}
+
+/** Returns how many columns are read for each row, counted as often as they are used. */
+export function columnsRead<C>({
+  keys,
+  aggregates,
+  rowFilters,
+}: Pick<ScanKernel<C>, 'keys' | 'aggregates' | 'rowFilters'>): {
+  readonly aggregated: number;
+  readonly filtered: number;
+} {
+  let aggregated = sumOfOperands(aggregates, columnsOfOperand);
+  for (const key of keys) if (key.kind === 'value') aggregated += columnsOfOperand(key.column);
+  return { aggregated, filtered: sumOf(rowFilters, columnsIn) };
+}
+
+/** Counts the filters and keys that parse or search strings. Series filters never do. */
+export function textsParsedBy<C>({ keys, aggregates, rowFilters, window }: ScanKernel<C>): number {
+  let count = sumOfOperands(aggregates, (column) => (isComputed(column) ? textsParsed(column) : 0));
+  for (const key of keys) if (key.kind === 'value') count += textsParsed(key);
+  return count + sumOf(rowFilters, textsParsed) + textsParsed(window);
+}
+
+/** Counts the filters and keys within a part of a kernel that parse or search strings. */
+export function textsParsed(node: unknown): number {
+  if (typeof node !== 'object' || node === null) return 0;
+  if ('functions' in node || ('kind' in node && node.kind === 'regexp')) return 1;
+  return sumOf(Object.values(node), textsParsed);
+}
+
+function sumOfOperands<C>(
+  aggregates: readonly KernelAggregate<C>[],
+  amountOf: (operand: Operand<C>) => number,
+): number {
+  let sum = 0;
+  for (const aggregate of aggregates) {
+    if (aggregate.kind !== 'count-rows') sum += amountOf(aggregate.column);
+    if ('x' in aggregate) sum += amountOf(aggregate.x);
+  }
+  return sum;
+}
+
+function isComputed<C>(operand: Operand<C>): operand is Computed<C> {
+  return (operand as { readonly kind?: unknown }).kind === 'computed';
+}
+
+function columnsOfOperand<C>(operand: Operand<C>): number {
+  return isComputed(operand) ? columnsIn(operand) : 1;
+}
+
+function columnsIn(node: unknown): number {
+  let count = 0;
+  mapped(node, '', () => count++);
+  return count;
+}
+
+/** Returns a mapped copy of the kernel property `name`. String conditions reference no columns. */
+function mapped(node: unknown, name: string, map: (column: unknown) => unknown): unknown {
+  if (typeof node !== 'object' || node === null || name === 'condition') return node;
+  if (Array.isArray(node)) return node.map((each) => mapped(each, name, map));
+  if (OF_COLUMNS.has(name) && !isComputed(node)) return map(node);
+  const copy: Record<string, unknown> = { ...node };
+  for (const key in copy) copy[key] = mapped(copy[key], key, map);
+  return copy;
+}

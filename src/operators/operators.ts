@@ -1,0 +1,208 @@
+/**
+ * The operators that any thread can run without SQL. An aggregate and its scan run as one kernel.
+ *
+ *     aggregate ─┬ scan                      the splits that this thread reads
+ *                ├ blocks                    groups that an index or other members have provided
+ *                └ exchange ─ aggregate ─ scan        a fragment for each thread or process
+ *
+ * The exchanges of a tree run first. Each is then replaced by the blocks that it has received.
+ */
+
+import type { GenerationId } from '../base/brand.ts';
+import type { RowBounds } from '../base/types.ts';
+import type { ColumnContent, ReadableObject } from '../magnetic/api.ts';
+import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
+import type { TileObject } from '../tiles/api.ts';
+import type { Filter, KernelColumn } from './filter.ts';
+import type { Aggregation, ScanKernel } from './kernel.ts';
+import type { Split } from './splits.ts';
+
+export interface Metered {
+  /** The number under which the operator reports its work, for EXPLAIN ANALYZE. */
+  readonly meter?: number;
+}
+
+/** The work of one operator. Its time includes that of its inputs. */
+export interface Reading {
+  readonly meter: number;
+  /** The rows or groups that it has passed on. */
+  rows: number;
+  /** The bytes that a scan has read, or that another operator has passed on. */
+  bytes: number;
+  ms: number;
+}
+
+/** Returns the newest version of each row of its splits that passes its filter. */
+export interface Scan extends Metered {
+  readonly kind: 'scan';
+  /** The id by which SQL templates and semi-joins refer to it. */
+  readonly scanId: number;
+  readonly splits: readonly Split[];
+  readonly filter: Filter;
+  /** They are empty below an aggregate, which names the columns that it needs. */
+  readonly columns: readonly OutputColumn[];
+  /** Present if only the first rows in this order are needed. It may return further ones. */
+  readonly top?: TopRows | undefined;
+  /** The size of the rows in objects at which it gives up. */
+  readonly foundBytesMax?: number;
+  /** Further rows, which other threads find. */
+  readonly gathered?: readonly Gathered[] | undefined;
+}
+
+/**
+ * Returns the rows of objects to SQL, and fetches these one by one. Its columns have the same names
+ * as in objects. It never leaves the process that planned it.
+ */
+export interface StreamedScan extends Metered {
+  readonly kind: 'streamed-scan';
+  readonly scanId: number;
+  readonly objects: readonly (ReadableObject & Pick<TileObject, 'key' | 'minTime' | 'maxTime'>)[];
+  readonly columns: readonly ColumnContent[];
+  readonly where: RowBounds;
+  /** The number of rows that the engine is to expect. */
+  readonly rowsEstimated: number;
+}
+
+/** Groups the rows of its scan. Below an exchange, it returns states instead of results. */
+export interface Aggregate extends Aggregation, Metered {
+  readonly kind: 'aggregate';
+  /** The names of the output columns: keys, then aggregates. */
+  readonly names: readonly string[];
+  readonly input: Scan;
+  /** States of further groups, which it merges with its own. */
+  readonly gathered?: readonly Gathered[] | undefined;
+  /** The size of the encoded states at which a fragment gives up. */
+  readonly groupsBytesMax?: number;
+  /**
+   * The memory of all blocks of groups at which it gives up. It is set if their number is unknown.
+   * Above it, the keys are so nearly unique that SQL is faster.
+   */
+  readonly blockBytesMax?: number;
+  /**
+   * Set if merging would cost more than reading. One thread then reads all splits into one block,
+   * in which strings stay ordinals.
+   */
+  readonly isWhole?: true;
+  /** The aggregates to which the semi-joins of such a scan refer. */
+  readonly subqueries?: readonly Aggregate[] | undefined;
+}
+
+/** The subtree below an exchange. */
+export type Fragment = Scan | Aggregate;
+
+export interface Exchange extends Metered {
+  readonly kind: 'exchange';
+  /** A single server gives the fragments for processes to its own threads. */
+  readonly to: 'threads' | 'processes';
+  readonly fragments: readonly Fragment[];
+}
+
+/** Encoded states of groups, or rows that searches have fetched from objects. */
+export interface Blocks extends Metered {
+  readonly kind: 'blocks';
+  readonly origin: 'tile index' | 'series indexes' | 'other members' | 'exchange';
+  readonly blocks: readonly Uint8Array[];
+}
+
+export type Gathered = Exchange | Blocks;
+
+export interface TopRows<C = KernelColumn> {
+  /** The first sort key: the time, or a measure of type double, bigint or timestamp. */
+  readonly column: C;
+  /** The limit plus the offset. */
+  readonly count: number;
+  readonly descending: boolean;
+  readonly nullsFirst: boolean;
+}
+
+/** Whether only the newest or the oldest rows are needed. */
+export function isTopByTime(top: TopRows<{ readonly kind: string }> | undefined): boolean {
+  return top?.column.kind === 'time';
+}
+
+/** An output column, with its name in the generated SQL. */
+export interface OutputColumn {
+  readonly name: string;
+  readonly source: KernelColumn | { readonly kind: 'version' };
+}
+
+export function aggregateOf(
+  { keys, aggregates, window, time, seriesFilters, rowFilters }: ScanKernel,
+  { scanId, names }: Pick<Scan, 'scanId'> & Pick<Aggregate, 'names'>,
+  splits: readonly Split[],
+): Aggregate {
+  const filter = { time, seriesFilters, rowFilters };
+  const input = { kind: 'scan', scanId, splits, filter, columns: [] } as const;
+  return { kind: 'aggregate', keys, aggregates, window, names, input };
+}
+
+/** Fuses an aggregate with the filter of its scan. */
+export function kernelOf({ keys, aggregates, window, input }: Aggregate): ScanKernel {
+  const { time, seriesFilters, rowFilters } = input.filter;
+  return { time, seriesFilters, rowFilters, keys, aggregates, window };
+}
+
+export function scanOf(fragment: Fragment): Scan {
+  return fragment.kind === 'scan' ? fragment : fragment.input;
+}
+
+export function withSplits<F extends Fragment>(fragment: F, splits: readonly Split[]): F {
+  if (fragment.kind === 'scan') return { ...fragment, splits };
+  return { ...fragment, input: { ...fragment.input, splits } };
+}
+
+/** Adds an exchange, unless it has no fragments. */
+export function withExchange<F extends Fragment>(
+  operator: F,
+  to: Exchange['to'],
+  fragments: readonly Fragment[],
+): F {
+  if (fragments.length === 0) return operator;
+  const exchange: Exchange = { kind: 'exchange', to, fragments };
+  return { ...operator, gathered: [...(operator.gathered ?? []), exchange] };
+}
+
+const NO_BLOCKS: readonly Uint8Array[] = [];
+
+/** Returns the blocks that an operator has gathered so far. */
+export function blocksOf({ gathered }: Fragment): readonly Uint8Array[] {
+  return gathered?.flatMap((each) => (each.kind === 'blocks' ? each.blocks : [])) ?? NO_BLOCKS;
+}
+
+/** Replaces each exchange with what its fragments have returned. */
+export function withResults<F extends Fragment>(
+  operator: F,
+  resultsOf: (exchange: Exchange) => readonly FragmentResult[],
+): F {
+  if (operator.gathered === undefined) return operator;
+  const splits = [...scanOf(operator).splits];
+  const gathered = operator.gathered.map((each): Blocks => {
+    if (each.kind === 'blocks') return each;
+    const results = resultsOf(each);
+    for (const { found } of results.flatMap(({ tiles }) => tiles))
+      if (found !== undefined) splits.push({ kind: 'tile', tile: found, place: splits.length });
+    return { kind: 'blocks', origin: 'exchange', blocks: results.flatMap(({ groups }) => groups) };
+  });
+  return { ...withSplits(operator, splits), gathered };
+}
+
+/** The result of a fragment: groups, rows, or some of both. */
+export interface FragmentResult {
+  /** Blocks of groups or of found rows, each encoded by encodeGroups(). */
+  readonly groups: readonly Uint8Array[];
+  /** One entry for each generation or object whose rows were read, in any order. */
+  readonly tiles: readonly FragmentTile[];
+  /** Who read the fragment: the name of a process, or the names of local query workers. */
+  readonly readers?: readonly string[];
+  /** Present if its operators have meters. */
+  readonly readings?: readonly Reading[] | undefined;
+}
+
+export interface FragmentTile {
+  readonly generation: GenerationId;
+  readonly statistics: SnapshotStatistics;
+  /** The rows; absent if they were aggregated into the groups. */
+  readonly image?: TileImage;
+  /** The tile without the chunks in which a search found no matching row. */
+  readonly found?: SnapshotDescriptor;
+}

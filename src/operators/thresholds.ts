@@ -1,0 +1,165 @@
+/**
+ * The figures by which the planner chooses among operators. None of them changes a result. They
+ * were measured with `npm run bench` on two cores, and a cell is the unit of work: one value that a
+ * kernel reads from memory, in about 2.5 ns.
+ */
+
+const MIB = 1024 * 1024;
+
+/** The sizes at which one plan becomes better than another. The differential test varies them. */
+export const THRESHOLDS = {
+  // The thread that runs a statement.
+
+  /**
+   * Cells that a statement may read in the main thread: about a millisecond. A round trip to a
+   * worker takes a fifth of that on an idle machine, and several times as long on a busy one.
+   */
+  inPlaceCellsMax: 400_000,
+  /** The same if the estimate was wrong: 5 ms, with yields. */
+  inPlaceGuessedCellsMax: 2_000_000,
+  /**
+   * Bytes of strings that filters may read in the main thread, if all have the maximum length:
+   * about 10 ms. Typical strings take a fraction of that.
+   */
+  inPlaceFilterBytesMax: 8 * MIB,
+  /** Result cells that may be formatted in the main thread: about a millisecond. */
+  inPlaceResultCellsMax: 10_000,
+  /** Rows for which SQL uses all cores: tens of milliseconds. Starting its threads takes one. */
+  largeSqlRowsMin: 300_000,
+
+  // Exchanges.
+
+  /** Cells for which a second thread pays: 3 ms, against half a millisecond to merge its groups. */
+  parallelCellsMin: 1_500_000,
+  /**
+   * Cells of one fragment. Threads switch statements between fragments, so this bounds how long
+   * statements wait for each other: about 40 ms. Smaller fragments cost more in total, because each
+   * has its own groups.
+   */
+  fragmentCellsMax: 16_000_000,
+  /** Merging one column of a group takes as long as reading this many cells. */
+  mergedCells: 20,
+  /** Each fragment that scans files queues for a worker like a statement, in a bounded queue. */
+  scanningFragmentsMax: 16,
+  /** With this many objects for each thread, none has to be cut for the shares to be even. */
+  wholeObjectsMin: 4,
+  /**
+   * Below this number of cells, a member returns raw rows (about 200 KB) instead of groups, so that
+   * the requester can run a small statement entirely in its main thread.
+   */
+  groupedCellsMin: 25_000,
+  /** An integer of this size is taken for an identifier, which a search finds in few rows. */
+  identifierMin: 100_000,
+
+  // Aggregates, instead of SQL.
+
+  /** Groups times aggregates in memory, of up to 32 bytes each. SQL can use the disk for more. */
+  kernelStatesMax: 4 * MIB,
+  /** If more than this share of the rows has a key of its own, SQL groups them faster. */
+  rareShareMax: 1 / 16,
+  /** Groups of this size are merged in the time that SQL needs to start. */
+  groupBytesMin: 2 * MIB,
+  /** Cells up to which SQL computes percentiles and distinct counts: a few hundred megabytes. */
+  sqlValuesMax: 20_000_000,
+  /** Distinct strings of a key in one object from which merging groups costs more than reading. */
+  manyTextsMin: 8192,
+  /** Strings are nearly unique if they have fewer rows than this on average. */
+  rowsPerTextMin: 4,
+  /** The same as a share of the rows of one object, which has only some of their repeats. */
+  uniqueShareMin: 0.9,
+  /** Memory of an aggregate of many strings, if its worker's share is not smaller. */
+  kernelTextBytesMax: 2048 * MIB,
+  /** With fewer groups or more rows in each, sketches on several threads beat exact percentiles. */
+  exactGroupsMin: 24,
+  exactRowsPerGroupMax: 65_536,
+
+  // Order.
+
+  /** Rows that are sorted without SQL, which is faster for more. */
+  directSortRowsMax: 10_000,
+  /** The rows that one thread fetches from objects for a search. With more, SQL reads them. */
+  foundBytesMax: 8 * MIB,
+  /** Series, counted per tile, that the main thread checks for being in order: up to 5 ms. */
+  orderedSeriesMax: 20_000,
+  /** Above this share of late rows, and this number, SQL sorts all rows faster for `lag()`. */
+  lateShareMax: 1 / 150,
+  lateRowsMin: 500,
+
+  // The way in which an object is read.
+
+  /** Rows of an object that a kernel reads in about the time that opening its summary takes. */
+  summaryRowsMin: 100_000,
+  /** Rows of a cached object that are handed to SQL in the time that opening its file takes. */
+  fileRowsMin: 100_000,
+  /** Handing this share of a cached object's rows to SQL takes as long as reading its whole file. */
+  handedShareMax: 1 / 2,
+  /** The same for large string columns, each value of which is a cache miss in memory. */
+  handedTextShareMax: 1 / 5,
+  /** Visiting a series of a cached object takes as long as reading this many rows from its file. */
+  seriesFileRows: 16,
+  /** With less of an object's time range, searching each series beats testing all times. */
+  columnShareMin: 1 / 8,
+  /** Rows that a kernel decodes instead of leaving them to SQL, which takes 10 ms to start. */
+  extractedRowsMax: 100_000,
+  /** The largest share of a scan's rows that a kernel reads from files if SQL reads them faster. */
+  fileShareMax: 1 / 2,
+  /** A kernel holds a row group of each column that it reads, which takes up to a megabyte. */
+  scannedColumnsMax: 32,
+  /** The series of an object that a scan of its cached columns matches with those of late rows. */
+  lateObjectSeriesMax: 10_000,
+
+  // Pruning.
+
+  /** Series of a local object from which lookups in its index beat the query workers. */
+  manySeriesMin: 5000,
+  /** The largest share of a large object's series that is looked up instead of scanned. */
+  lookupShareMax: 1 / 8,
+  /** So few keys of a lookup table cost less than finding them. */
+  joinKeysMin: 100,
+  /** Each such key is searched in each object, which takes as long as joining this many rows. */
+  rowsPerJoinKey: 1000,
+};
+
+export type Thresholds = Readonly<typeof THRESHOLDS>;
+
+/** What the estimates assume about work and about sizes that the tile index does not have. */
+export const COSTS = {
+  /** The cells that decoding one value from a file takes. */
+  decodedCells: 10,
+  /** The cells that visiting a slice takes, without its rows. */
+  sliceCells: 64,
+  /** Testing and rejecting a row. Further conditions test only the rows that passed the first. */
+  filterCells: 2,
+  /** A pattern or a function of strings for one row, if one in ten rows has a new string. */
+  parsingCells: 16,
+  /** Merging one column of a cell of a summary. */
+  summedCells: 10,
+  /** Merging this many bytes of groups takes as long as SQL needs for a row. */
+  groupBytesPerRow: 8,
+  /** One condition for one row or series, in bytes of strings that are read in the same time. */
+  rowTestBytes: 4,
+  seriesTestBytes: 16,
+  /** A test for equality, which rarely reads more than the start of a string. */
+  equalityBytes: 64,
+
+  /** The encoded size of one column of a group. */
+  encodedCellBytes: 10,
+  /** The memory that SQL needs for each value that it keeps, including growth and merging. */
+  sqlValueBytes: 32,
+  /** The same for a list of values, which may be half empty and is copied when it grows. */
+  listedValueBytes: 32,
+  /** DuckDB holds a page compressed and uncompressed, and its strings in a dictionary or vector. */
+  pageCopies: 4,
+
+  /** The fewest rows that the series of an object have on average, unless they are counted. */
+  rowsPerSeries: 1000,
+  /** The distinct values of a measure that is a key. */
+  keyValues: 16,
+  /** The groups of a dimension whose values are not listed, and the share of series with one value. */
+  unlistedGroups: 64,
+  unlistedValueShare: 1 / 16,
+  /** Cells of summaries that have the same series or the same span, in objects of some hours. */
+  summedCellsPerGroup: 8,
+  /** The span of a summary that does not record its own. */
+  summarySpanNanos: 3_600_000_000_000n,
+} as const;

@@ -1,0 +1,59 @@
+/** Runs a small plan in the main thread (physical/placement.ts). */
+
+import { assertDefined } from '../../../base/assert.ts';
+import { RunFailure } from '../../../operators/api.ts';
+import type { Output, PhysicalPlan } from '../../physical/physical-plan.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
+import { type RunningThread, ThreadRun } from './thread-run.ts';
+
+/** It hands the plan to a query worker if it would have to read the rows of an object. */
+export class InPlaceRun implements PageSource {
+  readonly isImmediate = true;
+  readonly #run: ThreadRun;
+  readonly #release: () => void;
+  readonly #inWorker: (() => PageSource) | undefined;
+  /** Pages from a query worker, if the statement was too large for this thread. */
+  #other: PageSource | undefined;
+  #isOver = false;
+
+  constructor(
+    thread: RunningThread,
+    plan: PhysicalPlan<Output>,
+    { release, inWorker }: { readonly release: () => void; readonly inWorker?: () => PageSource },
+  ) {
+    this.#run = new ThreadRun(thread, plan);
+    this.#release = release;
+    this.#inWorker = inWorker;
+  }
+
+  async page(request: PageRequest): Promise<EncodedPage> {
+    if (this.#other !== undefined) return await this.#other.page(request);
+    if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
+    const result = await this.#run.page(request);
+    if (result.kind === 'given-up') {
+      await this.#run.close();
+      if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
+      // From here on the other run releases the rows.
+      this.#other = assertDefined(this.#inWorker, 'query workers')();
+      return await this.#other.page(request);
+    }
+    if (result.kind === 'failed') {
+      this.#end();
+      throw new RunFailure(result.failure, result.text);
+    }
+    if (result.page.last) this.#end();
+    return result.page;
+  }
+
+  cancel(): void {
+    if (this.#other === undefined) this.#end();
+    else this.#other.cancel();
+  }
+
+  #end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    // close() waits for the page that is being made. After it nothing reads the rows any more.
+    void this.#run.close().then(this.#release);
+  }
+}

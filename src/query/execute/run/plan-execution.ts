@@ -1,0 +1,120 @@
+/** Runs a physical plan whose exchanges have run, in the calling thread. */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import { assertDefined } from '../../../base/assert.ts';
+import { renderSql } from '../../../base/sql-template.ts';
+import type { ResultStream, ScanSource } from '../../../engine/api.ts';
+import type { Fragment, StreamedScan } from '../../../operators/api.ts';
+import { resultRowsOf } from '../../../promql/api.ts';
+import {
+  meterCursors,
+  type OpenOperator,
+  openOperator,
+  type ReadingThread,
+  type RunContext,
+  readingOf,
+  StreamedScanSource,
+  timed,
+  VALUE_BYTES,
+} from '../../../scan/api.ts';
+import { nearBins } from '../../physical/near-bins.ts';
+import { isFragment, type Output, type Promql, type Sql } from '../../physical/physical-plan.ts';
+import { DirectStream } from './direct-stream.ts';
+
+export class PlanExecution {
+  readonly #thread: ReadingThread;
+  readonly #context: RunContext;
+  readonly #opened: OpenOperator[] = [];
+  readonly #streams: StreamedScanSource[] = [];
+  /** The tables that the engine has been given. */
+  readonly #engineScans: number[] = [];
+
+  constructor(thread: ReadingThread, context: RunContext) {
+    this.#thread = thread;
+    this.#context = context;
+  }
+
+  /** The share of the rows that has been read. Fragments were read before the plan began. */
+  get progress(): number {
+    const rows = sumOf(this.#opened, ({ rowsOpened }) => rowsOpened);
+    if (rows === 0) return this.#opened.length === 0 ? 0 : 1;
+    return Math.min(1, sumOf(this.#opened, ({ rowsRead }) => rowsRead) / rows);
+  }
+
+  /** The error of a streamed scan, which the engine may not report. */
+  get failure(): unknown {
+    return this.#streams.find(({ failure }) => failure !== undefined)?.failure;
+  }
+
+  /** Resolves with the rows of the root, or with undefined if an operator gives up. */
+  open(root: Sql | Output): Promise<ResultStream | undefined> {
+    return root.kind === 'sql' ? this.#sql(root) : this.#output(root);
+  }
+
+  /** The rows of the root must have been closed. */
+  async close(): Promise<void> {
+    for (const stream of this.#streams) await stream.close();
+    for (const id of this.#engineScans) this.#thread.engine?.dropScan(id);
+  }
+
+  /** Reads only the newest or oldest bins if these have all groups that the result needs. */
+  async #output({ input, result }: Output): Promise<ResultStream | undefined> {
+    if (input.kind === 'aggregate' && result.limit !== undefined) {
+      for (const { aggregate, groupsWanted } of nearBins(input, result)) {
+        const near = await this.#fragment(aggregate);
+        if (near && (near.rowsKnown ?? Infinity) >= groupsWanted)
+          return new DirectStream(near, result);
+      }
+    }
+    const source = await this.#fragment(input);
+    return source && new DirectStream(source, result);
+  }
+
+  async #sql(sql: Sql): Promise<ResultStream | undefined> {
+    const { text, inputs, isLarge = false, threadBytes = 0 } = sql;
+    const engine = assertDefined(this.#thread.engine, 'an engine');
+    const ids = new Map<number, number>();
+    for (const input of inputs) {
+      if (input.kind === 'parquet-scan') continue;
+      const source = await this.#table(input);
+      if (source === undefined) return undefined;
+      const id = engine.addScan(source);
+      ids.set(slotOf(input), id);
+      this.#engineScans.push(id);
+    }
+    const tableOf = (slot: number) =>
+      engine.tableOf(assertDefined(ids.get(slot), 'a scan of the text'));
+    const options = { signal: this.#context.signal, isLarge, threadBytes };
+    return await engine.run(renderSql(text, tableOf), options);
+  }
+
+  async #table(input: Fragment | StreamedScan | Promql): Promise<ScanSource | undefined> {
+    if (isFragment(input)) return await this.#fragment(input);
+    const meter = readingOf(input, this.#context);
+    const source =
+      input.kind === 'promql'
+        ? await timed(meter, () => resultRowsOf(input.task, this.#thread, this.#context))
+        : this.#streamed(input);
+    meterCursors(source, meter, VALUE_BYTES);
+    return source;
+  }
+
+  #streamed(scan: StreamedScan): ScanSource {
+    const source = new StreamedScanSource(scan, this.#context);
+    this.#streams.push(source);
+    this.#opened.push(source);
+    return source;
+  }
+
+  async #fragment(operator: Fragment): Promise<OpenOperator | undefined> {
+    const opened = await openOperator(operator, this.#thread, this.#context);
+    if (opened !== undefined) this.#opened.push(opened);
+    return opened;
+  }
+}
+
+/** Returns the id by which the text of the SQL refers to an input. */
+function slotOf(input: Fragment | StreamedScan | Promql): number {
+  if (input.kind === 'promql') return assertDefined(input.task.rows, 'rows for SQL').scanId;
+  return input.kind === 'aggregate' ? input.input.scanId : input.scanId;
+}

@@ -1,0 +1,128 @@
+/**
+ * The result of EXPLAIN ANALYZE: it runs the statement to its end, drops the rows, and returns the
+ * plan with the work of each operator and the time of each step.
+ */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import type { Clock } from '../../../host/clock.ts';
+import {
+  type Exchange,
+  type FragmentResult,
+  type Reading,
+  rowsOf,
+  scanOf,
+} from '../../../operators/api.ts';
+import { explainLines } from '../../physical/explain/explain.ts';
+import { BRANCH_STEP } from '../../physical/physical-plan.ts';
+import { explainResult, FixedPages } from '../../results/fixed-pages.ts';
+import type { PageSource } from '../../results/pages.ts';
+import type { Analyzed } from '../prepare/open-statement.ts';
+import type { ExchangeResults } from './run-exchanges.ts';
+
+export class Analysis {
+  readonly #clock: Clock;
+  #analyzed: Analyzed;
+  #readings: Reading[] = [];
+  #results: ExchangeResults = new Map();
+  readonly #exchangeMs = new Map<Exchange['to'], number>();
+
+  constructor(analyzed: Analyzed, clock: Clock) {
+    this.#analyzed = analyzed;
+    this.#clock = clock;
+  }
+
+  /** Only the plan that runs to its end is shown. */
+  restart(analyzed: Analyzed): void {
+    this.#analyzed = analyzed;
+    this.#readings = [];
+    this.#results = new Map();
+  }
+
+  readonly onExchangesRun = (to: Exchange['to'], ms: number): void => {
+    this.#exchangeMs.set(to, ms);
+  };
+
+  addResults(results: ExchangeResults): void {
+    this.#results = results;
+    for (const [{ meter, to, fragments }, own] of results) {
+      const readings = own.flatMap((result) => result.readings ?? []);
+      const rows = rowsOf(readings.filter((each) => each.meter === fragments[0]?.meter));
+      const blocks = own.flatMap(({ groups }) => groups);
+      const bytes = sumOf(blocks, ({ length }) => length);
+      this.#readings.push(...readings, {
+        meter: meter!,
+        rows,
+        bytes,
+        ms: this.#exchangeMs.get(to)!,
+      });
+    }
+  }
+
+  /** Returns the same pages, and takes the readings from the last one. */
+  watching(source: PageSource): PageSource {
+    return {
+      page: async (request) => {
+        const page = await source.page(request);
+        this.#readings.push(...(page.readings ?? []));
+        return page;
+      },
+      cancel: () => source.cancel(),
+    };
+  }
+
+  /** Returns the pages of the report on this result. */
+  reportOn(result: PageSource): PageSource {
+    let report: FixedPages | undefined;
+    return {
+      page: async (request) => {
+        report ??= await this.#run(result, request.bytesMax);
+        return await report.page(request);
+      },
+      cancel: () => result.cancel(),
+    };
+  }
+
+  async #run(result: PageSource, bytesMax: number): Promise<FixedPages> {
+    const startMs = this.#clock.elapsedMs();
+    const request = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax };
+    let rows = 0;
+    let bytes = 0;
+    let pages = 0;
+    let firstMs = 0;
+    for (let last = false; !last; pages++) {
+      const page = await result.page(request);
+      if (pages === 0) firstMs = this.#clock.elapsedMs() - startMs;
+      rows += page.rowCount;
+      bytes += page.rows.length;
+      last = page.last;
+      page.free?.();
+    }
+    const totalMs = this.#clock.elapsedMs() - startMs;
+    const { times } = this.#analyzed;
+    const steps = Object.entries(times).map(([step, ms]) => `${step} ${ms.toFixed(2)} ms`);
+    const lines = [
+      ...explainLines(this.#analyzed, this.#readings),
+      '',
+      ...readersLines(this.#results),
+      `Time: ${steps.join(', ')}, first page ${firstMs.toFixed(2)} ms, all ${totalMs.toFixed(2)} ms`,
+      `Result: ${rows} rows in ${pages} pages, ${bytes} bytes`,
+    ];
+    return new FixedPages(explainResult(lines));
+  }
+}
+
+/** Returns a line for each scan with fragments, which lists their readers. */
+function readersLines(results: ExchangeResults): readonly string[] {
+  const byScan = new Map<number, FragmentResult[]>();
+  for (const [{ fragments }, own] of results) {
+    const scan = scanOf(fragments[0]!).scanId % BRANCH_STEP;
+    byScan.set(scan, [...(byScan.get(scan) ?? []), ...own]);
+  }
+  return [...byScan].map(([scan, own]) => {
+    const counts = new Map<string, number>();
+    for (const reader of own.flatMap(({ readers = [] }) => readers))
+      counts.set(reader, (counts.get(reader) ?? 0) + 1);
+    const names = [...counts].sort().map(([reader, count]) => `${count} by ${reader}`);
+    return `Fragments of scan ${scan}: ${own.length} read, ${names.join(', ')}`;
+  });
+}

@@ -1,0 +1,194 @@
+/**
+ * Chooses the physical plan of a query from its logical plan and the statistics of its snapshot. It
+ * changes nothing: the caller keeps what the plan needs, and fills the caches.
+ *
+ * Native operators come first, and SQL computes what they leave. If one gives up while it runs, the
+ * plan is chosen again with `hasManyGroups`.
+ */
+
+import type { FastPaths } from '../../base/fast-paths.ts';
+import { withRelations } from '../../base/sql-template.ts';
+import { type Aggregate, semiJoinsOf, type Thresholds } from '../../operators/api.ts';
+import { lowerQuery, sortsAllRows, threadBytesOf } from '../lower/api.ts';
+import {
+  type DirectResult,
+  type PlanContext,
+  type PlannedPasses,
+  type QueryPlan,
+  sqlPlan,
+  windowPasses,
+} from '../plan/api.ts';
+import type { CatalogLookup } from '../resolve/catalog-lookup.ts';
+import { type ChosenScan, ScanChoices, SqlInputs } from './choose/scan-choices.ts';
+import type { Needs, Resources, Statistics } from './choose/statistics.ts';
+import { readsNearBins } from './near-bins.ts';
+import type { PhysicalPlan, Promql } from './physical-plan.ts';
+import { withLocalExchanges } from './placement.ts';
+import type { PlannedMetrics } from './plan-metrics.ts';
+import { ScannedTable } from './scanned-table.ts';
+
+export interface LogicalQuery extends PlanContext {
+  readonly plan: QueryPlan;
+  readonly lookup: CatalogLookup;
+  /** Its reads by series, whose scans are also among those of the plan. */
+  readonly metrics?: readonly PlannedMetrics[];
+}
+
+export interface Choice {
+  readonly physical: PhysicalPlan;
+  /** The logical plan without the kernels that do not run. */
+  readonly logical: QueryPlan;
+  readonly scans: ReadonlyMap<number, ChosenScan>;
+  readonly needs: Needs;
+  /** Bytes that the plan reads at most. */
+  readonly bytes: number;
+}
+
+type Rooted = { readonly root: PhysicalPlan['root']; readonly logical: QueryPlan };
+
+/**
+ * `tables` are those of the plan's scans. Returns undefined if SQL needs rows for which other
+ * members have sent only groups.
+ */
+export function choosePlan(
+  query: LogicalQuery,
+  tables: readonly ScannedTable[],
+  statistics: Statistics,
+  resources: Resources,
+): Choice | undefined {
+  const { plan, fastPaths } = query;
+  const choices = new ScanChoices(statistics, resources, fastPaths);
+  const chosen = chooseRoot(query, tables, choices, resources);
+  if (chosen === undefined) return undefined;
+  const { logical } = chosen;
+  const root = withLocalExchanges(chosen.root, resources);
+  if (root !== chosen.root) fastPaths.recordUse('parallel_scan');
+  recordFastPaths(root, logical, fastPaths);
+  const { scans, needs, bytes } = choices;
+  const physical = { root, types: plan.outputs.map(({ type }) => type) };
+  return { physical, logical, scans, needs, bytes };
+}
+
+export function tablesOf(
+  { lookup, nowNanos }: LogicalQuery,
+  { scans }: QueryPlan,
+): readonly ScannedTable[] {
+  return scans.map((scan) => new ScannedTable(scan, lookup, nowNanos));
+}
+
+function chooseRoot(
+  query: LogicalQuery,
+  tables: readonly ScannedTable[],
+  choices: ScanChoices,
+  resources: Resources,
+): Rooted | undefined {
+  const { plan: logical } = query;
+  const { direct, directRows } = logical;
+  const promql = query.metrics?.map((each) => promqlOf(each, query, choices, resources)) ?? [];
+  if (promql[0] && !promql[0].task.rows) return { logical, root: promql[0] };
+  const [first] = tables;
+  const rows = directRows && first && choices.rows(first, directRows);
+  if (rows) return { logical, root: { kind: 'output', result: directRows.result, input: rows } };
+  const aggregates: Aggregate[] = [];
+  for (const table of tables) {
+    const aggregate = aggregateIn(table, tables, choices, direct);
+    if (aggregate !== undefined) aggregates.push(aggregate);
+  }
+  const [input] = aggregates;
+  if (direct && input && !(input.isWhole && sortsMany(direct, resources.thresholds)))
+    return { logical, root: { kind: 'output', result: direct, input } };
+  return sqlOver({ aggregates, promql }, query, choices, resources);
+}
+
+function aggregateIn(
+  table: ScannedTable,
+  tables: readonly ScannedTable[],
+  choices: ScanChoices,
+  direct: DirectResult | undefined,
+): Aggregate | undefined {
+  const { kernel } = table.plan;
+  if (kernel === undefined || kernel.isSubquery) return undefined;
+  const ids = semiJoinsOf(kernel.kernel).map(({ scan }) => scan);
+  if (ids.length === 0) return choices.aggregate(table, direct);
+  const subqueries = tables.filter(({ plan }) => ids.includes(plan.scan));
+  return choices.joined(table, subqueries);
+}
+
+function sqlOver(
+  { aggregates, promql }: { aggregates: readonly Aggregate[]; promql: readonly Promql[] },
+  query: LogicalQuery,
+  choices: ScanChoices,
+  { thresholds, engineBytesMax }: Resources,
+): Rooted | undefined {
+  const all = aggregates.flatMap((each) => [each, ...(each.subqueries ?? [])]);
+  const running = new Set(all.map(({ input }) => input.scanId));
+  const logical = sqlPlan(query.plan, query, { running, exactScans: true });
+  const isSorted = sortsAllRows(logical);
+  const read = new SqlInputs();
+  for (const table of tablesOf(query, logical)) {
+    if (table.plan.kernel || table.plan.seriesFilters) continue;
+    if (!choices.forSql(table, read, isSorted)) return undefined;
+  }
+  const passes = passesOf(logical, query, read.requestedRows, engineBytesMax);
+  const text = withRelations(lowerQuery(logical, query, passes), read.relations);
+  // Changing the number of the engine's threads would wait for a scan that is fetching objects.
+  const isStreamed = read.operators.some(({ kind }) => kind === 'streamed-scan');
+  const isLarge = read.rows >= thresholds.largeSqlRowsMin || isStreamed;
+  const threadBytes = threadBytesOf(logical, read.rewrittenRows) + read.rowGroupBytes;
+  const inputs = [...aggregates, ...read.operators, ...promql];
+  return { logical, root: { kind: 'sql', text, inputs, isLarge, threadBytes } };
+}
+
+function promqlOf(
+  planned: PlannedMetrics,
+  { lookup, nowNanos, metrics = [] }: LogicalQuery,
+  choices: ScanChoices,
+  { engineBytesMax }: Resources,
+): Promql {
+  const scans = planned.scans.map((own) =>
+    own.map(({ plan, mapping }) => ({
+      ...mapping,
+      ...choices.series(new ScannedTable(plan, lookup, nowNanos)),
+    })),
+  );
+  const bytesMax = engineBytesMax && engineBytesMax / metrics.length;
+  return { kind: 'promql', task: { ...planned, scans, bytesMax } };
+}
+
+/** Returns the windows that are too large for the engine to compute at once. */
+function passesOf(
+  { relation }: QueryPlan,
+  { fastPaths }: LogicalQuery,
+  rows: ReadonlyMap<number, number>,
+  engineBytesMax: number | undefined,
+): PlannedPasses | undefined {
+  if (engineBytesMax === undefined || !fastPaths.allows('window_passes')) return undefined;
+  const passes = windowPasses(relation, { engineBytesMax, rows });
+  if (passes.size > 0) fastPaths.recordUse('window_passes');
+  return passes;
+}
+
+/** Whether SQL would be faster at sorting this result, if it has many groups. */
+function sortsMany({ order, limit, offset = 0n }: DirectResult, thresholds: Thresholds): boolean {
+  return order.length > 0 && (limit === undefined || limit + offset > thresholds.directSortRowsMax);
+}
+
+/** Records the fast paths that the logical plan has proposed and that the operators do take. */
+function recordFastPaths(root: Rooted['root'], { scans }: QueryPlan, fastPaths: FastPaths): void {
+  for (const { time, measureNames, dimensionEquals, kernel } of scans) {
+    const predicate = time.from ?? time.until ?? measureNames ?? dimensionEquals[0];
+    if (predicate !== undefined) fastPaths.recordUse('pruning');
+    if (kernel !== undefined) fastPaths.recordUse('kernels');
+    if (kernel?.kernel.window !== undefined) fastPaths.recordUse('lag_kernels');
+    if (kernel?.whole !== undefined) fastPaths.recordUse('two_phase_aggregation');
+  }
+  if (root.kind !== 'output') return;
+  const { input, result } = root;
+  if (input.kind === 'scan') {
+    fastPaths.recordUse('direct_rows');
+    if (input.top !== undefined) fastPaths.recordUse('top_rows');
+  } else {
+    fastPaths.recordUse('direct_groups');
+    if (readsNearBins(input, result)) fastPaths.recordUse('top_bins');
+  }
+}

@@ -1,0 +1,100 @@
+/** Finds the objects of one scan in the column cache, and notes what both caches lack. */
+
+import type { FastPaths } from '../../../base/fast-paths.ts';
+import { isDecodable, type ObjectSplit } from '../../../operators/api.ts';
+import type { TileSources } from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import type { columnRequest } from '../rules/column-request.ts';
+import { prefersColumns } from '../rules/object-reading.ts';
+import { kindsOf } from '../rules/sources.ts';
+import type { ScanSplits } from '../scan-splits.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+import type { Needs, Resources } from './statistics.ts';
+
+/** A scan that can read columns. */
+export interface ColumnScan {
+  readonly scanned: ScannedTable;
+  readonly described: ScanSplits;
+  readonly columnsOf: ReturnType<typeof columnRequest>;
+  /** Whether it needs only the newest or oldest rows of each series. */
+  readonly isByTime: boolean;
+}
+
+export class ScanCaches {
+  readonly #deps: Resources;
+  readonly #needs: Needs;
+  readonly #fastPaths: FastPaths;
+
+  constructor(deps: Resources, needs: Needs, fastPaths: FastPaths) {
+    this.#deps = deps;
+    this.#needs = needs;
+    this.#fastPaths = fastPaths;
+  }
+
+  /** Describes objects that the statement pins, with the columns that are cached. */
+  sources(objects: readonly TileObject[], scan: ColumnScan): readonly ObjectSplit[] {
+    const sources = scan.described.objects(objects, 'kept');
+    const cache = this.#columns;
+    if (cache === undefined || objects.length === 0) return sources;
+    this.#needs.readsColumns = true;
+    return objects.map((object, at) => {
+      const { columns, hasAll } = cache.find(scan.columnsOf(object));
+      const isCached = hasAll && this.#deps.magnetic.isAvailableLocally(object);
+      return columns.size === 0 ? sources[at]! : { ...sources[at]!, cached: columns, isCached };
+    });
+  }
+
+  /** Records the fast paths of sources that are going to be scanned. */
+  recordUse(sources: readonly ObjectSplit[]): void {
+    if (sources.some(({ cached }) => cached)) this.#fastPaths.recordUse('column_cache');
+    if (sources.some(({ isCached }) => !isCached)) this.#fastPaths.recordUse('file_kernels');
+  }
+
+  /**
+   * Requests each object from the cache that suits it. Those with late rows are deduplicated by
+   * series, unless they have too many to be decoded, or are `suitable` for late-objects.ts.
+   */
+  request(scan: ColumnScan, sources: TileSources, suitable: readonly TileObject[]): void {
+    const { scanned, isByTime } = scan;
+    if (this.#hasRequested(scanned)) return;
+    const { thresholds } = this.#deps;
+    const late = sources.overlaps.flatMap(({ objects }) => objects);
+    const byColumns = new Set(
+      this.#columns && [
+        ...sources.objects.filter((each) => prefersColumns(each, scanned, thresholds, isByTime)),
+        ...suitable,
+        ...late.filter((object) => !isDecodable(object, [])),
+      ],
+    );
+    if (this.#columns !== undefined)
+      this.#needs.wantedColumns.push(
+        [...byColumns].map((each) =>
+          scan.columnsOf(each, { hasLateRows: suitable.includes(each) }),
+        ),
+      );
+    this.requestSeries(
+      scanned,
+      kindsOf(sources).objects.filter((each) => !byColumns.has(each)),
+    );
+  }
+
+  /** Requests objects from the object cache. */
+  requestSeries(scanned: ScannedTable, objects: readonly TileObject[]): void {
+    if (this.#deps.objectCache === undefined || this.#hasRequested(scanned)) return;
+    this.#needs.wantedSeries.push({ scanned, objects });
+  }
+
+  /** A fallback to SQL must not count as a further request. */
+  #hasRequested({ plan }: ScannedTable): boolean {
+    const { wantedSeries } = this.#needs;
+    const isCounted = wantedSeries.some(({ scanned }) => scanned.plan.scan === plan.scan);
+    return this.#deps.hasManyGroups === true || isCounted;
+  }
+
+  get #columns() {
+    const { objectCache, readsFragments } = this.#deps;
+    return readsFragments && this.#fastPaths.allows('column_cache')
+      ? objectCache?.columns
+      : undefined;
+  }
+}

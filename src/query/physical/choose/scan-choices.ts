@@ -1,0 +1,367 @@
+/**
+ * Chooses the operators that read each scan of one statement.
+ *
+ *     sources ─┬ for a kernel ─► an aggregate (choose-aggregate.ts)
+ *              ├ in memory ────► a scan, for SQL or for the output
+ *              ├ few rows ─────► the same, with an exchange that searches the objects
+ *              └ objects too ──► a relation of several branches, for SQL (table-relation.ts)
+ */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import { assertDefined } from '../../../base/assert.ts';
+import type { FastPaths } from '../../../base/fast-paths.ts';
+import type { SqlTemplate } from '../../../base/sql-template.ts';
+import {
+  type Aggregate,
+  isTopByTime,
+  NO_FILTER,
+  rowsOf,
+  type Scan,
+  type ScanKernel,
+  withExchange,
+} from '../../../operators/api.ts';
+import type { MetricMapping, SeriesScan } from '../../../promql/api.ts';
+import { isInOrder, openTile, TileDictionaries, type TileSources } from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import { isLargeJoin } from '../../lower/api.ts';
+import type { DirectResult, DirectRows } from '../../plan/api.ts';
+import { BRANCH_STEP, type SqlInput } from '../physical-plan.ts';
+import { hasShortSeries, isQuickerAsFile, rowGroupBytes } from '../rules/object-reading.ts';
+import { isCheapToOrder } from '../rules/ordering-cost.ts';
+import { requestedRows } from '../rules/requested-rows.ts';
+import { asFiles, hotOf, kindsOf, objectsOf } from '../rules/sources.ts';
+import { ScanSplits } from '../scan-splits.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+import { chooseAggregate } from './choose-aggregate.ts';
+import { chooseSearch, type RequestedRows } from './choose-search.ts';
+import type { AggregateChoice } from './divide-sources.ts';
+import { joinedAggregate } from './one-thread.ts';
+import { ScanCaches } from './scan-caches.ts';
+import type { Needs, OpenScan, Resources, Statistics } from './statistics.ts';
+import { tableRelation } from './table-relation.ts';
+import type { TableScan } from './table-scan.ts';
+
+/** A scan, with the figures of its choice that the operators do not show. */
+export interface ChosenScan extends OpenScan {
+  /** Cached objects that SQL reads from their files, because it needs most of their rows. */
+  readonly asFiles?: number;
+  /** Objects for which an index or a summary replaces the rows. */
+  readonly unread?: number;
+}
+
+/** What SQL reads, apart from the groups of aggregates. */
+export class SqlInputs {
+  readonly operators: SqlInput[] = [];
+  /** The relations of the scans that also read objects, by scan id. */
+  readonly relations = new Map<number, SqlTemplate>();
+  /** An upper bound on all rows, and the estimated rows of each scan. */
+  rows = 0;
+  readonly requestedRows = new Map<number, number>();
+  /** The hot rows that it deduplicates against other sources. */
+  rewrittenRows = 0;
+  /** The memory in which one thread of the engine reads the largest row group. */
+  rowGroupBytes = 0;
+}
+
+export class ScanChoices {
+  /** Bytes that the statement reads at most. */
+  bytes = 0;
+  readonly scans = new Map<number, ChosenScan>();
+  readonly needs: Needs = {
+    pinned: [],
+    held: [],
+    streamed: [],
+    readsColumns: false,
+    wantedColumns: [],
+    wantedSeries: [],
+  };
+  readonly #statistics: Statistics;
+  readonly #deps: Resources;
+  readonly #fastPaths: FastPaths;
+  readonly #caches: ScanCaches;
+
+  constructor(statistics: Statistics, deps: Resources, fastPaths: FastPaths) {
+    this.#statistics = statistics;
+    this.#deps = deps;
+    this.#fastPaths = fastPaths;
+    this.#caches = new ScanCaches(deps, this.needs, fastPaths);
+  }
+
+  /** Returns undefined if SQL should read the rows instead. */
+  aggregate(scanned: ScannedTable, direct?: DirectResult): Aggregate | undefined {
+    const choice = this.#aggregate(scanned, chooseAggregate, direct);
+    return choice && this.#accept(choice);
+  }
+
+  /** The same for a kernel with semi-joins, which runs only if those of its sub-queries do. */
+  joined(scanned: ScannedTable, subqueries: readonly ScannedTable[]): Aggregate | undefined {
+    const choices = [scanned, ...subqueries].flatMap(
+      (each) => this.#aggregate(each, joinedAggregate) ?? [],
+    );
+    if (choices.length <= subqueries.length || !this.#fits(choices.flatMap(({ pinned }) => pinned)))
+      return undefined;
+    const [outer, ...inner] = choices.map((choice) => this.#accept(choice));
+    this.#fastPaths.recordUse('semi_joins');
+    return { ...outer!, subqueries: inner };
+  }
+
+  /**
+   * Returns the scan of a statement that returns stored rows, or undefined if some of them need
+   * SQL, or if too many would have to be sorted.
+   */
+  rows(scanned: ScannedTable, direct: DirectRows): Scan | undefined {
+    const scan = this.#open(scanned);
+    const { sources } = scan;
+    const { top } = scanned;
+    if (!this.#mayRead(sources)) return undefined;
+    const columns = scanned.directColumns(direct);
+    const requested = { columns, filter: scanned.filtersOf(direct.filters), top };
+    const isSorted = direct.result.order.length > 0 && top === undefined;
+    const search = isSorted ? undefined : this.#search(scan, requested, { hasSql: false });
+    if (search === undefined && !this.#isInMemory(scan)) return undefined;
+    const rows = isSorted ? rowsOf(hotOf(sources).map(({ statistics }) => statistics)) : 0;
+    if (rows > this.#deps.thresholds.directSortRowsMax) return undefined;
+    return this.#scan(scanned, search?.left ?? sources, requested, search?.fragments);
+  }
+
+  /** Returns a scan that is read by series. */
+  series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
+    const { sources } = this.#open(scanned);
+    const { scan: scanId, seriesFilters = [] } = scanned.plan;
+    const files = objectsOf(sources);
+    if (files.length > 0 && !scanned.needsLastRowsOnly)
+      this.#caches.requestSeries(scanned, kindsOf(sources).objects);
+    const described = this.#splits(scanned);
+    const splits = [
+      ...described.tiles(sources.hot),
+      ...described.objects(sources.objects, 'kept'),
+      ...described.overlaps(sources.overlaps),
+    ];
+    return {
+      dimensions: this.#statistics.table(scanned.table.id).schema.dimensions,
+      input: { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] },
+      isStreamed: this.#keep(files) === 'streamed',
+    };
+  }
+
+  /**
+   * Adds a scan whose rows SQL reads. Returns false if other members have sent groups instead of
+   * some of the rows.
+   */
+  forSql(scanned: ScannedTable, sql: SqlInputs, isSorted: boolean): boolean {
+    const { scan: scanId, top, filters } = scanned.plan;
+    if (this.#statistics.remoteGroups(scanId) !== undefined) return false;
+    const scan = this.#open(scanned);
+    const requested = { columns: scanned.columns, ...scanned.narrowing };
+    const search = this.#search(scan, requested, { hasSql: true });
+    const sources = search?.left ?? this.#withFiles(scan);
+    if (filters && (search || hotOf(sources).length > 0))
+      this.#fastPaths.recordUse(top ? 'top_rows' : 'scan_filters');
+    const hot = isTopByTime(top) ? [] : hotOf(sources).map(({ statistics }) => statistics);
+    sql.rows += rowsOf([...hot, ...objectsOf(sources)]);
+    const stored = sumOf(objectsOf(sources), (object) => requestedRows(object, scanned.request));
+    sql.requestedRows.set(scanId, rowsOf(hot) + stored);
+    if (sources.objects.length === 0 && sources.overlaps.length === 0) {
+      sql.operators.push(this.#scan(scanned, sources, requested, search?.fragments));
+    } else {
+      const found =
+        search && this.#scan(scanned, { ...sources, overlaps: [] }, requested, search.fragments);
+      this.#addRelation({ scanned, sources }, sql, { isSorted, found });
+    }
+    return true;
+  }
+
+  /** A scan has the same sources if SQL reads it after all. */
+  #open(scanned: ScannedTable): OpenScan {
+    const earlier = this.scans.get(scanned.plan.scan);
+    if (earlier !== undefined) return { ...earlier, scanned };
+    const scan = this.#statistics.sourcesOf(scanned);
+    const { sources, lookups } = scan;
+    this.scans.set(scanned.plan.scan, scan);
+    for (const { object, statistics } of hotOf(sources)) this.bytes += (object ?? statistics).bytes;
+    for (const { bytes } of objectsOf(sources)) this.bytes += bytes;
+    if (lookups === undefined || lookups.rows.size === 0) return scan;
+    // Objects with few series are looked up only because they are remote and not cached yet.
+    const lookedUp = [...lookups.rows.keys()];
+    if (!lookedUp.some((object) => this.#deps.seriesLookups?.hasManySeries(object)))
+      this.#caches.requestSeries(scanned, [...lookedUp, ...kindsOf(sources).objects]);
+    return scan;
+  }
+
+  #aggregate(
+    scanned: ScannedTable,
+    choose: typeof chooseAggregate,
+    direct?: DirectResult,
+  ): AggregateChoice | undefined {
+    const kernel = assertDefined(scanned.kernel, 'a kernel');
+    const scan = this.#open(scanned);
+    if (!this.#mayRead(scan.sources)) return undefined;
+    if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
+    const first = direct?.limit === undefined ? undefined : direct.order[0];
+    return choose(scan, {
+      ...this.#tableScan(scanned),
+      kernel,
+      remoteGroups: this.#statistics.remoteGroups(scanned.plan.scan) ?? [],
+      hasTopBins: first !== undefined && kernel.keys[first.column]?.kind === 'bin',
+    });
+  }
+
+  #accept({ operator, unread, pinned, held }: AggregateChoice): Aggregate {
+    const { scanId } = operator.input;
+    if (unread.size > 0)
+      this.scans.set(scanId, { ...this.scans.get(scanId)!, unread: unread.size });
+    for (const { bytes } of unread) this.bytes -= bytes;
+    for (const object of pinned) this.needs.pinned.push(object);
+    for (const object of held) this.needs.held.push(object);
+    return operator;
+  }
+
+  /** Returns the fragments that search the scan, if that pays off, and the sources that they leave. */
+  #search(
+    { scanned, sources }: OpenScan,
+    requested: RequestedRows,
+    { hasSql }: { readonly hasSql: boolean },
+  ): { readonly fragments: readonly Scan[]; readonly left: TileSources } | undefined {
+    if (objectsOf(sources).length === 0) return undefined;
+    const search = chooseSearch(sources, requested, { ...this.#tableScan(scanned), hasSql });
+    if (search === undefined) return undefined;
+    const { fragments, pinned, overlaps } = search;
+    this.needs.pinned.push(...pinned);
+    return { fragments, left: { ...sources, hot: [], objects: [], overlaps } };
+  }
+
+  /** Returns the sources for SQL, which reads some cached objects faster from their files. */
+  #withFiles(scan: OpenScan): TileSources {
+    const { scanned, sources: found } = scan;
+    const { scan: scanId, top } = scanned.plan;
+    const { thresholds, magnetic } = this.#deps;
+    const isFile = (object: TileObject): boolean =>
+      top === undefined && isQuickerAsFile(object, scanned, thresholds);
+    // Cached objects that may overlap hot rows are deduplicated in memory.
+    const files = found.hot.flatMap((source) => {
+      const { object } = source;
+      if (object === undefined || top || !magnetic.isAvailableLocally(object)) return [];
+      const isShort = hasShortSeries(source, scanned.earlyFilters, thresholds);
+      return isShort || isFile(object) ? object : [];
+    });
+    const sources = asFiles(found, files);
+    const others = found.objects.filter((object) => !isFile(object));
+    if (others.length > 0) this.#caches.requestSeries(scanned, others);
+    this.scans.set(scanId, { ...scan, sources, asFiles: files.length });
+    return sources;
+  }
+
+  /** `found` receives the rows of searches. */
+  #addRelation(
+    { scanned, sources }: OpenScan,
+    sql: SqlInputs,
+    { isSorted, found }: { readonly isSorted: boolean; readonly found: Scan | undefined },
+  ): void {
+    const { magnetic, engineBytesMax } = this.#deps;
+    const { scan: scanId } = scanned.plan;
+    let branches = 0;
+    const newScanId = () => scanId + ++branches * BRANCH_STEP;
+    const merged = this.#mergedVersions(scanned, sources);
+    const read = merged === undefined ? sources : { ...sources, overlaps: [] };
+    const objects = objectsOf(read);
+    const isStreamed = this.#keep(objects) === 'streamed';
+    const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
+    sql.rewrittenRows += rewritten;
+    for (const object of objects)
+      sql.rowGroupBytes = Math.max(sql.rowGroupBytes, rowGroupBytes(object, scanned.measures));
+    const relation = tableRelation({
+      table: this.#statistics.table(scanned.table.id),
+      columns: scanned.columns,
+      sources: read,
+      decided: [found, merged && { ...merged, scanId: newScanId() }].flatMap((scan) => scan ?? []),
+      narrowing: scanned.narrowing,
+      isStreamed,
+      rows: scanned.request,
+      isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, engineBytesMax),
+      magnetic,
+      newScanId,
+    });
+    sql.relations.set(scanId, relation.sql);
+    sql.operators.push(...relation.inputs);
+    if (isStreamed || objects.length === 0) return;
+    const size = { rows: rowsOf(objects), bytes: sumOf(objects, ({ bytes }) => bytes) };
+    const isJoined = read.overlaps.length > 0;
+    sql.operators.push({ kind: 'parquet-scan', scanId, files: objects.length, ...size, isJoined });
+  }
+
+  /**
+   * Returns a scan of the rows that exist in several versions, if all of their sources are in
+   * memory. It finds the newest versions far faster than SQL.
+   */
+  #mergedVersions(scanned: ScannedTable, all: TileSources): Scan | undefined {
+    if (all.overlaps.length === 0 || !this.#mayRead(all)) return undefined;
+    const sources = { ...all, hot: [], objects: [] };
+    if (!this.#isInMemory({ scanned, sources })) return undefined;
+    return this.#scan(scanned, sources, { columns: scanned.columns, ...scanned.narrowing });
+  }
+
+  #scan(
+    scanned: ScannedTable,
+    { hot, overlaps }: TileSources,
+    { columns, filter, top }: RequestedRows,
+    searches: readonly Scan[] = [],
+  ): Scan {
+    if (overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
+    const described = this.#splits(scanned);
+    const splits = [...described.tiles(hot, filter), ...described.overlaps(overlaps)];
+    const scan: Scan = { kind: 'scan', scanId: scanned.plan.scan, splits, filter, columns, top };
+    return withExchange(scan, 'threads', searches);
+  }
+
+  /** Objects are fetched one by one if the disk cache has no room to pin them. */
+  #keep(objects: readonly TileObject[]): 'pinned' | 'streamed' {
+    const way = this.#fits(objects) ? 'pinned' : 'streamed';
+    this.needs[way].push(...objects);
+    return way;
+  }
+
+  /** Whether the statement can pin these objects too. */
+  #fits(objects: readonly TileObject[]): boolean {
+    return objects.length === 0 || this.#deps.magnetic.fits([...this.needs.pinned, ...objects]);
+  }
+
+  /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
+  #mayRead({ overlaps }: TileSources): boolean {
+    return overlaps.length === 0 || this.#fastPaths.allows('memory_deduplication');
+  }
+
+  /** Whether all sources are in memory. If not, requests the missing objects from the cache. */
+  #isInMemory({ scanned, sources }: OpenScan): boolean {
+    if (objectsOf(sources).length === 0) return true;
+    this.#caches.requestSeries(scanned, kindsOf(sources).objects);
+    return false;
+  }
+
+  /** Whether a kernel that reads values of previous rows can run without sorting many. */
+  #isInOrder(scan: OpenScan, kernel: ScanKernel): boolean {
+    const { memory, thresholds } = this.#deps;
+    if (!this.#isInMemory(scan) || !isCheapToOrder(scan.sources, thresholds)) return false;
+    const thread = { slabs: memory.slabs, dictionaries: new TileDictionaries() };
+    const tiles = this.#splits(scan.scanned).tiles(hotOf(scan.sources));
+    return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));
+  }
+
+  #tableScan(scanned: ScannedTable): TableScan {
+    const deps = this.#deps;
+    return {
+      scanned,
+      deps,
+      thresholds: deps.thresholds,
+      textBytesMax: deps.objectCache?.textBytesMax ?? 0,
+      engineBytesMax: deps.engineBytesMax,
+      fastPaths: this.#fastPaths,
+      described: this.#splits(scanned),
+      caches: this.#caches,
+      fits: (objects) => this.#fits(objects),
+    };
+  }
+
+  #splits(scanned: ScannedTable): ScanSplits {
+    return new ScanSplits(scanned, this.#statistics.table(scanned.table.id), this.#deps.magnetic);
+  }
+}

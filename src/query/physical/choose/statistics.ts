@@ -1,0 +1,82 @@
+/** What the choice of a physical plan may know, and what the plan then needs. */
+
+import type { TableId } from '../../../base/brand.ts';
+import type { TableEntry } from '../../../catalog/api.ts';
+import type { MagneticStore } from '../../../magnetic/api.ts';
+import type { MemoryStore } from '../../../memory/api.ts';
+import type { Thresholds } from '../../../operators/api.ts';
+import type {
+  ColumnRequest,
+  Lookups,
+  ObjectCache,
+  SeriesLookups,
+  Sharing,
+  TileSources,
+} from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+
+/** The snapshot of a statement. */
+export interface Statistics {
+  /** Returns the hot rows and objects of a scan. It is called once for each. */
+  sourcesOf(scanned: ScannedTable): OpenScan;
+  /** Returns the table's entry at the time of the snapshot. */
+  table(id: TableId): TableEntry;
+  /** Returns the groups that other members have sent instead of their hot rows. */
+  remoteGroups(scanId: number): readonly Uint8Array[] | undefined;
+}
+
+export interface OpenScan {
+  readonly scanned: ScannedTable;
+  readonly sources: TileSources;
+  /** Present if the last-value cache replaces objects. Returns whether it replaces this one. */
+  readonly isReplaced?: ((object: TileObject) => boolean) | undefined;
+  /** Present if series indexes have been read for the scan. */
+  readonly lookups?: Lookups | undefined;
+}
+
+/** The stores, caches and threads of the process. The choice only looks at them. */
+export interface Resources {
+  readonly thresholds: Thresholds;
+  readonly memory: Pick<MemoryStore, 'slabs'>;
+  readonly magnetic: Pick<MagneticStore, 'readable' | 'fits' | 'isAvailableLocally'>;
+  /** Without an object cache, SQL reads all objects from their files. */
+  readonly objectCache?: Pick<ObjectCache, 'bytesMax' | 'textBytesMax' | 'areRequestedOften'> & {
+    readonly columns: Pick<ObjectCache['columns'], 'find'>;
+  };
+  readonly seriesLookups?: Pick<SeriesLookups, 'hasManySeries'>;
+  /** The memory limit of a query worker's engine. Without it, any amount is assumed to fit. */
+  readonly engineBytesMax?: number;
+  /** How several processes share the reading of objects; absent if there is only one. */
+  readonly sharing?: Sharing;
+  /** Whether exchanges can run, and the summaries of objects be read. */
+  readonly readsFragments?: boolean;
+  /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
+  readonly readers?: LocalReaders | undefined;
+  /** Whether an operator of an earlier plan has given up. */
+  readonly hasManyGroups?: boolean;
+}
+
+export interface LocalReaders {
+  /** How many query workers there are. */
+  readonly threads: number;
+  /** Maximum size of one fragment's encoded groups. Larger results need SQL, which can spill. */
+  readonly groupsBytesMax: number;
+}
+
+/** What has to be kept while a plan runs, and what would make the next such plan cheaper. */
+export interface Needs {
+  /** Objects whose files must be readable before it starts. */
+  readonly pinned: TileObject[];
+  /** Objects that its fragments fetch, and those that its root fetches one by one. */
+  readonly held: TileObject[];
+  readonly streamed: TileObject[];
+  /** Whether it has the addresses of cached columns. */
+  readsColumns: boolean;
+  /** What each scan would have liked to find in the column cache, and in the object cache. */
+  readonly wantedColumns: (readonly ColumnRequest[])[];
+  readonly wantedSeries: {
+    readonly scanned: ScannedTable;
+    readonly objects: readonly TileObject[];
+  }[];
+}

@@ -1,0 +1,257 @@
+/**
+ * Generates the SQL relation for a scan that reads more than in-memory tiles:
+ *
+ *     SELECT time AS c1, d0 AS c2 FROM (SELECT time, d0 FROM <scan 4>)            hot rows
+ *     UNION ALL
+ *     SELECT time AS c1, d0 AS c2 FROM (SELECT … FROM read_parquet([…]) …)        objects
+ *     UNION ALL
+ *     SELECT time AS c1, d0 AS c2 FROM (… highest version of each key …)          overlaps
+ *
+ * If all sources of the overlaps are in memory, the thread that opens the tiles deduplicates them,
+ * and they become a scan like the first branch.
+ *
+ * If the disk cache has no room for the objects, streamed scans take the place of read_parquet().
+ *
+ * Inside the branches, columns have the magnetic store's names. The relation's output columns have
+ * the names assigned by lowering.
+ */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import { type SqlTemplate, scanSlot, sqlTemplate } from '../../../base/sql-template.ts';
+import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
+import type { TableEntry } from '../../../catalog/api.ts';
+import {
+  type ColumnContent,
+  type MagneticStore,
+  mergedRelation,
+  objectColumn,
+  objectsRelation,
+} from '../../../magnetic/api.ts';
+import type { TileSnapshot } from '../../../memory/api.ts';
+import {
+  contentOf,
+  NO_FILTER,
+  type OutputColumn,
+  type Scan,
+  type StreamedScan,
+  scanColumnOf,
+} from '../../../operators/api.ts';
+import { type Overlap, type TileSources, withKnownCodes } from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import { requestedRows } from '../rules/requested-rows.ts';
+
+export interface TableRelation {
+  /** The relation, in parentheses. */
+  readonly sql: SqlTemplate;
+  /** The scans that its slots refer to. */
+  readonly inputs: readonly (Scan | StreamedScan)[];
+}
+
+export interface RelationRequest {
+  readonly table: TableEntry;
+  /** The columns of the relation, in order; at least one. */
+  readonly columns: readonly OutputColumn[];
+  readonly sources: TileSources;
+  /** Scans of further rows, which have the relation's columns and ids of their own. */
+  readonly decided?: readonly Scan[];
+  readonly rows: RowBounds;
+  /** Leaves out hot rows that cannot replace any others. */
+  readonly narrowing?: Pick<Scan, 'filter' | 'top'>;
+  /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
+  readonly isStaged?: boolean;
+  /** Whether the objects are fetched one by one while SQL runs. */
+  readonly isStreamed?: boolean;
+  readonly magnetic: Pick<MagneticStore, 'readable'>;
+  readonly newScanId: () => number;
+}
+
+export function tableRelation(request: RelationRequest): TableRelation {
+  const builder = new RelationBuilder(request);
+  const sql = sqlTemplate(`(${builder.branches().join(' UNION ALL ')})`);
+  return { sql, inputs: builder.inputs };
+}
+
+class RelationBuilder {
+  readonly inputs: (Scan | StreamedScan)[] = [];
+  readonly #request: RelationRequest;
+  readonly #held: readonly ColumnContent[];
+
+  constructor(request: RelationRequest) {
+    this.#request = request;
+    this.#held = request.columns.map(({ source }) => contentOf(source));
+  }
+
+  branches(): readonly string[] {
+    const { hot, objects, overlaps } = this.#request.sources;
+    const branches = overlaps.length === 0 ? [] : [this.#named(this.#merged(overlaps))];
+    for (const scan of this.#request.decided ?? []) {
+      this.inputs.push(scan);
+      branches.push(scanRelation(scan, scanSlot(scan.scanId)));
+    }
+    const stored = this.#objects(objects, this.#held);
+    if (stored !== undefined) branches.push(this.#named(stored));
+    // At least one branch is needed, for the types of the columns.
+    if (hot.length > 0 || branches.length === 0) {
+      branches.push(this.#named(this.#hot(hot, this.#held, this.#request.narrowing)));
+    }
+    return branches;
+  }
+
+  #named(relation: string): string {
+    const items = this.#request.columns.map(
+      ({ name }, at) => `${objectColumn(this.#held[at] as ColumnContent).name} AS ${name}`,
+    );
+    return `SELECT ${items.join(', ')} FROM (${relation})`;
+  }
+
+  /**
+   * Deduplicates all overlaps together, because each join has buffers that DuckDB cannot spill. A
+   * row is in one tile and in at most one object. So all objects form the first source, and the
+   * n-th generations of all tiles form one further source.
+   */
+  #merged(overlaps: readonly Overlap[]): string {
+    const dimensions = this.#request.table.schema.dimensions.map(
+      (_, dimensionId): ColumnContent => ({ kind: 'dimension', dimensionId }),
+    );
+    const measures = distinctMeasures(this.#held);
+    const held: readonly ColumnContent[] = [
+      ...dimensions,
+      { kind: 'measure-name' },
+      { kind: 'time' },
+      { kind: 'version' },
+      ...measures,
+    ];
+    // DuckDB builds its hash table on the side that it estimates to be smaller: the late rows.
+    const files = this.#objects(
+      overlaps.flatMap(({ objects }) => objects),
+      held,
+      true,
+    );
+    const cached = overlaps.flatMap(({ hot }) => hot.filter(isSealed));
+    const stored = [
+      ...(files === undefined ? [] : [files]),
+      ...(cached.length === 0 ? [] : [this.#hot(cached, held)]),
+    ];
+    const nameOf = (holds: ColumnContent): string => objectColumn(holds).name;
+    const merged = mergedRelation({
+      sources: [
+        ...(stored.length === 0 ? [] : [stored.join(' UNION ALL ')]),
+        ...generationsByAge(overlaps).map((snapshots) => this.#hot(snapshots, held)),
+      ],
+      dimensions: dimensions.map(nameOf),
+      measures: measures.map(nameOf),
+    });
+    if (!this.#request.isStaged) return merged;
+    return `WITH newest AS MATERIALIZED (${merged}) SELECT * FROM newest`;
+  }
+
+  #hot(
+    snapshots: readonly TileSnapshot[],
+    held: readonly ColumnContent[],
+    narrowing?: RelationRequest['narrowing'],
+  ): string {
+    const read = withKnownCodes(snapshots, narrowing?.filter.rowFilters);
+    const scan = hotScan(held, read, this.#request.newScanId());
+    this.inputs.push({ ...scan, ...narrowing });
+    return scanRelation(scan, scanSlot(scan.scanId));
+  }
+
+  #streamed(
+    objects: readonly TileObject[],
+    columns: readonly ColumnContent[],
+    expectsAll: boolean,
+  ): string {
+    const { rows: where, magnetic, newScanId } = this.#request;
+    const scanId = newScanId();
+    this.inputs.push({
+      kind: 'streamed-scan',
+      scanId,
+      objects: objects.map((object) => {
+        const { key, minTime, maxTime } = object;
+        return { ...magnetic.readable(object), key, minTime, maxTime };
+      }),
+      columns,
+      where,
+      rowsEstimated: sumOf(objects, (one) => (expectsAll ? one.rows : requestedRows(one, where))),
+    });
+    return `SELECT * FROM ${scanSlot(scanId)}`;
+  }
+
+  /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */
+  #objects(
+    objects: readonly TileObject[],
+    columns: readonly ColumnContent[],
+    expectsAll = false,
+  ): string | undefined {
+    const { rows, magnetic, isStreamed } = this.#request;
+    if (isStreamed && objects.length > 0) return this.#streamed(objects, columns, expectsAll);
+    const whole = objects.filter(
+      ({ minTime, maxTime }) => rows.fromTime <= minTime && maxTime < rows.untilTime,
+    );
+    const cut = objects.filter((object) => !whole.includes(object));
+    const relations = [[whole, { ...rows, ...ALL_TIMES }] as const, [cut, rows] as const].flatMap(
+      ([some, where]) => {
+        const { measureNames, ...others } = where;
+        const isNamed = some.every((object) =>
+          object.measureNames?.every((name) => measureNames?.includes(name)),
+        );
+        const relation = objectsRelation({
+          objects: some.map((object) => magnetic.readable(object)),
+          columns,
+          expectsAll,
+          where: isNamed ? others : where,
+        });
+        return relation ?? [];
+      },
+    );
+    return relations.length === 0 ? undefined : relations.join(' UNION ALL ');
+  }
+}
+
+/** Returns the oldest generation of each overlap, then the second oldest of each, and so on. */
+function generationsByAge(overlaps: readonly Overlap[]): readonly (readonly TileSnapshot[])[] {
+  const byAge: TileSnapshot[][] = [];
+  for (const { hot } of overlaps) {
+    for (const [age, snapshot] of hot.filter((source) => !isSealed(source)).entries()) {
+      byAge[age] ??= [];
+      byAge[age].push(snapshot);
+    }
+  }
+  return byAge;
+}
+
+function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnContent[] {
+  const byName = new Map<string, ColumnContent>();
+  for (const holds of held) {
+    if (holds.kind === 'measure') byName.set(objectColumn(holds).name, holds);
+  }
+  return [...byName.values()];
+}
+
+function isSealed({ object, isLookedUp }: Overlap['hot'][number]): boolean {
+  return object !== undefined || isLookedUp === true;
+}
+
+/**
+ * Returns a scan of hot rows whose columns have the same names as in objects, for statements
+ * that read both.
+ */
+export function hotScan(
+  held: readonly ColumnContent[],
+  snapshots: readonly TileSnapshot[],
+  scanId: number,
+): Scan {
+  const columns = held.map((holds) => ({
+    name: objectColumn(holds).name,
+    source: scanColumnOf(holds),
+  }));
+  const splits = snapshots.map(({ descriptor: tile }, place) => {
+    return { kind: 'tile', tile, place } as const;
+  });
+  return { kind: 'scan', scanId, splits, filter: NO_FILTER, columns };
+}
+
+/** Returns a SELECT of the scan's columns. `table` is the FROM item that reads the scan. */
+export function scanRelation({ columns }: Scan, table: string): string {
+  return `SELECT ${columns.map(({ name }) => name).join(', ')} FROM ${table}`;
+}

@@ -1,0 +1,42 @@
+/** The context in which the operators of one scan are chosen. */
+
+import { assertDefined } from '../../../base/assert.ts';
+import type { FastPaths } from '../../../base/fast-paths.ts';
+import {
+  type Aggregate,
+  aggregateOf,
+  type ScanKernel,
+  type Split,
+  type Thresholds,
+} from '../../../operators/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import { columnName } from '../../plan/api.ts';
+import type { ScanSplits } from '../scan-splits.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+import type { ScanCaches } from './scan-caches.ts';
+import type { Resources } from './statistics.ts';
+export interface TableScan {
+  readonly scanned: ScannedTable;
+  readonly deps: Resources;
+  readonly textBytesMax: number;
+  readonly engineBytesMax: number | undefined;
+  readonly thresholds: Thresholds;
+  readonly fastPaths: FastPaths;
+  readonly described: ScanSplits;
+  readonly caches: ScanCaches;
+  /** Whether the statement can pin these objects too. */
+  readonly fits: (objects: readonly TileObject[]) => boolean;
+}
+
+export interface KernelScan extends TableScan {
+  readonly kernel: ScanKernel;
+}
+
+export function aggregateOver(
+  splits: readonly Split[],
+  { scanned, kernel }: KernelScan,
+): Aggregate {
+  const { scan: scanId, kernel: planned } = scanned.plan;
+  const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
+  return aggregateOf(kernel, { scanId, names }, splits);
+}

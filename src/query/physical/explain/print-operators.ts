@@ -1,0 +1,136 @@
+/**
+ * Prints a tree of operators, each indented under the one that reads it. The fragments of an
+ * exchange are printed as one.
+ *
+ *     top 5                                          (5 rows, 412 bytes, 0.21 ms)
+ *       final aggregate                              (200 rows, 3200 bytes, 0.35 ms)
+ *         exchange of 2 fragments to threads         (400 rows, 9210 bytes, 8.70 ms)
+ *           partial aggregate                        (400 rows, 9210 bytes, 14.02 ms)
+ *             scan 1: 4 tiles; filtered              (3200000 rows, 76800000 bytes, 0.04 ms)
+ */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import {
+  type Aggregate,
+  isInMemory,
+  passesAll,
+  type Reading,
+  type Scan,
+  type Split,
+  scanOf,
+  withSplits,
+} from '../../../operators/api.ts';
+import {
+  BRANCH_STEP,
+  inputsOf,
+  mapInputs,
+  type Operator,
+  type PhysicalPlan,
+} from '../physical-plan.ts';
+
+/** Gives each operator a meter. Those at the same place in the fragments of an exchange share one. */
+export function withMeters(plan: PhysicalPlan): PhysicalPlan {
+  const meters = new Map<string, number>();
+  const metered = <O extends Operator>(operator: O, path: string): O => {
+    const meter = meters.get(path) ?? meters.size;
+    meters.set(path, meter);
+    let at = 0;
+    const pathOfInput = () => `${path} ${operator.kind === 'exchange' ? 0 : at++}`;
+    return { ...mapInputs(operator, (input) => metered(input, pathOfInput())), meter };
+  };
+  return { ...plan, root: metered(plan.root, '') };
+}
+
+/** With `readings`, each line ends with the rows, bytes and own time of its operator. */
+export function printOperators(root: Operator, readings?: readonly Reading[]): readonly string[] {
+  const linesOf = (operator: Operator, parent?: Operator): readonly string[] => {
+    const figures = readings ? `  (${figuresOf(operator, readings)})` : '';
+    const inputs = shownInputs(operator).flatMap((input) => linesOf(input, operator));
+    return [describe(operator, parent) + figures, ...inputs.map((line) => `  ${line}`)];
+  };
+  return linesOf(root);
+}
+
+function shownInputs(operator: Operator): readonly Operator[] {
+  if (operator.kind === 'exchange') {
+    const { fragments } = operator;
+    const splits = fragments.flatMap((fragment) => scanOf(fragment).splits);
+    return [withSplits(fragments[0]!, splits)];
+  }
+  // An aggregate need not read anything itself.
+  const isIdle =
+    operator.kind === 'aggregate' && operator.gathered && !operator.input.splits.length;
+  return inputsOf(operator).slice(isIdle ? 1 : 0);
+}
+
+function describe(operator: Operator, parent: Operator | undefined): string {
+  switch (operator.kind) {
+    case 'sql':
+      return operator.isLarge ? 'sql on all cores' : 'sql';
+    case 'promql':
+      return 'promql';
+    case 'output': {
+      const { order, limit } = operator.result;
+      if (limit === undefined) return order.length > 0 ? 'sort' : 'project';
+      return `${order.length > 0 ? 'top' : 'limit'} ${limit}`;
+    }
+    case 'aggregate':
+      return describeAggregate(operator, parent?.kind === 'exchange');
+    case 'exchange':
+      return `exchange of ${counted(operator.fragments.length, 'fragment')} to ${operator.to}`;
+    case 'blocks':
+      return `states from ${operator.origin}`;
+    case 'scan':
+      return describeScan(operator);
+    case 'streamed-scan':
+      return `streamed scan ${operator.scanId % BRANCH_STEP}: ${counted(operator.objects.length, 'file')}`;
+    case 'parquet-scan': {
+      const joined = operator.isJoined ? '; joined by version' : '';
+      return `parquet scan ${operator.scanId}: ${counted(operator.files, 'file')}${joined}`;
+    }
+  }
+}
+
+function describeAggregate(aggregate: Aggregate, isPartial: boolean): string {
+  const { isWhole, gathered, input, window } = aggregate;
+  if (isPartial) return 'partial aggregate';
+  if (isWhole) return 'aggregate on ordinals';
+  if (gathered !== undefined || !input.splits.every(isInMemory)) return 'final aggregate';
+  return window === undefined ? 'aggregate by series' : 'aggregate by series, with lag';
+}
+
+function describeScan({ scanId, splits, filter, top, gathered }: Scan): string {
+  const counts = new Map<string, number>();
+  for (const name of splits.flatMap(nameOf)) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const read = [...counts].sort().map(([name, count]) => counted(count, name));
+  const facts = [
+    read.join(', ') || (gathered ? 'what its exchange finds' : 'nothing'),
+    ...(passesAll(filter) ? [] : ['filtered']),
+    ...(top === undefined ? [] : [`bounded to ${top.count} rows`]),
+  ];
+  return `scan ${scanId % BRANCH_STEP}: ${facts.join('; ')}`;
+}
+
+/** An object that is cut into pieces counts once. */
+function nameOf(split: Split): string | [] {
+  if (split.kind === 'overlap') return 'overlap';
+  if (split.kind !== 'object') return 'tile';
+  if (split.piece !== undefined && split.piece.nth > 0) return [];
+  return split.isWhole ? 'summary' : split.isCached ? 'packed object' : 'file';
+}
+
+function counted(count: number, name: string): string {
+  return `${count} ${count === 1 ? name : `${name.replace(/y$/, 'ie')}s`}`;
+}
+
+function figuresOf(operator: Operator, readings: readonly Reading[]): string {
+  if (operator.kind === 'parquet-scan')
+    return `at most ${operator.rows} rows, ${operator.bytes} bytes`;
+  const total = ({ meter }: Operator, figure: 'rows' | 'bytes' | 'ms'): number =>
+    sumOf(readings, (each) => (each.meter === meter ? each[figure] : 0));
+  // Exchanges run before the operators above them, and at the same time as those below.
+  const within = operator.kind === 'exchange' ? [] : inputsOf(operator);
+  const others = sumOf(within, (each) => (each.kind === 'exchange' ? 0 : total(each, 'ms')));
+  const ms = Math.max(0, total(operator, 'ms') - others);
+  return `${total(operator, 'rows')} rows, ${total(operator, 'bytes')} bytes, ${ms.toFixed(2)} ms`;
+}

@@ -1,0 +1,150 @@
+/**
+ * A physical plan is a tree of operators. It is plain data, so any thread can run it. The operators
+ * below its root are those of operators/operators.ts.
+ *
+ *     output ─ aggregate ─ scan         a result without SQL
+ *     sql ─┬ aggregate ─ scan           SQL over the groups of a kernel
+ *          ├ scan                       and over hot rows,
+ *          └ parquet-scan               and over files
+ */
+
+import type { SqlTemplate } from '../../base/sql-template.ts';
+import {
+  type Exchange,
+  type Fragment,
+  type FragmentResult,
+  type Gathered,
+  type Metered,
+  type StreamedScan,
+  withResults,
+} from '../../operators/api.ts';
+import type { MetricsTask } from '../../promql/api.ts';
+import type { SqlType } from '../analyse/api.ts';
+import type { DirectResult } from '../plan/api.ts';
+import type { FilesTask } from '../results/files/files-task.ts';
+
+export interface PhysicalPlan<Root = Sql | Output | Promql> {
+  readonly root: Root;
+  /** Logical types of the result's columns. DuckDB knows only their physical types. */
+  readonly types: readonly SqlType[];
+  /** Present for UNLOAD, whose result is written into files instead of pages. */
+  readonly files?: FilesTask;
+}
+
+export type Operator = PhysicalPlan['root'] | SqlInput | Gathered;
+
+export type SqlInput = Fragment | StreamedScan | ParquetScan | Promql;
+
+/** Lets DuckDB compute what no other operator does. */
+export interface Sql extends Metered {
+  readonly kind: 'sql';
+  /** A template with a slot for each input, or plain text if there are none. */
+  readonly text: SqlTemplate | string;
+  readonly inputs: readonly SqlInput[];
+  /** Whether it reads enough rows to use all cores. */
+  readonly isLarge?: boolean;
+  /** The estimated memory that each thread of the engine needs and cannot spill. */
+  readonly threadBytes?: number;
+}
+
+/** Selects, computes, sorts and limits the columns of its input. */
+export interface Output extends Metered {
+  readonly kind: 'output';
+  readonly result: DirectResult;
+  readonly input: Fragment;
+}
+
+/** Evaluates PromQL. As the root, it returns the body of a response as its only page. */
+export interface Promql extends Metered {
+  readonly kind: 'promql';
+  readonly task: MetricsTask;
+}
+
+/** Stands for the files that DuckDB reads itself, and that the text of its SQL names. */
+export interface ParquetScan extends Metered {
+  readonly kind: 'parquet-scan';
+  readonly scanId: number;
+  readonly files: number;
+  /** The size of the files. DuckDB may skip parts of them. */
+  readonly rows: number;
+  readonly bytes: number;
+  /** Whether SQL joins some of them with hot rows, to find the newest versions. */
+  readonly isJoined: boolean;
+}
+
+/** Scans that are branches of a table's relation add multiples of this to the id of its scan. */
+export const BRANCH_STEP = 2 ** 20;
+
+export function inputsOf(operator: Operator): readonly Operator[] {
+  switch (operator.kind) {
+    case 'sql':
+      return operator.inputs;
+    case 'output':
+      return [operator.input];
+    case 'promql':
+      return operator.task.scans.flat().map(({ input }) => input);
+    case 'aggregate':
+      return [operator.input, ...(operator.gathered ?? []), ...(operator.subqueries ?? [])];
+    case 'scan':
+      return operator.gathered ?? [];
+    case 'exchange':
+      return operator.fragments;
+    default:
+      return [];
+  }
+}
+
+/** Visits the inputs in the order of inputsOf(). */
+export function mapInputs<O extends Operator>(
+  parent: O,
+  map: <Input extends Operator>(input: Input) => Input,
+): O {
+  const operator: Operator = parent;
+  switch (operator.kind) {
+    case 'sql':
+      return { ...parent, inputs: operator.inputs.map(map) };
+    case 'output':
+      return { ...parent, input: map(operator.input) };
+    case 'promql': {
+      const scans = operator.task.scans.map((own) =>
+        own.map((scan) => ({ ...scan, input: map(scan.input) })),
+      );
+      return { ...parent, task: { ...operator.task, scans } };
+    }
+    case 'aggregate': {
+      const [input, gathered] = [map(operator.input), operator.gathered?.map(map)];
+      return { ...parent, input, gathered, subqueries: operator.subqueries?.map(map) };
+    }
+    case 'scan':
+      return { ...parent, gathered: operator.gathered?.map(map) };
+    case 'exchange':
+      return { ...parent, fragments: operator.fragments.map(map) };
+    default:
+      return parent;
+  }
+}
+
+export function isFragment(operator: Operator): operator is Fragment {
+  return operator.kind === 'scan' || operator.kind === 'aggregate';
+}
+
+/** Only the inputs of a root have exchanges. */
+export function exchangesOf({ root }: PhysicalPlan): readonly Exchange[] {
+  const exchanges: Exchange[] = [];
+  for (const input of inputsOf(root)) {
+    if (!isFragment(input) || input.gathered === undefined) continue;
+    for (const each of input.gathered) if (each.kind === 'exchange') exchanges.push(each);
+  }
+  return exchanges;
+}
+
+/** Returns the plan that remains when the exchanges have run. */
+export function afterExchanges(
+  plan: PhysicalPlan,
+  resultsOf: (exchange: Exchange) => readonly FragmentResult[],
+): PhysicalPlan {
+  const root = mapInputs(plan.root, (each) =>
+    isFragment(each) ? withResults(each, resultsOf) : each,
+  );
+  return { ...plan, root };
+}

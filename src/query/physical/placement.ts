@@ -1,0 +1,209 @@
+/**
+ * Decides, by estimated cost, which threads of this process run a plan. Pure.
+ *
+ *     small, all in memory, no SQL ───────► the main thread: a millisecond at most, no worker
+ *     an aggregate over large tiles,
+ *     or rows filtered by measures ───────► an exchange to all query workers, and then one of them
+ *     everything else ────────────────────► one query worker
+ *
+ * Most dashboard queries are small. They never wait for a free worker, so long queries do not delay
+ * them.
+ */
+
+import { sumOf } from '../../base/arithmetic.ts';
+import { noOtherFields } from '../../base/fast-paths.ts';
+import {
+  type Aggregate,
+  blocksOf,
+  COSTS,
+  columnsRead,
+  extentsOf,
+  type Fragment,
+  groupsMax,
+  isBySeriesAndTime,
+  isDivisible,
+  isInMemory,
+  isTopByTime,
+  kernelCells,
+  kernelOf,
+  type ObjectSplit,
+  overlapCells,
+  rowsOf,
+  type Scan,
+  type Split,
+  scanOf,
+  splitFragment,
+  summedCells,
+  type Thresholds,
+  textsParsed,
+  textsParsedBy,
+  withExchange,
+  withSplits,
+} from '../../operators/api.ts';
+import { sampledSeriesGroups } from '../../scan/api.ts';
+import type { DirectResult } from '../plan/api.ts';
+import type { Resources } from './choose/statistics.ts';
+import { nearBins, readsNearBins } from './near-bins.ts';
+import { isFragment, type Output, type PhysicalPlan } from './physical-plan.ts';
+import { filterBytes } from './rules/filter-cost.ts';
+
+/**
+ * Whether the main thread runs a plan in less time than sending it to a worker takes. Its exchanges
+ * must have run.
+ */
+export function fitsInPlace(plan: PhysicalPlan, limits: Thresholds): plan is PhysicalPlan<Output> {
+  const { root, files } = plan;
+  if (files !== undefined || root.kind !== 'output') return false;
+  const { input, result } = root;
+  if (scanOf(input).splits.some(readsRewrittenRows)) return false;
+  return input.kind === 'scan' ? rowsFit(input, result, limits) : groupsFit(input, result, limits);
+}
+
+function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds): boolean {
+  const { columns, filter, splits, top } = scan;
+  const { rowFilters } = filter;
+  if (encodedCells(scan) > limits.inPlaceResultCellsMax) return false;
+  if (splits.length > 0 && textsParsed(rowFilters) > 0) return false;
+  if (filterBytes(filter, [], splits) > limits.inPlaceFilterBytesMax) return false;
+  const read = rowsOf(extentsOf(splits));
+  const isCut = limit !== undefined && (order.length === 0 || top !== undefined);
+  const most = isCut ? Math.min(read, Number(limit)) : read;
+  const { filtered } = columnsRead({ keys: [], rowFilters, aggregates: [] });
+  const cells = overlapCells(splits) + read * (1 + filtered);
+  return cells <= limits.inPlaceCellsMax && most * columns.length <= limits.inPlaceResultCellsMax;
+}
+
+function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Thresholds): boolean {
+  const { limit = Infinity, outputs } = result;
+  const { splits } = aggregate.input;
+  const kernel = kernelOf(aggregate);
+  // The aggregate gives up if a summary turns out to be of no use.
+  if (aggregate.isWhole || !splits.every((split) => isInMemory(split) || isSummed(split)))
+    return false;
+  // Only query workers switch to V8's linear engine when a pattern takes too long.
+  if (textsParsedBy(kernel) > 0) return false;
+  if (filterBytes(kernel, kernel.keys, splits) > limits.inPlaceFilterBytesMax) return false;
+  const merged = encodedCells(aggregate);
+  const groups = groupsIn(aggregate) * outputs.length + merged;
+  if (Math.min(groups, Number(limit) * outputs.length) > limits.inPlaceResultCellsMax) return false;
+  const cells = kernelCells(kernel, splits);
+  const isGuessed = kernel.rowFilters.length > 0 || cells > limits.inPlaceGuessedCellsMax;
+  const read =
+    isGuessed || result.limit === undefined ? cells : nearCells(aggregate, result, cells);
+  return read + merged * limits.mergedCells <= limits.inPlaceCellsMax;
+}
+
+function readsRewrittenRows(split: Split): boolean {
+  return split.kind === 'overlap' && split.scanned !== undefined;
+}
+
+/** If the data has gaps, more than the first bins are read, but at most all `cells`. */
+function nearCells(aggregate: Aggregate, result: DirectResult, cells: number): number {
+  const [near] = nearBins(aggregate, result);
+  if (near === undefined) return cells;
+  const merging = overlapCells(aggregate.input.splits);
+  return overlapCells(near.aggregate.input.splits) + (cells - merging) * near.share;
+}
+
+/** Estimates the number of cells in the blocks that an operator has gathered. */
+function encodedCells(operator: Fragment): number {
+  return sumOf(blocksOf(operator), ({ length }) => length) / COSTS.encodedCellBytes;
+}
+
+/** Estimates the number of groups that an aggregate makes of its own scan. */
+function groupsIn(aggregate: Aggregate): number {
+  const { splits } = aggregate.input;
+  const made = groupsMax(aggregate, extentsOf(splits.filter(isInMemory)));
+  const summed = sumOf(splits.filter(isSummed), summedCells);
+  if (summed === 0 || aggregate.keys.length === 0) return made;
+  return made + summed / (isBySeriesAndTime(aggregate) ? 1 : COSTS.summedCellsPerGroup);
+}
+
+function isSummed(split: Split): split is ObjectSplit {
+  return split.kind === 'object' && split.isWhole === true;
+}
+
+type Placement = Pick<Resources, 'thresholds' | 'memory' | 'readers'>;
+
+/**
+ * Moves the splits of scans below exchanges, where several query workers read them faster than
+ * one. Returns the same root if there are no such scans.
+ */
+export function withLocalExchanges(
+  root: PhysicalPlan['root'],
+  placement: Placement,
+): PhysicalPlan['root'] {
+  if (placement.readers === undefined || root.kind === 'promql') return root;
+  if (root.kind === 'sql') {
+    const inputs = root.inputs.map((each) => (isFragment(each) ? divided(each, placement) : each));
+    return inputs.some((each, at) => each !== root.inputs[at]) ? { ...root, inputs } : root;
+  }
+  const { input: whole, result } = root;
+  // With a LIMIT, one thread usually finds enough rows quickly.
+  const isCut = whole.kind === 'scan' && result.limit !== undefined;
+  if (isCut && !readsAllRows(whole, placement.thresholds)) return root;
+  const input = divided(whole, placement);
+  // If the newest or oldest bins are enough, most rows are never read.
+  if (input === whole || (whole.kind === 'aggregate' && readsNearBins(whole, result))) return root;
+  return { ...root, input };
+}
+
+function divided(operator: Fragment, placement: Placement): Fragment {
+  const fragments =
+    operator.kind === 'scan'
+      ? searchFragments(operator, placement)
+      : aggregateFragments(operator, placement);
+  if (fragments.length < 2) return operator;
+  return withExchange(withSplits(operator, []), 'threads', fragments);
+}
+
+/** Whether the scan ranks a measure or looks for an identifier, so that a LIMIT spares it no row. */
+function readsAllRows({ filter, top }: Scan, { identifierMin }: Thresholds): boolean {
+  if (top !== undefined && !isTopByTime(top)) return true;
+  return filter.rowFilters.some(
+    (each) => each.kind === 'compare' && each.operator === '=' && each.value >= identifierMin,
+  );
+}
+
+/** Divides a scan that filters on measures or ranks one. */
+function searchFragments(scan: Scan, { readers, thresholds }: Placement): readonly Scan[] {
+  const { filter, top, splits, kind: _kind, scanId: _id, columns: _columns, ...others } = scan;
+  const { gathered: _gathered, foundBytesMax: _bytes, meter: _meter, ...rest } = others;
+  noOtherFields(rest);
+  const isSearched = readsAllRows(scan, thresholds) || (filter.rowFilters.length > 0 && !top);
+  if (!isSearched || splits.some(({ kind }) => kind === 'overlap')) return [];
+  return splitFragment({ ...scan, gathered: undefined }, readers!.threads, thresholds);
+}
+
+/**
+ * Divides an aggregate if merging the groups costs less than the parallelism saves. Time series are
+ * not divided, because copying their points takes as long as reading them.
+ */
+function aggregateFragments(
+  aggregate: Aggregate,
+  { readers, thresholds, memory }: Placement,
+): readonly Aggregate[] {
+  const { keys, aggregates, input } = aggregate;
+  const { threads, groupsBytesMax } = readers!;
+  const kernel = kernelOf(aggregate);
+  // The scan is small enough for one thread, so no further estimate is needed.
+  if (kernelCells(kernel, input.splits) < thresholds.parallelCellsMin) return [];
+  if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
+  if (!isDivisible(kernel) || aggregate.isWhole) return [];
+  const whole = { ...aggregate, gathered: undefined, groupsBytesMax };
+  const fragments = splitFragment(whole, threads, thresholds);
+  const tiles = input.splits.filter(isInMemory);
+  const cells = kernelCells(kernel, tiles);
+  // Tiles are split between series, so fragments share few groups keyed by series and bin.
+  const times = isBySeriesAndTime(kernel) ? 1 : fragments.length;
+  const isWorthIt = (seriesMax = Infinity): boolean => {
+    const extents = extentsOf(tiles).map((each) => ({
+      ...each,
+      series: Math.min(each.series, seriesMax),
+    }));
+    const merged = groupsMax(kernel, extents) * times * (keys.length + aggregates.length);
+    return cells === 0 || merged * thresholds.mergedCells < cells / 2;
+  };
+  const isDivided = isWorthIt() || isWorthIt(sampledSeriesGroups(kernel, tiles, memory.slabs));
+  return isDivided ? fragments : [];
+}

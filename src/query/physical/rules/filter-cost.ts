@@ -1,0 +1,112 @@
+/**
+ * Estimates the worst-case cost of a scan's filters, in bytes of strings that are read. Counting
+ * cells is not enough: a string can be 256 times as large as a number, and a filter can consist of
+ * thousands of conditions.
+ *
+ * A condition tests each distinct string of a tile once. Each is assumed to have the maximum length
+ * of the Timestream API, or that of the tile's longest string if this is greater.
+ */
+
+import { sumOf } from '../../../base/arithmetic.ts';
+import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
+import {
+  COSTS,
+  extentsOf,
+  type Filter,
+  type RowFilter,
+  rowsOf,
+  type ScanKernel,
+  type SeriesFilter,
+  type Split,
+  type TextCondition,
+} from '../../../operators/api.ts';
+
+interface ScanSize {
+  readonly rows: number;
+  readonly series: number;
+  /** An upper bound on the distinct strings in one measure column. A long one counts as several. */
+  readonly strings: number;
+}
+
+/** `keys` are the grouping keys, of which a measure of type varchar is read like a filter's. */
+export function filterBytes(
+  { seriesFilters, rowFilters }: Filter,
+  keys: ScanKernel['keys'],
+  sources: readonly Split[],
+): number {
+  const hasStringKey = keys.some(
+    (key) => key.kind === 'value' && key.column.kind === 'measure' && key.column.type === 'varchar',
+  );
+  if (seriesFilters.length + rowFilters.length === 0 && !hasStringKey) return 0;
+  const extents = extentsOf(sources);
+  const size = {
+    rows: rowsOf(extents),
+    series: sumOf(extents, ({ series }) => series),
+    strings: sumOf(sources, (source) => stringsIn(source) * lengthFactor(source)),
+  };
+  return (
+    sumOf(seriesFilters, (filter) => seriesBytes(filter)) * size.series +
+    sumOf(rowFilters, (filter) => rowFilterBytes(filter, size)) +
+    (hasStringKey ? size.strings * MEASURE_VALUE_BYTES_MAX : 0)
+  );
+}
+
+function stringsIn(source: Split): number {
+  if (source.kind !== 'tile') return rowsOf(extentsOf([source]));
+  return Math.min(source.tile.statistics.rows, source.tile.dictionary.size);
+}
+
+function lengthFactor(source: Split): number {
+  if (source.kind === 'generation') return 1;
+  if (source.kind === 'overlap')
+    return Math.max(1, ...[...source.tiles, ...source.objects].map(lengthFactor));
+  return Math.max(1, (source.tile?.dictionary.longestBytes ?? 0) / MEASURE_VALUE_BYTES_MAX);
+}
+
+function rowFilterBytes(filter: RowFilter, size: ScanSize): number {
+  switch (filter.kind) {
+    case 'and':
+    case 'or':
+      return sumOf(filter.operands, (operand) => rowFilterBytes(operand, size));
+    case 'not':
+      return rowFilterBytes(filter.operand, size);
+    case 'series':
+      return seriesBytes(filter.filter) * size.series + COSTS.rowTestBytes * size.rows;
+    case 'text': {
+      // Even a test for equality has to decode the whole string.
+      const bytes = Math.max(MEASURE_VALUE_BYTES_MAX, conditionBytes(filter.condition));
+      return bytes * size.strings + COSTS.rowTestBytes * size.rows;
+    }
+    default:
+      return COSTS.rowTestBytes * size.rows;
+  }
+}
+
+/** Returns the cost of a filter for one series. */
+function seriesBytes(filter: SeriesFilter): number {
+  switch (filter.kind) {
+    case 'and':
+    case 'or':
+      return sumOf(filter.operands, seriesBytes);
+    case 'not':
+      return seriesBytes(filter.operand);
+    case 'text':
+      return COSTS.seriesTestBytes + conditionBytes(filter.condition);
+    case 'is-null':
+      return COSTS.seriesTestBytes;
+  }
+}
+
+/** Returns the cost of a condition for one string. */
+function conditionBytes(condition: TextCondition): number {
+  // Statements with these conditions never run in the main thread.
+  if (condition.kind === 'regexp' || condition.kind === 'is-null') return 0;
+  if (condition.kind === 'like') {
+    // A segment with `_` between two `%` may be tried at every position.
+    const { pattern } = condition;
+    const searched = pattern.slice(pattern.indexOf('%') + 1, pattern.lastIndexOf('%') + 1);
+    return MEASURE_VALUE_BYTES_MAX * (searched.includes('_') ? searched.length : 1);
+  }
+  const isEquality = condition.kind === 'in' || ['=', '<>'].includes(condition.operator);
+  return isEquality ? COSTS.equalityBytes : MEASURE_VALUE_BYTES_MAX;
+}

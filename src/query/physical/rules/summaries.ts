@@ -1,0 +1,36 @@
+/** Decides which objects an aggregate reads from their summaries. Pure. */
+import {
+  COSTS,
+  coversObject,
+  dividesBins,
+  type ScanKernel,
+  type Thresholds,
+} from '../../../operators/api.ts';
+import { isSummable, type MemorySource } from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+/** Returns the objects that the request covers fully and whose summaries may replace their rows. */
+export function summable(
+  { request, plan }: ScannedTable,
+  kernel: ScanKernel,
+  objects: readonly TileObject[],
+  { summaryRowsMin }: Thresholds,
+): readonly TileObject[] {
+  if (!isSummable(kernel)) return [];
+  // For a selective query on a small object, SQL is as fast as the summary.
+  const rowsMin = plan.dimensionEquals.length > 0 ? summaryRowsMin : 0;
+  return objects.filter(
+    (object) =>
+      object.rows >= rowsMin &&
+      coversObject(object, request, kernel.time) &&
+      dividesBins(object.summarySpanNanos ?? COSTS.summarySpanNanos, kernel),
+  );
+}
+
+/** Returns the cached objects that take longer to scan than their summaries take to read. */
+export function largeObjects(
+  hot: readonly MemorySource[],
+  { summaryRowsMin }: Thresholds,
+): readonly TileObject[] {
+  return hot.flatMap(({ object }) => (object && object.rows >= summaryRowsMin ? object : []));
+}

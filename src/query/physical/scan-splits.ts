@@ -1,0 +1,69 @@
+/** Turns the sources of a scan into the splits that its operators read. */
+
+import type { TableEntry } from '../../catalog/api.ts';
+import type { MagneticStore } from '../../magnetic/api.ts';
+import {
+  decodableObject,
+  type Filter,
+  type ObjectSplit,
+  type OverlapSplit,
+  type TileSplit,
+} from '../../operators/api.ts';
+import { type MemorySource, type Overlap, withKnownCodes } from '../../scan/api.ts';
+import type { TileObject } from '../../tiles/api.ts';
+import type { ScannedTable } from './scanned-table.ts';
+/** It numbers the splits in the order of its calls. */
+export class ScanSplits {
+  readonly #scanned: ScannedTable;
+  readonly #table: TableEntry;
+  readonly #magnetic: Pick<MagneticStore, 'readable'>;
+  #ordinal = 0;
+
+  /** `table` is the entry at the time of the snapshot. */
+  constructor(scanned: ScannedTable, table: TableEntry, magnetic: Pick<MagneticStore, 'readable'>) {
+    this.#table = table;
+    this.#scanned = scanned;
+    this.#magnetic = magnetic;
+  }
+
+  /** Pass the filters only for tiles whose rows need no deduplication. */
+  tiles(hot: readonly MemorySource[], filters?: Pick<Filter, 'rowFilters'>): readonly TileSplit[] {
+    return withKnownCodes(hot, filters?.rowFilters).map(({ descriptor: tile }) => ({
+      kind: 'tile',
+      tile,
+      place: this.#ordinal++,
+    }));
+  }
+
+  overlaps(overlaps: readonly Overlap[]): readonly OverlapSplit[] {
+    return overlaps.map(({ objects, hot, scanned }) => {
+      return {
+        kind: 'overlap',
+        objects: this.objects(objects, 'kept'),
+        tiles: this.tiles(hot),
+        ...(scanned && { scanned }),
+      };
+    });
+  }
+
+  objects(
+    objects: readonly TileObject[],
+    reading: ObjectSplit['reading'] = 'decoded',
+  ): readonly ObjectSplit[] {
+    const { measures: columns, request: rows } = this.#scanned;
+    const table = this.#table;
+    return objects.map((object) => {
+      const decodable = decodableObject(object, { table, columns, magnetic: this.#magnetic });
+      return { kind: 'object', ...decodable, rows, reading, place: this.#ordinal++ };
+    });
+  }
+
+  /** Describes objects whose summaries may be used. `hot` has the rows of the cached ones. */
+  summed(objects: readonly TileObject[], hot: readonly MemorySource[]): readonly ObjectSplit[] {
+    const decoded = new Map(hot.map((source) => [source.object, source.descriptor]));
+    return this.objects(objects, 'kept').map((source, at) => {
+      const tile = decoded.get(objects[at]);
+      return { ...source, isWhole: true, ...(tile && { tile }) };
+    });
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * Checks new rows for conflicts with the rows that their tile holds outside the active generation:
+ * in objects, and in frozen generations that are waiting to be sealed.
+ *
+ *     rows ──► objects in their time range ──► objects that overlap in a series (overlaps.ts)
+ *                                                   └► decoded ──► outcome of each row
+ *
+ * A backfill that fills a gap or arrives host by host reads no object. Resending stored data
+ * decodes each object once, because it then stays in the object cache for a while. Of an object
+ * that is too large for the cache, each check decodes the rows around its own.
+ */
+import { larger, smaller } from '../../base/arithmetic.ts';
+import type { GenerationId, TileId } from '../../base/brand.ts';
+import { ServiceError } from '../../base/errors.ts';
+import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import type { CatalogState, TableEntry } from '../../catalog/api.ts';
+import type { MagneticStore, ObjectHold } from '../../magnetic/api.ts';
+import {
+  type MemoryStore,
+  mayHaveRow,
+  type RemoteTile,
+  type RowOfBatch,
+  type RowOutcome,
+} from '../../memory/api.ts';
+import {
+  chunkBytes,
+  decodableObject,
+  measuresOf,
+  type Points,
+  RunFailure,
+  seriesKeyOf,
+} from '../../operators/api.ts';
+import type { TileObject } from '../../tiles/api.ts';
+import type { Overlaps } from '../select/overlaps.ts';
+import type { ObjectCache } from './object-cache.ts';
+
+/** Memory for decoding an object with many strings, as a multiple of its compressed size. */
+const TEXT_GROWTH = 5;
+
+const LOAD_COLUMN = { id: LOAD_COLUMN_ID, type: 'varchar' } as const;
+
+export interface EarlierRowsOptions {
+  readonly catalog: { readonly state: Pick<CatalogState, 'tiles'> };
+  readonly memory: MemoryStore;
+  readonly magnetic: MagneticStore;
+  readonly objectCache: ObjectCache;
+  readonly overlapFinder: Overlaps;
+  /** Called if an object cannot be decoded. */
+  readonly onFailed: (error: unknown) => void;
+}
+
+interface CheckedRow extends RowOfBatch {
+  readonly series: RowOfBatch['series'] & { readonly spaceLow: number };
+}
+
+interface Sources {
+  readonly table: TableEntry;
+  readonly tile: TileId;
+  readonly objects: readonly TileObject[];
+  /** Frozen generations, which accept no more rows. */
+  readonly generations: readonly GenerationId[];
+  /**
+   * The generation that receives the rows. It runs its own conflict check, except on duplicates.
+   */
+  readonly active: GenerationId;
+}
+
+export class EarlierRows {
+  readonly #options: EarlierRowsOptions;
+
+  constructor(options: EarlierRowsOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the current tiles, whose objects can be checked against until it is released. */
+  snapshot() {
+    const held = this.#options.magnetic.snapshot(this.#options.catalog);
+    return {
+      tiles: held.state.tiles,
+      outcomesOf: (rows: readonly CheckedRow[], sources: Sources) =>
+        this.#outcomesOf(rows, sources, held),
+      release: held.release,
+    };
+  }
+
+  /** Resolves with the outcome of each row, in input order. Rejects if an object is unreadable. */
+  async #outcomesOf(
+    rows: readonly CheckedRow[],
+    sources: Sources,
+    held: ObjectHold,
+  ): Promise<readonly RowOutcome[]> {
+    const { memory } = this.#options;
+    const outcomes: RowOutcome[] = rows.map(() => undefined);
+    const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
+    for (const object of overlapping(times, sources.objects)) {
+      const candidates = await this.#conflictCandidates({ rows, times }, object, sources.tile);
+      if (candidates.length === 0) continue;
+      const pin = held.pin([object]);
+      try {
+        await pin.fetch?.();
+        const check = { rows, met: candidates, outcomes, table: sources.table };
+        await this.#checkAgainstObject(object, check);
+      } finally {
+        pin.release();
+      }
+    }
+    for (const generation of sources.generations) {
+      // Wait for writes that are still in flight to the frozen generation.
+      await memory.freeze(generation);
+      rows.forEach((row, at) => {
+        outcomes[at] = worse(outcomes[at], memory.outcomeIn(generation, row));
+      });
+    }
+    return outcomes.map((outcome, at) => {
+      return outcome === 'repeat'
+        ? worse(outcome, memory.outcomeIn(sources.active, rows[at]!))
+        : outcome;
+    });
+  }
+
+  /** Returns the indexes of the rows that may conflict with a row of the object. */
+  async #conflictCandidates(
+    { rows, times }: { readonly rows: readonly CheckedRow[]; readonly times: readonly bigint[] },
+    object: TileObject,
+    tile: TileId,
+  ): Promise<readonly number[]> {
+    const seriesTimes = await this.#options.overlapFinder.timesOf(object, tile);
+    const { minTime, maxTime } = object;
+    return [...rows.keys()].filter((at) => {
+      const time = times[at]!;
+      if (time < minTime || time > maxTime) return false;
+      if (seriesTimes === undefined) return true;
+      const { series } = rows[at]!;
+      return mayHaveRow(seriesTimes, series.spaceLow, time);
+    });
+  }
+
+  async #checkAgainstObject(
+    object: TileObject,
+    check: {
+      readonly rows: readonly CheckedRow[];
+      readonly met: readonly number[];
+      readonly outcomes: RowOutcome[];
+      readonly table: TableEntry;
+    },
+  ): Promise<void> {
+    const { magnetic, objectCache, onFailed } = this.#options;
+    const { rows, met: candidates, outcomes, table } = check;
+    const hasLocks = rows.some(({ batch }) => batch.lockedLoads !== undefined);
+    const columns = hasLocks ? [...measuresOf(table), LOAD_COLUMN] : measuresOf(table);
+    const decodable = decodableObject(object, { table, magnetic, columns });
+    const textBytes = object.largeColumns === undefined ? 0 : object.bytes * TEXT_GROWTH;
+    const fits = chunkBytes(decodable.resident) + textBytes <= objectCache.bytesMax;
+    const compare = (tile: RemoteTile): void => {
+      for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));
+    };
+    try {
+      if (fits) await objectCache.read(decodable, compare);
+      else
+        await objectCache.readPoints(
+          decodable,
+          pointsOf(candidates.map((at) => rows[at]!)),
+          compare,
+        );
+    } catch (error) {
+      if (!(error instanceof RunFailure)) throw error;
+      onFailed(error);
+      const text = 'The records could not be compared with the stored rows. Retry the request.';
+      throw new ServiceError('InternalServerException', text);
+    }
+  }
+}
+
+function pointsOf(rows: readonly CheckedRow[]): Points {
+  const points = new Map<string, bigint[]>();
+  for (const { series, batch, row } of rows) {
+    const key = seriesKeyOf(series);
+    if (!points.has(key)) points.set(key, []);
+    points.get(key)!.push(batch.time.i64[row]!);
+  }
+  return points;
+}
+
+function overlapping(
+  times: readonly bigint[],
+  objects: readonly TileObject[],
+): readonly TileObject[] {
+  if (times.length === 0) return [];
+  const [from, to] = [times.reduce(smaller), times.reduce(larger)];
+  return objects.filter(({ minTime, maxTime }) => minTime <= to && from <= maxTime);
+}
+
+/**
+ * Combines two outcomes. A conflict in any source rejects the row, and reports the highest version.
+ */
+function worse(one: RowOutcome, other: RowOutcome): RowOutcome {
+  if (one === undefined || other === undefined) return one ?? other;
+  if (one === 'repeat') return other;
+  if (other === 'repeat') return one;
+  return other.existingVersion > one.existingVersion ? other : one;
+}

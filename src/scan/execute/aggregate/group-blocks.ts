@@ -1,0 +1,150 @@
+/**
+ * Aggregates the tiles and objects of a scan into blocks of partial groups.
+ *
+ * An object can always be read without SQL:
+ *
+ *     its summary suffices ─────────────────► the summary's cells
+ *     it does not, or rows are requested ─┬─► the cached rows, if they are in memory
+ *                                         └─► its cached columns, or its file
+ */
+
+import {
+  EXTRACTED_SERIES_MAX,
+  KERNEL_CELLS_PER_TURN,
+  SUMMARY_CELLS_PER_TURN,
+} from '../../../base/limits/query.ts';
+import { nodeDisk } from '../../../host/node-disk.ts';
+import { SummaryCache } from '../../../magnetic/api.ts';
+import {
+  type Aggregate,
+  isInMemory,
+  type ObjectSplit,
+  type OverlapSplit,
+  readsBySeries,
+  requestedSeriesFilters,
+  type ScanKernel,
+} from '../../../operators/api.ts';
+import type { PartialGroups } from '../../kernel/groups/partial-groups.ts';
+import { detailOf, summedGroups } from '../../kernel/groups/summed-groups.ts';
+import { KernelRun } from '../../kernel/kernel-run.ts';
+import type { OpenTile } from '../../kernel/rows/open-tile.ts';
+import { SharedDerivedTexts } from '../../kernel/rows/text-functions.ts';
+import type { OrdinalCache } from '../../kernel/texts/ordinal-cache.ts';
+import { VectorRun } from '../../kernel/vector-run.ts';
+import { scanObject } from '../../read/object-scan.ts';
+import type { ReadContext, ReadingThread } from '../../read/read-context.ts';
+import { ordinalsFor } from '../../read/scan-ordinals.ts';
+import { timed } from '../meters.ts';
+import { readObjectTiles } from '../object-tiles.ts';
+
+/** An aggregate whose splits in memory have been opened. */
+export interface OpenAggregate {
+  readonly aggregate: Aggregate;
+  readonly kernel: ScanKernel;
+  readonly tiles: readonly OpenTile[];
+  readonly thread: ReadingThread;
+  readonly reading: ReadContext;
+}
+
+/** A block is valid only during the call. It returns false to stop the reading. */
+export type BlockUser = (block: PartialGroups) => boolean;
+
+/**
+ * Passes on the groups of the splits in blocks. Resolves with false if `use` has stopped it, if an
+ * object has too many series, or if a thread without an engine would have to read an object's rows.
+ */
+export async function readGroupBlocks(open: OpenAggregate, use: BlockUser): Promise<boolean> {
+  const { aggregate, kernel, thread, reading } = open;
+  if (!(await tileBlocks(open, use, thread.ordinals))) return false;
+  const scanned: ObjectSplit[] = [];
+  let cells = 0;
+  for (const split of aggregate.input.splits) {
+    if ((split.kind !== 'object' && split.kind !== 'overlap') || isInMemory(split)) continue;
+    const summed = split.kind === 'object' && split.isWhole && (await summedBlock(split, open));
+    if (summed) {
+      if (!use(summed)) return false;
+      cells += summed.groups;
+    } else if (thread.engine === undefined) return false;
+    else if (split.kind === 'object' && split.tile === undefined && !readsBySeries(kernel)) {
+      scanned.push(split);
+    } else if (!(await seriesBlocks(split, open, use))) return false;
+    if (cells < SUMMARY_CELLS_PER_TURN) continue;
+    cells = 0;
+    await reading.turn();
+  }
+  return scanned.length === 0 || (await vectorBlocks(scanned, open, use));
+}
+
+/** Resolves with undefined if the object has no summary, or one that lacks a statistic. */
+function summedBlock(
+  { resident, place, rows }: ObjectSplit,
+  { kernel: whole, thread, reading: { meter } }: OpenAggregate,
+): Promise<PartialGroups | undefined> {
+  const { summaries = new SummaryCache(nodeDisk, 0) } = thread;
+  const columns = resident.columns.map(({ id }) => id);
+  const seriesFilters = [...whole.seriesFilters, ...requestedSeriesFilters(rows)];
+  const kernel = { ...whole, seriesFilters };
+  return timed(meter, () =>
+    summaries.read(resident.path, { columns, detail: detailOf(kernel) }, (summary) => {
+      const block = summary && summedGroups(kernel, { summary, columns, place });
+      if (meter && block) meter.rows += block.groups;
+      return block;
+    }),
+  );
+}
+
+function seriesBlocks(
+  split: ObjectSplit | OverlapSplit,
+  open: OpenAggregate,
+  use: BlockUser,
+): Promise<boolean> {
+  const { aggregate, kernel, thread, reading } = open;
+  // Only an aggregate that may give up gets objects with any number of series.
+  const seriesMax = aggregate.blockBytesMax === undefined ? undefined : EXTRACTED_SERIES_MAX;
+  const options = { thread, reading, seriesFilters: kernel.seriesFilters, seriesMax };
+  return readObjectTiles(split, options, ({ tiles, drop }) =>
+    tileBlocks({ ...open, tiles }, use).finally(drop),
+  );
+}
+
+/** The kernel runs in short time slices, so that the thread can handle messages in between. */
+async function tileBlocks(
+  { kernel, tiles, reading }: OpenAggregate,
+  use: BlockUser,
+  ordinals?: OrdinalCache,
+): Promise<boolean> {
+  const run = new KernelRun(kernel, tiles, ordinals);
+  run.meter = reading.meter;
+  for (;;) {
+    while (!run.advance(KERNEL_CELLS_PER_TURN)) await reading.turn();
+    if (!use(run.partial())) return false;
+    if (run.isOver) return true;
+    run.next();
+  }
+}
+
+async function vectorBlocks(
+  objects: readonly ObjectSplit[],
+  { kernel, thread, reading }: OpenAggregate,
+  use: BlockUser,
+): Promise<boolean> {
+  const derived = new SharedDerivedTexts();
+  const newRun = (): VectorRun => {
+    const run = new VectorRun(kernel, ordinalsFor(objects, thread, derived));
+    run.meter = reading.meter;
+    return run;
+  };
+  let run: VectorRun | undefined;
+  for (const object of objects) {
+    run ??= newRun();
+    const { ordinals } = run;
+    for await (const group of scanObject(kernel, object, { thread, reading, ordinals })) {
+      run ??= newRun();
+      group.feed(run);
+      if (!run.isComplete) continue;
+      if (!use(run.partial())) return false;
+      run = undefined;
+    }
+  }
+  return run === undefined || use(run.partial());
+}

@@ -1,0 +1,74 @@
+/** Exposes the groups of a kernel as a table that SQL or a direct result can read. */
+
+import { assertDefined } from '../../../base/assert.ts';
+import type { ScanColumn, ScanCursor, ScanSource } from '../../../engine/api.ts';
+import type { Aggregate } from '../../../operators/api.ts';
+import type { GroupBlocks } from '../../kernel/groups/partial-groups.ts';
+import { resultColumns } from '../../kernel/states/aggregate-states.ts';
+
+/**
+ * Exposes groups as a table, with or without SQL. Its rows are the groups, and its columns are the
+ * keys and aggregates.
+ *
+ * There is usually one block of groups. If there are more, the first is ready and the others are
+ * computed on demand.
+ */
+export class GroupsSource implements ScanSource {
+  readonly columns: ScanSource['columns'];
+  readonly rowsOpened: number;
+  readonly #first: GroupBlocks;
+  readonly #again: () => GroupBlocks;
+  #isFirstTaken = false;
+
+  /**
+   * `first` has its first block ready. If there are more blocks, `again` restarts the kernel for
+   * each further cursor.
+   */
+  constructor(
+    aggregate: Aggregate,
+    rowsOpened: number,
+    first: GroupBlocks,
+    again: () => GroupBlocks = () => first,
+  ) {
+    this.columns = resultColumns(aggregate, aggregate.names);
+    this.rowsOpened = rowsOpened;
+    this.#first = first;
+    this.#again = again;
+  }
+
+  get rowsEstimated(): number {
+    return this.#first.groupsExpected;
+  }
+
+  /** The number of groups, or undefined if it is not known yet. */
+  get rowsKnown(): number | undefined {
+    return this.#first.isWhole ? this.#first.slots.count : undefined;
+  }
+
+  /** Rows of blocks after the first one are not counted, as they are read with the result. */
+  get rowsRead(): number {
+    return this.#first.rowsRead;
+  }
+
+  open(projected: readonly number[]): ScanCursor {
+    // A result that is one block can be read by any number of cursors.
+    const blocks = this.#first.isWhole || !this.#isFirstTaken ? this.#first : this.#again();
+    this.#isFirstTaken = true;
+    let slot = 0;
+    return {
+      next(out: readonly ScanColumn[], rowsMax: number): number {
+        while (slot === blocks.slots.count) {
+          if (blocks.nextBlock?.() !== true) return 0;
+          slot = 0;
+        }
+        const from = slot;
+        slot = Math.min(from + rowsMax, blocks.slots.count);
+        for (const [at, ordinal] of projected.entries()) {
+          const column = assertDefined(blocks.columns[ordinal], 'a column');
+          column.write(assertDefined(out[at], 'a column to fill'), from, slot);
+        }
+        return slot - from;
+      },
+    };
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Runs operators in the calling thread. Their splits are in local memory or on local disk.
+ *
+ *   openOperator()   for this thread: its rows or groups as a table
+ *   runFragment()    for the exchange above it: encoded blocks, and what is left of tiles
+ *
+ * Both resolve with undefined if the operator gives up, and throw RunFailure and EngineError.
+ */
+
+import type { ScanSource } from '../../engine/api.ts';
+import { imageOf, TileReader } from '../../memory/api.ts';
+import {
+  type Fragment,
+  type FragmentResult,
+  type FragmentTile,
+  type Scan,
+  scanOf,
+} from '../../operators/api.ts';
+import type { ReadContext, ReadingThread } from '../read/read-context.ts';
+import { finalGroups, partialStates } from './aggregate/aggregate.ts';
+import {
+  contextOf,
+  meterCursors,
+  type RunContext,
+  readingOf,
+  timed,
+  VALUE_BYTES,
+} from './meters.ts';
+import { openNeededRows, searchRows } from './search/search-rows.ts';
+import { TileScanSource } from './tile-scan-source.ts';
+
+export interface OpenOperator extends ScanSource {
+  /** The rows of the tiles that it has opened, and how many of them it has read so far. */
+  readonly rowsOpened: number;
+  readonly rowsRead: number;
+  /** The number of its rows, if that is known before they are read. */
+  readonly rowsKnown?: number | undefined;
+}
+
+export function openOperator(
+  operator: Fragment,
+  thread: ReadingThread,
+  context: RunContext,
+): Promise<OpenOperator | undefined> {
+  const meter = readingOf(operator, context);
+  const open = (): Promise<OpenOperator | undefined> =>
+    operator.kind === 'aggregate'
+      ? finalGroups(operator, thread, context)
+      : openScan(operator, thread, contextOf(operator, context));
+  if (meter === undefined) return open();
+  return timed(meter, open).then((opened) => {
+    if (opened) meterCursors(opened, meter, operator.kind === 'scan' ? 0 : VALUE_BYTES);
+    return opened;
+  });
+}
+
+async function openScan(scan: Scan, thread: ReadingThread, reading: ReadContext) {
+  return new TileScanSource(scan, await openNeededRows(scan, thread, reading));
+}
+
+export async function runFragment(
+  fragment: Fragment,
+  thread: ReadingThread,
+  context: RunContext,
+): Promise<FragmentResult | undefined> {
+  const tiles = scanOf(fragment).splits.filter((split) => split.kind === 'tile');
+  if (tiles.some(({ sent }) => sent !== undefined)) {
+    const images = tiles.map(({ tile, sent }) => {
+      const image = imageOf(new TileReader(thread.slabs, tile), new Set(sent));
+      return { ...tileOf(tile), image };
+    });
+    return { groups: [], tiles: images };
+  }
+  const meter = readingOf(fragment, context);
+  const result = await timed(meter, async () => {
+    if (fragment.kind === 'scan')
+      return await searchRows(fragment, thread, contextOf(fragment, context));
+    const groups = await partialStates(fragment, thread, context);
+    return groups && { groups, tiles: tiles.map(({ tile }) => tileOf(tile)) };
+  });
+  return result && meter ? { ...result, readings: context.readings } : result;
+}
+
+export function tileOf({ generation, statistics }: Omit<FragmentTile, 'image'>): FragmentTile {
+  return { generation, statistics };
+}

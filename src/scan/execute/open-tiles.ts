@@ -1,0 +1,94 @@
+/** Opens the splits that are in memory as tiles, and merges the versions of overlapping ones. */
+
+import { sumOf } from '../../base/arithmetic.ts';
+import { KERNEL_CELLS_PER_TURN } from '../../base/limits/query.ts';
+import { newestVersions, type SnapshotDescriptor, TileReader } from '../../memory/api.ts';
+import {
+  isInMemory,
+  type ObjectSplit,
+  rowsOf,
+  type Split,
+  type TileSplit,
+} from '../../operators/api.ts';
+import { rangesOf } from '../kernel/rows/chunk-ranges.ts';
+import type { OpenTile } from '../kernel/rows/open-tile.ts';
+import type { ReadContext, ReadingThread } from '../read/read-context.ts';
+import { rewrittenTile } from '../read/rewritten-tile.ts';
+import { timed } from './meters.ts';
+
+/** Opens the splits that are in memory. Only the newest version of each row remains. */
+export function openRows(
+  splits: readonly Split[],
+  thread: TileThread,
+  reading: Pick<ReadContext, 'turn' | 'meter'>,
+): Promise<readonly OpenTile[]> {
+  const { meter } = reading;
+  if (meter === undefined) return newestRows(splits, thread, reading);
+  meter.bytes += sumOf(tilesIn(splits), ({ statistics }) => statistics.bytes);
+  return timed(meter, () => newestRows(splits, thread, reading));
+}
+
+type TileThread = Pick<ReadingThread, 'slabs' | 'dictionaries' | 'summaries'>;
+
+function tilesIn(splits: readonly Split[]): readonly SnapshotDescriptor[] {
+  return splits.flatMap((split) => {
+    if (split.kind === 'overlap') return tilesIn(split.tiles);
+    return split.kind !== 'generation' && isInMemory(split) ? (split.tile ?? []) : [];
+  });
+}
+
+async function newestRows(
+  splits: readonly Split[],
+  thread: TileThread,
+  reading: Pick<ReadContext, 'turn'>,
+): Promise<readonly OpenTile[]> {
+  const open: OpenTile[] = [];
+  let rows = 0;
+  for (const split of splits) {
+    if (split.kind === 'object' && !split.isWhole && split.tile !== undefined) {
+      open.push(openTile(thread, { tile: split.tile, place: split.place }, open.length));
+    } else if (split.kind === 'tile') open.push(openTile(thread, split, open.length));
+    else if (split.kind === 'overlap' && split.objects.length === 0) {
+      const tiles = split.tiles.map((tile, at) => openTile(thread, tile, at));
+      const older = split.scanned ? await skippedRows(split.scanned, thread) : [];
+      for (const tile of newestOf([...older, ...tiles])) open.push({ ...tile, index: open.length });
+      rows += rowsOf(split.tiles.map(({ tile }) => tile.statistics));
+      if (rows < KERNEL_CELLS_PER_TURN) continue;
+      rows = 0;
+      await reading.turn();
+    }
+  }
+  return open;
+}
+
+async function skippedRows(
+  objects: readonly ObjectSplit[],
+  { slabs, summaries }: Pick<ReadingThread, 'slabs' | 'summaries'>,
+): Promise<readonly OpenTile[]> {
+  const tiles = [];
+  for (const object of objects) tiles.push(await rewrittenTile(object, slabs, summaries));
+  return tiles.filter((tile) => tile !== undefined);
+}
+
+export function openTile(
+  { slabs, dictionaries }: Pick<ReadingThread, 'slabs' | 'dictionaries'>,
+  { tile, place }: Pick<TileSplit, 'tile' | 'place'>,
+  index = 0,
+): OpenTile {
+  const reader = new TileReader(slabs, tile);
+  const dictionary = dictionaries.of(tile.tile, reader.dictionary);
+  // Cached objects belong to no generation, and their rows never change.
+  const ranges = tile.generation === 0 ? rangesOf(tile.tile) : undefined;
+  return { index, place, reader, dictionary, ranges };
+}
+
+/**
+ * Keeps only the newest version of each row. Rows that are combined from several tiles go into an
+ * extra tile at the end.
+ */
+export function newestOf(tiles: readonly OpenTile[]): readonly OpenTile[] {
+  return newestVersions(tiles.map(({ reader }) => reader)).map((reader, index) => {
+    const combined = { ...tiles[0]!, dictionary: reader.dictionary, ranges: undefined };
+    return { ...(tiles[index] ?? combined), index, reader };
+  });
+}

@@ -1,0 +1,47 @@
+/** Runs what a query worker reads for others: a fragment, or an entry of a cache. */
+
+import { assertDefined } from '../../base/assert.ts';
+import type { TileImage } from '../../memory/api.ts';
+import type { DecodeRequest, Fragment, FragmentResult } from '../../operators/api.ts';
+import { decodeObject } from '../read/decode-object.ts';
+import { type ColumnImage, type PackRequest, packColumn } from '../read/packed/pack-column.ts';
+import type { ReadingThread } from '../read/read-context.ts';
+import { type LastRowsRequest, readLastRows } from '../read/read-last-rows.ts';
+import { runFragment, tileOf } from './execute.ts';
+import type { RunContext } from './meters.ts';
+
+export type ReadRequest = Fragment | DecodeRequest | PackRequest | LastRowsRequest;
+
+export interface ReadResult extends FragmentResult {
+  /** The result of a PackRequest. */
+  readonly column?: ColumnImage;
+}
+
+/** Resolves with undefined if the result exceeds its limit. Throws RunFailure and EngineError. */
+export async function serveRead(
+  request: ReadRequest,
+  thread: ReadingThread,
+  context: RunContext,
+): Promise<ReadResult | undefined> {
+  switch (request.kind) {
+    case 'pack':
+      return { groups: [], tiles: [], column: await packColumn(request, thread, context) };
+    case 'decode': {
+      const engine = assertDefined(thread.engine, 'an engine');
+      const memory = { slabs: thread.slabs, lent: request.lent };
+      return resultOf(
+        await decodeObject(engine, request.object, { memory, signal: context.signal }),
+      );
+    }
+    case 'last-rows': {
+      const image = await readLastRows(request, thread, context);
+      return image && resultOf(image);
+    }
+    default:
+      return await runFragment(request, thread, context);
+  }
+}
+
+function resultOf(image: TileImage): ReadResult {
+  return { groups: [], tiles: [{ ...tileOf(image), image }] };
+}

@@ -1,0 +1,83 @@
+/**
+ * Searches the splits of a scan for the few rows that its statement needs. Tiles are narrowed
+ * without copying, and rows of objects are fetched. Several threads can thus search, and one return
+ * the rows.
+ */
+
+import { noOtherFields } from '../../../base/fast-paths.ts';
+import { SEARCHED_ROWS_MAX } from '../../../base/limits/query.ts';
+import { type SnapshotDescriptor, trimmedSnapshot } from '../../../memory/api.ts';
+import { type Filter, type FragmentResult, rowsOf, type Scan } from '../../../operators/api.ts';
+import type { OpenTile } from '../../kernel/rows/open-tile.ts';
+import { RowSelection } from '../../kernel/rows/row-selection.ts';
+import { ScanOrdinals } from '../../kernel/texts/text-ordinals.ts';
+import { scanObject } from '../../read/object-scan.ts';
+import type { ReadContext, ReadingThread } from '../../read/read-context.ts';
+import { ordinalsFor } from '../../read/scan-ordinals.ts';
+import { openRows } from '../open-tiles.ts';
+import { FoundRows } from './found-rows.ts';
+import { TopSearch } from './top-rows.ts';
+
+/** Resolves with undefined if too many rows of objects pass. */
+export async function searchRows(
+  scan: Scan,
+  thread: ReadingThread,
+  reading: ReadContext,
+): Promise<FragmentResult | undefined> {
+  const { splits, columns, filter, top, foundBytesMax = 0, ...others } = scan;
+  const { kind: _kind, scanId: _id, gathered: _gathered, meter: _meter, ...rest } = others;
+  noOtherFields(rest);
+  const objects = splits.filter((split) => split.kind === 'object');
+  const deps = { thread, reading, ordinals: ordinalsFor(objects, thread) };
+  const rows = new FoundRows(columns, foundBytesMax);
+  let left: readonly SnapshotDescriptor[];
+  if (top === undefined) {
+    for (const object of objects)
+      for await (const group of scanObject(filter, object, deps))
+        if (!rows.fetch(group)) return undefined;
+    left = await trimmed(await openRows(splits, thread, reading), filter, reading);
+  } else {
+    const search = new TopSearch(top, filter, deps);
+    await search.rank(splits);
+    if (!(await search.fetch(rows))) return undefined;
+    left = (await search.tiles()).map(({ reader }) => reader.descriptor);
+  }
+  const tiles = left.map((found) => {
+    return { generation: found.generation, statistics: found.statistics, found };
+  });
+  if (reading.meter) reading.meter.rows += rows.rows + rowsOf(left.map((each) => each.statistics));
+  return { groups: rows.blocks, tiles };
+}
+
+/** Opens a scan whose splits are all in memory, without the rows beyond its limit. */
+export async function openNeededRows(
+  { splits, filter, top }: Scan,
+  thread: ReadingThread,
+  reading: ReadContext,
+): Promise<readonly OpenTile[]> {
+  if (top === undefined) return await openRows(splits, thread, reading);
+  const search = new TopSearch(top, filter, { thread, reading, ordinals: new ScanOrdinals() });
+  await search.rank(splits);
+  return await search.tiles();
+}
+
+/** Prunes the slices in which no row passes, until it is clear that many rows do. */
+async function trimmed(
+  tiles: readonly OpenTile[],
+  filters: Filter,
+  reading: ReadContext,
+): Promise<readonly SnapshotDescriptor[]> {
+  const found: SnapshotDescriptor[] = [];
+  let rows = 0;
+  for (const tile of tiles) {
+    const { descriptor } = tile.reader;
+    const isEnough = rows >= SEARCHED_ROWS_MAX;
+    const left = isEnough
+      ? descriptor
+      : trimmedSnapshot(descriptor, new RowSelection(tile, filters));
+    rows += left.statistics.rows;
+    if (left.statistics.rows > 0) found.push(left);
+    if (!isEnough) await reading.turn();
+  }
+  return found;
+}

@@ -1,0 +1,18 @@
+/** Encodes partial groups for another thread or process. */
+
+import { deserialize, serialize } from 'node:v8';
+import { movable } from '../../../host/thread-messages.ts';
+import type { PartialGroups } from './partial-groups.ts';
+
+/**
+ * Encodes groups in V8's serialization format, which stores typed arrays verbatim. Only processes
+ * with the same FRAGMENT_FORMAT exchange groups.
+ */
+export function encodeGroups(groups: PartialGroups): Uint8Array {
+  return movable(serialize(groups));
+}
+
+/** Decodes groups without copying: their arrays are views of `bytes`. */
+export function decodeGroups(bytes: Uint8Array): PartialGroups {
+  return deserialize(bytes) as PartialGroups;
+}

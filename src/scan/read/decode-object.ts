@@ -1,0 +1,400 @@
+/**
+ * Decodes objects of the magnetic store into tiles: a whole object for the object cache, the rows
+ * that one statement requests or one write may conflict with, or the last row of each series for
+ * the last-value cache.
+ *
+ *     object ──► its series, in order ─────────────────┐
+ *            └─► its rows, in order, projected columns ┴──► SealedTile ──► image
+ *
+ * The summary lists the series and their row counts. Without one, the key columns are read.
+ * If an object has a deletion list, both describe its base file, and the deleted rows are skipped.
+ */
+
+import { floorDiv, sumOf } from '../../base/arithmetic.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
+import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
+import type { AbortSignalLike, Engine, RunOptions } from '../../engine/api.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import {
+  type ColumnContent,
+  keyColumnsOf,
+  ObjectColumns,
+  type ObjectSummary,
+  readKeyAt,
+  readSeries,
+  readSummary,
+  type SeriesTexts,
+  SummaryCache,
+  seriesStarts,
+} from '../../magnetic/api.ts';
+import {
+  LentChunks,
+  type LentMemory,
+  type SealedColumn,
+  type SealedSeries,
+  SealedTile,
+  type Slabs,
+  sealedBytes,
+  type TileImage,
+} from '../../memory/api.ts';
+import {
+  type CachedObject,
+  cachedBytes,
+  keyColumnOf,
+  type ObjectPart,
+  type ObjectSplit,
+  type Points,
+  RunFailure,
+  requestedSeriesFilters,
+  type SeriesFilter,
+  seriesKeyOf,
+} from '../../operators/api.ts';
+import { passingCells } from '../kernel/groups/summed-groups.ts';
+import { matcherOf } from '../kernel/rows/text-test.ts';
+import {
+  type RowPositionRange,
+  rangesIn,
+  type SeriesRanges,
+  withoutDeletedRows,
+} from './deletion-list.ts';
+
+const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
+
+interface DecodeOptions extends RunOptions {
+  /** Memory for the rows. If it is too small, the image allocates its own. */
+  readonly memory?: { readonly slabs: Slabs; readonly lent: LentMemory } | undefined;
+}
+
+export async function decodeObject(
+  engine: Engine,
+  object: ObjectPart,
+  { memory, ...options }: DecodeOptions = {},
+): Promise<TileImage> {
+  const { path, rows } = object.base ?? object;
+  const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
+  const allSeries = async () =>
+    summary ? summedSeries(summary, object, rowsBySeries(summary)) : await seriesOf(object);
+  const { points } = object;
+  const extract =
+    points === undefined
+      ? { series: await allSeries(), stretches: [{ from: 0, until: rows }] }
+      : summary
+        ? cellsWith(points, summary, object)
+        : seriesWith(points, await allSeries());
+  const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
+  const lent = memory && new LentChunks(memory.slabs, memory.lent);
+  const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
+  const tile = new SealedTile(object.table, object.columns, lent && fitsLentMemory ? { lent } : {});
+  tile.begin(series);
+  await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
+  return tile.image();
+}
+
+/** Returns the rows of the summary cells that may have one of the points. */
+function cellsWith(points: Points, summary: ObjectSummary, object: CachedObject): SeriesRanges {
+  const { series, spans, rows, spanNanos } = summary;
+  const spansOf = (times: readonly bigint[]) =>
+    new Set(times.map((time) => Number(floorDiv(time, spanNanos))));
+  const spansByKey = new Map([...points].map(([key, times]) => [key, spansOf(times)]));
+  const all = rowsBySeries(summary);
+  const definitions = summedSeries(summary, object, all);
+  const needed = new Map(
+    [...all.keys()].map((id, at) => [id, spansByKey.get(seriesKeyOf(definitions[at]!.definition))]),
+  );
+  const stretches: RowPositionRange[] = [];
+  const counts = new Map<number, number>();
+  for (let cell = 0, from = 0; cell < series.length; from += rows[cell++]!) {
+    if (!needed.get(series[cell]!)?.has(spans[cell]!)) continue;
+    stretches.push({ from, until: from + rows[cell]! });
+    add(counts, series[cell]!, rows[cell]!);
+  }
+  return { series: summedSeries(summary, object, counts), stretches };
+}
+
+/** Returns all rows of the series that have points. */
+function seriesWith(points: Points, all: readonly SealedSeries[]): SeriesRanges {
+  const series: SealedSeries[] = [];
+  const stretches: RowPositionRange[] = [];
+  let from = 0;
+  for (const each of all) {
+    if (points.has(seriesKeyOf(each.definition))) {
+      series.push(each);
+      stretches.push({ from, until: from + each.rows });
+    }
+    from += each.rows;
+  }
+  return { series, stretches };
+}
+
+function rowsBySeries({ series, rows }: ObjectSummary): ReadonlyMap<number, number> {
+  const counts = new Map<number, number>();
+  for (let cell = 0; cell < series.length; cell++) add(counts, series[cell]!, rows[cell]!);
+  return counts;
+}
+
+/** Returns the definitions of the series in `counts`, which maps them to their numbers of rows. */
+function summedSeries(
+  { dimensions, measureNames }: ObjectSummary,
+  object: CachedObject,
+  counts: ReadonlyMap<number, number>,
+): readonly SealedSeries[] {
+  const measureNameOf = textOf(measureNames);
+  const texts = object.dimensions.map(({ id, name }) => {
+    return { id, name, textIn: textOf(dimensions.get(id)) };
+  });
+  return Array.from(counts, ([at, count]) => ({
+    definition: {
+      dimensions: texts.flatMap(({ id, name, textIn }) => {
+        const value = textIn(at);
+        return value === undefined ? [] : [{ id, name, value }];
+      }),
+      measureName: assertDefined(measureNameOf(at), 'a measure name'),
+    },
+    rows: count,
+  }));
+}
+
+/** Returns a function that looks up the string value of a series in a column. */
+function textOf(column: SeriesTexts | undefined): (series: number) => string | undefined {
+  // Read once, because each access may unpack the codes again.
+  const codes = column?.codes;
+  return (series) => column?.texts[codes?.[series] ?? -1];
+}
+
+/** Resolves with the series of an object's file, in its order. */
+export async function allSeriesOf(
+  object: CachedObject,
+  summaries: SummaryCache,
+): Promise<readonly SealedSeries[]> {
+  const summed = await summaries.read((object.base ?? object).path, { columns: [] }, (summary) => {
+    return summary && summedSeries(summary, object, rowsBySeries(summary));
+  });
+  return summed ?? (await seriesOf(object));
+}
+
+async function seriesOf(object: CachedObject): Promise<readonly SealedSeries[]> {
+  return (await seriesInKeys(object, [], Infinity))!.series;
+}
+
+/**
+ * Reads the series of an object that has no summary from its key columns, without those that fail
+ * a condition on one column. Resolves with undefined if more than `seriesMax` are left.
+ */
+function seriesInKeys(
+  { dimensions, ...object }: CachedObject,
+  filters: readonly SeriesFilter[],
+  seriesMax: number,
+): Promise<SeriesRanges | undefined> {
+  const names = new Map(dimensions.map(({ id, name }) => [id, name]));
+  const ids = [...names.keys()];
+  return ObjectColumns.with(nodeDisk, (object.base ?? object).path, async (file) => {
+    const starts = await seriesStarts(file, keyColumnsOf(ids));
+    let chosen = starts.subarray(1).map((_, series) => series);
+    for (const filter of filters.filter((each) => each.kind === 'text')) {
+      const matches = matcherOf(filter.condition);
+      const positions = chosen.map((series) => starts[series]!);
+      const passing: number[] = [];
+      await readKeyAt(file, { key: keyColumnOf(filter.column), positions }, (at, text) => {
+        if (matches(text)) passing.push(chosen[at]!);
+      });
+      chosen = Int32Array.from(passing);
+    }
+    if (chosen.length > seriesMax) return undefined;
+    const found = await readSeries(file, ids, starts, chosen);
+    const series = found.map(({ dimensions: values, measureName, rows }) => {
+      const named = values.map(({ id, value }) => ({ id, name: names.get(id)!, value }));
+      return { definition: { dimensions: named, measureName }, rows };
+    });
+    const stretches: { from: number; until: number }[] = [];
+    for (const each of chosen) addRange(stretches, starts[each]!, starts[each + 1]!);
+    return { series, stretches };
+  });
+}
+
+function addRange(ranges: { from: number; until: number }[], from: number, until: number): void {
+  const last = ranges.at(-1);
+  if (last?.until === from) last.until = until;
+  else ranges.push({ from, until });
+}
+
+/**
+ * Appends row ranges of an object to the tile. Throws RunFailure if cancelled. The tile is dropped
+ * on cancellation and on read errors.
+ */
+async function fillTile(
+  tile: SealedTile,
+  { path, base, columns }: CachedObject,
+  rows: {
+    readonly stretches: readonly RowPositionRange[];
+    /** Whether the versions of the rows will be read. */
+    readonly hasVersions: boolean;
+    readonly signal?: AbortSignalLike | undefined;
+    readonly footers?: SummaryCache;
+  },
+): Promise<void> {
+  const { stretches, hasVersions, signal, footers } = rows;
+  const filled: readonly (readonly [SealedColumn, ColumnContent])[] = [
+    ['time', { kind: 'time' }],
+    ...(hasVersions ? [['version', { kind: 'version' }] as const] : []),
+    ...columns.map(({ id, type }) => [id, { kind: 'measure', columnId: id, type }] as const),
+  ];
+  let file: ObjectColumns | undefined;
+  try {
+    const stored = base?.path ?? path;
+    file = await (footers?.open(stored) ?? ObjectColumns.open(nodeDisk, stored));
+    for (const group of file.groups) {
+      const own = rangesIn(group, stretches);
+      if (own.length === 0) continue;
+      if (signal?.aborted) throw new RunFailure('cancelled', 'cancelled');
+      const needed = { from: own[0]!.from, until: own.at(-1)!.until };
+      for (const [column, held] of filled) {
+        const vector = await file.read(group, held, needed);
+        for (const range of own) tile.fill(column, vector, range);
+      }
+    }
+  } catch (error) {
+    tile.drop();
+    throw error;
+  } finally {
+    await file?.close();
+  }
+}
+
+interface ExtractOptions extends RunOptions {
+  readonly hasVersions?: boolean;
+  /** Series that fail these filters may be left out. */
+  readonly seriesFilters?: readonly SeriesFilter[];
+  /** The most series to build of an object without a summary. */
+  readonly seriesMax?: number | undefined;
+}
+
+interface Extract {
+  readonly stretches: readonly RowPositionRange[];
+  /** The number of rows that each series has in the ranges, in file order. */
+  readonly rows: ReadonlyMap<number, number>;
+}
+
+/**
+ * Decodes only the rows of an object that one statement requests, in the reading thread. Nothing is
+ * cached. This is for kernels that need series, and for rows that have to be deduplicated.
+ *
+ *     summary    cells of host a │ host b           │ host c         each has a row count
+ *     requested                    ▓▓▓▓                              host b, 02:00 to 04:00
+ *     rows read  ────────────────[1080, 1800)──────────────────      by position in the file
+ *
+ * Without a summary, whole series are read. Resolves with undefined if they exceed `seriesMax`.
+ * Throws EngineError and RunFailure.
+ */
+export async function extractRows(
+  thread: { readonly engine: Engine | undefined; readonly summaries?: SummaryCache },
+  { resident: object, rows: request }: Pick<ObjectSplit, 'resident' | 'rows'>,
+  { hasVersions = false, seriesFilters = [], seriesMax = Infinity, ...options }: ExtractOptions,
+): Promise<ReturnType<SealedTile['open']> | undefined> {
+  const kept = thread.summaries ?? new SummaryCache(nodeDisk, 0);
+  const file = object.base ?? object;
+  const found = await kept.read(file.path, { columns: [] }, (summary) => {
+    if (summary === undefined) return undefined;
+    const { stretches, rows } = extractOf(summary, request, seriesFilters);
+    return { stretches, series: summedSeries(summary, object, rows) };
+  });
+  const { engine } = thread;
+  const filters = [...requestedSeriesFilters(request), ...seriesFilters];
+  const extract = found ?? (await seriesInKeys(object, filters, seriesMax));
+  if (extract === undefined) return undefined;
+  const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
+  const rows = sumOf(stretches, ({ from, until }) => until - from);
+  const bytes = cachedBytes({ rows, columns: object.columns });
+  const tile = new SealedTile(object.table, object.columns, { bytes });
+  tile.begin(series);
+  await fillTile(tile, object, { stretches, hasVersions, signal: options.signal, footers: kept });
+  return tile.open(request);
+}
+
+/**
+ * Decodes the last row of the series that `isNeeded` selects. It is given an upper bound on the
+ * time of that row. Returns undefined, without reading a measure, if it selects none.
+ */
+export async function extractLastRows(
+  engine: Engine | undefined,
+  object: CachedObject,
+  isNeeded: (series: SealedSeries['definition'], timeMax: bigint) => boolean,
+  options: RunOptions,
+): Promise<ReturnType<SealedTile['open']> | undefined> {
+  const { path, rows } = object.base ?? object;
+  const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
+  const all = summary
+    ? summedSeries(summary, object, rowsBySeries(summary))
+    : await seriesOf(object);
+  const lastTimes = summary ? lastTimesOf(summary) : [];
+  const needed: SealedSeries[] = [];
+  const ranges: RowPositionRange[] = [];
+  let from = 0;
+  for (const [at, each] of all.entries()) {
+    if (isNeeded(each.definition, lastTimes[at] ?? object.maxTime)) {
+      needed.push(each);
+      ranges.push({ from, until: from + each.rows });
+    }
+    from += each.rows;
+  }
+  assert(from === rows, 'the series of an object have all its rows');
+  if (needed.length === 0) return undefined;
+  const extract = { series: needed, stretches: ranges };
+  const { series, stretches } = lastRowsOf(
+    await withoutDeletedRows(extract, { engine, object, options }),
+  );
+  const bytes = cachedBytes({ rows: series.length, columns: object.columns });
+  const tile = new SealedTile(object.table, object.columns, { bytes });
+  tile.begin(series);
+  await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
+  return tile.open(ALL_TIMES);
+}
+
+/** Returns the last time of each series, in file order. */
+function lastTimesOf({ series, lastTimes }: ObjectSummary): readonly bigint[] {
+  const times: bigint[] = [];
+  for (let cell = 0; cell < series.length; cell++) {
+    if (series[cell] !== series[cell + 1]) times.push(lastTimes[cell]!);
+  }
+  return times;
+}
+
+/** Narrows each series to its last row. No range may span two series. */
+function lastRowsOf({ series, stretches }: SeriesRanges): SeriesRanges {
+  let next = 0;
+  const lastRows = series.map(({ rows }) => {
+    for (let left = rows; left > 0; next++) left -= stretches[next]!.until - stretches[next]!.from;
+    const { until } = stretches[next - 1]!;
+    return { from: until - 1, until };
+  });
+  return { series: series.map(({ definition }) => ({ definition, rows: 1 })), stretches: lastRows };
+}
+
+/** Finds the summary cells of the requested series and spans, and their row ranges. */
+export function extractOf(
+  summary: ObjectSummary,
+  request: RowBounds,
+  seriesFilters: readonly SeriesFilter[],
+): Extract {
+  const { series, spans, rows, spanNanos } = summary;
+  const passing = passingCells([...requestedSeriesFilters(request), ...seriesFilters], summary);
+  let next = 0;
+  const firstSpan = Number(floorDiv(request.fromTime, spanNanos));
+  const lastSpan = Number(floorDiv(request.untilTime - 1n, spanNanos));
+  const stretches: { from: number; until: number }[] = [];
+  const counts = new Map<number, number>();
+  let at = 0;
+  for (let cell = 0; next < passing.length; cell++) {
+    const from = at;
+    at += rows[cell]!;
+    if (passing[next] !== cell) continue;
+    next++;
+    if (spans[cell]! < firstSpan || spans[cell]! > lastSpan) continue;
+    addRange(stretches, from, at);
+    add(counts, series[cell]!, rows[cell]!);
+  }
+  return { stretches, rows: counts };
+}
+
+function add(counts: Map<number, number>, series: number, rows: number): void {
+  counts.set(series, (counts.get(series) ?? 0) + rows);
+}

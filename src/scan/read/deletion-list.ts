@@ -1,0 +1,98 @@
+/**
+ * Applies a deletion list (positional deletes), and the visibility that a snapshot has given an
+ * object, to the row ranges decoded from a base file:
+ *
+ *     series      ├── a: 6 rows ──┤├─ b: 4 ─┤        ├ a: 4 ┤ ├ b: 3 ┤
+ *     ranges      [0 ...................... 10)  ──►  [0, 2) [4, 9)
+ *     list              2 3               9
+ */
+import { assertDefined } from '../../base/assert.ts';
+import { type Engine, type RunOptions, readRows } from '../../engine/api.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import {
+  invisibleRows,
+  listedRows,
+  ObjectColumns,
+  type ReadableObject,
+} from '../../magnetic/api.ts';
+import type { SealedSeries } from '../../memory/api.ts';
+
+/** A range of consecutive row positions in an object. */
+export interface RowPositionRange {
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Rows of an object. The series are consecutive and cover the ranges exactly. */
+export interface SeriesRanges<Series = SealedSeries> {
+  readonly series: readonly Series[];
+  readonly stretches: readonly RowPositionRange[];
+}
+
+/** Returns the parts of the ranges that are in a row group, counted from its first row. */
+export function rangesIn(
+  group: RowPositionRange,
+  ranges: readonly RowPositionRange[],
+): readonly RowPositionRange[] {
+  return ranges
+    .filter(({ from, until }) => from < group.until && group.from < until)
+    .map(({ from, until }) => ({
+      from: Math.max(from, group.from) - group.from,
+      until: Math.min(until, group.until) - group.from,
+    }));
+}
+
+export async function withoutDeletedRows<Series extends Pick<SealedSeries, 'rows'>>(
+  extract: SeriesRanges<Series>,
+  from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
+): Promise<SeriesRanges<Series>> {
+  const { base, path, visibility } = from.object;
+  const read = (file: ObjectColumns) => invisibleRows(file, visibility!);
+  const isInvisible = visibility && (await ObjectColumns.with(nodeDisk, base?.path ?? path, read));
+  const visible = isInvisible ? without(extract, runsOf(isInvisible)) : extract;
+  if (base === undefined) return visible;
+  const runs = await readRows(
+    assertDefined(from.engine, 'an engine'),
+    'SELECT min(position), max(position) + 1 FROM (SELECT position, position - row_number() ' +
+      `OVER (ORDER BY position) AS run FROM (${listedRows(path)})) GROUP BY run ORDER BY 1`,
+    from.options,
+  );
+  return without(
+    visible,
+    runs.map(([first, end]) => ({ from: Number(first), until: Number(end) })),
+  );
+}
+
+function runsOf(flags: Uint8Array): readonly RowPositionRange[] {
+  const runs: RowPositionRange[] = [];
+  for (let from = flags.indexOf(1); from >= 0; from = flags.indexOf(1, runs.at(-1)!.until)) {
+    const until = flags.indexOf(0, from);
+    runs.push({ from, until: until < 0 ? flags.length : until });
+  }
+  return runs;
+}
+
+/** `gaps` must be in ascending order. */
+function without<Series extends Pick<SealedSeries, 'rows'>>(
+  { series, stretches }: SeriesRanges<Series>,
+  gaps: readonly RowPositionRange[],
+): SeriesRanges<Series> {
+  const kept: RowPositionRange[] = [];
+  const counts = series.map(() => 0);
+  let [gap, current, left] = [0, -1, 0];
+  for (const stretch of stretches) {
+    for (let from = stretch.from; from < stretch.until; ) {
+      while (left === 0) left = assertDefined(series[++current], 'a series').rows;
+      while ((gaps[gap]?.until ?? Infinity) <= from) gap++;
+      const next = gaps[gap] ?? { from: Infinity, until: Infinity };
+      const isKept = from < next.from;
+      const until = Math.min(stretch.until, from + left, isKept ? next.from : next.until);
+      if (isKept) kept.push({ from, until });
+      if (isKept) counts[current]! += until - from;
+      left -= until - from;
+      from = until;
+    }
+  }
+  const counted = series.map((each, at) => ({ ...each, rows: counts[at]! }));
+  return { series: counted.filter(({ rows }) => rows > 0), stretches: kept };
+}

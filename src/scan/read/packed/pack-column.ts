@@ -1,0 +1,74 @@
+/** Reads one column of an object in a query worker, and packs it for the column cache. */
+import type { DecodedChunk } from '../../../codecs/parquet/api.ts';
+import { nodeDisk } from '../../../host/node-disk.ts';
+import { movable } from '../../../host/thread-messages.ts';
+import { type ColumnContent, ObjectColumns } from '../../../magnetic/api.ts';
+import type { CellKind, PackedColumn } from '../../../operators/api.ts';
+import { TextTable } from '../../kernel/texts/text-table.ts';
+import type { ReadContext, ReadingThread } from '../read-context.ts';
+import { packChunk } from './pack-chunk.ts';
+import { PAGE_TEXTS } from './packed-format.ts';
+import { packPage } from './packed-texts.ts';
+
+export interface PackRequest {
+  readonly kind: 'pack';
+  readonly path: string;
+  /** The file must have it. */
+  readonly column: ColumnContent;
+}
+
+/** A column that is not in shared memory yet. */
+export type ColumnImage = PackedColumn<readonly Uint8Array[]>;
+
+export async function packColumn(
+  { path, column }: PackRequest,
+  { summaries }: Pick<ReadingThread, 'summaries'>,
+  reading: Pick<ReadContext, 'turn'>,
+): Promise<ColumnImage> {
+  const kind = kindOf(column);
+  const table = new TextTable();
+  const [chunks, pages]: [Uint8Array[], Uint8Array[]] = [[], []];
+  let values = 0;
+  const file = await (summaries?.open(path) ?? ObjectColumns.open(nodeDisk, path));
+  try {
+    for (const group of file.groups) {
+      const decoded = await file.read(group, column);
+      const cells = cellsOf(decoded, table);
+      const validBits = decoded.bits ?? undefined;
+      const packed = packChunk({ kind, rows: decoded.rows, cells, validBits });
+      chunks.push(movable(packed.bytes));
+      values += packed.values;
+      await reading.turn();
+    }
+  } finally {
+    await file.close();
+  }
+  for (let first = 0; first < table.count; first += PAGE_TEXTS) {
+    pages.push(movable(packPage(table, first)));
+    await reading.turn();
+  }
+  return { kind, values, texts: table.count, chunks, pages };
+}
+
+export function kindOf(column: ColumnContent): CellKind {
+  if (column.kind === 'time' || column.kind === 'version') return 'integer';
+  if (column.kind !== 'measure' || column.type === 'varchar') return 'code';
+  return column.type === 'double' || column.type === 'boolean' ? column.type : 'integer';
+}
+
+function cellsOf(chunk: DecodedChunk, table: TextTable): Int32Array {
+  if (chunk.kind === 'bigint') return chunk.cells32;
+  if (chunk.kind === 'double') return new Int32Array(chunk.doubles.buffer, 0, 2 * chunk.rows);
+  return chunk.kind === 'boolean' ? new Int32Array(chunk.bytes) : recoded(chunk, table);
+}
+
+/** Replaces the codes of a row group with those of the whole column. */
+function recoded({ encoded, bits, rows }: DecodedChunk, table: TextTable): Int32Array {
+  const { indexes, count } = encoded!;
+  const codes = new Int32Array(count);
+  for (let at = 0; at < count; at++) codes[at] = table.ofUtf8(encoded!.utf8(at)) - 1;
+  for (let row = 0; row < rows; row++) {
+    if (bits === null || (bits[row >> 3]! >> (row & 7)) & 1) indexes[row] = codes[indexes[row]!]!;
+  }
+  return indexes;
+}

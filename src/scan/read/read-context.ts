@@ -1,0 +1,33 @@
+/** What a read needs of its thread and of its statement. */
+import type { Engine } from '../../engine/api.ts';
+import type { SummaryCache } from '../../magnetic/api.ts';
+import type { Slabs } from '../../memory/api.ts';
+import type { Reading } from '../../operators/api.ts';
+import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
+import type { TileDictionaries } from './tile-dictionaries.ts';
+/** State shared by all reads in one thread. */
+export interface ReadingThread {
+  /** Undefined if the thread runs no SQL. */
+  readonly engine: Engine | undefined;
+  readonly slabs: Slabs;
+  readonly dictionaries: TileDictionaries;
+  /** Caches summaries across statements. Without it, each summary is read every time. */
+  readonly summaries?: SummaryCache;
+  /** Without it, each statement maps the codes of its strings to ordinals again. */
+  readonly ordinals?: OrdinalCache;
+}
+
+/** Scheduling and cancellation for the reads of one statement or fragment. */
+export interface ReadContext {
+  /** Yields to other work in the thread. Throws RunFailure once the read is cancelled. */
+  turn(): Promise<void>;
+  /** Interrupts the engine, and the decoding of objects. */
+  readonly signal: AbortSignal;
+  /**
+   * Present if the objects are not pinned yet, because they do not fit in the disk cache together.
+   * Resolves, once the file of one is readable, with the function that releases it.
+   */
+  readonly fetch?: ((key: string) => Promise<() => void>) | undefined;
+  /** Present for EXPLAIN ANALYZE. A scan adds what it reads to it. */
+  readonly meter?: Reading | undefined;
+}

@@ -1,0 +1,90 @@
+/** Copies the rows that scans of an object skip (rewritten-rows.ts) into a tile of this thread. */
+import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
+import { ALL_TIMES, type StoredType } from '../../base/types.ts';
+import { zstdDecoder } from '../../codecs/parquet/api.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import { SummaryCache } from '../../magnetic/api.ts';
+import { type SealedCells, SealedTile, TileReader } from '../../memory/api.ts';
+import type { KernelColumn, ObjectSplit } from '../../operators/api.ts';
+import type { OpenTile } from '../kernel/rows/open-tile.ts';
+import { StoredCells, TIME } from '../kernel/rows/stored-cells.ts';
+import { type RewrittenRow, RewrittenRows } from './rewritten-rows.ts';
+import { type GroupRows, RowGroupReader } from './row-group-reader.ts';
+
+interface FoundGroup extends GroupRows {
+  readonly found: readonly RewrittenRow[];
+}
+
+/** Resolves with undefined if there are none. The object must have no deletion list. */
+export async function rewrittenTile(
+  source: ObjectSplit,
+  slabs: TileReader['slabs'],
+  summaries = new SummaryCache(nodeDisk, 0),
+): Promise<OpenTile | undefined> {
+  const { table, columns, path } = source.resident;
+  const rewritten = await RewrittenRows.of(source, slabs, summaries);
+  const stored = new RowGroupReader(source, slabs, await zstdDecoder());
+  const file = await summaries.open(path);
+  try {
+    const groups = file.groups.flatMap((group, ordinal): FoundGroup | [] => {
+      const rows = { group, ordinal, ranges: [{ from: 0, until: group.until - group.from }] };
+      stored.moveTo(rows);
+      const found = rewritten.among(rows, stored);
+      return found.length === 0 ? [] : { ...rows, found };
+    });
+    if (groups.length === 0) return undefined;
+    const tile = new SealedTile(table, columns);
+    tile.begin(seriesIn(groups));
+    for (const rows of groups) {
+      const { group, found } = rows;
+      stored.moveTo(rows);
+      copy(stored, TIME, found, tile);
+      for (const { id: columnId, type } of columns)
+        copy(stored, { kind: 'measure', columnId, type }, found, tile);
+      const needed = { from: found[0]!.position, until: found.at(-1)!.position + 1 };
+      const versions = await file.read(group, { kind: 'version' }, needed);
+      for (const { position: from } of found)
+        tile.fill('version', versions, { from, until: from + 1 });
+    }
+    const opened = tile.open(ALL_TIMES);
+    const reader = new TileReader(opened.slabs, opened.tile);
+    const { dictionary } = reader;
+    return { index: 0, place: source.place, reader, dictionary, ranges: undefined };
+  } finally {
+    stored.close();
+    await file.close();
+  }
+}
+
+function seriesIn(groups: readonly FoundGroup[]) {
+  const counts = new Map<RewrittenRow['series'], number>();
+  for (const { series } of groups.flatMap(({ found }) => found))
+    counts.set(series, (counts.get(series) ?? 0) + 1);
+  return Array.from(counts, ([definition, rows]) => ({ definition, rows }));
+}
+
+function copy(
+  stored: RowGroupReader,
+  column: KernelColumn,
+  rows: readonly RewrittenRow[],
+  tile: SealedTile,
+): void {
+  const isMeasure = column.kind === 'measure';
+  const cells = new StoredCells();
+  for (const { position } of rows) {
+    const row = position % CHUNK_ROWS_MAX;
+    const isNull = !cells.locate(stored, position - row, column) || cells.isNull(row);
+    const vector = vectorOf(cells, isMeasure ? column.type : 'timestamp', isNull);
+    const from = cells.base + row;
+    tile.fill(isMeasure ? column.columnId : 'time', vector, { from, until: from + 1 });
+  }
+}
+
+/** All cells of eight bytes are copied as integers. */
+function vectorOf(cells: StoredCells, type: StoredType, isAbsent: boolean): SealedCells {
+  const { ints, bytes, dictionary } = cells;
+  const [allValid, isNull] = [!isAbsent, () => isAbsent];
+  if (type === 'boolean') return { kind: type, allValid, isNull, bytes };
+  if (type !== 'varchar') return { kind: 'bigint', allValid, isNull, cells32: ints };
+  return { kind: type, allValid, isNull, text: (cell) => dictionary.text(ints[cell]!) };
+}

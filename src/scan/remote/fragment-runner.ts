@@ -1,0 +1,380 @@
+/**
+ * Runs fragments in this process, for local statements and for other processes. It opens their
+ * sources and dispatches them to query workers.
+ *
+ *     generations ─► caught up, and known? ─► snapshots, all in one tick ───┐
+ *     objects ─► fetched to this machine ─► decoded, unless cached ─────────┼─► groups, or rows
+ *     tiles that the statement has opened ──────────────────────────────────┘
+ *
+ * If the disk cache has no room for the objects of a fragment, its worker fetches them one by one.
+ *
+ * Hot rows are aggregated for other processes only if there are many and no other source can hold
+ * versions of them. Otherwise the raw rows are sent.
+ *
+ * Each worker reads one fragment at a time. A request can queue at most as many fragments as there
+ * are workers, so statements are interleaved fairly, and so are accounts (semaphore.ts).
+ */
+
+import { sumOf } from '../../base/arithmetic.ts';
+import { assertDefined } from '../../base/assert.ts';
+import type { ShardId } from '../../base/brand.ts';
+import { OWNER_RESPONSE_MS_MAX, REMOTE_ROWS_BYTES_MAX } from '../../base/limits/cluster.ts';
+import { QUERIES_RUNNING_PER_WORKER, QUERIES_WAITING_MAX } from '../../base/limits/query.ts';
+import { Semaphore } from '../../base/semaphore.ts';
+import { type Catalog, insertsInto } from '../../catalog/api.ts';
+import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
+import type { MagneticStore, ObjectPin, PinObject } from '../../magnetic/api.ts';
+import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
+import {
+  extentsOf,
+  type Fragment,
+  type FragmentResult,
+  type FragmentsRequest,
+  type FragmentsResponse,
+  fitsKernel,
+  type GenerationSplit,
+  hasOverlaps,
+  kernelOf,
+  type ObjectSplit,
+  RunFailure,
+  type ScanKernel,
+  scanOf,
+  splitFragment,
+  THRESHOLDS,
+  type Thresholds,
+  withLocalPaths,
+  withSplits,
+} from '../../operators/api.ts';
+import type { ObjectCache } from '../cache/object-cache.ts';
+import { runFragment } from '../execute/execute.ts';
+import { sampledValues } from '../execute/sampled-values.ts';
+import type { FragmentRunnerMetrics } from '../metrics.ts';
+import { TileDictionaries } from '../read/tile-dictionaries.ts';
+
+/**
+ * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
+ * are no longer being read, even on failure. It resolves with undefined if there are too many
+ * groups. With `pinObject`, the thread pins each object when it reads it.
+ */
+export type ReadInThread = (
+  fragment: Fragment,
+  signal: AbortSignal,
+  pinObject?: PinObject,
+) => Promise<FragmentResult | undefined>;
+
+export interface FragmentRunnerOptions {
+  readonly memory: MemoryStore;
+  readonly magnetic: MagneticStore;
+  readonly objectCache: ObjectCache;
+  readonly read: ReadInThread;
+  /** The number of worker threads. */
+  readonly threads: number;
+  /** How many threads an account may use at once; all of them by default. */
+  readonly threadsOf?: (account: string) => number;
+  readonly timers: Timers;
+  readonly metrics: FragmentRunnerMetrics;
+  /** The default is THRESHOLDS. */
+  readonly thresholds?: Thresholds;
+  /** Absent if the process holds no hot rows. */
+  readonly hot?: {
+    readonly catalog: Pick<Catalog, 'state' | 'position' | 'commitsSince' | 'catchUp'>;
+    readonly isHeld: (shard: ShardId) => boolean;
+  };
+}
+
+interface OpenGeneration {
+  readonly source: GenerationSplit;
+  readonly snapshot: TileSnapshot;
+}
+
+/** Open generations of a fragment, which are either all aggregated or all sent as raw rows. */
+interface OpenFragment {
+  readonly fragment: Fragment;
+  readonly snapshots: readonly TileSnapshot[];
+  readonly cells: number;
+  readonly isSent: boolean;
+}
+
+/** State shared by all reads of one request. */
+interface RequestContext {
+  readonly account: string | undefined;
+  readonly signal: AbortSignal;
+  readonly permits: Semaphore;
+}
+
+export class FragmentRunner {
+  readonly #options: FragmentRunnerOptions;
+  /** Admits fragments with objects. They hold no thread permit while their objects are decoded. */
+  readonly #objects: Semaphore;
+  readonly #threads: Semaphore;
+
+  constructor(options: FragmentRunnerOptions) {
+    this.#options = options;
+    const { threads, threadsOf: maxOf } = options;
+    const permits = threads * QUERIES_RUNNING_PER_WORKER;
+    this.#objects = new Semaphore(permits, { lineMax: QUERIES_WAITING_MAX });
+    this.#threads = new Semaphore(threads, maxOf && { maxOf });
+  }
+
+  /**
+   * Throws if this process cannot read the fragments; another process may be able to. The promise
+   * settles once all reads have stopped.
+   */
+  async run(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse> {
+    const state = await this.#stateOf(request, signal);
+    if (state !== 'here') return { kind: state };
+    const hidden = request.fragments.map((fragment) => uncommittedIn(fragment, this.#options));
+    if (hidden.includes(undefined)) return { kind: 'gone' };
+    // There is no await between the first snapshot and the last, so they are mutually consistent.
+    const hot = request.fragments.map((fragment, at) =>
+      openHot(fragment, hidden[at], this.#options),
+    );
+    const sent = hot.flat().filter(({ isSent }) => isSent);
+    if (bytesOf(sent) > REMOTE_ROWS_BYTES_MAX) {
+      for (const { snapshots } of hot.flat()) releaseAll(snapshots);
+      return { kind: 'too-many' };
+    }
+    const controller = new AbortController();
+    const reading = {
+      account: request.account,
+      signal: AbortSignal.any([signal, controller.signal]),
+      permits: new Semaphore(this.#options.threads),
+    };
+    let hasGivenUp = false;
+    const reads = request.fragments.map(async (fragment, at) => {
+      const result = await this.#read(fragment, hot[at] ?? [], reading);
+      hasGivenUp ||= result === undefined;
+      if (hasGivenUp) controller.abort();
+      return result ?? [];
+    });
+    try {
+      const results = (await Promise.all(reads)).flat();
+      return hasGivenUp ? { kind: 'too-many' } : { kind: 'read', results };
+    } catch (error) {
+      const isCaused = hasGivenUp;
+      controller.abort();
+      await Promise.allSettled(reads);
+      if (isCaused) return { kind: 'too-many' };
+      if (!(error instanceof RunFailure) || error.kind !== 'user') throw error;
+      return { kind: 'refused', text: error.message };
+    }
+  }
+
+  /**
+   * Checks that this process knows all the generations, and has applied their shards' WALs as far
+   * as the query requires.
+   */
+  async #stateOf(
+    { due, fragments }: FragmentsRequest,
+    signal: AbortSignal,
+  ): Promise<'here' | 'gone' | 'missing'> {
+    const generations = fragments.flatMap(generationsOf);
+    if (generations.length === 0) return 'here';
+    const { memory, timers, hot } = this.#options;
+    const { catalog, isHeld } = assertDefined(hot, 'hot rows');
+    const deadline = AbortSignal.any([signal, abortAfter(timers, OWNER_RESPONSE_MS_MAX)]);
+    const arrived = await Promise.all(
+      [...due].map(([shard, index]) => isHeld(shard) && memory.waitApplied(shard, index, deadline)),
+    );
+    const areKnown = (): boolean =>
+      generations.every(({ generation }) => memory.hasGeneration(generation));
+    const isBehind = generations.some(({ asOf }) => asOf && asOf.position > catalog.position);
+    if (isBehind || !areKnown()) await catalog.catchUp();
+    if (!areKnown()) return 'gone';
+    const isHere = arrived.every(Boolean) && [...due.keys()].every(isHeld);
+    return isHere && !signal.aborted ? 'here' : 'missing';
+  }
+
+  async #read(
+    fragment: Fragment,
+    hot: readonly OpenFragment[],
+    reading: RequestContext,
+  ): Promise<FragmentResult | undefined> {
+    const objects = scanOf(fragment).splits.flatMap((source) =>
+      source.kind === 'object' && source.reading !== 'kept' ? source : [],
+    );
+    if (objects.length > 0) return await this.#readObjects(fragment, objects, reading);
+    if (generationsOf(fragment).length === 0) return await this.#inThread(fragment, reading);
+    const rows = joined(await Promise.all(hot.map((each) => this.#readHot(each, reading))));
+    const slabs = rows?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
+    const sent = [...(rows?.groups ?? []), ...slabs];
+    const bytes = sumOf(sent, ({ byteLength }) => byteLength);
+    this.#options.metrics.hotBytes.inc(bytes);
+    return rows;
+  }
+
+  /** Small inputs are read in this thread, which is faster than dispatching them to a worker. */
+  async #readHot(open: OpenFragment, reading: RequestContext): Promise<FragmentResult | undefined> {
+    const { fragment, snapshots, cells, isSent } = open;
+    const { memory, threads, metrics, thresholds = THRESHOLDS } = this.#options;
+    metrics.hotFragments.inc({ kind: isSent ? 'image' : 'groups' }, snapshots.length);
+    try {
+      if (cells <= thresholds.inPlaceCellsMax) {
+        const { slabs } = memory;
+        const thread = { engine: undefined, slabs, dictionaries: new TileDictionaries() };
+        return await runFragment(fragment, thread, {
+          turn: nextTurn,
+          signal: reading.signal,
+          readings: [],
+        });
+      }
+      const shares = isSent ? [fragment] : splitFragment(fragment, threads, thresholds);
+      const rows = joined(await settled(shares.map((share) => this.#inThread(share, reading))));
+      if (rows === undefined || shares.length === 1) return rows;
+      const tiles = snapshots.map(({ descriptor, statistics }) => {
+        return { generation: descriptor.generation, statistics };
+      });
+      return { ...rows, tiles };
+    } finally {
+      releaseAll(snapshots);
+    }
+  }
+
+  #inThread(
+    fragment: Fragment,
+    { signal, permits, account }: RequestContext,
+    pinObject?: PinObject,
+  ): Promise<FragmentResult | undefined> {
+    return permits.run(() =>
+      this.#threads.run(async () => {
+        signal.throwIfAborted();
+        return await this.#options.read(fragment, signal, pinObject);
+      }, account),
+    );
+  }
+
+  /** Decodes the uncached objects from their local copies, then reads them in a worker thread. */
+  async #readObjects(
+    fragment: Fragment,
+    objects: readonly ObjectSplit[],
+    reading: RequestContext,
+  ): Promise<FragmentResult | undefined> {
+    const { signal, account } = reading;
+    const { magnetic, objectCache, metrics } = this.#options;
+    signal.throwIfAborted();
+    const files = objects.map(({ file }) => file);
+    const held = magnetic.borrow(files);
+    let pin: ObjectPin | undefined;
+    try {
+      pin = magnetic.fits(files) ? held.pin(files) : undefined;
+      await pin?.fetch?.();
+      const rows = await this.#objects.run(async () => {
+        signal.throwIfAborted();
+        const own = objects.map((object) => withLocalPaths(object, magnetic));
+        if (pin === undefined) {
+          return await this.#inThread(withSplits(fragment, own), reading, held.pinInTurn(files));
+        }
+        // All objects of a fragment have the same row request and read mode.
+        const { rows: requested, reading: mode } = assertDefined(own[0], 'an object');
+        const snapshots = mode === 'decoded' ? await objectCache.open(own, requested) : [];
+        const sources = own.map((object, at) => {
+          const tile = snapshots[at]?.descriptor;
+          return tile === undefined ? object : { ...object, tile };
+        });
+        try {
+          return await this.#inThread(withSplits(fragment, sources), reading);
+        } finally {
+          releaseAll(snapshots);
+        }
+      }, account);
+      metrics.objectFragments.inc({ outcome: 'finished' });
+      return rows;
+    } catch (error) {
+      metrics.objectFragments.inc({ outcome: signal.aborted ? 'cancelled' : 'failed' });
+      throw error;
+    } finally {
+      pin?.release();
+      held.release();
+    }
+  }
+}
+
+/** Like Promise.all(), but waits for all promises to settle before it rejects. */
+async function settled<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
+  await Promise.allSettled(promises);
+  return await Promise.all(promises);
+}
+
+/** Concatenates results. Returns undefined if any of them had too many groups. */
+function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | undefined {
+  const whole = all.filter((rows) => rows !== undefined);
+  if (whole.length < all.length) return undefined;
+  return {
+    groups: whole.flatMap(({ groups }) => groups),
+    tiles: whole.flatMap(({ tiles }) => tiles),
+    readers: whole.flatMap(({ readers = [] }) => readers),
+  };
+}
+
+/**
+ * Returns the ids of the statements whose hot rows the fragment must not have, or undefined if its
+ * position is too old. All its generations belong to one scan.
+ */
+function uncommittedIn(
+  fragment: Fragment,
+  { hot }: FragmentRunnerOptions,
+): readonly string[] | undefined {
+  const asOf = generationsOf(fragment)[0]?.asOf;
+  if (asOf === undefined) return [];
+  const { catalog } = assertDefined(hot, 'hot rows');
+  const ended = catalog.commitsSince(asOf.table, asOf.position)?.ended;
+  return ended && [...insertsInto(catalog.state.inserts, asOf.table), ...ended].map(({ id }) => id);
+}
+
+/** Separates the generations that are aggregated locally from those whose rows are sent. */
+function openHot(
+  fragment: Fragment,
+  hiddenLoads: readonly string[] | undefined,
+  { memory, thresholds = THRESHOLDS }: FragmentRunnerOptions,
+): readonly OpenFragment[] {
+  const kernel = fragment.kind === 'aggregate' ? kernelOf(fragment) : undefined;
+  const sent: OpenGeneration[] = [];
+  const grouped: OpenGeneration[] = [];
+  for (const source of generationsOf(fragment)) {
+    const snapshot = memory.snapshot(source.generation, source.rows, 'all', hiddenLoads);
+    const isSent = kernel === undefined || hasOverlaps(snapshot.statistics, source.overlaps);
+    (isSent ? sent : grouped).push({ source, snapshot });
+  }
+  const isWorthIt = cellsOf(grouped) >= thresholds.groupedCellsMin;
+  const tiles = grouped.map(
+    ({ snapshot }, place) => ({ kind: 'tile', tile: snapshot.descriptor, place }) as const,
+  );
+  const fits = (own: ScanKernel) =>
+    fitsKernel(own, extentsOf(tiles), thresholds, {
+      values: sampledValues(own, tiles, memory.slabs),
+    });
+  if (kernel && !(isWorthIt && fits(kernel))) sent.push(...grouped.splice(0));
+  return [
+    { fragment, hot: grouped, isSent: false },
+    { fragment, hot: sent, isSent: true },
+  ]
+    .filter(({ hot }) => hot.length > 0)
+    .map(({ hot, isSent }) => {
+      const sources = hot.map(({ source, snapshot }, place) => {
+        const tile = { kind: 'tile', tile: snapshot.descriptor, place } as const;
+        return isSent ? { ...tile, sent: source.columns } : tile;
+      });
+      const snapshots = hot.map(({ snapshot }) => snapshot);
+      return { fragment: withSplits(fragment, sources), snapshots, cells: cellsOf(hot), isSent };
+    });
+}
+
+function generationsOf(fragment: Fragment): readonly GenerationSplit[] {
+  return scanOf(fragment).splits.filter((split) => split.kind === 'generation');
+}
+
+function cellsOf(hot: readonly OpenGeneration[]): number {
+  return sumOf(
+    hot,
+    ({ source, snapshot }) => snapshot.statistics.rows * (2 + source.columns.length),
+  );
+}
+
+function bytesOf(parts: readonly OpenFragment[]): number {
+  const snapshots = parts.flatMap((fragment) => fragment.snapshots);
+  return sumOf(snapshots, ({ statistics }) => statistics.bytes);
+}
+
+function releaseAll(snapshots: readonly TileSnapshot[]): void {
+  for (const snapshot of snapshots) snapshot.release();
+}

@@ -1,0 +1,315 @@
+/**
+ * Finds the hot rows and objects that a scan must read, and which of them overlap, that is, may
+ * hold versions of the same row.
+ *
+ *     tiles of the index ──► generations that have rows ──┐ no overlap in time ──► plain
+ *        (pruned)       └──► objects that can have rows ──┤
+ *                                                         └ two or more of one tile at the same
+ *                                                           times ──► deduplicated by version
+ *
+ * A row belongs to exactly one tile and is never in two objects. So versions of a row can only be
+ * in a generation and an object, or in two generations, of the same tile. A generation and an
+ * object that are known to share a time range but no row are read separately (overlaps.ts).
+ *
+ * Cached objects, and the rows that lookups have found, are tiles in memory like generations.
+ *
+ * If a scan needs only the last row of each series, one tile of the last-value cache may replace
+ * objects of many tiles. It is then deduplicated together with all tiles whose hot rows overlap one
+ * of these objects. That is exact: every source that has a version of the newest row of a series
+ * has it as its own last row.
+ */
+
+import { larger, smaller } from '../../base/arithmetic.ts';
+import { assertDefined } from '../../base/assert.ts';
+import type { GenerationId, Nanos } from '../../base/brand.ts';
+import { PARTITION_KEYS_PRUNED_MAX } from '../../base/limits/write.ts';
+import type { RowBounds } from '../../base/types.ts';
+import type { TableEntry } from '../../catalog/api.ts';
+import type { RemoteTile, SharedTile, TileSnapshot } from '../../memory/api.ts';
+import type { OverlapSplit, TimeSpan } from '../../operators/api.ts';
+import {
+  canHold,
+  generationsOf,
+  type IndexEntries,
+  overlap,
+  type SpaceRange,
+  spaceRangesOf,
+  type Tile,
+  type TileIndex,
+  type TileObject,
+  WHOLE_PLANE,
+} from '../../tiles/api.ts';
+
+/** Rows in memory, from a generation or a cached object. */
+export interface MemorySource extends TileSnapshot {
+  readonly object?: TileObject;
+  /** Present instead of `object` if these are only the needed rows of one (lookup/). */
+  readonly isLookedUp?: true;
+}
+
+/** Sources of one tile that may hold versions of the same row, in write order. */
+export interface Overlap extends Pick<OverlapSplit, 'scanned'> {
+  readonly objects: readonly TileObject[];
+  /** Cached objects, then generations, oldest first. */
+  readonly hot: readonly MemorySource[];
+}
+
+export interface TileSources {
+  /** The hash ranges of the requested partition key values; undefined if unrestricted. */
+  readonly space: readonly SpaceRange[] | undefined;
+  readonly hot: readonly MemorySource[];
+  /** Objects that are not cached. */
+  readonly objects: readonly TileObject[];
+  readonly overlaps: readonly Overlap[];
+}
+
+/** The newest row of each series in some objects of a table (cache/last-value-cache.ts). */
+export interface LastValues {
+  readonly tile: Pick<RemoteTile, 'snapshot'>;
+  /** Whether the rows replace this object. */
+  readonly covers: (object: TileObject) => boolean;
+  /** Present if no other object has requested rows: the tiles that have generations. */
+  readonly tiles: readonly Tile[] | undefined;
+}
+
+export interface SourcesDeps {
+  readonly tiles: TileIndex;
+  readonly hotRows: (generation: GenerationId, request: RowBounds) => TileSnapshot;
+  readonly table: TableEntry;
+  /** Returns a tile with the objects that the snapshot has of it. By default, these are its own. */
+  readonly visible?: (tile: Tile) => Tile;
+  /**
+   * Returns an object's rows if it is cached. Without this function, no object counts as cached.
+   */
+  readonly cachedObjectOf?: ((object: TileObject) => RemoteTile | undefined) | undefined;
+  /** The rows that replace objects. */
+  readonly lookedUp?: ReadonlyMap<TileObject, SharedTile | undefined> | undefined;
+  /** Returns false only if the generation and the object certainly have no row in common. */
+  readonly mayOverlap?: ((generation: GenerationId, object: TileObject) => boolean) | undefined;
+  /** Present if the scan needs only the last requested row of each series. */
+  readonly lastRows?: { readonly cached: LastValues | undefined } | undefined;
+}
+
+/**
+ * Takes snapshots of the in-memory sources. The caller releases each one passed to `onSnapshot`.
+ */
+export function tileSources(
+  deps: SourcesDeps,
+  request: RowBounds,
+  onSnapshot: (snapshot: TileSnapshot) => void,
+): TileSources {
+  const cached = deps.lastRows?.cached;
+  const { tiles, space } = prunedTiles(deps.tiles, deps.table, request, cached?.tiles);
+  const plain: SourceLists = { hot: [], objects: [] };
+  const overlaps: Overlap[] = [];
+  const taken = <S extends TileSnapshot>(snapshot: S): S => {
+    onSnapshot(snapshot);
+    return snapshot;
+  };
+  const [lastValues] = cached ? inMemory(taken(cached.tile.snapshot(request))) : [];
+  /** The sources that are deduplicated together with the last values. */
+  const joint: SourceLists = { hot: [], objects: [] };
+  for (const tile of tiles) {
+    const sources: Source[] = [];
+    for (const object of (deps.visible?.(tile) ?? tile).objects) {
+      if (cached?.covers(object) || !canHold(object, request)) continue;
+      if (deps.lookedUp?.has(object)) {
+        const found = deps.lookedUp.get(object)?.snapshot(request);
+        const [source] = found ? inMemory(taken({ ...found, isLookedUp: true as const })) : [];
+        if (source !== undefined) sources.push({ ...source, object });
+        continue;
+      }
+      const rows = object.visibility ? undefined : deps.cachedObjectOf?.(object)?.snapshot(request);
+      if (rows === undefined) sources.push({ object, span: spanOf(object) });
+      else sources.push(...inMemory(taken({ ...rows, object })));
+    }
+    for (const generation of generationsOf(tile)) {
+      sources.push(...inMemory(taken(deps.hotRows(generation, request))));
+    }
+    if (lastValues && sources.some((one) => overlapsLastValues(one, lastValues, tile, deps))) {
+      for (const source of sources) addSource(joint, source);
+      continue;
+    }
+    const [only] = sources;
+    if (sources.length === 1 && only?.snapshot !== undefined) {
+      plain.hot.push(only.snapshot);
+      continue;
+    }
+    const cut = (generation: GenerationId, span: TimeSpan): MemorySource => {
+      const [fromTime, untilTime] = [span.from as Nanos, (span.to + 1n) as Nanos];
+      return taken(deps.hotRows(generation, { ...request, fromTime, untilTime }));
+    };
+    partitionByOverlap(sources, { plain, overlaps, mayOverlap: deps.mayOverlap, cut });
+  }
+  if (lastValues?.snapshot !== undefined) {
+    if (joint.hot.length > 0) overlaps.push(joint);
+    (joint.hot.length > 0 ? joint : plain).hot.unshift(lastValues.snapshot);
+  }
+  return { space, hot: plain.hot, objects: plain.objects, overlaps };
+}
+
+/** Whether the source is a generation that may have another version of a cached last value. */
+function overlapsLastValues(
+  { object, span }: Source,
+  lastValues: Source,
+  { objects }: Tile,
+  { lastRows }: SourcesDeps,
+): boolean {
+  if (object !== undefined || !intersects(span, lastValues.span)) return false;
+  return objects.some((each) => lastRows?.cached?.covers(each) && intersects(span, spanOf(each)));
+}
+
+/**
+ * Returns the tiles that can have rows for a scan, and the space that it reads. If `candidates` are
+ * given, no other tiles are considered. Their manifests must be loaded.
+ */
+export function prunedTiles(
+  index: TileIndex,
+  table: TableEntry,
+  request: RowBounds,
+  candidates?: readonly Tile[],
+): { readonly tiles: readonly Tile[]; readonly space: TileSources['space'] } {
+  const { space, ranges } = rangesOf(table, request);
+  if (candidates !== undefined) {
+    const isRequested = ({ rectangle }: Tile) => ranges.some((range) => overlap(range, rectangle));
+    const isEmpty = request.fromTime >= request.untilTime;
+    return { tiles: isEmpty ? [] : candidates.filter(isRequested), space };
+  }
+  if (space === undefined) return { tiles: index.within(table.id, ranges[0]), space };
+  return { tiles: [...new Set(ranges.flatMap((range) => index.within(table.id, range)))], space };
+}
+
+/** Like prunedTiles(), but returns manifests instead of the tiles in them. */
+export function prunedEntries(
+  index: TileIndex,
+  table: TableEntry,
+  request: RowBounds,
+): IndexEntries {
+  const all = rangesOf(table, request).ranges.map((range) => index.entries(table.id, range));
+  if (all.length === 1) return all[0]!;
+  return {
+    tiles: [...new Set(all.flatMap(({ tiles }) => tiles))],
+    manifests: [...new Set(all.flatMap(({ manifests }) => manifests))],
+  };
+}
+
+function rangesOf(table: TableEntry, request: RowBounds) {
+  const keys = partitionKeys(table, request);
+  const space = keys && keys.length <= PARTITION_KEYS_PRUNED_MAX ? spaceRangesOf(keys) : undefined;
+  const { fromTime: timeLo, untilTime: timeHi } = request;
+  const ranges = (space ?? [WHOLE_PLANE]).map(({ spaceLo, spaceHi }) => {
+    return { spaceLo, spaceHi, timeLo, timeHi };
+  });
+  return { space, ranges };
+}
+
+/** Returns the partition key values that requested rows can have; undefined if unrestricted. */
+function partitionKeys(
+  { partitionKey, schema }: TableEntry,
+  request: RowBounds,
+): readonly string[] | undefined {
+  if (partitionKey.kind === 'measure') return request.measureNames;
+  const id = schema.dimensionId(partitionKey.name);
+  return id === undefined ? undefined : request.dimensions?.get(id);
+}
+
+/** An object or a generation. It has a snapshot if its rows are in memory. */
+interface Source {
+  readonly object?: TileObject;
+  readonly snapshot?: MemorySource;
+  readonly span: TimeSpan;
+}
+
+/** Returns the source of a snapshot, or an empty list if it has no rows. */
+function inMemory(snapshot: MemorySource): readonly Source[] {
+  const { object } = snapshot;
+  const { minTime, maxTime } = snapshot.statistics;
+  if (minTime === undefined || maxTime === undefined) return [];
+  return [{ snapshot, span: { from: minTime, to: maxTime }, ...(object && { object }) }];
+}
+
+function spanOf({ minTime, maxTime }: TileObject): TimeSpan {
+  return { from: minTime, to: maxTime };
+}
+
+interface SourceLists {
+  readonly hot: MemorySource[];
+  readonly objects: TileObject[];
+}
+
+function addSource({ hot, objects }: SourceLists, { snapshot, object }: Source): void {
+  if (snapshot !== undefined) hot.push(snapshot);
+  else if (object !== undefined) objects.push(object);
+}
+
+interface Partitioning {
+  readonly plain: SourceLists;
+  readonly overlaps: Overlap[];
+  readonly mayOverlap: SourcesDeps['mayOverlap'];
+  /** Takes a snapshot of the requested rows of a generation within a time range. */
+  readonly cut: (generation: GenerationId, span: TimeSpan) => MemorySource;
+}
+
+/**
+ * Separates overlapping sources from all others. A generation is deduplicated only within the
+ * overlapping time range, because its newest rows usually overlap nothing.
+ */
+function partitionByOverlap(
+  sources: readonly Source[],
+  { plain, overlaps, mayOverlap = () => true, cut }: Partitioning,
+): void {
+  /** For each overlapping source, the time range of the sources that it overlaps. */
+  const overlapSpans = new Map<Source, TimeSpan>();
+  const addOverlap = (source: Source, { span }: Source): void => {
+    const previous = overlapSpans.get(source) ?? span;
+    overlapSpans.set(source, {
+      from: smaller(span.from, previous.from),
+      to: larger(span.to, previous.to),
+    });
+  };
+  const generations = sources.filter(({ object }) => object === undefined);
+  for (const generation of generations) {
+    const { descriptor } = assertDefined(generation.snapshot, 'the rows of a generation');
+    for (const other of sources) {
+      const { object } = other;
+      if (!intersects(generation.span, other.span) || generation === other) continue;
+      if (object !== undefined && !mayOverlap(descriptor.generation, object)) continue;
+      addOverlap(generation, other);
+      addOverlap(other, generation);
+    }
+  }
+  const overlapping: SourceLists = { hot: [], objects: [] };
+  for (const source of sources) {
+    const { snapshot, object, span } = source;
+    const overlapSpan = overlapSpans.get(source);
+    const { hot, objects } = overlapSpan === undefined ? plain : overlapping;
+    if (snapshot === undefined) {
+      if (object !== undefined) objects.push(object);
+    } else if (overlapSpan === undefined || object !== undefined || isWithin(span, overlapSpan)) {
+      hot.push(snapshot);
+    } else {
+      const { generation } = snapshot.descriptor;
+      if (span.from < overlapSpan.from) {
+        plain.hot.push(cut(generation, { from: span.from, to: overlapSpan.from - 1n }));
+      }
+      if (overlapSpan.to < span.to) {
+        plain.hot.push(cut(generation, { from: overlapSpan.to + 1n, to: span.to }));
+      }
+      hot.push(
+        cut(generation, {
+          from: larger(span.from, overlapSpan.from),
+          to: smaller(span.to, overlapSpan.to),
+        }),
+      );
+    }
+  }
+  if (overlapping.hot.length > 0) overlaps.push(overlapping);
+}
+
+function isWithin(inner: TimeSpan, outer: TimeSpan): boolean {
+  return outer.from <= inner.from && inner.to <= outer.to;
+}
+
+function intersects(a: TimeSpan, b: TimeSpan): boolean {
+  return a.from <= b.to && b.from <= a.to;
+}
