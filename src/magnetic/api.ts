@@ -17,6 +17,7 @@ export {
 } from './assemble-object.ts';
 export { allEnded, BlockCache, type ObjectBlocks } from './block-cache.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
+export { excludedRows } from './excluded-rows.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
 export { groupTextBytes, largeColumnsOf } from './large-columns.ts';
@@ -132,7 +133,7 @@ export {
 } from './summarise-object.ts';
 export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
-export { invisibleRows, LOAD, REPLACED_BY } from './visible-rows.ts';
+export { LOAD, REPLACED_BY } from './visible-rows.ts';
 export {
   OBJECT_ROW_GROUP_ROWS,
   objectOrder,

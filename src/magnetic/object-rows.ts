@@ -5,24 +5,18 @@
  *
  * Series are never enumerated, so memory depends neither on their number nor on the object's size.
  */
+
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { STREAMED_BATCH_BYTES } from '../base/limits/store.ts';
 import { ALL_TIMES, type RowBounds } from '../base/types.ts';
-import {
-  decodeChunk,
-  footerOf,
-  pagesOf,
-  ROW_BYTES,
-  type RowGroup,
-  zstdDecoder,
-} from '../codecs/parquet/api.ts';
+import { ROW_BYTES, type RowGroup } from '../codecs/parquet/api.ts';
 import { type EncodedTexts, type VectorView, viewOf } from '../engine/api.ts';
-import { type Disk, readWhole } from '../host/disk.ts';
+import type { Disk } from '../host/disk.ts';
+import { excludedRows } from './excluded-rows.ts';
 import { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent, KeyColumn } from './object-layout.ts';
 import type { ReadableObject } from './read-objects.ts';
-import { invisibleRows } from './visible-rows.ts';
 
 /** Some rows of an object. They own their memory, and stay valid after its file is gone. */
 export interface RowBatch {
@@ -52,11 +46,9 @@ export async function* objectRows(
   { object, columns, where }: RowsRead,
 ): AsyncGenerator<RowBatch, void> {
   const { path, rows } = object.base ?? object;
-  const isListed = object.base && (await deletedRows(disk, object.path, rows));
+  const isDeleted = await excludedRows(disk, object);
   const file = await ObjectColumns.open(disk, path);
   try {
-    const isInvisible = object.visibility && (await invisibleRows(file, object.visibility));
-    const isDeleted = isInvisible?.map((flag, row) => flag | (isListed?.[row] ?? 0)) ?? isListed;
     const texts = columns.filter(
       (column) => column.kind === 'measure' && column.type === 'varchar',
     );
@@ -77,24 +69,6 @@ export async function* objectRows(
   } finally {
     await file.close();
   }
-}
-
-/** Returns 1 for each position in a deletion list, whose base has this many rows. */
-async function deletedRows(disk: Disk, list: string, rows: number): Promise<Uint8Array> {
-  const { row_groups: groups } = await footerOf(disk, list);
-  const file = await readWhole(disk, list);
-  const decompress = await zstdDecoder();
-  const isDeleted = new Uint8Array(rows);
-  for (const group of groups) {
-    const column = assertDefined(group.columns[0]?.meta_data, 'the positions of a deletion list');
-    const { offset, bytes } = pagesOf(column);
-    const count = Number(group.num_rows);
-    const memory = new ArrayBuffer(count * ROW_BYTES);
-    const pages = { bytes: file.subarray(offset, offset + bytes), rows: count, memory };
-    const { cells32 } = viewOf(decodeChunk(column, pages, decompress), 'bigint');
-    for (let row = 0; row < count; row++) isDeleted[cells32[2 * row]!] = 1;
-  }
-  return isDeleted;
 }
 
 /** Returns the ascending positions within the group. */

@@ -190,7 +190,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     memory,
     magnetic,
     bytesMax: RESIDENT_BYTES_MAX,
-    decode: ({ resident }) => decodeObject(ground.queryEngine, resident),
+    decode: ({ resident }) => decodeObject(resident),
     pack: (request) => workers.pack(request),
     onFailed: (error) => faults.push(error),
   });

@@ -8,7 +8,7 @@ import { type Engine, type VectorView, viewOf } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
   type ColumnContent,
-  invisibleRows,
+  excludedRows,
   type KeyColumn,
   listedRows,
   ObjectColumns,
@@ -56,8 +56,7 @@ export class ObjectSource implements RowSource {
       assert(file.rows === rows, `${path} has the rows that the tile index states`);
       const source = new ObjectSource(engine, file, input);
       source.runStarts = await seriesStarts(file, keys);
-      if (object.base !== undefined) source.#exclude(await source.#rowsIn(object.path));
-      if (object.visibility) source.#exclude(await invisibleRows(file, object.visibility));
+      source.isExcluded = await excludedRows(nodeDisk, object);
       if (named !== undefined) source.#apply(named, await source.#rowsIn(named.path));
       if (keptFrom !== undefined) source.#exclude(await source.#rowsBefore(keptFrom));
       return source;

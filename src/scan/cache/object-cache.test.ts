@@ -98,7 +98,7 @@ function newResidents(
     ...(giveWay && { giveWay }),
     decode({ resident }, lent) {
       decoded.push(resident);
-      return decodeObject(engine, resident, { memory: { slabs: world.memory.slabs, lent } });
+      return decodeObject(resident, { memory: { slabs: world.memory.slabs, lent } });
     },
     isIdle: () => idleThreads-- > 0,
     onFailed: (error) => expect.fail(String(error)),
@@ -250,13 +250,13 @@ describe('an object of which rows are extracted', () => {
     };
     const wanted = { place: 0, rows: EVERYTHING };
     const slabsAfter = async () => {
-      const read = (await extractRows({ engine }, { resident: whole, ...wanted }, {}))!;
+      const read = (await extractRows({}, { resident: whole, ...wanted }, {}))!;
       read.drop();
       return read.slabs.buffers.length;
     };
     const before = await slabsAfter();
     for (let query = 0; query < 150; query++) {
-      const extracted = extractRows({ engine }, { resident: unreadable, ...wanted }, {});
+      const extracted = extractRows({}, { resident: unreadable, ...wanted }, {});
       await expect(extracted).rejects.toThrow('a column of the object');
     }
     expect(await slabsAfter()).toBe(before);

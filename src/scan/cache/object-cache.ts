@@ -49,7 +49,7 @@ import { LoadQueue } from './load-queue.ts';
 export interface ObjectCacheOptions extends CacheSpaceOptions, ColumnCacheOptions {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
-  /** Decodes an object in a thread that has an engine, in lent memory. Rejects with RunFailure. */
+  /** Decodes an object in a query worker, in lent memory. Rejects with RunFailure. */
   readonly decode: (object: DecodableObject, lent: LentMemory) => Promise<TileImage>;
 }
 

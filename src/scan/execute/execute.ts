@@ -4,7 +4,7 @@
  *   openOperator()   for this thread: its rows or groups as a table
  *   runFragment()    for the exchange above it: encoded blocks, and what is left of tiles
  *
- * Both resolve with undefined if the operator gives up, and throw RunFailure and EngineError.
+ * Both resolve with undefined if the operator gives up, and throw RunFailure.
  */
 
 import type { ScanSource } from '../../engine/api.ts';

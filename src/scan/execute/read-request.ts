@@ -1,6 +1,5 @@
 /** Runs what a query worker reads for others: a fragment, or an entry of a cache. */
 
-import { assertDefined } from '../../base/assert.ts';
 import type { TileImage } from '../../memory/api.ts';
 import type { DecodeRequest, Fragment, FragmentResult } from '../../operators/api.ts';
 import { decodeObject } from '../read/decode-object.ts';
@@ -17,7 +16,7 @@ export interface ReadResult extends FragmentResult {
   readonly column?: ColumnImage;
 }
 
-/** Resolves with undefined if the result exceeds its limit. Throws RunFailure and EngineError. */
+/** Resolves with undefined if the result exceeds its limit. Throws RunFailure. */
 export async function serveRead(
   request: ReadRequest,
   thread: ReadingThread,
@@ -27,11 +26,8 @@ export async function serveRead(
     case 'pack':
       return { groups: [], tiles: [], column: await packColumn(request, thread, context) };
     case 'decode': {
-      const engine = assertDefined(thread.engine, 'an engine');
       const memory = { slabs: thread.slabs, lent: request.lent };
-      return resultOf(
-        await decodeObject(engine, request.object, { memory, signal: context.signal }),
-      );
+      return resultOf(await decodeObject(request.object, { memory, signal: context.signal }));
     }
     case 'last-rows': {
       const image = await readLastRows(request, thread, context);

@@ -13,7 +13,7 @@
 import { floorDiv, sumOf } from '../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
-import type { AbortSignalLike, Engine, RunOptions } from '../../engine/api.ts';
+import type { AbortSignalLike } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
   type ColumnContent,
@@ -60,13 +60,16 @@ import {
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
-interface DecodeOptions extends RunOptions {
+interface Cancellable {
+  readonly signal?: AbortSignalLike | undefined;
+}
+
+interface DecodeOptions extends Cancellable {
   /** Memory for the rows. If it is too small, the image allocates its own. */
   readonly memory?: { readonly slabs: Slabs; readonly lent: LentMemory } | undefined;
 }
 
 export async function decodeObject(
-  engine: Engine,
   object: ObjectPart,
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
@@ -81,7 +84,7 @@ export async function decodeObject(
       : summary
         ? cellsWith(points, summary, object)
         : seriesWith(points, await allSeries());
-  const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
+  const { series, stretches } = await withoutDeletedRows(extract, object);
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
   const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
   const tile = new SealedTile(object.table, object.columns, lent && fitsLentMemory ? { lent } : {});
@@ -260,7 +263,7 @@ async function fillTile(
   }
 }
 
-interface ExtractOptions extends RunOptions {
+interface ExtractOptions extends Cancellable {
   readonly hasVersions?: boolean;
   /** Series that fail these filters may be left out. */
   readonly seriesFilters?: readonly SeriesFilter[];
@@ -283,10 +286,10 @@ interface Extract {
  *     rows read  ────────────────[1080, 1800)──────────────────      by position in the file
  *
  * Without a summary, whole series are read. Resolves with undefined if they exceed `seriesMax`.
- * Throws EngineError and RunFailure.
+ * Throws RunFailure.
  */
 export async function extractRows(
-  thread: { readonly engine: Engine | undefined; readonly summaries?: SummaryCache },
+  thread: { readonly summaries?: SummaryCache },
   { resident: object, rows: request }: Pick<ObjectSplit, 'resident' | 'rows'>,
   { hasVersions = false, seriesFilters = [], seriesMax = Infinity, ...options }: ExtractOptions,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
@@ -297,11 +300,10 @@ export async function extractRows(
     const { stretches, rows } = extractOf(summary, request, seriesFilters);
     return { stretches, series: summedSeries(summary, object, rows) };
   });
-  const { engine } = thread;
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
   const extract = found ?? (await seriesInKeys(object, filters, seriesMax));
   if (extract === undefined) return undefined;
-  const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
+  const { series, stretches } = await withoutDeletedRows(extract, object);
   const rows = sumOf(stretches, ({ from, until }) => until - from);
   const bytes = cachedBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
@@ -315,10 +317,9 @@ export async function extractRows(
  * time of that row. Returns undefined, without reading a measure, if it selects none.
  */
 export async function extractLastRows(
-  engine: Engine | undefined,
   object: CachedObject,
   isNeeded: (series: SealedSeries['definition'], timeMax: bigint) => boolean,
-  options: RunOptions,
+  options: Cancellable,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
   const { path, rows } = object.base ?? object;
   const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
@@ -339,9 +340,7 @@ export async function extractLastRows(
   assert(from === rows, 'the series of an object have all its rows');
   if (needed.length === 0) return undefined;
   const extract = { series: needed, stretches: ranges };
-  const { series, stretches } = lastRowsOf(
-    await withoutDeletedRows(extract, { engine, object, options }),
-  );
+  const { series, stretches } = lastRowsOf(await withoutDeletedRows(extract, object));
   const bytes = cachedBytes({ rows: series.length, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
   tile.begin(series);

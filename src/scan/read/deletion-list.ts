@@ -7,14 +7,8 @@
  *     list              2 3               9
  */
 import { assertDefined } from '../../base/assert.ts';
-import { type Engine, type RunOptions, readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import {
-  invisibleRows,
-  listedRows,
-  ObjectColumns,
-  type ReadableObject,
-} from '../../magnetic/api.ts';
+import { excludedRows, type ReadableObject } from '../../magnetic/api.ts';
 import type { SealedSeries } from '../../memory/api.ts';
 
 /** A range of consecutive row positions in an object. */
@@ -44,23 +38,10 @@ export function rangesIn(
 
 export async function withoutDeletedRows<Series extends Pick<SealedSeries, 'rows'>>(
   extract: SeriesRanges<Series>,
-  from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
+  object: ReadableObject,
 ): Promise<SeriesRanges<Series>> {
-  const { base, path, visibility } = from.object;
-  const read = (file: ObjectColumns) => invisibleRows(file, visibility!);
-  const isInvisible = visibility && (await ObjectColumns.with(nodeDisk, base?.path ?? path, read));
-  const visible = isInvisible ? without(extract, runsOf(isInvisible)) : extract;
-  if (base === undefined) return visible;
-  const runs = await readRows(
-    assertDefined(from.engine, 'an engine'),
-    'SELECT min(position), max(position) + 1 FROM (SELECT position, position - row_number() ' +
-      `OVER (ORDER BY position) AS run FROM (${listedRows(path)})) GROUP BY run ORDER BY 1`,
-    from.options,
-  );
-  return without(
-    visible,
-    runs.map(([first, end]) => ({ from: Number(first), until: Number(end) })),
-  );
+  const isExcluded = await excludedRows(nodeDisk, object);
+  return isExcluded ? without(extract, runsOf(isExcluded)) : extract;
 }
 
 function runsOf(flags: Uint8Array): readonly RowPositionRange[] {

@@ -68,7 +68,7 @@ export async function* scanObject(
   const reader = new RowGroupReader(source, thread.slabs, await zstdDecoder(), reading.meter);
   const release = await reading.fetch?.(source.file.key);
   try {
-    const { ranges, seriesFilters } = await selectRows(filters, source, deps, summaries);
+    const { ranges, seriesFilters } = await selectRows(filters, source, summaries);
     const range = narrowed(filters.time, { from: request.fromTime, until: request.untilTime });
     const rowFilters = [...seriesFilters, { kind: 'time', range } as const, ...filters.rowFilters];
     const tests = new RowFilters({ time: {}, rowFilters }, ordinals);
@@ -102,7 +102,6 @@ function groupsIn(
 async function selectRows(
   { seriesFilters }: Filter,
   { resident: object, rows: request }: ObjectSplit,
-  { thread: { engine }, reading }: ObjectScanDeps,
   summaries: SummaryCache,
 ) {
   const { path, rows } = object.base ?? object;
@@ -116,7 +115,6 @@ async function selectRows(
         });
   const stretches = located ?? [{ from: 0, until: rows }];
   const series = [{ rows: sumOf(stretches, ({ from, until }) => until - from) }];
-  const options = { signal: reading.signal };
-  const kept = await withoutDeletedRows({ series, stretches }, { engine, object, options });
+  const kept = await withoutDeletedRows({ series, stretches }, object);
   return { ranges: kept.stretches, seriesFilters: located ? [] : filters };
 }

@@ -7,7 +7,7 @@ import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
 import type { TileDictionaries } from './tile-dictionaries.ts';
 /** State shared by all reads in one thread. */
 export interface ReadingThread {
-  /** Undefined if the thread runs no SQL. */
+  /** Only query workers have one. Other threads serve connections, and must not wait for files. */
   readonly engine: Engine | undefined;
   readonly slabs: Slabs;
   readonly dictionaries: TileDictionaries;

@@ -1,13 +1,3 @@
-/**
- * Computes an entry of the last-value cache in a query worker: the newest row of each series in a
- * set of objects. It starts from the previous entry, so its cost depends on what has changed.
- *
- *     previous rows ─┬ not in the time range of a removed object ─► kept
- *                    └ the others ─► discarded; kept objects are searched for their series,
- *                                    unless an added object has a row that is at least as new
- *     added objects, newest first ─► only the series for which they may have a newer row
- */
-import { assertDefined } from '../../base/assert.ts';
 import type { TableId } from '../../base/brand.ts';
 import {
   LastRows,
@@ -32,10 +22,10 @@ export interface LastRowsRequest {
   readonly bytesMax: number;
 }
 
-/** Resolves with undefined if the rows exceed `bytesMax`. Throws RunFailure and EngineError. */
+/** Resolves with undefined if the rows exceed `bytesMax`. Throws RunFailure. */
 export async function readLastRows(
   { table, previous, removed, kept, added, bytesMax }: LastRowsRequest,
-  { engine, slabs }: ReadingThread,
+  { slabs }: ReadingThread,
   reading: ReadContext,
 ): Promise<TileImage | undefined> {
   const rows = new LastRows(table);
@@ -45,7 +35,6 @@ export async function readLastRows(
   for (const object of [...newestFirst(added), ...newestFirst(kept)]) {
     if (!isAdded.has(object) && !discarded.some((row) => mayReplace(object, row, rows))) continue;
     const extracted = await extractLastRows(
-      assertDefined(engine, 'an engine'),
       object,
       (series, timeMax) => rows.isNewest(rows.resolve(series), timeMax),
       { signal: reading.signal },
