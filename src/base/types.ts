@@ -11,7 +11,7 @@ export type MeasureType = Exclude<StoredType, 'timestamp'> | 'multi';
 /** The unbounded time range. */
 export const ALL_TIMES = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
-/** The rows that are needed of a table, as far as indexes and stores can tell without reading them. */
+/** The rows that are needed of a table, as far as indexes can tell without reading them. */
 export interface RowBounds {
   /** The range of times is half-open: fromTime ≤ time < untilTime. */
   readonly fromTime: Nanos;

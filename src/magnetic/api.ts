@@ -69,7 +69,6 @@ export {
   type PinResponse,
   PinServer,
 } from './object-pins.ts';
-export { type BatchColumn, objectRows, type RowBatch } from './object-rows.ts';
 export {
   keyColumnsOf,
   type ObjectSeries,

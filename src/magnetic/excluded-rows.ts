@@ -10,7 +10,7 @@ import { ObjectColumns } from './object-columns.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { invisibleRows } from './visible-rows.ts';
 
-/** Resolves with a flag for each row, which is 1 if it is excluded; with undefined if none can be. */
+/** Resolves with 1 for each row that is excluded, or with undefined if none can be. */
 export async function excludedRows(
   disk: Disk,
   { path, base, visibility }: Pick<ReadableObject, 'path' | 'base' | 'visibility'>,

@@ -18,8 +18,8 @@ import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
   type ColumnContent,
+  excludedRows,
   objectLayout,
-  objectRows,
   objectsRelation,
   positionsStatement,
 } from './api.ts';
@@ -180,8 +180,8 @@ function textOf(row: readonly unknown[]): string {
     .join(' \u0001 ');
 }
 
-describe('objectRows()', () => {
-  it('leaves out the rows of a deletion list, although the engine knows that none is NULL', async () => {
+describe('excludedRows()', () => {
+  it('finds the rows of a deletion list, although the engine knows that none is NULL', async () => {
     const rows = Array.from({ length: 50 }, (_, at) => {
       return { d1: 'a', measure_name: 'm', time: BigInt(at), ts_version: 1n };
     });
@@ -190,10 +190,7 @@ describe('objectRows()', () => {
     const select = `SELECT file_row_number FROM read_parquet('${base.path}', file_row_number = true)
       WHERE file_row_number % 10 <> 7`;
     await readRows(bench.engine, positionsStatement(select, { path }));
-    const read = { object: { path, rows: 5, base }, columns: [TIME], where: ALL_TIME };
-    const times: bigint[] = [];
-    for await (const { columns } of objectRows(nodeDisk, read))
-      times.push(...new BigInt64Array(columns[0]!.cells.buffer));
-    expect(times).toEqual([7n, 17n, 27n, 37n, 47n]);
+    const flags = await excludedRows(nodeDisk, { path, base });
+    expect([...flags!.keys()].filter((row) => flags![row] === 0)).toEqual([7, 17, 27, 37, 47]);
   });
 });

@@ -94,7 +94,13 @@ export {
   keysOnly,
   needsLastRowsOnly,
 } from './needed-rows.ts';
-export { contentOf, fieldIdOf, keyColumnOf, scanColumnOf } from './object-fields.ts';
+export {
+  contentOf,
+  fieldIdOf,
+  keyColumnOf,
+  type StoredColumn,
+  scanColumnOf,
+} from './object-fields.ts';
 export {
   type Aggregate,
   aggregateOf,
@@ -111,7 +117,6 @@ export {
   type OutputColumn,
   type Reading,
   type Scan,
-  type StreamedScan,
   scanOf,
   type TopRows,
   withExchange,

@@ -9,12 +9,10 @@
  */
 
 import type { GenerationId } from '../base/brand.ts';
-import type { RowBounds } from '../base/types.ts';
-import type { ColumnContent, ReadableObject } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
-import type { TileObject } from '../tiles/api.ts';
 import type { Filter, KernelColumn } from './filter.ts';
 import type { Aggregation, ScanKernel } from './kernel.ts';
+import type { StoredColumn } from './object-fields.ts';
 import type { Split } from './splits.ts';
 
 export interface Metered {
@@ -45,22 +43,13 @@ export interface Scan extends Metered {
   readonly top?: TopRows | undefined;
   /** The size of the rows in objects at which it gives up. */
   readonly foundBytesMax?: number;
+  /**
+   * Present if SQL gets the rows of objects that are fetched one by one, because the disk cache has
+   * no room for them all. It is the number of rows that the engine is to expect.
+   */
+  readonly streamedRows?: number;
   /** Further rows, which other threads find. */
   readonly gathered?: readonly Gathered[] | undefined;
-}
-
-/**
- * Returns the rows of objects to SQL, and fetches these one by one. Its columns have the same names
- * as in objects. It never leaves the process that planned it.
- */
-export interface StreamedScan extends Metered {
-  readonly kind: 'streamed-scan';
-  readonly scanId: number;
-  readonly objects: readonly (ReadableObject & Pick<TileObject, 'key' | 'minTime' | 'maxTime'>)[];
-  readonly columns: readonly ColumnContent[];
-  readonly where: RowBounds;
-  /** The number of rows that the engine is to expect. */
-  readonly rowsEstimated: number;
 }
 
 /** Groups the rows of its scan. Below an exchange, it returns states instead of results. */
@@ -123,7 +112,7 @@ export function isTopByTime(top: TopRows<{ readonly kind: string }> | undefined)
 /** An output column, with its name in the generated SQL. */
 export interface OutputColumn {
   readonly name: string;
-  readonly source: KernelColumn | { readonly kind: 'version' };
+  readonly source: StoredColumn;
 }
 
 export function aggregateOf(

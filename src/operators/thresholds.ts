@@ -155,7 +155,7 @@ export const COSTS = {
   rowsPerSeries: 1000,
   /** The distinct values of a measure that is a key. */
   keyValues: 16,
-  /** The groups of a dimension whose values are not listed, and the share of series with one value. */
+  /** The groups of a dimension with unlisted values, and the share of series with one value. */
   unlistedGroups: 64,
   unlistedValueShare: 1 / 16,
   /** Cells of summaries that have the same series or the same span, in objects of some hours. */

@@ -28,7 +28,6 @@ export {
   sampleOf,
 } from './execute/sampled-values.ts';
 export { scanBySeries } from './execute/series-scan.ts';
-export { StreamedScanSource } from './execute/streamed-scan.ts';
 export { encodeGroups } from './kernel/groups/encoded-groups.ts';
 export type { PartialColumn } from './kernel/groups/key-values.ts';
 export type { PartialGroups } from './kernel/groups/partial-groups.ts';

@@ -23,12 +23,7 @@ import {
 } from '../../src/maintenance/seal-protocol.ts';
 import { ThreadSealer } from '../../src/maintenance/sealer.ts';
 import type { TileSnapshot } from '../../src/memory/api.ts';
-import {
-  aggregateOf,
-  type Fragment,
-  NO_FILTER,
-  type StreamedScan,
-} from '../../src/operators/api.ts';
+import { aggregateOf, type Fragment, NO_FILTER, type Scan } from '../../src/operators/api.ts';
 import { QueryWorker } from '../../src/query/execute/run/query-worker.ts';
 import type { Work } from '../../src/query/execute/run/thread-run.ts';
 import type { FromWorker, ToWorker } from '../../src/query/execute/run/worker-protocol.ts';
@@ -36,6 +31,7 @@ import type { PhysicalPlan, Sql } from '../../src/query/physical/physical-plan.t
 import { generationsOf, WHOLE_PLANE } from '../../src/tiles/api.ts';
 import { newIngest } from '../support/new-ingest.ts';
 import { newMagnetic } from '../support/new-magnetic.ts';
+import { objectSplit } from '../support/objects.ts';
 
 /** How often each message is sent. Some bugs appear only the second time. */
 const ROUNDS = 3;
@@ -101,7 +97,7 @@ async function newWorld() {
   return { ...ingest, magnetic, snapshots, generations, settings };
 }
 
-const sql = (text: Sql['text'], ...inputs: StreamedScan[]): PhysicalPlan => ({
+const sql = (text: Sql['text'], ...inputs: Scan[]): PhysicalPlan => ({
   root: { kind: 'sql', text, inputs },
   types: [{ kind: 'varchar' }],
 });
@@ -201,8 +197,16 @@ test('a query worker exchanges every kind of message', async () => {
     expect(groups?.read?.groups[0]?.length).toBeGreaterThan(10);
     expect(await pagesOf({ ...grouped(snapshots), groupsBytesMax: 0 })).toEqual([]);
     await expect(pagesOf(sql(`SELECT error('no')`))).rejects.toThrow('no');
-    const scan = { scanId: 1, objects: [UNFETCHABLE], columns: [TIME], where: ALL_TIMES };
-    const stream = { kind: 'streamed-scan', ...scan, rowsEstimated: 1 } as const;
+    const splits = [objectSplit(UNFETCHABLE.key, UNFETCHABLE, ALL_TIMES)];
+    const columns = [{ name: 'time', source: TIME }];
+    const stream: Scan = {
+      kind: 'scan',
+      scanId: 1,
+      splits,
+      filter: NO_FILTER,
+      columns,
+      streamedRows: 1,
+    };
     const { pinObject, released } = failingPins();
     const streamed = worker.start(
       sql(['SELECT time::VARCHAR FROM ', 1], stream),

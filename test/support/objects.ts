@@ -1,7 +1,10 @@
 /** Builds objects from plain rows with the real engine, in the test's own directory. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import type { TableId } from '../../src/base/brand.ts';
 import { textLiteral } from '../../src/base/sql-quotes.ts';
+import type { RowBounds } from '../../src/base/types.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -15,11 +18,13 @@ import {
   objectLayout,
   objectOrder,
   objectsRelation,
+  type ReadableObject,
   type SortKey,
   summariseObject,
   writeParquet,
 } from '../../src/magnetic/api.ts';
 import { TYPES } from '../../src/magnetic/object-layout.ts';
+import type { ObjectSplit } from '../../src/operators/api.ts';
 
 /** Values by relation column name; absent means NULL. Times are in nanoseconds. */
 export type PlainRow = Readonly<Record<string, string | number | bigint | boolean | undefined>>;
@@ -132,4 +137,12 @@ export function heldBy(layout: ObjectLayout): readonly ColumnContent[] {
 export async function readObjects(engine: Engine, read: ObjectsRead): Promise<VectorValue[][]> {
   const relation = objectsRelation(read);
   return relation === undefined ? [] : readRows(engine, relation);
+}
+
+/** Describes a file with the first dimension and no measures as the split of a scan. */
+export function objectSplit(key: string, object: ReadableObject, rows: RowBounds): ObjectSplit {
+  const about = { table: 1 as TableId, minTime: 0n, maxTime: 99n, columns: [] };
+  const resident = { ...object, ...about, dimensions: [{ id: 0, name: 'host' }] };
+  const file = { key, bytes: 0, crc32: 0 };
+  return { kind: 'object', place: 0, file, resident, rows, reading: 'kept' };
 }

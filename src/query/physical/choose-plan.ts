@@ -132,7 +132,7 @@ function sqlOver(
   const passes = passesOf(logical, query, read.requestedRows, engineBytesMax);
   const text = withRelations(lowerQuery(logical, query, passes), read.relations);
   // Changing the number of the engine's threads would wait for a scan that is fetching objects.
-  const isStreamed = read.operators.some(({ kind }) => kind === 'streamed-scan');
+  const isStreamed = read.operators.some((each) => 'streamedRows' in each);
   const isLarge = read.rows >= thresholds.largeSqlRowsMin || isStreamed;
   const threadBytes = threadBytesOf(logical, read.rewrittenRows) + read.rowGroupBytes;
   const inputs = [...aggregates, ...read.operators, ...promql];

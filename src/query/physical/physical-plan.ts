@@ -15,7 +15,6 @@ import {
   type FragmentResult,
   type Gathered,
   type Metered,
-  type StreamedScan,
   withResults,
 } from '../../operators/api.ts';
 import type { MetricsTask } from '../../promql/api.ts';
@@ -33,7 +32,7 @@ export interface PhysicalPlan<Root = Sql | Output | Promql> {
 
 export type Operator = PhysicalPlan['root'] | SqlInput | Gathered;
 
-export type SqlInput = Fragment | StreamedScan | ParquetScan | Promql;
+export type SqlInput = Fragment | ParquetScan | Promql;
 
 /** Lets DuckDB compute what no other operator does. */
 export interface Sql extends Metered {

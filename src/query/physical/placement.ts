@@ -168,8 +168,15 @@ function readsAllRows({ filter, top }: Scan, { identifierMin }: Thresholds): boo
 /** Divides a scan that filters on measures or ranks one. */
 function searchFragments(scan: Scan, { readers, thresholds }: Placement): readonly Scan[] {
   const { filter, top, splits, kind: _kind, scanId: _id, columns: _columns, ...others } = scan;
-  const { gathered: _gathered, foundBytesMax: _bytes, meter: _meter, ...rest } = others;
+  const {
+    gathered: _gathered,
+    foundBytesMax: _bytes,
+    meter: _meter,
+    streamedRows,
+    ...rest
+  } = others;
   noOtherFields(rest);
+  if (streamedRows !== undefined) return [];
   const isSearched = readsAllRows(scan, thresholds) || (filter.rowFilters.length > 0 && !top);
   if (!isSearched || splits.some(({ kind }) => kind === 'overlap')) return [];
   return splitFragment({ ...scan, gathered: undefined }, readers!.threads, thresholds);

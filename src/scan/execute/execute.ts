@@ -27,6 +27,7 @@ import {
   VALUE_BYTES,
 } from './meters.ts';
 import { openNeededRows, searchRows } from './search/search-rows.ts';
+import { StreamedScanSource } from './streamed-scan.ts';
 import { TileScanSource } from './tile-scan-source.ts';
 
 export interface OpenOperator extends ScanSource {
@@ -35,6 +36,10 @@ export interface OpenOperator extends ScanSource {
   readonly rowsRead: number;
   /** The number of its rows, if that is known before they are read. */
   readonly rowsKnown?: number | undefined;
+  /** The error that a cursor has passed to the engine, which may not report it. */
+  readonly failure?: unknown;
+  /** Present if it holds files. Its reading must have been interrupted. */
+  close?(): Promise<void>;
 }
 
 export function openOperator(
@@ -55,6 +60,7 @@ export function openOperator(
 }
 
 async function openScan(scan: Scan, thread: ReadingThread, reading: ReadContext) {
+  if (scan.streamedRows !== undefined) return new StreamedScanSource(scan, thread, reading);
   return new TileScanSource(scan, await openNeededRows(scan, thread, reading));
 }
 

@@ -1,16 +1,22 @@
 /** Compares streamed scans with DuckDB's own reading of the same file, which has several row groups. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { newMagnetic } from '../../../test/support/new-magnetic.ts';
+import { objectSplit } from '../../../test/support/objects.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import {
   type ColumnContent,
+  objectColumn,
   objectsRelation,
   positionsStatement,
   type ReadableObject,
 } from '../../magnetic/api.ts';
+import { Slabs } from '../../memory/api.ts';
+import { NO_FILTER, type Scan, scanColumnOf } from '../../operators/api.ts';
+import { TileDictionaries } from '../read/tile-dictionaries.ts';
 import { StreamedScanSource } from './streamed-scan.ts';
 
 const ROWS = 10_000;
@@ -54,17 +60,17 @@ function streamed(
   where: RowBounds,
   fetch: (key: string) => Promise<() => void>,
 ) {
-  const times = { minTime: 0n as Nanos, maxTime: 99n as Nanos };
-  const scan = {
-    kind: 'streamed-scan' as const,
+  const scan: Scan = {
+    kind: 'scan',
     scanId: 1,
-    objects: objects.map((object, at) => ({ ...object, ...times, key: `${at}` })),
-    columns: COLUMNS,
-    where,
-    rowsEstimated: ROWS,
+    splits: objects.map((object, at) => objectSplit(`${at}`, object, where)),
+    filter: NO_FILTER,
+    columns: COLUMNS.map((each) => ({ name: objectColumn(each).name, source: scanColumnOf(each) })),
+    streamedRows: ROWS,
   };
   const { signal } = new AbortController();
-  const source = new StreamedScanSource(scan, { turn: nextTurn, signal, fetch });
+  const thread = { engine, slabs: new Slabs(), dictionaries: new TileDictionaries() };
+  const source = new StreamedScanSource(scan, thread, { turn: nextTurn, signal, fetch });
   return { source, table: engine.tableOf(engine.addScan(source)) };
 }
 

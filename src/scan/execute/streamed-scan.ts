@@ -1,6 +1,6 @@
 /**
- * Exposes the rows of objects as a table that SQL reads, if their files do not fit in the disk
- * cache together. It replaces objectsRelation(), which needs all files for the whole statement.
+ * Runs a scan of objects whose files do not fit in the disk cache together, as a table that SQL
+ * reads. DuckDB's own reader needs all files for the whole statement.
  *
  *     for each object: pinned and fetched ─► batches of rows ─► queue ─► the engine's vectors
  *                                              └ released after the last one
@@ -12,27 +12,29 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { STREAMED_BATCH_BYTES } from '../../base/limits/store.ts';
-import { ALL_TIMES } from '../../base/types.ts';
+import { ROW_BYTES } from '../../codecs/parquet/api.ts';
 import {
   SCAN_NOT_READY,
   type ScanColumn,
   type ScanCursor,
-  type ScanDictionary,
   type ScanSource,
 } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import {
-  type BatchColumn,
-  type ColumnContent,
-  objectColumn,
-  objectRows,
-  type RowBatch,
-} from '../../magnetic/api.ts';
-import { type StreamedScan, scanColumnOf } from '../../operators/api.ts';
-import type { ReadContext } from '../read/read-context.ts';
+import type { ObjectSplit, Scan, StoredColumn } from '../../operators/api.ts';
+import { ScanOrdinals } from '../kernel/texts/text-ordinals.ts';
+import { fillFrom, type GatheredColumn, gather, passingRows } from '../read/gather-rows.ts';
+import { type GroupScan, scanObject } from '../read/object-scan.ts';
+import type { ReadContext, ReadingThread } from '../read/read-context.ts';
 import { CALL_ROWS_MIN, CALL_TEXT_BYTES, physicalType } from './tile-scan-source.ts';
 
-type Fetch = NonNullable<ReadContext['fetch']>;
+/** Some rows of an object. They stay valid after its file is gone. */
+interface RowBatch {
+  readonly rows: number;
+  readonly columns: readonly GatheredColumn[];
+  /** Its memory, with all strings of its row group, however few of their rows are selected. */
+  readonly bytes: number;
+  /** The average size of a row's strings. */
+  readonly rowTextBytes: number;
+}
 
 export class StreamedScanSource implements ScanSource {
   readonly columns: ScanSource['columns'];
@@ -41,51 +43,68 @@ export class StreamedScanSource implements ScanSource {
   /** The rows of the objects that all cursors have finished. */
   rowsRead = 0;
   readonly rowsOpened: number;
-  readonly #scan: StreamedScan;
-  readonly #fetch: Fetch;
+  readonly #scan: Scan;
+  readonly #objects: readonly ObjectSplit[];
+  readonly #thread: ReadingThread;
+  readonly #reading: ReadContext;
   readonly #cursors: BatchCursor[] = [];
 
-  constructor(scan: StreamedScan, { fetch }: ReadContext) {
+  constructor(scan: Scan, thread: ReadingThread, reading: ReadContext) {
     this.#scan = scan;
-    this.#fetch = assertDefined(fetch, 'a way to fetch objects');
-    this.rowsEstimated = scan.rowsEstimated;
-    this.rowsOpened = sumOf(scan.objects, ({ rows }) => rows);
-    this.columns = scan.columns.map((column) => ({
-      name: objectColumn(column).name,
-      type: physicalType(scanColumnOf(column)),
-    }));
+    this.#objects = scan.splits.filter((split) => split.kind === 'object');
+    this.#thread = thread;
+    this.#reading = reading;
+    this.rowsEstimated = assertDefined(scan.streamedRows, 'an estimate of the rows');
+    this.rowsOpened = sumOf(this.#objects, ({ resident }) => resident.rows);
+    this.columns = scan.columns.map(({ name, source }) => ({ name, type: physicalType(source) }));
   }
 
-  /** The error that a cursor has passed to the engine, which may not report it. */
   get failure(): unknown {
     return this.#cursors.find(({ failure }) => failure !== undefined)?.failure;
   }
 
   open(projected: readonly number[]): ScanCursor {
-    const cursor = new BatchCursor(this.#batches(projected.map((at) => this.#scan.columns[at]!)));
+    const columns = projected.map((at) => this.#scan.columns[at]!.source);
+    const cursor = new BatchCursor(this.#batches(columns));
     this.#cursors.push(cursor);
     return cursor;
   }
 
-  /** Resolves when all files are closed and released. The reading must have been interrupted. */
   async close(): Promise<void> {
     for (const cursor of this.#cursors) await cursor.close();
   }
 
-  async *#batches(columns: readonly ColumnContent[]): AsyncGenerator<RowBatch, void> {
-    const { objects, where: requested } = this.#scan;
-    for (const object of objects) {
-      const isWhole = requested.fromTime <= object.minTime && object.maxTime < requested.untilTime;
-      const where = isWhole ? { ...requested, ...ALL_TIMES } : requested;
-      const release = await this.#fetch(object.key);
-      try {
-        yield* objectRows(nodeDisk, { object, columns, where });
-      } finally {
-        release();
+  async *#batches(columns: readonly StoredColumn[]): AsyncGenerator<RowBatch, void> {
+    const deps = { thread: this.#thread, reading: this.#reading, ordinals: new ScanOrdinals() };
+    const rowsMax = Math.ceil(STREAMED_BATCH_BYTES / (ROW_BYTES * (1 + columns.length)));
+    for (const object of this.#objects) {
+      for await (const group of scanObject(this.#scan.filter, object, deps)) {
+        const positions = passingRows(group);
+        for (let from = 0; from < positions.length; from += rowsMax)
+          yield batchOf(group, columns, positions.subarray(from, from + rowsMax));
       }
-      this.rowsRead += object.rows;
+      this.rowsRead += object.resident.rows;
     }
   }
+}
+
+/** Decodes one column at a time, so that a wide table needs no more memory than a narrow one. */
+function batchOf(
+  { reader, rows: { group } }: GroupScan,
+  stored: readonly StoredColumn[],
+  positions: Int32Array,
+): RowBatch {
+  reader.narrowTo({ from: positions[0]!, until: positions.at(-1)! + 1 });
+  let textBytes = 0;
+  const columns = stored.map((each) => {
+    const column = gather(reader, each, positions);
+    if (column.kind === 'codes') textBytes += reader.detach(each);
+    else reader.release(each);
+    return column;
+  });
+  const rows = positions.length;
+  const bytes = rows * ROW_BYTES * (1 + columns.length) + textBytes;
+  return { rows, columns, bytes, rowTextBytes: textBytes / (group.until - group.from) };
 }
 
 class BatchCursor implements ScanCursor {
@@ -111,11 +130,11 @@ class BatchCursor implements ScanCursor {
     const textRowsMax = Math.max(CALL_ROWS_MIN, Math.floor(CALL_TEXT_BYTES / batch.rowTextBytes));
     const from = this.#row;
     const until = Math.min(batch.rows, from + Math.min(rowsMax, textRowsMax));
-    for (const [at, column] of out.entries()) fill(column, batch.columns[at], from, until);
+    for (const [at, column] of out.entries()) fillFrom(column, batch.columns[at]!, from, until);
     this.#row = until;
     if (until === batch.rows) {
       this.#queue.shift();
-      this.#queuedBytes -= bytesOf(batch);
+      this.#queuedBytes -= batch.bytes;
       this.#row = 0;
     }
     return until - from;
@@ -136,44 +155,11 @@ class BatchCursor implements ScanCursor {
           return;
         }
         this.#queue.push(batch);
-        this.#queuedBytes += bytesOf(batch);
+        this.#queuedBytes += batch.bytes;
       }
       this.#state = 'idle';
     } catch (error) {
       this.#error = error;
     }
   }
-}
-
-function bytesOf({ rows, columns, rowTextBytes }: RowBatch): number {
-  // A batch keeps all strings of its row group, however few of its rows are selected.
-  const texts = Math.max(rows, ...columns.map((column) => column?.texts?.count ?? 0));
-  const cellBytes = sumOf(columns, (column) => column?.cells.byteLength ?? 0);
-  return rows + cellBytes + Math.ceil(texts * (1 + rowTextBytes));
-}
-
-function fill(out: ScanColumn, column: BatchColumn | undefined, from: number, until: number): void {
-  if (column === undefined) {
-    out.setNulls(0, until - from);
-    return;
-  }
-  const { cells, texts, nulls } = column;
-  if (texts !== undefined) {
-    out.putCodes(dictionaryOf(texts), cells, { from, until, row: 0 });
-    return;
-  }
-  if (out.type === 'boolean') out.bytes.set(cells.subarray(from, until));
-  else out.cells32.set(cells.subarray(2 * from, 2 * until));
-  if (nulls === undefined) return;
-  for (let row = from; row < until; row++) if (nulls[row] === 1) out.setNull(row - from);
-}
-
-function dictionaryOf(texts: NonNullable<BatchColumn['texts']>): ScanDictionary {
-  return {
-    utf8: (code) => texts.utf8(code),
-    text(code) {
-      const { bytes, from, length } = texts.utf8(code);
-      return Buffer.from(bytes.subarray(from, from + length)).toString();
-    },
-  };
 }

@@ -74,6 +74,11 @@ export class FileChunk implements ColumnChunk {
     return true;
   }
 
+  /** Only the dictionary may be read afterwards, and release() must not follow. */
+  releaseValues(): void {
+    returnBuffer(this.#buffers[0]!);
+  }
+
   /** Neither the values nor the dictionary may be read afterwards. */
   release(): void {
     for (const buffer of this.#buffers) returnBuffer(buffer);

@@ -17,9 +17,9 @@ import type { Slabs } from '../../memory/api.ts';
 import {
   type CachedObject,
   fieldIdOf,
-  type KernelColumn,
   type ObjectSplit,
   type Reading,
+  type StoredColumn,
 } from '../../operators/api.ts';
 import type { ColumnChunk, OpenRowGroup, ZoneMap } from '../kernel/rows/open-tile.ts';
 import { FileChunk } from './file-chunk.ts';
@@ -57,7 +57,7 @@ export class RowGroupReader implements OpenRowGroup {
   readonly #times: ZoneMap;
   readonly #byId = new Map<number, Field>();
   /** A kernel may describe one column by several objects. */
-  readonly #byColumn = new Map<KernelColumn, Field>();
+  readonly #byColumn = new Map<StoredColumn, Field>();
   readonly #meter: Reading | undefined;
   #file: BlockingFile | undefined;
   #rows: GroupRows | undefined;
@@ -84,7 +84,7 @@ export class RowGroupReader implements OpenRowGroup {
     this.#rows = { ...this.#rows!, ranges: [range] };
   }
 
-  chunkOf(column: KernelColumn): ColumnChunk | undefined {
+  chunkOf(column: StoredColumn): ColumnChunk | undefined {
     const field = this.#fieldOf(column);
     if (!field.location?.hasValues) return undefined;
     if (field.packed !== undefined) return field.packed;
@@ -92,7 +92,7 @@ export class RowGroupReader implements OpenRowGroup {
     return field.decoded;
   }
 
-  zoneOf(column: KernelColumn, first: number): ZoneMap {
+  zoneOf(column: StoredColumn, first: number): ZoneMap {
     const { packed, location } = this.#fieldOf(column);
     if (packed !== undefined) return packed.zoneOf(first);
     if (column.kind === 'time') return this.#times;
@@ -100,15 +100,23 @@ export class RowGroupReader implements OpenRowGroup {
   }
 
   /** Returns false if the row group's Bloom filter has none of the values. */
-  mayHave(column: KernelColumn, values: readonly Uint8Array[]): boolean {
+  mayHave(column: StoredColumn, values: readonly Uint8Array[]): boolean {
     const filter = this.#fieldOf(column).location?.bloomFilter;
     const read = (into: Uint8Array, position: number) => this.#opened().read(into, position);
     return filter === undefined || values.some((value) => mayContain(filter, value, read));
   }
 
   /** Frees a decoded column before the end of its row group. */
-  release(column: KernelColumn): void {
+  release(column: StoredColumn): void {
     release(this.#fieldOf(column));
+  }
+
+  /** Like release(), but the column's dictionary stays valid. Returns the size of its values. */
+  detach(column: StoredColumn): number {
+    const field = this.#fieldOf(column);
+    field.decoded?.releaseValues();
+    field.decoded = undefined;
+    return field.location?.uncompressedBytes ?? 0;
   }
 
   close(): void {
@@ -122,7 +130,7 @@ export class RowGroupReader implements OpenRowGroup {
     return this.#file;
   }
 
-  #fieldOf(column: KernelColumn): Field {
+  #fieldOf(column: StoredColumn): Field {
     let field = this.#byColumn.get(column);
     if (field === undefined) {
       const id = isStored(column, this.#source.resident) ? fieldIdOf(column) : -1;
@@ -169,7 +177,7 @@ function release(field: Field): void {
   field.decoded = undefined;
 }
 
-function isStored(column: KernelColumn, { columns, dimensions }: CachedObject): boolean {
+function isStored(column: StoredColumn, { columns, dimensions }: CachedObject): boolean {
   if (column.kind === 'measure') return columns.some(({ id }) => id === column.columnId);
   return column.kind !== 'dimension' || dimensions.some(({ id }) => id === column.dimensionId);
 }

@@ -103,7 +103,7 @@ function keysOf(work: Work): readonly string[] {
   if (!('root' in work))
     return work.kind === 'scan' || work.kind === 'aggregate' ? keysIn(scanOf(work).splits) : [];
   return (work.root.kind === 'sql' ? work.root.inputs : []).flatMap((input) => {
-    if (input.kind === 'streamed-scan') return input.objects.map(({ key }) => key);
+    if ('streamedRows' in input) return keysIn(input.splits);
     const bySeries = input.kind === 'promql' ? input.task.scans.flat() : [];
     return bySeries.flatMap((scan) => (scan.isStreamed ? keysIn(scan.input.splits) : []));
   });

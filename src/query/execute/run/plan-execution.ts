@@ -4,7 +4,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { renderSql } from '../../../base/sql-template.ts';
 import type { ResultStream, ScanSource } from '../../../engine/api.ts';
-import type { Fragment, StreamedScan } from '../../../operators/api.ts';
+import type { Fragment } from '../../../operators/api.ts';
 import { resultRowsOf } from '../../../promql/api.ts';
 import {
   meterCursors,
@@ -13,7 +13,6 @@ import {
   type ReadingThread,
   type RunContext,
   readingOf,
-  StreamedScanSource,
   timed,
   VALUE_BYTES,
 } from '../../../scan/api.ts';
@@ -25,7 +24,6 @@ export class PlanExecution {
   readonly #thread: ReadingThread;
   readonly #context: RunContext;
   readonly #opened: OpenOperator[] = [];
-  readonly #streams: StreamedScanSource[] = [];
   /** The tables that the engine has been given. */
   readonly #engineScans: number[] = [];
 
@@ -43,7 +41,7 @@ export class PlanExecution {
 
   /** The error of a streamed scan, which the engine may not report. */
   get failure(): unknown {
-    return this.#streams.find(({ failure }) => failure !== undefined)?.failure;
+    return this.#opened.find(({ failure }) => failure !== undefined)?.failure;
   }
 
   /** Resolves with the rows of the root, or with undefined if an operator gives up. */
@@ -53,7 +51,7 @@ export class PlanExecution {
 
   /** The rows of the root must have been closed. */
   async close(): Promise<void> {
-    for (const stream of this.#streams) await stream.close();
+    for (const opened of this.#opened) if (opened.close) await opened.close();
     for (const id of this.#engineScans) this.#thread.engine?.dropScan(id);
   }
 
@@ -88,21 +86,11 @@ export class PlanExecution {
     return await engine.run(renderSql(text, tableOf), options);
   }
 
-  async #table(input: Fragment | StreamedScan | Promql): Promise<ScanSource | undefined> {
+  async #table(input: Fragment | Promql): Promise<ScanSource | undefined> {
     if (isFragment(input)) return await this.#fragment(input);
     const meter = readingOf(input, this.#context);
-    const source =
-      input.kind === 'promql'
-        ? await timed(meter, () => resultRowsOf(input.task, this.#thread, this.#context))
-        : this.#streamed(input);
+    const source = await timed(meter, () => resultRowsOf(input.task, this.#thread, this.#context));
     meterCursors(source, meter, VALUE_BYTES);
-    return source;
-  }
-
-  #streamed(scan: StreamedScan): ScanSource {
-    const source = new StreamedScanSource(scan, this.#context);
-    this.#streams.push(source);
-    this.#opened.push(source);
     return source;
   }
 
@@ -114,7 +102,7 @@ export class PlanExecution {
 }
 
 /** Returns the id by which the text of the SQL refers to an input. */
-function slotOf(input: Fragment | StreamedScan | Promql): number {
+function slotOf(input: Fragment | Promql): number {
   if (input.kind === 'promql') return assertDefined(input.task.rows, 'rows for SQL').scanId;
   return input.kind === 'aggregate' ? input.input.scanId : input.scanId;
 }

@@ -1,4 +1,4 @@
-/** Runs a statement in another way if one of its operators gives up, which happens before any page. */
+/** Runs a statement in another way if an operator gives up, which happens before any page. */
 
 import { RunFailure } from '../../../operators/api.ts';
 import type { Attempt, EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';

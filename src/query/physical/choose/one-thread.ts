@@ -1,6 +1,6 @@
 /**
- * Chooses the aggregates that the statement's own thread runs over all rows, because merging their states
- * would cost more than reading: those with many distinct strings, semi-joins or exact states.
+ * Chooses the aggregates that the statement's own thread runs over all rows, because merging their
+ * states would cost more than reading: those with many distinct strings, semi-joins or exact states.
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
@@ -28,7 +28,7 @@ export function joinedAggregate(open: OpenScan, scan: StatementScan): AggregateC
   return isSubquery || !hasUniqueTexts(division, scan) ? wholeAggregate(division, scan) : undefined;
 }
 
-/** Returns an aggregate for one thread if it computes exact results faster than the kernel's sketches. */
+/** Returns an aggregate for one thread if its exact states are faster than sketches. */
 export function exactAggregate(
   division: Division,
   planned: StatementScan,

@@ -216,7 +216,7 @@ export class ScanChoices {
     return operator;
   }
 
-  /** Returns the fragments that search the scan, if that pays off, and the sources that they leave. */
+  /** Returns fragments that search the scan, if that pays off, and the sources that remain. */
   #search(
     { scanned, sources }: OpenScan,
     requested: RequestedRows,
@@ -275,7 +275,7 @@ export class ScanChoices {
       sources: read,
       decided: [found, merged && { ...merged, scanId: newScanId() }].flatMap((scan) => scan ?? []),
       narrowing: scanned.narrowing,
-      isStreamed,
+      streamed: isStreamed ? this.#splits(scanned) : undefined,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, engineBytesMax),
       magnetic,

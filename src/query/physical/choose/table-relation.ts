@@ -33,18 +33,18 @@ import {
   NO_FILTER,
   type OutputColumn,
   type Scan,
-  type StreamedScan,
   scanColumnOf,
 } from '../../../operators/api.ts';
 import { type Overlap, type TileSources, withKnownCodes } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { requestedRows } from '../rules/requested-rows.ts';
+import type { ScanSplits } from '../scan-splits.ts';
 
 export interface TableRelation {
   /** The relation, in parentheses. */
   readonly sql: SqlTemplate;
   /** The scans that its slots refer to. */
-  readonly inputs: readonly (Scan | StreamedScan)[];
+  readonly inputs: readonly Scan[];
 }
 
 export interface RelationRequest {
@@ -59,8 +59,8 @@ export interface RelationRequest {
   readonly narrowing?: Pick<Scan, 'filter' | 'top'>;
   /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
   readonly isStaged?: boolean;
-  /** Whether the objects are fetched one by one while SQL runs. */
-  readonly isStreamed?: boolean;
+  /** Present if the objects are fetched one by one while SQL runs. */
+  readonly streamed?: ScanSplits | undefined;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
@@ -72,7 +72,7 @@ export function tableRelation(request: RelationRequest): TableRelation {
 }
 
 class RelationBuilder {
-  readonly inputs: (Scan | StreamedScan)[] = [];
+  readonly inputs: Scan[] = [];
   readonly #request: RelationRequest;
   readonly #held: readonly ColumnContent[];
 
@@ -158,23 +158,19 @@ class RelationBuilder {
 
   #streamed(
     objects: readonly TileObject[],
-    columns: readonly ColumnContent[],
-    expectsAll: boolean,
+    held: readonly ColumnContent[],
+    { splits, isMerged }: { readonly splits: ScanSplits; readonly isMerged: boolean },
   ): string {
-    const { rows: where, magnetic, newScanId } = this.#request;
-    const scanId = newScanId();
-    this.inputs.push({
-      kind: 'streamed-scan',
-      scanId,
-      objects: objects.map((object) => {
-        const { key, minTime, maxTime } = object;
-        return { ...magnetic.readable(object), key, minTime, maxTime };
-      }),
-      columns,
-      where,
-      rowsEstimated: sumOf(objects, (one) => (expectsAll ? one.rows : requestedRows(one, where))),
-    });
-    return `SELECT * FROM ${scanSlot(scanId)}`;
+    const { rows, narrowing, newScanId } = this.#request;
+    const scan: Scan = {
+      ...hotScan(held, [], newScanId()),
+      splits: splits.objects(objects, 'kept'),
+      // A row that fails the filter may still replace one that passes.
+      filter: (isMerged ? undefined : narrowing?.filter) ?? NO_FILTER,
+      streamedRows: sumOf(objects, (one) => (isMerged ? one.rows : requestedRows(one, rows))),
+    };
+    this.inputs.push(scan);
+    return scanRelation(scan, scanSlot(scan.scanId));
   }
 
   /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */
@@ -183,8 +179,9 @@ class RelationBuilder {
     columns: readonly ColumnContent[],
     expectsAll = false,
   ): string | undefined {
-    const { rows, magnetic, isStreamed } = this.#request;
-    if (isStreamed && objects.length > 0) return this.#streamed(objects, columns, expectsAll);
+    const { rows, magnetic, streamed: splits } = this.#request;
+    if (splits && objects.length > 0)
+      return this.#streamed(objects, columns, { splits, isMerged: expectsAll });
     const whole = objects.filter(
       ({ minTime, maxTime }) => rows.fromTime <= minTime && maxTime < rows.untilTime,
     );

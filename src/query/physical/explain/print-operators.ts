@@ -28,7 +28,7 @@ import {
   type PhysicalPlan,
 } from '../physical-plan.ts';
 
-/** Gives each operator a meter. Those at the same place in the fragments of an exchange share one. */
+/** Gives each operator a meter. The fragments of an exchange share theirs. */
 export function withMeters(plan: PhysicalPlan): PhysicalPlan {
   const meters = new Map<string, number>();
   const metered = <O extends Operator>(operator: O, path: string): O => {
@@ -82,8 +82,6 @@ function describe(operator: Operator, parent: Operator | undefined): string {
       return `states from ${operator.origin}`;
     case 'scan':
       return describeScan(operator);
-    case 'streamed-scan':
-      return `streamed scan ${operator.scanId % BRANCH_STEP}: ${counted(operator.objects.length, 'file')}`;
     case 'parquet-scan': {
       const joined = operator.isJoined ? '; joined by version' : '';
       return `parquet scan ${operator.scanId}: ${counted(operator.files, 'file')}${joined}`;
@@ -99,12 +97,13 @@ function describeAggregate(aggregate: Aggregate, isPartial: boolean): string {
   return window === undefined ? 'aggregate by series' : 'aggregate by series, with lag';
 }
 
-function describeScan({ scanId, splits, filter, top, gathered }: Scan): string {
+function describeScan({ scanId, splits, filter, top, gathered, streamedRows }: Scan): string {
   const counts = new Map<string, number>();
   for (const name of splits.flatMap(nameOf)) counts.set(name, (counts.get(name) ?? 0) + 1);
   const read = [...counts].sort().map(([name, count]) => counted(count, name));
   const facts = [
     read.join(', ') || (gathered ? 'what its exchange finds' : 'nothing'),
+    ...(streamedRows === undefined ? [] : ['fetched in turn']),
     ...(passesAll(filter) ? [] : ['filtered']),
     ...(top === undefined ? [] : [`bounded to ${top.count} rows`]),
   ];

@@ -51,7 +51,7 @@ export type BlockUser = (block: PartialGroups) => boolean;
 
 /**
  * Passes on the groups of the splits in blocks. Resolves with false if `use` has stopped it, if an
- * object has too many series, or if a thread that is no query worker would have to read an object's rows.
+ * object has too many series, or if a thread other than a query worker would have to read a file.
  */
 export async function readGroupBlocks(open: OpenAggregate, use: BlockUser): Promise<boolean> {
   const { aggregate, kernel, thread, reading } = open;

@@ -2,15 +2,13 @@
  * Late materialization: fetches the columns of a result only for the rows that a search has found
  * in objects. They reach the statement's thread in the form of groups that have nothing but keys.
  */
-import { assert } from '../../../base/assert.ts';
-import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { type ScanColumn, type ScanCursor, scanDictionary } from '../../../engine/api.ts';
-import { columnTypeOf, type KernelColumn, type OutputColumn } from '../../../operators/api.ts';
+
+import type { ScanCursor } from '../../../engine/api.ts';
+import type { OutputColumn } from '../../../operators/api.ts';
 import { decodeGroups, encodeGroups } from '../../kernel/groups/encoded-groups.ts';
 import type { PartialColumn } from '../../kernel/groups/key-values.ts';
-import type { OpenRowGroup, VectorRows } from '../../kernel/rows/open-tile.ts';
 import type { Prefilter } from '../../kernel/rows/row-selection.ts';
-import { StoredCells } from '../../kernel/rows/stored-cells.ts';
+import { fillFrom, type GatheredCodes, gather, passingRows } from '../../read/gather-rows.ts';
 import type { GroupScan } from '../../read/object-scan.ts';
 
 /** Fetching a cell takes about as long as copying this many bytes of its string. */
@@ -30,73 +28,40 @@ export class FoundRows {
 
   /** Adds the rows that pass. Returns false if all rows so far exceed the limit. */
   fetch(scan: GroupScan, first?: Prefilter): boolean {
-    const positions: number[] = [];
-    const add = ({ slice, order, from, until }: VectorRows): void => {
-      this.#bytesLeft -= (until - from) * this.#columns.length * CELL_BYTES;
-      if (this.#bytesLeft < 0) return;
-      for (let at = from; at < until; at++) positions.push(slice + order[at]!);
-    };
-    scan.feed({ add }, first);
-    if (this.#bytesLeft < 0) return false;
-    if (positions.length === 0) return true;
-    scan.reader.narrowTo({ from: positions[0]!, until: positions.at(-1)! + 1 });
-    const keys = this.#columns.map(({ source }) => {
-      assert(source.kind !== 'version', 'searches read no versions');
-      const isText = columnTypeOf(source) === 'varchar';
-      const cells = cellsAt(scan.reader, source, positions);
-      const column = isText
-        ? this.#texts(cells, positions.length)
-        : numbers(cells, source, positions.length);
-      scan.reader.release(source);
-      return column;
-    });
-    if (this.#bytesLeft < 0) return false;
+    const positions = passingRows(scan, first);
     const groups = positions.length;
+    if (groups === 0) return true;
+    this.#bytesLeft -= groups * this.#columns.length * CELL_BYTES;
+    scan.reader.narrowTo({ from: positions[0]!, until: positions.at(-1)! + 1 });
+    const keys: PartialColumn[] = [];
+    for (const { source } of this.#columns) {
+      if (this.#bytesLeft < 0) return false;
+      const column = gather(scan.reader, source, positions);
+      keys.push(column.kind === 'codes' ? this.#texts(column) : column);
+      scan.reader.release(source);
+    }
+    if (this.#bytesLeft < 0) return false;
     this.rows += groups;
     this.blocks.push(encodeGroups({ groups, keys, states: [], edges: new Map(), values: [] }));
     return true;
   }
 
-  #texts(visit: Cells, rows: number): PartialColumn {
-    const codes = new Int32Array(rows).fill(-1);
+  /** Decodes the string of each run of rows once. It stops when the limit is exceeded. */
+  #texts({ codes, dictionary }: GatheredCodes): PartialColumn {
     const texts: string[] = [];
     let last = -1;
-    visit((row, { ints, dictionary }, cell) => {
-      if (ints[cell] !== last && this.#bytesLeft >= 0) {
-        last = ints[cell]!;
-        texts.push(dictionary.text(last));
+    for (let row = 0; row < codes.length && this.#bytesLeft >= 0; row++) {
+      const code = codes[row]!;
+      if (code < 0) continue;
+      if (code !== last) {
+        texts.push(dictionary.text(code));
         this.#bytesLeft -= texts.at(-1)!.length;
       }
+      last = code;
       codes[row] = texts.length - 1;
-    });
+    }
     return { kind: 'texts', codes, texts };
   }
-}
-
-/** Calls `use` for each row that is not NULL. */
-type Cells = (use: (row: number, cells: StoredCells, cell: number) => void) => void;
-
-function cellsAt(source: OpenRowGroup, column: KernelColumn, positions: readonly number[]): Cells {
-  const cells = new StoredCells();
-  return (use) => {
-    for (const [at, position] of positions.entries()) {
-      const row = position % CHUNK_ROWS_MAX;
-      if (cells.locate(source, position - row, column) && !cells.isNull(row))
-        use(at, cells, cells.base + row);
-    }
-  };
-}
-
-function numbers(visit: Cells, column: KernelColumn, rows: number): PartialColumn {
-  const cells32 = new Int32Array(2 * rows);
-  const flags = columnTypeOf(column) === 'boolean' ? new Uint8Array(cells32.buffer) : undefined;
-  const isNull = new Uint8Array(rows).fill(1);
-  visit((row, { ints, bytes }, cell) => {
-    isNull[row] = 0;
-    if (flags !== undefined) flags[row] = bytes[cell]!;
-    else for (let half = 0; half < 2; half++) cells32[2 * row + half] = ints[2 * cell + half]!;
-  });
-  return { kind: 'cells', cells32, isNull };
 }
 
 /** Reads the blocks of FoundRows. */
@@ -117,21 +82,10 @@ export class FoundSource {
         if (block === undefined) return 0;
         const rows = Math.min(rowsMax, block.groups - from);
         for (const [k, column] of projected.entries())
-          fill(out[k]!, block.keys[column]!, from, from + rows);
+          fillFrom(out[k]!, block.keys[column]!, from, from + rows);
         [at, from] = from + rows < block.groups ? [at, from + rows] : [at + 1, 0];
         return rows;
       },
     };
   }
-}
-
-function fill(out: ScanColumn, column: PartialColumn, from: number, until: number): void {
-  if (column.kind === 'texts') {
-    out.putCodes(scanDictionary(column.texts), column.codes, { from, until, row: 0 });
-    return;
-  }
-  const { cells32, isNull } = column;
-  if (out.type !== 'boolean') out.cells32.set(cells32.subarray(2 * from, 2 * until));
-  else out.bytes.set(new Uint8Array(cells32.buffer, cells32.byteOffset + from, until - from));
-  for (let row = from; row < until; row++) if (isNull?.[row] === 1) out.setNull(row - from);
 }

@@ -4,6 +4,7 @@
  * the rows.
  */
 
+import { assert } from '../../../base/assert.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { SEARCHED_ROWS_MAX } from '../../../base/limits/query.ts';
 import { type SnapshotDescriptor, trimmedSnapshot } from '../../../memory/api.ts';
@@ -25,8 +26,16 @@ export async function searchRows(
   reading: ReadContext,
 ): Promise<FragmentResult | undefined> {
   const { splits, columns, filter, top, foundBytesMax = 0, ...others } = scan;
-  const { kind: _kind, scanId: _id, gathered: _gathered, meter: _meter, ...rest } = others;
+  const {
+    kind: _kind,
+    scanId: _id,
+    gathered: _gathered,
+    meter: _meter,
+    streamedRows,
+    ...rest
+  } = others;
   noOtherFields(rest);
+  assert(streamedRows === undefined, 'only SQL reads a stream');
   const objects = splits.filter((split) => split.kind === 'object');
   const deps = { thread, reading, ordinals: ordinalsFor(objects, thread) };
   const rows = new FoundRows(columns, foundBytesMax);
