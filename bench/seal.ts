@@ -173,7 +173,7 @@ async function seal(world: World, work: Work): Promise<readonly TileObject[]> {
 
 async function put(magnetic: MagneticStore, written: WrittenFile): Promise<TileObject> {
   const { staged, summary, ...contents } = written;
-  const stored = await magnetic.put(TABLE, staged, summary);
+  const stored = await magnetic.putObject(TABLE, staged, summary);
   return { ...contents, ...stored, bytes: statSync(magnetic.path(stored.key)).size };
 }
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { covers, type MsRange, msRangeOf, unionOf, wholeBins, without } from './ms-ranges.ts';
+import { covers, unionOf, without } from './intervals.ts';
+import { type MsRange, msRangeOf, wholeBins } from './ms-ranges.ts';
 
 const time = fc.integer({ min: -20, max: 20 });
 const range = fc.tuple(time, time);

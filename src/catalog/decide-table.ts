@@ -1,13 +1,14 @@
 /** Validates table requests and builds their records; see decide-database.ts. */
 import type { TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
+import { withoutAll } from '../base/intervals.ts';
 import {
   MAGNETIC_RETENTION_DAYS_DEFAULT,
   MEMORY_RETENTION_HOURS_DEFAULT,
   TABLES_MAX,
 } from '../base/limits/catalog.ts';
 import { ownerOf } from '../base/metric-names.ts';
-import { type MsRange, withoutAll } from '../base/ms-ranges.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import type { CreateTable, PartitionKeyRequest, TableName, UpdateTable } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { checkName } from './decide-database.ts';

@@ -3,6 +3,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
+import { intersectionOf, unionOf, without, withoutAll } from '../base/intervals.ts';
 import { COMMENT_CHARS_MAX } from '../base/limits/catalog.ts';
 import {
   MATERIALIZED_VIEW_DEPTH_MAX,
@@ -12,14 +13,7 @@ import {
   VIEW_COLUMNS_MAX,
 } from '../base/limits/views.ts';
 import { DIMENSIONS_PER_TABLE_MAX } from '../base/limits/write.ts';
-import {
-  EARLIEST_MS,
-  intersectionOf,
-  type MsRange,
-  unionOf,
-  without,
-  withoutAll,
-} from '../base/ms-ranges.ts';
+import { EARLIEST_MS, type MsRange } from '../base/ms-ranges.ts';
 import type { TableName } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';

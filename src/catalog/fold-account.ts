@@ -1,7 +1,7 @@
 /** Applies records to the state of one account: databases, tables, tags and so on. */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
-import { withoutAll } from '../base/ms-ranges.ts';
+import { withoutAll } from '../base/intervals.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import { emptyTree } from '../tiles/api.ts';
 import { type AccountState, databaseOf, tableOf, withTable } from './catalog-state.ts';

@@ -3,8 +3,9 @@
  * its materialized views. It is part of applying the record that deletes them.
  */
 import { assertDefined } from '../base/assert.ts';
+import { overlaps, unionOf } from '../base/intervals.ts';
 import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
-import { EARLIEST_MS, type MsRange, overlaps, unionOf } from '../base/ms-ranges.ts';
+import { EARLIEST_MS, type MsRange } from '../base/ms-ranges.ts';
 import { type CatalogState, tableOf, withTable } from './catalog-state.ts';
 import { withStale } from './fold-views.ts';
 import {

@@ -3,15 +3,9 @@
  * record, so no state has a changed source and an unaware view.
  */
 
+import { intersectionOf, overlaps, unionOf, without, withoutAll } from '../base/intervals.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import {
-  intersectionOf,
-  type MsRange,
-  overlaps,
-  unionOf,
-  without,
-  withoutAll,
-} from '../base/ms-ranges.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import { type CatalogState, withTable } from './catalog-state.ts';
 import {
   allViewsOf,

@@ -9,8 +9,9 @@
  * snapshot has such a row. Until it is committed or closed, no other write may change the row.
  */
 import type { LogIndex, TableId } from '../base/brand.ts';
+import { overlaps, unionOf } from '../base/intervals.ts';
 import { CHANGES_REMEMBERED_MAX, INSERT_SEALED_RANGES_MAX } from '../base/limits/write.ts';
-import { type MsRange, overlaps, unionOf } from '../base/ms-ranges.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 
 /** A run that is neither committed nor closed. */
 export interface OpenInsert {

@@ -8,17 +8,10 @@
  * Writes never touch a view. A row is in a generation until the record that seals it marks its bin
  * as stale (fold-views.ts), so its bin is live from before the write until a refresh has read it.
  */
+
+import { overlaps, unionOf, without, withoutAll } from '../base/intervals.ts';
 import { PAST_SLACK_MS } from '../base/limits/write.ts';
-import {
-  EARLIEST_MS,
-  floorMs,
-  type MsRange,
-  msRangeOf,
-  overlaps,
-  unionOf,
-  without,
-  withoutAll,
-} from '../base/ms-ranges.ts';
+import { EARLIEST_MS, floorMs, type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Retention, TableEntry } from './entries.ts';

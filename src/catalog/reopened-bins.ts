@@ -2,7 +2,8 @@
  * Finds the bins that 0.4.0 made final before they had ended, so that they ignored new rows. That
  * happened to a new view whose bins are longer than its source's retention, and to a dropped view.
  */
-import { type MsRange, wholeBins, withoutAll } from '../base/ms-ranges.ts';
+import { withoutAll } from '../base/intervals.ts';
+import { type MsRange, wholeBins } from '../base/ms-ranges.ts';
 import type { CatalogState } from './catalog-state.ts';
 import { type MaterializedView, sealedSpans } from './materialized-views.ts';
 import { retentionHorizonMs } from './retention.ts';

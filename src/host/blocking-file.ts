@@ -1,5 +1,5 @@
 /** A file that is read synchronously. Only threads that serve no connections may use it. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
 export class BlockingFile {
   readonly #path: string;
@@ -8,6 +8,10 @@ export class BlockingFile {
   constructor(path: string) {
     this.#path = path;
     this.#fd = openSync(path, 'r');
+  }
+
+  size(): number {
+    return fstatSync(this.#fd).size;
   }
 
   /** Fills `into`, or throws. */

@@ -100,6 +100,20 @@ export async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {
   }
 }
 
+/** Reads a range, as far as the file reaches. A file that does not exist has no bytes. */
+export async function readRange(
+  disk: Disk,
+  path: string,
+  position: number,
+  bytes: number,
+): Promise<Uint8Array> {
+  const small = disk.readAtOnce?.(path, position, bytes);
+  if (small !== undefined) return small;
+  const range = new Uint8Array(bytes);
+  const file = await disk.open(path, 'read').catch(ifMissing);
+  return range.subarray(0, (await file?.read(range, position).finally(() => file.close())) ?? 0);
+}
+
 /**
  * Creates and syncs a file with the contents that `fill` writes. Its name is durable after
  * syncDirectory(). On failure the file is removed, because the disk may be full.

@@ -6,9 +6,12 @@ import { statSync } from 'node:fs';
 
 /** File systems record times in ticks of the kernel, of which there are at least 100 a second. */
 const TICK_MS = 20;
+const STAT_BLOCK_BYTES = 512;
 
 export interface FileStamp {
   readonly bytes: number;
+  /** The space that the file takes on the disk, which is less if it has holes. */
+  readonly allocatedBytes: number;
   /** A text that differs after every change, provided that `isSettled` was true. */
   readonly text: string;
   /** False just after a change, because another change in the same tick would not be noticed. */
@@ -18,9 +21,10 @@ export interface FileStamp {
 /** Undefined when the file does not exist or cannot be examined. */
 export function fileStamp(path: string): FileStamp | undefined {
   try {
-    const { ino, size, mtimeMs, ctimeMs } = statSync(path);
+    const { ino, size, blocks, mtimeMs, ctimeMs } = statSync(path);
     return {
       bytes: size,
+      allocatedBytes: blocks * STAT_BLOCK_BYTES,
       text: `${ino} ${size} ${mtimeMs} ${ctimeMs}`,
       isSettled: Math.abs(Date.now() - ctimeMs) > TICK_MS,
     };

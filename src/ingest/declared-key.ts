@@ -35,7 +35,9 @@ export function keyedSeries(
   return isChanged || stored !== measureName ? Series.of(stored, names, values) : series;
 }
 
-/** A line without tags has a dimension all the same, which a declared kind of table does without. */
+/**
+ * A line without tags has a dimension all the same, which a declared kind of table does without.
+ */
 function withoutPlaceholder(series: Series, schema: TableSchema): Series {
   const { names, measureName } = series.form;
   if (names.length !== 1 || names[0] !== MEASUREMENT_DIMENSION) return series;

@@ -1,8 +1,8 @@
 /**
  * Public interface of the magnetic store, which holds sealed rows as Parquet objects.
  *
- *   seal     objectLayout ─► writeParquet, assembleObject (in a worker) ─► MagneticStore.put
- *   scan     MagneticStore.pin ─► objectsRelation (in a worker's statement) ─► release
+ *   seal     objectLayout ─► writeParquet, assembleObject (in a worker) ─► MagneticStore.putObject
+ *   scan     ObjectHold.read ─► ObjectReader, or objectsRelation for SQL (in a worker) ─► release
  *   replace  rejectedRecords ─► rejected reports;  MagneticStore.retire ─► set aside for days
  *
  * The tile index records which objects exist; this module writes, reads and deletes them.
@@ -15,8 +15,15 @@ export {
   type StoredGroup,
   storedGroupsOf,
 } from './assemble-object.ts';
-export { allEnded, BlockCache, type ObjectBlocks } from './block-cache.ts';
+export { BlockCache, type ObjectBlocks } from './block-cache.ts';
+export { returnBuffer, takeBuffer } from './chunk-buffers.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
+export {
+  ReadCancelled,
+  Requester,
+  type StoreTraffic,
+  sumOfTraffic,
+} from './disk-cache/requester.ts';
 export { excludedRows } from './excluded-rows.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
@@ -46,7 +53,6 @@ export {
   writeMicroTimes,
 } from './micro-times.ts';
 export type { StoredFile } from './object-checks.ts';
-export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
 export type { MagneticSnapshot, ObjectHold } from './object-holds.ts';
 export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
@@ -60,8 +66,11 @@ export {
   objectColumn,
   objectLayout,
 } from './object-layout.ts';
+export { type ObjectParts, rowKeyParts } from './object-parts.ts';
 export {
-  fetchObject,
+  type FetchFile,
+  type FileRead,
+  fetchBy,
   type ObjectPin,
   PinClient,
   type PinObject,
@@ -69,6 +78,7 @@ export {
   type PinResponse,
   PinServer,
 } from './object-pins.ts';
+export { type FileAccess, ObjectReader } from './object-reader.ts';
 export {
   keyColumnsOf,
   type ObjectSeries,
@@ -77,6 +87,7 @@ export {
   seriesStarts,
 } from './object-series.ts';
 export { objectTimes } from './object-times.ts';
+export type { FileReading } from './read-ahead.ts';
 export {
   listedRows,
   type ObjectsRead,
@@ -84,6 +95,7 @@ export {
   positionsStatement,
   type ReadableObject,
   type RowSelector,
+  relationParts,
   updatedDimension,
   updatedValues,
 } from './read-objects.ts';

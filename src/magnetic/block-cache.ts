@@ -1,27 +1,29 @@
 /**
- * Reads byte ranges of objects, from a local file if there is one and otherwise from the object
- * store. Each range is verified by its checksum, and then cached in memory. Objects are immutable,
- * so an entry is never stale.
+ * Reads the blocks of series indexes, and the pages that they list, without blocking the thread.
+ * Each range is verified by its own checksum. One that the local file lacks is fetched into it.
+ * Decoded blocks are cached in memory. Objects are immutable, so an entry is never stale.
  */
 import { crc32 } from 'node:zlib';
 import { LRUCache } from 'lru-cache';
-import { RANGED_READS_AT_ONCE_MAX } from '../base/limits/series-index.ts';
-import { Semaphore } from '../base/semaphore.ts';
+import { allEnded } from '../base/all-ended.ts';
+import { covers, type Interval } from '../base/intervals.ts';
+import { WHOLE_INDEX_BYTES_MAX, WHOLE_OBJECT_BYTES_MAX } from '../base/limits/range-reads.ts';
 import { CacheCounts } from '../host/cache-counts.ts';
-import { type Disk, type DiskFile, isMissing } from '../host/disk.ts';
-import type { Objects } from '../substrate/objects/api.ts';
-import type { CheckedRange } from '../tiles/api.ts';
+import { type Disk, readRange } from '../host/disk.ts';
+import type { CheckedRange, TileObject } from '../tiles/api.ts';
+import type { UncheckedFile } from './disk-cache/object-files.ts';
+import type { Requester } from './disk-cache/requester.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import type { StoredFile } from './object-checks.ts';
 
 /** What the block cache needs of the magnetic store. */
 export interface RangeSource {
-  readonly objects: Pick<Objects, 'getRange'>;
   readonly disk: Disk;
   readonly metrics: Pick<MagneticMetrics, 'rangesRead' | 'rangeBytesRead'>;
-  /** Returns the object's file, if this machine has all of it. It may be removed at any time. */
-  localPath(key: string): string | undefined;
+  pin(object: StoredFile, requester: Requester): UncheckedFile;
 }
+
+type IndexedFile = StoredFile & Pick<TileObject, 'index'>;
 
 /** A range is missing or has other bytes than were written. */
 class RangeDamaged extends Error {
@@ -37,15 +39,18 @@ interface Entry {
 
 /** The memory of an entry besides its value. */
 const ENTRY_BYTES = 250;
-/** Reading this many bytes more costs less than another request. */
+/** Reading this many bytes more from a file costs less than another call. */
 const GAP_BYTES_MAX = 16 * 1024;
+/** A range that is wrong after so many downloads is damaged in the store. */
+const FILLS_MAX = 2;
+/** The share of an object that is taken for its index if the tile index does not say. */
+const GUESSED_INDEX_SHARE = 1 / 32;
 
 const COUNTS = new CacheCounts('block_cache');
 
 export class BlockCache {
   readonly #source: RangeSource;
   readonly #entries: LRUCache<string, Entry>;
-  readonly #reads = new Semaphore(RANGED_READS_AT_ONCE_MAX);
 
   constructor(source: RangeSource, bytesMax: number) {
     this.#source = source;
@@ -60,18 +65,13 @@ export class BlockCache {
     return this.#entries.calculatedSize;
   }
 
-  /** False if the store can only be read whole. */
-  get isUsable(): boolean {
-    return this.#source.objects.getRange !== undefined;
-  }
-
   clear(): void {
     this.#entries.clear();
   }
 
   /** The caller must hold the object (object-holds.ts) until it has closed the result. */
-  open(object: StoredFile): ObjectBlocks {
-    return new ObjectBlocks(object, this.#source, this.#entries, this.#reads);
+  open(object: IndexedFile, requester: Requester): ObjectBlocks {
+    return new ObjectBlocks(object, this.#source, { entries: this.#entries, requester });
   }
 }
 
@@ -79,130 +79,108 @@ export class BlockCache {
 export class ObjectBlocks {
   /** The bytes that were not in the cache. */
   bytesRead = 0;
-  readonly #object: StoredFile;
+  readonly #object: IndexedFile;
   readonly #source: RangeSource;
   readonly #entries: LRUCache<string, Entry>;
-  readonly #reads: Semaphore;
-  #local: { readonly path: string | undefined } | undefined;
-  #file: Promise<DiskFile | undefined> | undefined;
+  readonly #requester: Requester;
+  #file: UncheckedFile | undefined;
 
   constructor(
-    object: StoredFile,
+    object: IndexedFile,
     source: RangeSource,
-    entries: LRUCache<string, Entry>,
-    reads: Semaphore,
+    {
+      entries,
+      requester,
+    }: { readonly entries: LRUCache<string, Entry>; readonly requester: Requester },
   ) {
     this.#object = object;
     this.#source = source;
     this.#entries = entries;
-    this.#reads = reads;
+    this.#requester = requester;
   }
 
   /**
-   * Resolves with the decoded form of each range, which is what the cache keeps. The ranges must
-   * ascend. Those that are close to each other are read together.
+   * Resolves with the decoded form of each range, which is what the cache keeps. They must ascend.
    */
-  read<T>(ranges: readonly CheckedRange[], decode: Decode<T>): Promise<readonly T[]> {
-    return this.#read(ranges, decode, this.#entries);
-  }
-
-  /** Like read(), for bytes as they are. The system caches those of a local file already. */
-  readBytes(ranges: readonly CheckedRange[]): Promise<readonly Uint8Array[]> {
-    const entries = this.#localPath === undefined ? this.#entries : undefined;
-    return this.#read(ranges, (value) => ({ value, bytes: value.length }), entries);
-  }
-
-  get #localPath(): string | undefined {
-    this.#local ??= { path: this.#source.localPath(this.#object.key) };
-    return this.#local.path;
-  }
-
-  async #read<T>(
-    ranges: readonly CheckedRange[],
-    decode: Decode<T>,
-    entries: LRUCache<string, Entry> | undefined,
-  ): Promise<readonly T[]> {
-    const values = ranges.map(
-      (range) => (entries && COUNTS.found(entries.get(this.#keyOf(range))))?.value as T,
-    );
-    const runs: number[][] = [];
-    let end = Number.NEGATIVE_INFINITY;
-    for (const [at, [offset, bytes]] of ranges.entries()) {
-      if (values[at] !== undefined) continue;
-      if (offset > end + GAP_BYTES_MAX) runs.push([]);
-      runs.at(-1)!.push(at);
-      end = offset + bytes;
+  async read<T>(ranges: readonly CheckedRange[], decode: Decode<T>): Promise<readonly T[]> {
+    const keyOf = ([offset]: CheckedRange) => `${offset} ${this.#object.key}`;
+    const values = ranges.map((range) => COUNTS.found(this.#entries.get(keyOf(range)))?.value as T);
+    const missing = [...ranges.keys()].filter((at) => values[at] === undefined);
+    if (missing.length === 0) return values;
+    const found = await this.readBytes(missing.map((at) => ranges[at]!));
+    for (const [nth, at] of missing.entries()) {
+      const entry = decode(found[nth]!);
+      this.#entries.set(keyOf(ranges[at]!), entry);
+      values[at] = entry.value;
     }
-    if (runs.length === 0) return values;
-    const readRun = async (run: readonly number[]): Promise<void> => {
-      const [[first], [last, lastBytes]] = [ranges[run[0]!]!, ranges[run.at(-1)!]!];
-      const all = await this.#fetch(first, last + lastBytes - first);
-      for (const at of run) {
-        const [offset, length, checksum] = ranges[at]!;
-        const own = all.subarray(offset - first, offset - first + length);
-        // An entry must not keep the bytes of its neighbours in memory.
-        const bytes = entries && run.length > 1 ? own.slice() : own;
-        if (crc32(bytes) !== checksum) throw new RangeDamaged(`bytes at ${offset} have changed`);
-        const entry = decode(bytes);
-        entries?.set(this.#keyOf(ranges[at]!), entry);
-        values[at] = entry.value;
-      }
-    };
-    await allEnded(runs.map(readRun));
     return values;
   }
 
-  /** No read may be in flight. */
-  async close(): Promise<void> {
-    const file = await this.#file?.catch(() => undefined);
-    await file?.close();
-  }
-
-  #keyOf([offset]: CheckedRange): string {
-    return `${offset} ${this.#object.key}`;
-  }
-
-  async #fetch(offset: number, length: number): Promise<Uint8Array> {
+  /** Like read(), for bytes as they are, which the operating system caches. */
+  async readBytes(ranges: readonly CheckedRange[]): Promise<readonly Uint8Array[]> {
     const { bytes: size } = this.#object;
-    const { disk, metrics } = this.#source;
     // A client supplies the object and its index when it restores a table.
-    if (!(offset >= 0 && length > 0 && offset + length <= size))
+    if (!ranges.every(([offset, length]) => offset >= 0 && length > 0 && offset + length <= size))
       throw new RangeDamaged('a range lies outside the object');
-    const path = this.#localPath;
-    const bytes =
-      (path && disk.readAtOnce?.(path, offset, length)) ||
-      (await this.#reads.run(() => this.#readLater(path, offset, length)));
-    if (bytes === undefined) throw new RangeDamaged('the object is missing');
+    this.#file ??= this.#source.pin(this.#object, this.#requester);
+    const file = this.#file;
+    const found = new Map<CheckedRange, Uint8Array>();
+    for (let fills = 0, left = ranges; ; fills++) {
+      if (file.exists())
+        await allEnded(runsOf(left).map((run) => this.#readRun(file.path, run, found)));
+      left = left.filter((range) => !found.has(range));
+      if (left.length === 0) return ranges.map((range) => found.get(range)!);
+      if (file.fill === undefined || fills === FILLS_MAX)
+        throw new RangeDamaged(`bytes at ${left[0]![0]} are missing or have changed`);
+      const wrong = left.map(([offset, length]): Interval => [offset, offset + length]);
+      const index = indexOf(this.#object);
+      if (!(await file.fill(wrong, covers(index, wrong) ? index : [])))
+        throw new RangeDamaged('the object is missing');
+    }
+  }
+
+  /** No read may be in flight. */
+  close(): void {
+    this.#file?.release();
+    this.#file = undefined;
+  }
+
+  /** Adds the ranges that have their checksums to `found`. */
+  async #readRun(path: string, run: readonly CheckedRange[], found: Map<CheckedRange, Uint8Array>) {
+    const { disk, metrics } = this.#source;
+    const [[first], [last, lastBytes]] = [run[0]!, run.at(-1)!];
+    const length = last + lastBytes - first;
+    const all = await readRange(disk, path, first, length);
+    const before = found.size;
+    for (const range of run) {
+      const [offset, bytes, checksum] = range;
+      const own = all.subarray(offset - first, offset - first + bytes);
+      if (crc32(own) === checksum) found.set(range, own);
+    }
+    if (found.size === before) return;
     this.bytesRead += length;
     metrics.rangesRead.inc();
     metrics.rangeBytesRead.inc(length);
-    return bytes;
-  }
-
-  async #readLater(path: string | undefined, offset: number, length: number) {
-    this.#file ??= this.#open(path);
-    const file = await this.#file;
-    if (file === undefined)
-      return await this.#source.objects.getRange?.(this.#object.key, offset, length);
-    const bytes = new Uint8Array(length);
-    await file.read(bytes, offset);
-    return bytes;
-  }
-
-  async #open(path: string | undefined): Promise<DiskFile | undefined> {
-    try {
-      return path === undefined ? undefined : await this.#source.disk.open(path, 'read');
-    } catch (error) {
-      if (isMissing(error)) return undefined;
-      throw error;
-    }
   }
 }
 
-/** Like Promise.all(), but rejects only when all have ended, so that their file can be closed. */
-export function allEnded<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
-  return Promise.all(promises).catch(async (error: unknown) => {
-    await Promise.allSettled(promises);
-    throw error;
-  });
+/** Groups ranges that are close to each other. */
+function runsOf(ranges: readonly CheckedRange[]): readonly (readonly CheckedRange[])[] {
+  const runs: CheckedRange[][] = [];
+  let end = Number.NEGATIVE_INFINITY;
+  for (const range of ranges) {
+    if (range[0] > end + GAP_BYTES_MAX) runs.push([]);
+    runs.at(-1)!.push(range);
+    end = range[0] + range[1];
+  }
+  return runs;
+}
+
+/** Returns what to fetch of an index whenever a block of it is missing: all, unless it is large. */
+function indexOf({ index, tail, bytes }: IndexedFile): readonly Interval[] {
+  if (index === undefined) return [];
+  const end = index[0] + index[1];
+  const guessed = Math.max(WHOLE_OBJECT_BYTES_MAX, Math.ceil(bytes * GUESSED_INDEX_SHARE));
+  const size = tail?.indexBytes ?? Math.min(guessed, WHOLE_INDEX_BYTES_MAX);
+  return size > WHOLE_INDEX_BYTES_MAX ? [] : [[Math.max(0, end - size), end]];
 }

@@ -14,7 +14,7 @@ import {
 } from '../../test/support/objects.ts';
 import { assertDefined } from '../base/assert.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { addSummary } from './read-summary.ts';
+import { addTail } from './object-tail.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -83,7 +83,10 @@ it('is read by another implementation: row groups, encodings of many values, a s
   const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
   const contents = assertDefined(await writeObject(bench.engine, plan), 'rows');
   const summary = await summaryOf({ path, contents, layout: LAYOUT });
-  await addSummary(nodeDisk, path, assertDefined(summary, 'a summary'));
+  await addTail(nodeDisk, path, {
+    summary: assertDefined(summary, 'a summary'),
+    blockBytesMin: 4096,
+  });
   const found = await foreignRows(path);
   expect(found).toHaveLength(rows);
   for (const { time, host, idle, count, state, up, seen } of found) {

@@ -6,8 +6,8 @@ import { sumOf } from '../base/arithmetic.ts';
 import { DECODED_KEY_BYTES_MAX, SMALL_TEXT_BYTES_MAX } from '../base/limits/store.ts';
 import { type LargeColumn, SERIES_KEYS } from '../tiles/api.ts';
 import type { StoredGroup } from './assemble-object.ts';
-import type { ObjectColumns } from './object-columns.ts';
 import type { ColumnContent } from './object-layout.ts';
+import type { ObjectReader } from './object-reader.ts';
 
 /** Heap memory of a series while it is decoded, apart from its strings. */
 const SERIES_BYTES = 500;
@@ -17,7 +17,7 @@ const CODE_BYTES = 2;
 
 /** Returns the value of TileObject.largeColumns. */
 export function largeColumnsOf(
-  file: Pick<ObjectColumns, 'rows' | 'uncompressedBytes'>,
+  file: Pick<ObjectReader, 'rows' | 'uncompressedBytes'>,
   layout: readonly { readonly holds: ColumnContent }[],
   series: number,
 ): readonly LargeColumn[] {

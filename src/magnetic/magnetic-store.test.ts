@@ -83,7 +83,6 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(stored).toEqual({
       key: expect.stringMatching(/^tiles\/5\/[0-9a-f]{24}\.parquet$/),
       bytes: body.length,
-      summarySpanNanos: 0n,
       crc32: crc32(body),
     });
     expect(await readFile(store.path(stored.key), 'utf8')).toBe(body);

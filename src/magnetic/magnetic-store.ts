@@ -6,7 +6,7 @@
  *                        └► discard()         └► or retire(), when the record was not written
  *
  *   <directory>/drafts/<random>.parquet   staging files; emptied at open()
- *   <directory>/files/                    local copies of remote objects (object-files.ts)
+ *   <directory>/files/                    the ranges of remote objects that were read (disk-cache/)
  *
  * Manifests have the same life as objects, but are read through a cache (manifest-cache.ts).
  *
@@ -23,13 +23,14 @@ import {
   MANIFEST_CACHE_BYTES_MAX,
   MANIFESTS_IN_USE_BYTES_MAX,
 } from '../base/limits/manifests.ts';
+import { CHECKED_BLOCK_BYTES_MIN } from '../base/limits/range-reads.ts';
 import type { StoredFiles } from '../catalog/api.ts';
 import { type Clock, systemClock } from '../host/clock.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
 import { emptyDirectory } from '../host/scratch-directory.ts';
-import type { Timers } from '../host/timers.ts';
+import { systemTimers, type Timers } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import {
   type Manifest,
@@ -39,6 +40,9 @@ import {
   withBase,
 } from '../tiles/api.ts';
 import { BlockCache } from './block-cache.ts';
+import type { FetchOptions } from './disk-cache/cached-file.ts';
+import { ObjectFiles, type UncheckedFile } from './disk-cache/object-files.ts';
+import type { Requester } from './disk-cache/requester.ts';
 import { fileChecksum } from './file-checksum.ts';
 import { GarbageCollector, type SetAsideReason } from './garbage-collector.ts';
 import type { ObjectReferences } from './live-objects.ts';
@@ -52,7 +56,6 @@ import {
 } from './manifest-files.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
-import { ObjectFiles } from './object-files.ts';
 import {
   type MagneticSnapshot,
   type ObjectHold,
@@ -60,10 +63,11 @@ import {
   type PinOptions,
 } from './object-holds.ts';
 import { getEvenIfSetAside, OBJECTS, tableOfKey } from './object-keys.ts';
-import type { ObjectPin } from './object-pins.ts';
+import type { FileRead, ObjectPin, PinObject } from './object-pins.ts';
 import { ObjectScrubber } from './object-scrubber.ts';
+import { addTail } from './object-tail.ts';
+import type { FileReading } from './read-ahead.ts';
 import type { ReadableObject } from './read-objects.ts';
-import { addSummary } from './read-summary.ts';
 import { type FoundObjects, reconcileObjects } from './reconcile-objects.ts';
 import { spanOfSummary } from './summary-format.ts';
 
@@ -95,6 +99,10 @@ export interface MagneticStoreOptions {
   readonly tableName?: (id: TableId) => string | undefined;
   /** The defaults are the largest limits. */
   readonly manifestLimits?: ManifestLimits;
+  /** Smaller sizes than the limits let tests read small objects by ranges. */
+  readonly rangeLimits?:
+    | { readonly blockBytesMin: number; readonly wholeBytesMax: number }
+    | undefined;
 }
 
 export class MagneticStore {
@@ -111,7 +119,9 @@ export class MagneticStore {
   #scrubber: ObjectScrubber | undefined;
   readonly #collector: GarbageCollector;
   readonly #holds = new ObjectHolds({
-    pinFiles: (objects, options) => this.#pinFiles(objects, options),
+    pinFiles: (reads, options) => this.#pinFiles(reads, options),
+    isHere: (key) => this.#files?.has(key) ?? true,
+    path: (key) => this.path(key),
     fits: (objects) => this.fits(objects),
     onUnheld: (key, reason) => this.#setAside(key, reason),
   });
@@ -155,7 +165,10 @@ export class MagneticStore {
     if (isLocal) return new MagneticStore(options, checks, undefined);
     await options.disk.makeDirectory(`${directory}/files`);
     const files = await ObjectFiles.open({
+      clock: systemClock,
+      timers: systemTimers,
       ...options,
+      wholeBytesMax: options.rangeLimits?.wholeBytesMax,
       checks,
       directory: `${directory}/files`,
       bytesMax,
@@ -178,23 +191,29 @@ export class MagneticStore {
     await removeIfThere(this.#disk, stagingPath);
   }
 
-  /** Moves a staging file into the store as an object. The summary comes from summariseObject(). */
-  async put(
+  /** Adds the tail and the summary, which summariseObject() has made, and puts the file. */
+  async putObject(
     table: TableId,
     stagingPath: string,
-    summary?: Uint8Array,
-  ): Promise<Omit<StoredFile, 'base'> & { readonly summarySpanNanos: bigint }> {
+    summary: Uint8Array | undefined,
+  ): Promise<NamedFile & Pick<TileObject, 'tail'> & { readonly summarySpanNanos: bigint }> {
+    const blockBytesMin = this.#options.rangeLimits?.blockBytesMin ?? CHECKED_BLOCK_BYTES_MIN;
+    const tail = await addTail(this.#disk, stagingPath, { summary, blockBytesMin });
     const summarySpanNanos = summary === undefined ? 0n : spanOfSummary(summary);
-    if (summary !== undefined) await addSummary(this.#disk, stagingPath, summary);
-    const sum = await fileChecksum(this.#disk, stagingPath);
+    return { ...(await this.put(table, stagingPath)), tail, summarySpanNanos };
+  }
+
+  /** Moves a staging file into the store as it is. */
+  async put(table: TableId, stagingPath: string): Promise<NamedFile> {
     const key = `${OBJECTS}${table}/${this.#newName()}.parquet`;
+    const file = { key, ...(await fileChecksum(this.#disk, stagingPath)) };
+    const upload = () => this.#objects.putFileIfAbsent(key, stagingPath);
     this.#put?.add(key);
-    await this.#files?.add({ key, ...sum }, stagingPath);
-    await this.#retireIfFailed(key, this.#objects.putFileIfAbsent(key, stagingPath));
-    this.#checks.trust(this.path(key));
+    await this.#retireIfFailed(key, this.#files?.add(file, stagingPath, upload) ?? upload());
+    if (this.#files === undefined) this.#checks.trust(this.path(key));
     this.#metrics.objectsWritten.inc();
-    this.#metrics.bytesWritten.inc(sum.bytes);
-    return { key, ...sum, summarySpanNanos };
+    this.#metrics.bytesWritten.inc(file.bytes);
+    return file;
   }
 
   /** Like put(), for a manifest. */
@@ -248,9 +267,13 @@ export class MagneticStore {
 
   /** Returns a new cache for ranged reads of the objects. */
   newBlockCache(bytesMax: number): BlockCache {
-    const localPath = (key: string) =>
-      this.#files === undefined || this.#files.isHere(key) ? this.path(key) : undefined;
-    return new BlockCache({ ...this.#options, localPath }, bytesMax);
+    const pin = (object: StoredFile, requester: Requester): UncheckedFile =>
+      this.#files?.pinUnchecked(object, requester) ?? {
+        path: this.#localPath(object.key),
+        exists: () => true,
+        release: () => {},
+      };
+    return new BlockCache({ ...this.#options, pin }, bytesMax);
   }
 
   /** Returns where the engine reads the object's rows, once it is pinned and fetched. */
@@ -289,19 +312,52 @@ export class MagneticStore {
     return this.#holds.hold(objects);
   }
 
-  #pinFiles(objects: readonly StoredFile[], { forceVerify = false }: PinOptions): ObjectPin {
-    if (this.#files !== undefined) return this.#files.pin(objects, { forceVerify });
-    const unverified = objects.filter((one) => forceVerify || !this.isAvailableLocally(one));
+  /**
+   * Runs a reader of objects that its caller holds or borrows, once their first files have arrived.
+   */
+  async withFiles<T>(
+    reads: readonly FileRead[],
+    options: PinOptions,
+    read: (pinObject: PinObject | undefined) => Promise<T>,
+  ): Promise<T> {
+    const held = this.borrow(reads.map(({ object }) => object));
+    let files: FileReading | undefined;
+    try {
+      files = held.read(reads, options);
+      if (files.fetch) await files.fetch();
+      return await read(files.pinObject);
+    } finally {
+      files?.release();
+      held.release();
+    }
+  }
+
+  #pinFiles(reads: readonly FileRead[], options: FetchOptions): ObjectPin {
+    if (this.#files !== undefined) return this.#files.pin(reads, options);
+    const unverified = reads
+      .map(({ object }) => object)
+      .filter((one) => options.forceVerify || !this.isAvailableLocally(one));
     const fetch = unverified.length === 0 ? undefined : () => this.#check(unverified);
     return { fetch, release: () => {} };
   }
 
-  /**
-   * Whether the engine could read the object without a pin. Its file may be removed at any time.
-   */
+  /** Whether all of the object is verified on this machine. Its file may be removed at any time. */
   isAvailableLocally({ key, base }: StoredFile): boolean {
     if (base !== undefined && !this.isAvailableLocally(base)) return false;
-    return this.#files?.isHere(key) ?? this.#checks.isTrusted(this.#localPath(key));
+    return this.#files?.has(key) ?? this.#checks.isTrusted(this.#localPath(key));
+  }
+
+  /** Whether reading the object may take requests to the store. */
+  isRemote(object: StoredFile): boolean {
+    return this.#files !== undefined && !this.isAvailableLocally(object);
+  }
+
+  /**
+   * Like isAvailableLocally(), for at least its tail, which means that a statement has scanned or
+   * summarised it.
+   */
+  hasBeenRead(object: StoredFile): boolean {
+    return this.#files?.has((object.base ?? object).key, {}) ?? this.isAvailableLocally(object);
   }
 
   /** Whether the disk cache has room to pin all of these objects now. */

@@ -14,6 +14,8 @@ export interface MagneticMetrics {
   readonly bytesWritten: Counter;
   readonly objectsFetched: Counter;
   readonly bytesFetched: Counter;
+  readonly storeReads: Counter<'priority' | 'attempt'>;
+  readonly storeWaitSeconds: Counter<'priority'>;
   readonly rangesRead: Counter;
   readonly rangeBytesRead: Counter;
   readonly manifestsRead: Counter;
@@ -51,11 +53,29 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
     bytesWritten: counter('written_bytes', 'Bytes of the objects put into the magnetic store.'),
     objectsFetched: counter(
       'objects_fetched',
-      'Objects downloaded for reading; 0 if objects are stored locally.',
+      'Objects of which some or all was downloaded into the disk cache; 0 if objects are stored locally.',
     ),
-    bytesFetched: counter('fetched_bytes', 'Bytes of the objects copied to be read.'),
-    rangesRead: counter('ranges_read', 'Ranged reads of objects that missed the block cache.'),
-    rangeBytesRead: counter('range_bytes_read', 'Bytes of these ranged reads.'),
+    bytesFetched: counter(
+      'fetched_bytes',
+      'Bytes of objects that were downloaded into the disk cache.',
+    ),
+    storeReads: new Counter({
+      name: 'tessera_magnetic_store_reads_total',
+      help: 'Ranged reads sent to the object store, for a query or for background work. A repeat is sent if the first attempt is slow.',
+      labelNames: ['priority', 'attempt'],
+      registers,
+    }),
+    storeWaitSeconds: new Counter({
+      name: 'tessera_magnetic_store_wait_seconds_total',
+      help: 'Time for which queries and background tasks had at least one of these reads outstanding.',
+      labelNames: ['priority'],
+      registers,
+    }),
+    rangesRead: counter(
+      'ranges_read',
+      'Ranges that lookups have read from local files, because the block cache lacked them.',
+    ),
+    rangeBytesRead: counter('range_bytes_read', 'Bytes of these ranges.'),
     manifestsRead: counter(
       'manifests_read',
       'Manifests read for statements, late rows and maintenance, because they were not cached.',

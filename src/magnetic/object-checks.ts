@@ -23,6 +23,7 @@ import type { Clock } from '../host/clock.ts';
 import { type Disk, isMissing, readWhole, replaceWhole } from '../host/disk.ts';
 import { type FileStamp, fileStamp } from '../host/file-stamp.ts';
 import type { Logger } from '../host/logger.ts';
+import type { ObjectTail } from '../tiles/api.ts';
 import { fileChecksum } from './file-checksum.ts';
 import type { MagneticMetrics } from './metrics.ts';
 
@@ -31,6 +32,7 @@ export interface StoredFile {
   readonly key: string;
   readonly bytes: number;
   readonly crc32: number;
+  readonly tail?: ObjectTail | undefined;
   /** If the file is a deletion list, the one with the rows. */
   readonly base?: StoredFile | undefined;
 }

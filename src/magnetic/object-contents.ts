@@ -13,8 +13,8 @@ import {
 import { viewOf } from '../engine/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
-import type { ObjectColumns } from './object-columns.ts';
 import type { KeyColumn, ObjectLayout } from './object-layout.ts';
+import type { ObjectReader } from './object-reader.ts';
 import { runEnd } from './object-series.ts';
 
 export type ObjectContents = Omit<TileObject, 'key' | 'bytes' | 'crc32'>;
@@ -24,7 +24,7 @@ export type ObjectContents = Omit<TileObject, 'key' | 'bytes' | 'crc32'>;
  * the listed values of all dimensions together.
  */
 export async function objectContents(
-  file: ObjectColumns,
+  file: ObjectReader,
   layout: ObjectLayout,
   listedCharsMax = Number.POSITIVE_INFINITY,
 ): Promise<ObjectContents> {
@@ -54,7 +54,7 @@ export async function objectContents(
 }
 
 async function timeRangeOf(
-  file: ObjectColumns,
+  file: ObjectReader,
 ): Promise<Pick<ObjectContents, 'minTime' | 'maxTime'>> {
   const range = BigInt64Array.of(INT64_MAX, INT64_MIN);
   for (const group of file.groups) {
@@ -69,7 +69,7 @@ async function timeRangeOf(
 
 /** Returns the distinct values in ascending order, or undefined if they are too many or too long. */
 async function listedValues(
-  file: ObjectColumns,
+  file: ObjectReader,
   key: KeyColumn,
 ): Promise<readonly string[] | undefined> {
   const distinct = new Set<string>();

@@ -3,7 +3,8 @@
  *
  *     snapshot ─► the catalog's state, and a hold on every object that it has or will have
  *        ├─► hold(objects)   only these, for a reader that outlasts the snapshot
- *        └─► pin(objects)    these, and their files are readable
+ *        ├─► pin(objects)    these, and their files are readable
+ *        └─► read(files)     these, and the reader gets the parts that it asks for
  *
  * Only a hold that is still in force gives further holds and pins. A reader therefore cannot list
  * objects, wait, and then find that compaction has replaced them.
@@ -11,11 +12,14 @@
  * A snapshot costs nothing per object: each object that is retired while the snapshot is open is
  * added to its hold at that moment.
  */
-import { assert, assertDefined } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import { withBase } from '../tiles/api.ts';
+import type { FetchOptions } from './disk-cache/cached-file.ts';
+import { Requester } from './disk-cache/requester.ts';
 import type { SetAsideReason } from './garbage-collector.ts';
 import type { StoredFile } from './object-checks.ts';
-import type { ObjectPin, PinObject } from './object-pins.ts';
+import type { FileRead, ObjectPin } from './object-pins.ts';
+import { type FileReading, ReadAhead } from './read-ahead.ts';
 
 export interface PinOptions {
   /**
@@ -23,6 +27,8 @@ export interface PinOptions {
    * only files that were never verified, or have changed since, are checked.
    */
   readonly forceVerify?: boolean;
+  /** The default is a background task, which is cancelled when the result is released. */
+  readonly requester?: Requester | undefined;
 }
 
 export interface ObjectHold {
@@ -33,11 +39,13 @@ export interface ObjectHold {
    * throws ServiceError if one is corrupt or missing.
    */
   pin(objects: readonly StoredFile[], options?: PinOptions): ObjectPin;
+  /** Like pin(), for some parts of the files. */
+  pinParts(reads: readonly FileRead[], options?: PinOptions): ObjectPin;
   /**
-   * Lets a reader pin objects one at a time, for as long as this hold lasts. With each pin, the
-   * next object in the list is fetched ahead if it fits.
+   * Holds the files for a reader that takes them in about this order. Unless all are on this
+   * machine, they are fetched ahead of it, and need not fit in the cache together.
    */
-  pinInTurn(objects: readonly StoredFile[], options?: PinOptions): PinObject;
+  read(reads: readonly FileRead[], options?: PinOptions): FileReading;
   /** Must be called exactly once. Holds and pins that were taken from this one stay in force. */
   release(): void;
 }
@@ -48,10 +56,13 @@ export interface MagneticSnapshot<State> extends ObjectHold {
 }
 
 export interface ObjectHoldsOptions {
-  /** Reserves the files of objects, whose bases are in the list. */
-  readonly pinFiles: (objects: readonly StoredFile[], options: PinOptions) => ObjectPin;
+  /** Reserves files. The bases of deletion lists are in the list. */
+  readonly pinFiles: (reads: readonly FileRead[], options: FetchOptions) => ObjectPin;
   /** Whether there is room for the files. */
   readonly fits: (objects: readonly StoredFile[]) => boolean;
+  /** Whether the file of an object needs no download. */
+  readonly isHere: (key: string) => boolean;
+  readonly path: (key: string) => string;
   /** Called when a retired object has no hold left. */
   readonly onUnheld: (key: string, reason: SetAsideReason) => void;
 }
@@ -110,12 +121,22 @@ export class ObjectHolds {
       );
       return this.hold(objects);
     };
-    const pin: ObjectHold['pin'] = (objects, options = {}) =>
-      this.#pin(objects, hold(objects), options);
+    const taking =
+      <P extends ObjectPin>(take: (files: readonly FileRead[], options: FetchOptions) => P) =>
+      (reads: readonly FileRead[], options: PinOptions = {}) =>
+        held(hold(reads.map(({ object }) => object)), options, (own) =>
+          take(reads.flatMap(filesOf), own),
+        );
+    const pinParts = taking(this.#options.pinFiles);
     return {
       hold,
-      pin,
-      pinInTurn: (objects, options) => this.#pinInTurn(pin, objects, options),
+      pin: (objects, options) =>
+        pinParts(
+          objects.map((object) => ({ object })),
+          options,
+        ),
+      pinParts,
+      read: taking((files, options) => this.#read(files, options)),
       release: () => {
         assert(isInForce, 'a hold is released once');
         isInForce = false;
@@ -125,48 +146,13 @@ export class ObjectHolds {
     };
   }
 
-  #pin(objects: readonly StoredFile[], hold: ObjectHold, options: PinOptions): ObjectPin {
-    let files: ObjectPin;
-    try {
-      files = this.#options.pinFiles(objects.flatMap(withBase), options);
-    } catch (error) {
-      hold.release();
-      throw error;
-    }
-    return {
-      fetch: files.fetch,
-      release: () => {
-        files.release();
-        hold.release();
-      },
-    };
-  }
-
-  #pinInTurn(
-    pinOf: ObjectHold['pin'],
-    objects: readonly StoredFile[],
-    options: PinOptions | undefined,
-  ): PinObject {
-    const places = new Map(objects.map(({ key }, at) => [key, at]));
-    return (key) => {
-      const at = assertDefined(places.get(key), 'an object of the reader');
-      const pin = pinOf([objects[at]!], options);
-      const next = objects.slice(at + 1, at + 2);
-      if (!this.#options.fits(next)) return pin;
-      const ahead = pinOf(next);
-      return {
-        fetch: async () => {
-          const fetched = pin.fetch?.();
-          // The reader gets the error when it pins that object.
-          ahead.fetch?.().catch(() => {});
-          await fetched;
-        },
-        release: () => {
-          pin.release();
-          ahead.release();
-        },
-      };
-    };
+  #read(files: readonly FileRead[], options: FetchOptions): FileReading {
+    const { pinFiles, isHere } = this.#options;
+    if (files.every(({ object }) => isHere(object.key)))
+      return { ...pinFiles(files, options), pinObject: undefined };
+    const ahead = { requester: options.requester };
+    const pin = (read: FileRead, isAhead: boolean) => pinFiles([read], isAhead ? ahead : options);
+    return new ReadAhead(files, { ...this.#options, pin });
   }
 
   #count(keys: readonly string[]): void {
@@ -189,5 +175,37 @@ export class ObjectHolds {
       this.#retired.delete(key);
       this.#options.onUnheld(key, reason);
     }
+  }
+}
+
+/** Returns the deletion list and the base of an object separately. */
+function filesOf(read: FileRead): readonly FileRead[] {
+  const { object } = read;
+  return object.base
+    ? [
+        { ...read, object: object.base },
+        { ...read, parts: undefined },
+      ]
+    : [read];
+}
+
+/** Makes the release of what `take` returns also release the hold. */
+function held<P extends ObjectPin>(
+  hold: ObjectHold,
+  { requester, forceVerify }: PinOptions,
+  take: (options: FetchOptions) => P,
+): P {
+  const own = requester ?? new Requester('background');
+  try {
+    const files = take({ requester: own, forceVerify });
+    const release = (): void => {
+      if (requester === undefined) own.cancel();
+      files.release();
+      hold.release();
+    };
+    return { ...files, release };
+  } catch (error) {
+    hold.release();
+    throw error;
   }
 }

@@ -1,13 +1,24 @@
 /**
- * Lets a reader pin objects one after the other, also in a thread that has no magnetic store.
+ * Lets a reader pin the files of objects one after the other, also in a thread that has no magnetic
+ * store.
  *
- *   thread (PinClient) ── pin ────► main thread (PinServer)   reserves the file and fetches it
- *                      ◄─ pinned ──                           the file is readable, or it failed
+ *   thread (PinClient) ── pin ────► main thread (PinServer)   pins the file, fetches its parts
+ *                      ◄─ pinned ──                           they are readable, or it failed
  *                      ── unpin ──►                           the file may be evicted
  *
  * The error of a failed fetch stays in the main thread, which reports it when the reader has
  * failed.
  */
+import type { StoredFile } from './object-checks.ts';
+import type { ObjectParts } from './object-parts.ts';
+
+/** Some parts of an object's file, by default all. A deletion list is always read whole. */
+export interface FileRead {
+  readonly object: StoredFile;
+  readonly parts?: ObjectParts | undefined;
+  /** Whether it may well not be read, and so is not fetched ahead. */
+  readonly isUncertain?: boolean;
+}
 
 export interface ObjectPin {
   /** Resolves when the engine can read the objects. It is undefined when it can already. */
@@ -16,12 +27,17 @@ export interface ObjectPin {
   readonly release: () => void;
 }
 
-/** Pins one of the objects that a reader holds, with its base. */
-export type PinObject = (key: string) => ObjectPin;
+/** Pins one of the files that a reader holds, by its local path. */
+export type PinObject = (path: string, parts?: ObjectParts) => ObjectPin;
 
-/** Pins an object and fetches its file. Resolves with the function that releases the pin. */
-export async function fetchObject(pinObject: PinObject, key: string): Promise<() => void> {
-  const { fetch, release } = pinObject(key);
+/** Makes parts of a file readable. Resolves with the function that releases it. */
+export type FetchFile = (path: string, parts?: ObjectParts) => Promise<() => void>;
+
+export function fetchBy(pinObject: PinObject): FetchFile {
+  return (path, parts) => fetched(pinObject(path, parts));
+}
+
+async function fetched({ fetch, release }: ObjectPin): Promise<() => void> {
   try {
     await fetch?.();
     return release;
@@ -32,7 +48,12 @@ export async function fetchObject(pinObject: PinObject, key: string): Promise<()
 }
 
 export type PinRequest =
-  | { readonly kind: 'pin'; readonly id: number; readonly key: string }
+  | {
+      readonly kind: 'pin';
+      readonly id: number;
+      readonly path: string;
+      readonly parts: ObjectParts | undefined;
+    }
   | { readonly kind: 'unpin'; readonly id: number };
 
 export interface PinResponse {
@@ -63,7 +84,7 @@ export class PinServer {
     }
     let isFailed = false;
     try {
-      const pin = this.#pinObject(request.key);
+      const pin = this.#pinObject(request.path, request.parts);
       this.#pins.set(id, pin);
       await pin.fetch?.();
     } catch (error) {
@@ -90,13 +111,13 @@ export class PinClient {
     this.#send = send;
   }
 
-  readonly pinObject: PinObject = (key) => {
+  readonly pinObject: PinObject = (path, parts) => {
     const id = ++this.#lastId;
     const hasFailed = new Promise<boolean>((resolve) => this.#waiting.set(id, resolve));
-    this.#send({ kind: 'pin', id, key });
+    this.#send({ kind: 'pin', id, path, parts });
     return {
       fetch: async () => {
-        if (await hasFailed) throw new Error(`the object ${key} could not be fetched`);
+        if (await hasFailed) throw new Error(`the file ${path} could not be fetched`);
       },
       release: () => this.#send({ kind: 'unpin', id }),
     };

@@ -6,8 +6,8 @@
  * that this takes does not depend on their number.
  */
 import { type VectorView, viewOf } from '../engine/api.ts';
-import type { ObjectColumns } from './object-columns.ts';
 import type { KeyColumn } from './object-layout.ts';
+import type { ObjectReader } from './object-reader.ts';
 
 export interface ObjectSeries {
   /** The dimensions that are not NULL, in the order in which they were requested. */
@@ -24,7 +24,7 @@ export function keyColumnsOf(dimensions: readonly number[]): readonly KeyColumn[
 
 /** Returns the position of each series' first row, followed by the number of rows. */
 export async function seriesStarts(
-  file: ObjectColumns,
+  file: ObjectReader,
   keys: readonly KeyColumn[],
 ): Promise<Int32Array> {
   const isStart = new Uint8Array(file.rows + 1);
@@ -41,11 +41,7 @@ export async function seriesStarts(
 }
 
 /** Marks the rows in which the column has another value than in the row before. */
-async function markChanges(
-  file: ObjectColumns,
-  key: KeyColumn,
-  isStart: Uint8Array,
-): Promise<void> {
+async function markChanges(file: ObjectReader, key: KeyColumn, isStart: Uint8Array): Promise<void> {
   const withValues = new Set(file.groupsWith(key));
   let previous: string | null = null;
   for (const group of file.groups) {
@@ -81,7 +77,7 @@ export function runEnd(values: Extract<VectorView, { kind: 'varchar' }>, row: nu
  * NULL. `at` is the index of the position.
  */
 export async function readKeyAt(
-  file: ObjectColumns,
+  file: ObjectReader,
   { key, positions }: { readonly key: KeyColumn; readonly positions: Int32Array },
   visit: (at: number, text: string) => void,
 ): Promise<void> {
@@ -102,7 +98,7 @@ export async function readKeyAt(
  * `chosen`. `starts` is computed if it is omitted.
  */
 export async function readSeries(
-  file: ObjectColumns,
+  file: ObjectReader,
   dimensions: readonly number[],
   starts?: Int32Array,
   chosen?: Int32Array,

@@ -15,7 +15,6 @@ import {
 import type { Nanos } from '../base/brand.ts';
 import type { RowBounds } from '../base/types.ts';
 import { readRows } from '../engine/api.ts';
-import { nodeDisk } from '../host/node-disk.ts';
 import {
   type ColumnContent,
   excludedRows,
@@ -190,7 +189,7 @@ describe('excludedRows()', () => {
     const select = `SELECT file_row_number FROM read_parquet('${base.path}', file_row_number = true)
       WHERE file_row_number % 10 <> 7`;
     await readRows(bench.engine, positionsStatement(select, { path }));
-    const flags = await excludedRows(nodeDisk, { path, base });
+    const flags = await excludedRows({ path, base });
     expect([...flags!.keys()].filter((row) => flags![row] === 0)).toEqual([7, 17, 27, 37, 47]);
   });
 });

@@ -20,10 +20,11 @@ import type { RowBounds } from '../base/types.ts';
 import type { Visibility } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn, TYPES } from './object-layout.ts';
+import type { ObjectParts } from './object-parts.ts';
 import { optionalColumn, plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 import { visibilityConditions } from './visible-rows.ts';
 
-/** An object whose files are available locally. */
+/** An object with the paths at which its files are read, once they are pinned and fetched. */
 export interface ReadableObject {
   readonly path: string;
   readonly rows: number;
@@ -79,6 +80,26 @@ export function objectsRelation(read: ObjectsRead): string | undefined {
   return selects.length === 0 ? undefined : selects.join(' UNION ALL ');
 }
 
+/** Returns the parts of an object's file that DuckDB may read for a relation without `named`. */
+export function relationParts(
+  { visibility }: Pick<ReadableObject, 'visibility'>,
+  { columns, where }: Pick<ObjectsRead, 'columns' | 'where'>,
+): ObjectParts {
+  const tested = allConditions(where, visibility).map(({ column }) => column);
+  const fields = [
+    ...new Set([...columns.map(objectColumn), ...tested].map(({ fieldId }) => fieldId)),
+  ];
+  // It also pushes down the conditions of the statement, and the keys of joins.
+  return { fields, filters: fields };
+}
+
+function allConditions(where: RowBounds | undefined, visibility: Visibility | undefined) {
+  return [
+    ...(where ? conditionsOf(where) : []),
+    ...(visibility ? visibilityConditions(visibility) : []),
+  ];
+}
+
 /** The objects have the same visibility, and either all or none of them are deletion lists. */
 function selectOf(read: ObjectsRead): string {
   const { where, expectsAll = false } = read;
@@ -86,10 +107,7 @@ function selectOf(read: ObjectsRead): string {
   const { base, visibility } = read.objects[0]!;
   assert(read.columns.length > 0, 'a relation has columns');
   const columns = read.columns.map(objectColumn);
-  const conditions = [
-    ...(where === undefined ? [] : conditionsOf(where)),
-    ...(visibility === undefined ? [] : visibilityConditions(visibility)),
-  ];
+  const conditions = allConditions(where, visibility);
   const stored = new Map(
     [...columns, ...conditions.map(({ column }) => column)].map((column) => [
       column.fieldId,

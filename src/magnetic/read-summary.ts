@@ -1,7 +1,7 @@
 /**
  * Reads the summary of an object: precomputed aggregates that can replace reading its rows.
  *
- *     readSummary(disk, path, { fromTime, untilTime, columns })  ─►  cells, typed arrays
+ *     readSummary(path, { fromTime, untilTime, columns })  ─►  cells, typed arrays
  *
  * A reader may use a summary instead of rows if both conditions hold:
  *
@@ -15,13 +15,16 @@
  * reader adds them in tile index order, so that sums are deterministic.
  */
 
+import { allEnded } from '../base/all-ended.ts';
 import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
-import { readTail } from '../codecs/parquet/api.ts';
-import type { Disk } from '../host/disk.ts';
-import { insertBeforeFooter } from './before-footer.ts';
+import type { Interval } from '../base/intervals.ts';
+import { readTail, type Tail } from '../codecs/parquet/api.ts';
+import type { Disk, DiskFile } from '../host/disk.ts';
+import { nodeDisk } from '../host/node-disk.ts';
 import { objectColumn } from './object-layout.ts';
+import type { FetchFile } from './object-pins.ts';
 import type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 import {
   decodeArray,
@@ -84,35 +87,50 @@ export interface SummaryArrays {
  * use the rows. Arrays are unpacked on first access.
  */
 export async function readSummary(
-  disk: Disk,
   path: string,
   request: SummaryRequest,
-  arrays: SummaryArrays = new Map(),
+  { disk = nodeDisk, fetch, arrays = new Map() }: SummaryAccess = {},
 ): Promise<ObjectSummary | undefined> {
-  const file = await disk.open(path, 'read');
+  const release = await fetch?.(path, { summary: request.columns });
+  let file: DiskFile | undefined;
   try {
+    file = await disk.open(path, 'read');
     const tail = await readTail(file);
-    const trailerAt = tail.footerAt - TRAILER_BYTES;
-    const trailer = decodeTrailer(await tail.bytes(trailerAt, TRAILER_BYTES));
-    if (trailer === undefined) return undefined;
-    const directoryAt = trailerAt - trailer.directoryBytes;
-    const directory = decodeDirectory(await tail.bytes(directoryAt, trailer.directoryBytes));
-    const start = directoryAt - trailer.arrayBytes;
-    const groups = ['', ...request.columns.map(String)].map(async (group) => {
-      const [from, until] = byteRangeOf(directory, group);
-      const bytes = await tail.bytes(start + from, until - from);
+    const located = await locateSummary(tail, request.columns);
+    if (located === undefined) return undefined;
+    const groups = [...located.ranges].map(async ([group, [from, until]]) => {
       // Copy the bytes, so that a cached summary does not retain the whole tail.
-      return [group, { from, bytes: bytes.slice() }] as const;
+      const bytes = (await tail.bytes(from, until - from)).slice();
+      return [group, { from: from - located.start, bytes }] as const;
     });
-    return new PackedSummary(directory, new Map(await Promise.all(groups)), request, arrays);
+    return new PackedSummary(located.directory, new Map(await allEnded(groups)), request, arrays);
   } finally {
-    await file.close();
+    await file?.close();
+    release?.();
   }
 }
 
-/** Puts a summary before the footer of a Parquet file, which stays as it is otherwise. */
-export async function addSummary(disk: Disk, path: string, summary: Uint8Array): Promise<void> {
-  await insertBeforeFooter(disk, path, () => summary);
+interface SummaryAccess {
+  readonly disk?: Disk;
+  /** Present if the file may lack the summary. */
+  readonly fetch?: FetchFile | undefined;
+  readonly arrays?: SummaryArrays;
+}
+
+/** Finds where a file has the arrays of the cells and those of each of these measures. */
+export async function locateSummary(tail: Tail, columns: readonly number[]) {
+  const trailerAt = tail.footerAt - TRAILER_BYTES;
+  const trailer = decodeTrailer(await tail.bytes(trailerAt, TRAILER_BYTES));
+  if (trailer === undefined) return undefined;
+  const directoryAt = trailerAt - trailer.directoryBytes;
+  const directory = decodeDirectory(await tail.bytes(directoryAt, trailer.directoryBytes));
+  const start = directoryAt - trailer.arrayBytes;
+  const ranges = new Map<string, Interval>();
+  for (const group of ['', ...columns.map(String)]) {
+    const [from, until] = byteRangeOf(directory, group);
+    ranges.set(group, [start + from, start + until]);
+  }
+  return { directory, start, ranges };
 }
 
 interface PackedArrays {

@@ -13,11 +13,11 @@ import type { TableId } from '../base/brand.ts';
 import { KEYS_PER_TURN, OBJECTS_RECONCILED_MAX } from '../base/limits/manifests.ts';
 import { nextTurn } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import type { ObjectFiles } from './disk-cache/object-files.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
 import { fingerprintsOf, type ObjectReferences, visitLive } from './live-objects.ts';
 import type { ManifestLost } from './manifest-files.ts';
 import type { ObjectChecks } from './object-checks.ts';
-import type { ObjectFiles } from './object-files.ts';
 import { getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
 
 export interface Reconciliation {

@@ -9,9 +9,9 @@ import { floorDiv } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { SUMMARY_STATISTICS_MAX } from '../base/limits/store.ts';
 import { type VectorView, viewOf } from '../engine/api.ts';
-import type { ObjectColumns } from './object-columns.ts';
 import type { ObjectContents } from './object-contents.ts';
 import { type ColumnContent, type ObjectLayout, objectColumn } from './object-layout.ts';
+import type { ObjectReader } from './object-reader.ts';
 import { keyColumnsOf, type ObjectSeries, readSeries, seriesStarts } from './object-series.ts';
 import {
   CellBuilder,
@@ -56,7 +56,7 @@ export interface SummarisedObject {
  * summary.
  */
 export async function summariseObject(
-  file: ObjectColumns,
+  file: ObjectReader,
   object: SummarisedObject,
 ): Promise<Uint8Array | undefined> {
   const { contents, sink } = object;
@@ -103,7 +103,7 @@ function cellsMax({ minTime, maxTime }: ObjectContents, counts: Int32Array, span
 }
 
 async function cellBounds(
-  file: ObjectColumns,
+  file: ObjectReader,
   object: {
     readonly starts: Int32Array;
     readonly spanNanos: bigint;
@@ -133,7 +133,7 @@ async function cellBounds(
  * queries read the rows of the others.
  */
 async function aggregateMeasures(
-  file: ObjectColumns,
+  file: ObjectReader,
   { layout, contents, sink }: SummarisedObject,
   cellRows: Int32Array,
 ): Promise<SummaryCells['measures']> {

@@ -1,4 +1,5 @@
 /** Compares the size that the summary cache reports with the memory that it retains. */
+
 import { link } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -11,7 +12,8 @@ import { retainedBytes } from '../../test/support/retained-bytes.ts';
 import { TableSchema } from '../catalog/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { ALL_TIMES_NANOS, type ObjectSummary, objectLayout, SummaryCache } from './api.ts';
-import { addSummary } from './read-summary.ts';
+import { ObjectReader } from './object-reader.ts';
+import { addTail } from './object-tail.ts';
 
 const OBJECTS = 400;
 const FIRST_ATTRIBUTE = 4;
@@ -33,7 +35,7 @@ describe.each([
   const use = (summary: ObjectSummary | undefined) =>
     columns.map((id) => summary!.measures.get(id)!.sums);
   const reads: Record<string, (cache: SummaryCache, path: string) => Promise<unknown>> = {
-    footers: (cache, path) => cache.rowGroups(path),
+    footers: (summaries, path) => ObjectReader.with(path, async () => {}, { summaries }),
     summaries: (cache, path) => cache.read(path, { columns }, use),
     'coarse summaries': (cache, path) => cache.read(path, { columns, detail }, use),
   };
@@ -46,7 +48,7 @@ describe.each([
   });
 
   test.each(Object.entries(reads))('%s take about the reported memory', async (_, read) => {
-    const cache = new SummaryCache(nodeDisk, 2 ** 30);
+    const cache = new SummaryCache(2 ** 30);
     for (const path of paths) await read(cache, path);
     const [reported, full] = [cache.bytes, retainedBytes()];
     cache.clear();
@@ -72,6 +74,9 @@ async function objectWith(columns: readonly number[]): Promise<string> {
   const path = `${bench.directory}/${columns.length}.parquet`;
   const plan = { layout, relation, path, sortFirst: undefined };
   const contents = (await writeObject(bench.engine, plan))!;
-  await addSummary(nodeDisk, path, (await summaryOf({ path, contents, layout }))!);
+  await addTail(nodeDisk, path, {
+    summary: (await summaryOf({ path, contents, layout }))!,
+    blockBytesMin: 4096,
+  });
   return path;
 }

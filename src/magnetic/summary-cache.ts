@@ -17,9 +17,8 @@ import { sumOf } from '../base/arithmetic.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { RowGroup } from '../codecs/parquet/api.ts';
 import { CacheCounts } from '../host/cache-counts.ts';
-import type { Disk } from '../host/disk.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
-import { ObjectColumns } from './object-columns.ts';
+import type { FetchFile } from './object-pins.ts';
 import { bytesOfArray, type ObjectSummary, readSummary } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
 
@@ -32,6 +31,8 @@ export interface SummaryProjection {
   /** Ids of the measure columns. */
   readonly columns: readonly number[];
   readonly detail?: SummaryDetail;
+  /** Present if the file may lack the summary. */
+  readonly fetch?: FetchFile | undefined;
 }
 
 const COUNTS = new CacheCounts('summary_cache');
@@ -45,7 +46,6 @@ const FOOTER_BYTES = 400;
 const CHUNK_LOCATION_BYTES = 300;
 
 export class SummaryCache {
-  readonly #disk: Disk;
   readonly #bytesMax: number;
   readonly #packed = new LRUCache<string, CachedSummary>({
     ...SHARED,
@@ -64,8 +64,7 @@ export class SummaryCache {
   /** Coarse summaries have the path of their object and their detail as keys. */
   readonly #coarse: LRUCache<string, CoarseSummary>;
 
-  constructor(disk: Disk, bytesMax: number) {
-    this.#disk = disk;
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
     this.#coarse = new LRUCache<string, CoarseSummary>({
       maxSize: Math.max(1, Math.floor(bytesMax * COARSE_SHARE_MAX)),
@@ -83,20 +82,13 @@ export class SummaryCache {
     for (const cache of [this.#packed, this.#arrays, this.#coarse, this.#footers]) cache.clear();
   }
 
-  /** Opens an object, and parses its footer only if it is not cached. The caller closes it. */
-  async open(path: string): Promise<ObjectColumns> {
-    const file = await ObjectColumns.open(this.#disk, path, COUNTS.found(this.#footers.get(path)));
-    this.#footers.set(path, file.groups);
-    this.#trim();
-    return file;
+  footerOf(path: string): readonly RowGroup[] | undefined {
+    return COUNTS.found(this.#footers.get(path));
   }
 
-  async rowGroups(path: string): Promise<readonly RowGroup[]> {
-    const cached = this.#footers.get(path);
-    if (cached !== undefined) return COUNTS.found(cached);
-    const file = await this.open(path);
-    await file.close();
-    return file.groups;
+  keepFooter(path: string, groups: readonly RowGroup[]): void {
+    this.#footers.set(path, groups);
+    this.#trim();
   }
 
   /**
@@ -106,14 +98,14 @@ export class SummaryCache {
    */
   async read<T>(
     path: string,
-    { columns, detail }: SummaryProjection,
+    { columns, detail, fetch }: SummaryProjection,
     use: (summary: ObjectSummary | undefined) => T,
   ): Promise<T> {
     const name = detail && `${path} ${detail.spanNanos} ${detail.isBySeries}`;
     const coarse = name === undefined ? undefined : this.#coarse.get(name);
     const used = coarse?.use(columns, use);
     if (used !== undefined) return COUNTS.found(used).result;
-    const summary = await this.#whole(path, columns);
+    const summary = await this.#whole(path, { columns, fetch });
     let result: T;
     if (name === undefined || detail === undefined || !hasMore(summary, detail)) {
       result = use(summary);
@@ -134,7 +126,10 @@ export class SummaryCache {
     }
   }
 
-  async #whole(path: string, columns: readonly number[]): Promise<ObjectSummary | undefined> {
+  async #whole(
+    path: string,
+    { columns, fetch }: SummaryProjection,
+  ): Promise<ObjectSummary | undefined> {
     const cached = this.#packed.get(path);
     const hasColumns = columns.every((id) => cached?.columns.includes(id));
     const found = COUNTS.found(hasColumns ? cached : undefined);
@@ -145,7 +140,7 @@ export class SummaryCache {
       set: (name: string, array: SummaryArray) => this.#arrays.set(`${path} ${name}`, array),
     };
     const request = { ...ALL_TIMES, columns: all };
-    const summary = await readSummary(this.#disk, path, request, arrays);
+    const summary = await readSummary(path, request, { fetch, arrays });
     if (summary !== undefined) this.#packed.set(path, { columns: all, summary });
     return summary;
   }

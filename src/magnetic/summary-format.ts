@@ -12,7 +12,8 @@
  *     array       the first bytes of all values, then the second ones, and so on; deflated
  *
  * All numbers are little-endian. A reader that does not know the version treats the object as
- * having no summary. Corruption is detected by the checksum of the whole file.
+ * having no summary. The checksums of the file (object-tail.ts) follow the arrays, and count as
+ * their bytes.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { assert, assertDefined } from '../base/assert.ts';
@@ -96,6 +97,21 @@ export function spanOfSummary(summary: Uint8Array): bigint {
   const end = summary.length - TRAILER_BYTES;
   const trailer = assertDefined(decodeTrailer(summary.subarray(end)), 'the trailer of a summary');
   return BigInt(decodeDirectory(summary.subarray(end - trailer.directoryBytes, end)).span);
+}
+
+/**
+ * Divides an encoded summary, so that other bytes can follow its arrays. `rest` returns what comes
+ * after so many of those.
+ */
+export function summaryAround(summary: Uint8Array) {
+  const trailerAt = summary.length - TRAILER_BYTES;
+  const { arrayBytes } = assertDefined(decodeTrailer(summary.subarray(trailerAt)), 'a trailer');
+  const rest = (insertedBytes: number): Uint8Array => {
+    const bytes = Buffer.from(summary.subarray(arrayBytes));
+    bytes.writeUInt32LE(arrayBytes + insertedBytes, bytes.length - TRAILER_BYTES + 4);
+    return bytes;
+  };
+  return { arrays: summary.subarray(0, arrayBytes), rest };
 }
 
 export function decodeDirectory(bytes: Uint8Array): SummaryDirectory {

@@ -5,8 +5,8 @@
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { viewOf } from '../engine/api.ts';
 import type { Visibility } from '../tiles/api.ts';
-import type { ObjectColumns } from './object-columns.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn } from './object-layout.ts';
+import type { ObjectReader } from './object-reader.ts';
 import { textLiterals } from './sql-text.ts';
 
 export const LOAD: ColumnContent = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
@@ -27,7 +27,7 @@ export function visibilityConditions({
 
 /** Resolves with a flag for each row of the file, which is 1 if the row is not visible. */
 export async function invisibleRows(
-  file: ObjectColumns,
+  file: ObjectReader,
   { uncommitted, isOfReplacedRows }: Visibility,
 ): Promise<Uint8Array> {
   const loads = new Set(uncommitted);

@@ -26,7 +26,6 @@ import { SLOT_DIMENSION } from '../base/names.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
 import {
-  fetchObject,
   type MagneticStore,
   type ObjectHold,
   type ObjectPin,
@@ -122,13 +121,16 @@ export class ChangedObjects {
     { object, held }: HeldInput,
     others: readonly TileObject[],
   ): Promise<TileObject[]> {
-    const pinObject = held.pinInTurn(others);
     const sharing: TileObject[] = [];
     for (const other of others) {
       const sql = sharedKeyQuery(this.#fileOf(object), [this.#fileOf(other)]);
-      const release = await fetchObject(pinObject, other.key);
-      const found = await this.#change.execute(sql, ['varchar']).finally(release);
-      if (found.length > 0) sharing.push(other);
+      const pin = held.pin([other]);
+      try {
+        await pin.fetch?.();
+        if ((await this.#change.execute(sql, ['varchar'])).length > 0) sharing.push(other);
+      } finally {
+        pin.release();
+      }
     }
     return sharing;
   }

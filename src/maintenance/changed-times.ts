@@ -1,7 +1,8 @@
 /** Determines the times at which a seal changes a table's objects, for its materialized views. */
 import type { Nanos, TableId } from '../base/brand.ts';
+import { unionOf } from '../base/intervals.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import { type MsRange, msRangeOf, unionOf, wholeBins } from '../base/ms-ranges.ts';
+import { type MsRange, msRangeOf, wholeBins } from '../base/ms-ranges.ts';
 import { type Catalog, viewsOf } from '../catalog/api.ts';
 import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
 

@@ -5,7 +5,7 @@ import { expiredTimes } from './expired-times.ts';
 const DAY_MS = 86_400_000;
 
 function timesAfter(error: Error) {
-  const held = { pin: () => ({ fetch: () => Promise.reject(error), release() {} }) };
+  const held = { pinParts: () => ({ fetch: () => Promise.reject(error), release() {} }) };
   const deps = { catalog: { state: {} }, sealer: { select: async () => [] } };
   const object = { rows: 2, minTime: 0n, maxTime: BigInt(DAY_MS) * 1_000_000n };
   return expiredTimes(deps as never, { table: {}, held } as never, object as never);

@@ -3,11 +3,12 @@
  * last time of an object, so the object is read if a bin of a materialized view fits in between.
  * A small object is likely to have gaps, so it is also read for the sake of future views.
  */
+
 import { ServiceError } from '../base/errors.ts';
 import { EXPIRED_RANGES_MAX } from '../base/limits/views.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import { allViewsOf, type Catalog, type TableEntry } from '../catalog/api.ts';
-import { type ObjectHold, type ObjectPin, objectTimes } from '../magnetic/api.ts';
+import { type ObjectHold, type ObjectPin, objectTimes, relationParts } from '../magnetic/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { timesBefore } from './tile-policy.ts';
 import type { WritingDeps } from './write-objects.ts';
@@ -38,7 +39,8 @@ export async function expiredTimes(
   if (select === undefined || span[1] - span[0] <= gapMs) return [span];
   let pin: ObjectPin | undefined;
   try {
-    pin = held.pin([object], { forceVerify: true });
+    const parts = relationParts(object, { columns: [{ kind: 'time' }] });
+    pin = held.pinParts([{ object, parts }], { forceVerify: true });
     await pin.fetch?.();
     const request = { before, gapMs, rangesMax: EXPIRED_RANGES_MAX };
     return await objectTimes(select, magnetic.readable(object), request);

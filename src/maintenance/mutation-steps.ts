@@ -12,8 +12,9 @@
 import { larger, smaller } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
+import { unionOf } from '../base/intervals.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import { type MsRange, msRangeOf, unionOf } from '../base/ms-ranges.ts';
+import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import {
   type CatalogState,
   missingTable,

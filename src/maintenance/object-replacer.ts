@@ -61,9 +61,13 @@ export class ObjectReplacer {
     sources: SealSources,
     points: readonly [written: CrashPoint, put: CrashPoint],
   ): Promise<boolean> {
-    const { magnetic, settings, metrics } = this.#options;
+    const { magnetic, memory, settings, metrics } = this.#options;
     const { table, held, snapshots } = sources;
-    const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
+    const plan = planSeal({
+      ...sources,
+      slabs: memory.slabs,
+      keepsReplaced: settings.keepDeletedMs > 0,
+    });
     const job = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
     let isCommitted = false;

@@ -1,18 +1,21 @@
 /**
- * Plans the seal job for a tile: its frozen generations, plus the objects that overlap them in
- * time. The sealing thread merges only those objects that share a row key with the generations, and
- * leaves the others unchanged (seal/write-seal-job.ts).
+ * Plans the seal job for a tile: its frozen generations, plus the objects that may have their
+ * series and times. The sealing thread merges only those objects that share a row key with the
+ * generations, and leaves the others unchanged (seal/write-seal-job.ts).
  *
  * Without frozen generations, all objects of the tile are rewritten: a compaction.
  */
+
 import { sumOf } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
 import { OBJECT_BYTES_MAX } from '../base/limits/store.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
-import type { TileSnapshot } from '../memory/api.ts';
-import { type Slot, type Tile, type TileObject, UNSPLIT } from '../tiles/api.ts';
+import type { Slabs, TileSnapshot } from '../memory/api.ts';
+import { seriesBoundsIn } from '../scan/api.ts';
+import { canHold, type Slot, type Tile, type TileObject, UNSPLIT } from '../tiles/api.ts';
 import { objectsFor, objectWeight } from './object-size.ts';
 import { recordBudget } from './record-budget.ts';
 import { slotOf } from './retiling.ts';
@@ -23,6 +26,8 @@ export interface SealSources {
   readonly tile: Pick<Tile, 'objects' | 'frozen'>;
   /** Snapshots of all rows of the tile's frozen generations, the oldest first. */
   readonly snapshots: readonly TileSnapshot[];
+  /** The memory of the snapshots. Without it, objects are not pruned by their series. */
+  readonly slabs?: Slabs;
   /** Whether rows overwritten by imports and batch loads are retained. */
   readonly keepsReplaced?: boolean;
   /** Present if the objects, or a generation without any, are divided by series into these slots. */
@@ -41,11 +46,12 @@ export function planSeal({
   table,
   tile,
   snapshots,
+  slabs,
   keepsReplaced,
   slots,
   boundary,
 }: SealSources): SealPlan {
-  const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots);
+  const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots, slabs);
   const { dimensions } = table.schema;
   assert(
     objects.every((object) => object.dimensions.every((id) => id < dimensions.length)),
@@ -106,13 +112,16 @@ export function planSeal({
 function overlapping(
   tile: SealSources['tile'],
   snapshots: readonly TileSnapshot[],
+  slabs: Slabs | undefined,
 ): readonly TileObject[] {
-  return tile.objects.filter(({ minTime, maxTime }) =>
+  const inTime = tile.objects.filter(({ minTime, maxTime }) =>
     snapshots.some(({ statistics }) => {
       const { minTime: first, maxTime: last } = statistics;
       return first !== undefined && last !== undefined && minTime <= last && first <= maxTime;
     }),
   );
+  const series = slabs && inTime.length > 0 ? seriesBoundsIn(snapshots, slabs) : undefined;
+  return series ? inTime.filter((object) => canHold(object, { ...ALL_TIMES, ...series })) : inTime;
 }
 
 function evenlyChosen(slots: readonly Slot[], countMax: number): readonly Slot[] {

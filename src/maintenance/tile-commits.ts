@@ -2,8 +2,9 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { TileId } from '../base/brand.ts';
+import { unionOf } from '../base/intervals.ts';
 import { RECORD_ITEMS_MAX } from '../base/limits/substrate.ts';
-import { type MsRange, unionOf } from '../base/ms-ranges.ts';
+import type { MsRange } from '../base/ms-ranges.ts';
 import {
   type Catalog,
   type CatalogState,

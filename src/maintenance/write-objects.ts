@@ -1,10 +1,15 @@
 /** Runs a seal job, and puts the files that it has written into the magnetic store. */
+
+import { allEnded } from '../base/all-ended.ts';
+import { OBJECT_UPLOADS_AT_ONCE_MAX } from '../base/limits/store.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MagneticStore, ObjectHold } from '../magnetic/api.ts';
+import { rowKeyParts } from '../magnetic/api.ts';
 import type { ObjectCache } from '../scan/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
-import type { SealJob, SealResult } from './seal-protocol.ts';
+import type { SealJob, SealResult, WrittenFile } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
 
 export interface WritingDeps {
@@ -42,11 +47,14 @@ export async function writeObjects(
   const decoded =
     bytesMax > 0 && job?.slots === undefined ? { table: table.id, bytesMax } : undefined;
   // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
-  const verified = { forceVerify: true };
-  const pin = magnetic.fits(objects) ? held.pin(objects, verified) : undefined;
-  const pinObject = pin ? undefined : held.pinInTurn(objects, verified);
+  const parts = job && job.generations.length > 0 ? rowKeyParts(job.layout) : undefined;
+  const files = held.read(
+    objects.map((object) => ({ object, parts })),
+    { forceVerify: true },
+  );
+  const { pinObject } = files;
   try {
-    await pin?.fetch?.();
+    await files.fetch?.();
     const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }, pinObject));
     reached(points[0]);
     const { written = [], displaced = [] } = result ?? {};
@@ -59,7 +67,7 @@ export async function writeObjects(
   } finally {
     const staging = [job?.staging ?? [], ...(job?.displaced?.staging ?? [])].flat();
     for (const staged of staging) await magnetic.discard(staged);
-    pin?.release();
+    files.release();
   }
 }
 
@@ -69,15 +77,26 @@ async function putAll(
   written: SealResult['written'],
 ): Promise<TileObject[]> {
   const { magnetic, reached, objectCache } = deps;
+  const uploads = new Semaphore(OBJECT_UPLOADS_AT_ONCE_MAX);
   const put: TileObject[] = [];
-  try {
-    for (const { staged, summary, decoded, ...contents } of written) {
-      const file = await magnetic.put(table.id, staged, summary);
-      put.push({ ...contents, ...file });
-      if (decoded !== undefined) await objectCache?.take(magnetic.path(file.key), decoded);
-      reached('seal: put one');
+  let hasFailed = false;
+  const putOne = async ({ staged, summary, decoded, ...contents }: WrittenFile) => {
+    const object = { ...contents, ...(await magnetic.putObject(table.id, staged, summary)) };
+    put.push(object);
+    if (decoded !== undefined) await objectCache?.take(magnetic.path(object.key), decoded);
+    reached('seal: put one');
+    return object;
+  };
+  const putUnlessFailed = async (file: WrittenFile): Promise<TileObject | []> => {
+    try {
+      return hasFailed ? [] : await putOne(file);
+    } catch (error) {
+      hasFailed = true;
+      throw error;
     }
-    return put;
+  };
+  try {
+    return (await allEnded(written.map((file) => uploads.run(() => putUnlessFailed(file))))).flat();
   } catch (error) {
     retireObjects(deps, put);
     throw error;

@@ -346,7 +346,9 @@ export interface MemoryStore {
     rows?: RowsPerSeries,
     hiddenLoads?: readonly string[],
   ): TileSnapshot;
-  /** Takes snapshots of the rows that upserts have replaced, oldest first, each with unique keys. */
+  /**
+   * Takes snapshots of the rows that upserts have replaced, oldest first, each with unique keys.
+   */
   snapshotsOfReplaced(generation: GenerationId): readonly TileSnapshot[];
   /** Takes a snapshot of the generation's rows within the rectangle. */
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot;

@@ -35,6 +35,17 @@ export {
 } from './costs.ts';
 export { binsMax, extentsOf, groupsMax, isBySeriesAndTime, rowsOf, timesOf } from './extents.ts';
 export {
+  fileReadsOf,
+  keyFields,
+  type ScannedColumns,
+  scannedFields,
+  selectingParts,
+  seriesParts,
+  seriesReadsOf,
+  tileFields,
+  timesCutting,
+} from './file-reads.ts';
+export {
   type Arithmetic,
   type Computed,
   type ComputedType,
@@ -125,6 +136,7 @@ export {
 } from './operators.ts';
 export { requiredValues } from './required-values.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
+export { type ColumnRequest, columnRequest } from './scanned-columns.ts';
 export { splitFragment } from './split-fragment.ts';
 export {
   type GenerationSplit,

@@ -18,6 +18,8 @@ export interface CachedObject extends ReadableObject {
   readonly maxTime: bigint;
   /** An upper bound on its series, if they may be many. */
   readonly series?: number | undefined;
+  /** Whether the file with its rows is known to have a summary. */
+  readonly hasSummary?: boolean;
   /** The dimensions that the object has, with their series keys. */
   readonly dimensions: readonly { readonly id: number; readonly name: string }[];
   /** The requested measure columns that exist in the object. */
@@ -77,14 +79,15 @@ export function decodableObject(
   }));
   const { minTime, maxTime } = object;
   const series = object.series?.count ?? (isDecodable(object, []) ? undefined : object.rows);
-  const about = { table: table.id, minTime, maxTime, dimensions, series };
+  const hasSummary = ((object.base ?? object).summarySpanNanos ?? 0n) > 0n;
+  const about = { table: table.id, minTime, maxTime, dimensions, series, hasSummary };
   const cached = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
   return { file: fileOf(object), resident: cached };
 }
 
 /** Keeps only the fields that other processes need to locate the file. */
-function fileOf({ key, bytes, crc32, base }: StoredFile): StoredFile {
-  return { key, bytes, crc32, ...(base && { base: fileOf(base) }) };
+function fileOf({ key, bytes, crc32, tail, base }: StoredFile): StoredFile {
+  return { key, bytes, crc32, tail, ...(base && { base: fileOf(base) }) };
 }
 
 /** Returns the object with the local paths of its files. */

@@ -49,7 +49,9 @@ export type KernelAggregate<C = KernelColumn> =
   | { readonly kind: 'count'; readonly column: Operand<C> }
   /** `column` is a double, or a bigint that is read as one. */
   | { readonly kind: 'sum' | 'avg' | Moment; readonly column: Operand<C> }
-  /** A statistic of y, the `column`, and x, in the rows that have both. Both are read as doubles. */
+  /**
+   * A statistic of y, the `column`, and x, in the rows that have both. Both are read as doubles.
+   */
   | { readonly kind: PairStatistic; readonly column: Operand<C>; readonly x: Operand<C> }
   /** `column` is a bigint. The statement fails if the sum does not fit a bigint. */
   | { readonly kind: 'sum-integer'; readonly column: Operand<C> }
@@ -69,7 +71,9 @@ export type KernelAggregate<C = KernelColumn> =
       readonly kind: 'percentile';
       readonly column: Operand<C>;
       readonly at: number | readonly number[];
-      /** Set for one percentile of doubles whose state is never merged (states/listed-values.ts). */
+      /**
+       * Set for one percentile of doubles whose state is never merged (states/listed-values.ts).
+       */
       readonly isExact?: true;
     }
   /**

@@ -9,6 +9,7 @@
  */
 
 import type { GenerationId } from '../base/brand.ts';
+import type { StoreTraffic } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
 import type { Filter, KernelColumn } from './filter.ts';
 import type { Aggregation, ScanKernel } from './kernel.ts';
@@ -44,8 +45,9 @@ export interface Scan extends Metered {
   /** The size of the rows in objects at which it gives up. */
   readonly foundBytesMax?: number;
   /**
-   * Present if SQL gets the rows of objects that are fetched one by one, because the disk cache has
-   * no room for them all. It is the number of rows that the engine is to expect.
+   * Present if it passes the rows of objects to SQL, because the disk cache has no room for all
+   * their files, or because the first few rows suffice. It is the number of rows that the engine is
+   * to expect.
    */
   readonly streamedRows?: number;
   /** Further rows, which other threads find. */
@@ -183,6 +185,8 @@ export interface FragmentResult {
   readonly tiles: readonly FragmentTile[];
   /** Who read the fragment: the name of a process, or the names of local query workers. */
   readonly readers?: readonly string[];
+  /** What its whole request has read from the object store. Only one result of a request has it. */
+  readonly traffic?: StoreTraffic;
   /** Present if its operators have meters. */
   readonly readings?: readonly Reading[] | undefined;
 }

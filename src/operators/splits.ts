@@ -27,13 +27,8 @@ export interface ObjectSplit extends DecodableObject {
   readonly rows: RowBounds;
   /** Whether all rows are requested, so that the object's summary can stand in for them. */
   readonly isWhole?: boolean;
-  /**
-   * How a thread gets the rows if it needs them. With `kept` and `brought`, it decodes only the
-   * requested rows, from a file that the statement has pinned locally (`kept`) or that is fetched
-   * for this fragment (`brought`). With `decoded`, the object is first loaded into the object
-   * cache.
-   */
-  readonly reading: 'kept' | 'brought' | 'decoded';
+  /** Whether the process that runs its fragment first loads it into the object cache. */
+  readonly isDecoded?: boolean;
   /** The requested rows, if they are in memory. */
   readonly tile?: SnapshotDescriptor;
   /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */

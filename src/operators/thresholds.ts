@@ -91,7 +91,9 @@ export const THRESHOLDS = {
   summaryRowsMin: 100_000,
   /** Rows of a cached object that are handed to SQL in the time that opening its file takes. */
   fileRowsMin: 100_000,
-  /** Handing this share of a cached object's rows to SQL takes as long as reading its whole file. */
+  /**
+   * Handing this share of a cached object's rows to SQL takes as long as reading its whole file.
+   */
   handedShareMax: 1 / 2,
   /** The same for large string columns, each value of which is a cache miss in memory. */
   handedTextShareMax: 1 / 5,

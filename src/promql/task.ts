@@ -43,8 +43,6 @@ export interface SeriesScan extends MetricMapping {
   /** The names of the table's dimensions, by id. */
   readonly dimensions: readonly string[];
   readonly input: Scan;
-  /** Whether each object is fetched when it is read, as they do not fit on the disk together. */
-  readonly isStreamed: boolean;
 }
 
 export interface MetricsTask extends MetricsRequest {

@@ -12,7 +12,6 @@
  *   snapshot   one point in time of all this
  */
 
-export type { ColumnRequest } from './cache/column-cache.ts';
 export { EarlierRows } from './cache/earlier-rows.ts';
 export { LastValueCache } from './cache/last-value-cache.ts';
 export { ObjectCache } from './cache/object-cache.ts';
@@ -39,7 +38,6 @@ export { ZONE_MAPS } from './kernel/rows/chunk-ranges.ts';
 export { ColumnView } from './kernel/rows/column-view.ts';
 export { type OpenTile, SliceRows } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
-export { TIME } from './kernel/rows/stored-cells.ts';
 export { OrdinalCache } from './kernel/texts/ordinal-cache.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups, type StartLookups } from './lookup/series-lookups.ts';
@@ -55,6 +53,7 @@ export { FragmentRunner, type FragmentRunnerOptions } from './remote/fragment-ru
 export { byPreference, type Sharing } from './remote/preferred-readers.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { Overlaps } from './select/overlaps.ts';
+export { seriesBoundsIn } from './select/series-bounds.ts';
 export { withKnownCodes } from './select/text-lookups.ts';
 export {
   type MemorySource,

@@ -65,6 +65,7 @@ export async function openMagneticStore(
     objects: storage.objects,
     directory: storage.magneticDir,
     fileBytesMax: config.objectFilesBytesMax,
+    rangeLimits: platform.rangeLimits,
     timers,
     // Set-aside objects are deleted after a grace period, which a clock jump must not shorten.
     clock: await trustedClock({ clock, logger, ...keptIn }),

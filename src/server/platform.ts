@@ -4,6 +4,7 @@
  *
  * Logs, objects and the message bus are not here: they belong to Storage (storage.ts).
  */
+
 import type { Target } from '../backup/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { BackupLocation } from '../host/config/backup-config.ts';
@@ -14,7 +15,7 @@ import type { HttpPost } from '../host/http-post.ts';
 import type { MemoryBudget } from '../host/memory-budget.ts';
 import type { Random } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
-import type { MagneticStore } from '../magnetic/api.ts';
+import type { MagneticStore, MagneticStoreOptions } from '../magnetic/api.ts';
 import type { ThreadSealer } from '../maintenance/api.ts';
 import type { WorkerPool } from '../query/execute/api.ts';
 import type { Buckets } from '../substrate/buckets/api.ts';
@@ -35,6 +36,8 @@ export interface Platform {
   readonly timers: Timers;
   readonly random: Random;
   readonly disk: Disk;
+  /** A simulation has small objects, which are read by ranges only with smaller limits. */
+  readonly rangeLimits?: MagneticStoreOptions['rangeLimits'];
   readonly memoryBudget: Pick<MemoryBudget, keyof MemoryBudget>;
   watchDisk(options: DiskSpaceOptions): Promise<DiskUsage>;
   startQueryWorkers(options: ConstructorParameters<typeof WorkerPool>[0]): QueryWorkers;

@@ -118,8 +118,8 @@ export function openObjectCache(
     ...(config.objectCacheGrows && {
       spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),
-    decode: (object, lent) => workerPool.decode(object, lent),
-    pack: (request) => workerPool.pack(request),
+    decode: (object, lent, pinObject) => workerPool.decode(object, lent, pinObject),
+    pack: (request, pinObject) => workerPool.pack(request, pinObject),
     giveWay: () => workerPool.giveWay(),
     isIdle: () => workerPool.isIdle,
     onFailed: (err) =>
@@ -140,7 +140,7 @@ export function openLastValueCache(
     magnetic,
     bytesMax: config.objectCacheBytesMax * LAST_VALUES_SHARE_MAX,
     textBytesMax: decodedTextBytesMax(config),
-    read: (request, signal) => workerPool.read(request, signal),
+    read: (request, signal, pinObject) => workerPool.read(request, signal, pinObject),
     giveWay: () => workerPool.giveWay(),
     onFailed: (err) =>
       logger.warn({ err }, 'last values could not be cached; queries read the objects instead'),

@@ -22,6 +22,6 @@ export function newSeriesLookups(
     thresholds: THRESHOLDS,
     counter: metrics.indexLookups,
     onFailed: (err, key) =>
-      logger.warn({ err, key }, 'a ranged read of an object failed; reading the whole object'),
+      logger.warn({ err, key }, 'a lookup in an object failed; scanning it instead'),
   });
 }

@@ -62,6 +62,7 @@ export {
 export type { LargeColumn } from './tile-object.ts';
 export {
   type CheckedRange,
+  type ObjectTail,
   SERIES_KEYS,
   type TileObject,
   thinned,

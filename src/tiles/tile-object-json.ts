@@ -10,8 +10,9 @@
  *
  * The values of the pseudo-dimension -1 are the summary's span length and the ids of the large
  * columns. Older versions either treat it as a dimension that no table has, or read
- * only its first value. The pseudo-dimension 99999 has the facts about the series, and 99998 the
- * location of the series index. Versions before 0.5.0 ignore them in the same way.
+ * only its first value. The pseudo-dimension 99999 has the facts about the series, 99998 the
+ * location of the series index, and 99997 that of the tail. Versions that do not know one of them
+ * keep it as a dimension that no table has.
  *
  * A list is written inline or, in a snapshot, as an index into a table of lists, because most
  * objects of a table have the same columns.
@@ -21,7 +22,7 @@ import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { seriesFactsFromText, seriesFactsToText } from './series-facts.ts';
 import type { DeletedRows } from './tile.ts';
-import { type LargeColumn, type TileObject, thinned } from './tile-object.ts';
+import { type LargeColumn, type ObjectTail, type TileObject, thinned } from './tile-object.ts';
 
 type NumbersJson = readonly number[] | number;
 type TextsJson = readonly string[] | number;
@@ -92,6 +93,7 @@ const SPAN_ID = -1;
 /** It is above all ids of dimensions, because older versions refuse to restore a negative one. */
 const SERIES_ID = 99_999;
 const INDEX_ID = 99_998;
+const TAIL_ID = 99_997;
 
 /** The position of the first dimension id in the JSON of an object. */
 const VALUES_AT = 10;
@@ -122,6 +124,7 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
   }
   if (object.series !== undefined) values.push(SERIES_ID, [seriesFactsToText(object.series)]);
   if (object.index !== undefined) values.push(INDEX_ID, [object.index.join()]);
+  if (object.tail !== undefined) values.push(TAIL_ID, [tailText(object.tail)]);
   return [
     1,
     key,
@@ -149,11 +152,13 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   let extras: readonly string[] = [];
   let series: string | undefined;
   let index: string | undefined;
+  let tail: string | undefined;
   for (let at = VALUES_AT; at < json.length; at += 2) {
     const [id, list] = [json[at] as number, lists.texts(json[at + 1] as TextsJson)];
     if (id === SPAN_ID) extras = list;
     else if (id === SERIES_ID) series = list[0];
     else if (id === INDEX_ID) index = list[0];
+    else if (id === TAIL_ID) tail = list[0];
     else
       dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
   }
@@ -177,7 +182,21 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
     const [offset = 0, length = 0, checksum = 0] = index.split(',').map(Number);
     object.index = [offset, length, checksum];
   }
+  if (tail !== undefined) object.tail = tailOf(tail, bytes);
   return object;
+}
+
+function tailText({ offset, crc32, blockBytes, indexBytes }: ObjectTail): string {
+  return `${offset},${crc32},${blockBytes},${indexBytes}`;
+}
+
+/** Throws if the text is malformed, because a client supplies it when it restores a table. */
+function tailOf(text: string, bytes: number): ObjectTail {
+  const numbers = text.split(',').map(Number);
+  const [offset = 0, crc32 = 0, blockBytes = 0, indexBytes = 0] = numbers;
+  const isInside = blockBytes > 0 && indexBytes >= 0 && indexBytes < offset && offset < bytes;
+  assert(isInside && numbers.every(Number.isInteger), 'the tail of an object is inside it');
+  return { offset, crc32, blockBytes, indexBytes };
 }
 
 function largeColumnText({ id, textMib }: LargeColumn): string {

@@ -43,6 +43,8 @@ export interface TileObject {
   readonly series?: SeriesFacts;
   /** Where the directory of the object's series index is. Absent if it has no index. */
   readonly index?: CheckedRange;
+  /** Absent if it was written before version 0.6.0. It can then be verified only as a whole. */
+  readonly tail?: ObjectTail | undefined;
   /**
    * Present if the object's own file is a deletion list. The list holds row positions in this base
    * object, and the object consists of all other rows. Its time range, names and values may then
@@ -67,6 +69,20 @@ export interface Visibility {
 /** Some bytes of a file, and their CRC-32. */
 export type CheckedRange = readonly [offset: number, bytes: number, crc32: number];
 
+/**
+ * Locates the end of an object's file, from which all its other parts can be found and verified
+ * (magnetic/object-tail.ts).
+ */
+export interface ObjectTail {
+  readonly offset: number;
+  /** The CRC-32 of all bytes from the offset on. */
+  readonly crc32: number;
+  /** The size of the blocks that precede the tail, each of which has a checksum in it. */
+  readonly blockBytes: number;
+  /** The size of the series index, which ends with its directory; 0 if there is none. */
+  readonly indexBytes: number;
+}
+
 export interface LargeColumn {
   readonly id: number;
   /** An upper bound on its distinct strings, in whole MiB. Without one, it is never decoded. */
@@ -83,7 +99,7 @@ export function thinned(
   rows: number,
 ): TileObject {
   const { key, bytes, crc32 } = list;
-  return { ...base, key, bytes, crc32, rows, summarySpanNanos: 0n, base };
+  return { ...base, key, bytes, crc32, rows, summarySpanNanos: 0n, tail: undefined, base };
 }
 
 /** Returns the objects whose files are needed to read this one. */

@@ -56,7 +56,7 @@ import { accessOf } from '../support/access-of.ts';
 import { InProcessWorkers, withManyRows } from '../support/in-process-workers.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../support/new-ingest.ts';
-import { newMagnetic } from '../support/new-magnetic.ts';
+import { newMagnetic, SMALL_RANGES } from '../support/new-magnetic.ts';
 import { NO_AUDIT_LOG } from '../support/no-audit-log.ts';
 import { NO_QUERIES } from '../support/no-queries.ts';
 import { SPILL_FOLDER } from '../support/spill-folder.ts';
@@ -92,6 +92,11 @@ interface ExecutorSettings {
   readonly hasThread?: true;
   /** Whether no object fits in the disk cache, so that all scans stream through it. */
   readonly isStreamed?: true;
+  /**
+   * Whether its disk cache has only the ranges that it has read, or is even emptied for each
+   * statement.
+   */
+  readonly ranges?: 'kept' | 'dropped';
   /** Whether the engine has its usual memory although the thresholds are lowered. */
   readonly hasMemory?: true;
   /** Whether no object is decoded by series, which a scan would prefer to its cached columns. */
@@ -111,6 +116,20 @@ const EXECUTOR_SETTINGS = {
   columns: { thresholds: LOWERED, cacheBytes: 64 * MB, hasMemory: true, hasColumnsOnly: true },
   forced: { thresholds: THRESHOLDS, cacheBytes: 64 * MB, hasMemory: true, isForced: true },
   'cold-forced': { thresholds: THRESHOLDS, cacheBytes: 1, hasMemory: true, isForced: true },
+  ranged: {
+    thresholds: THRESHOLDS,
+    cacheBytes: 64 * MB,
+    hasMemory: true,
+    isForced: true,
+    ranges: 'kept',
+  },
+  'cold-ranged': {
+    thresholds: THRESHOLDS,
+    cacheBytes: 1,
+    hasMemory: true,
+    isForced: true,
+    ranges: 'dropped',
+  },
 } satisfies Record<string, ExecutorSettings>;
 
 type QueryService = ReturnType<typeof createQueryService>;
@@ -139,22 +158,31 @@ interface Store {
   readonly magnetic: MagneticStore;
   /** Reads the same objects through a disk cache that is smaller than each of them. */
   readonly uncached: MagneticStore;
+  /** These read them by ranges. */
+  readonly ranged: Readonly<Record<'kept' | 'dropped', MagneticStore>>;
 }
 
 async function openStore(memoryLimitBytes: number): Promise<Store> {
   // Nothing stays in the manifest cache, so every statement loads what it needs.
   const manifestLimits = { idleBytesMax: 0, heldBytesMax: 64 * MB };
-  const shared = { objects: new InMemoryObjects(nodeDisk), manifestLimits };
+  const shared = {
+    objects: new InMemoryObjects(nodeDisk),
+    manifestLimits,
+    rangeLimits: SMALL_RANGES,
+  };
   const magnetic = await newMagnetic(shared);
   const uncached = await newMagnetic({ ...shared, fileBytesMax: 1 });
+  const ranged = { kept: await newMagnetic(shared), dropped: await newMagnetic(shared) };
   const engine = await openEngine({
     memoryLimitBytes,
     threads: 1,
     tempDirectory: SPILL_FOLDER,
-    allowedDirectories: [...magnetic.engineDirs, ...uncached.engineDirs],
+    allowedDirectories: [magnetic, uncached, ...Object.values(ranged)].flatMap(
+      (each) => each.engineDirs,
+    ),
   });
   registerFunctions(engine);
-  return { engine, magnetic, uncached };
+  return { engine, magnetic, uncached, ranged };
 }
 
 /** Runs `work` on a new database, which has the empty table `iot.sensors`. */
@@ -172,6 +200,7 @@ export class Database {
   readonly #engine: Engine;
   readonly #magnetic: MagneticStore;
   readonly #uncached: MagneticStore;
+  readonly #ranged: Store['ranged'];
   readonly #maintenance: TileScheduler;
   readonly #overlaps: Overlaps;
   readonly #metrics = queryMetrics(createRegistry());
@@ -197,12 +226,17 @@ export class Database {
     return new Database(world, store);
   }
 
-  private constructor(world: IngestWorld, { engine, magnetic, uncached }: Store) {
+  private constructor(world: IngestWorld, { engine, magnetic, uncached, ranged }: Store) {
     const { catalog, memory, ingest, clock } = world;
     this.world = world;
     this.#engine = engine;
     this.#magnetic = magnetic;
     this.#uncached = uncached;
+    this.#ranged = ranged;
+    catalog.onChange((change) => {
+      const retired = 'tiles' in change ? [...change.tiles.retired] : [];
+      this.#caches.get('ranged')?.forget(retired.map((key) => ranged.kept.path(key)));
+    });
     this.#thread = new SmallQueries({ slabs: memory.slabs, clock, metrics: this.#metrics });
     this.#overlaps = new Overlaps({ catalog, memory, magnetic, disk: nodeDisk });
     this.#maintenance = new TileScheduler({
@@ -376,6 +410,10 @@ export class Database {
     const service = this.#executors.get(executor) as QueryService;
     if ('isForced' in EXECUTOR_SETTINGS[executor])
       Object.assign(this.#forced, forcedThresholds(sql));
+    if (executor === 'cold-ranged') {
+      for (const table of this.world.catalog.state.tables.keys())
+        await this.#ranged.dropped.dropCopiesOf(table, []);
+    }
     const result = await this.#inMainThread(sql, service);
     if (!('hasThread' in EXECUTOR_SETTINGS[executor])) return result;
     // A thread attempts only statements that it has seen before, and whose plan is cached by now.
@@ -492,12 +530,13 @@ export class Database {
       cacheBytes,
       isRemote,
       isStreamed,
+      ranges,
       hasMemory,
       hasColumnsOnly,
     }: ExecutorSettings = EXECUTOR_SETTINGS[name];
     const thresholds = isForced ? this.#forced : fixed;
     const { catalog, memory, clock } = this.world;
-    const magnetic = isStreamed ? this.#uncached : this.#magnetic;
+    const magnetic = ranges ? this.#ranged[ranges] : isStreamed ? this.#uncached : this.#magnetic;
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
     const workers = new InProcessWorkers(engine, memory, { workers: 3 });
     const stores = { catalog, memory, magnetic, clock, timers: systemTimers };
@@ -505,16 +544,16 @@ export class Database {
       ...stores,
       bytesMax: cacheBytes,
       ...(hasMemory && { textBytesMax: 8 * MB }),
-      decode: (object, lent) => workers.decode(object, lent),
-      pack: (request) => workers.pack(request),
+      decode: (object, lent, pinObject) => workers.decode(object, lent, pinObject),
+      pack: (request, pinObject) => workers.pack(request, pinObject),
       onFailed: unexpected,
     });
     if (hasColumnsOnly) objectCache.want = () => {};
     this.#caches.set(name, objectCache);
     const lastValueCache = new LastValueCache({
       ...stores,
-      bytesMax: name === 'cold-default' ? 1 : 64 * MB,
-      read: (request, signal) => workers.read(request, signal),
+      bytesMax: name === 'cold-default' || name === 'cold-ranged' ? 1 : 64 * MB,
+      read: (request, signal, pinObject) => workers.read(request, signal, pinObject),
       giveWay: () => this.#updates,
       onFailed: unexpected,
     });

@@ -4,7 +4,7 @@
  */
 import { basename } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { ObjectColumns } from '../../src/magnetic/api.ts';
+import { ObjectReader } from '../../src/magnetic/api.ts';
 import { TileIndex } from '../../src/tiles/api.ts';
 import { writeLines } from '../support/line-reader.ts';
 import { Database, EXECUTORS } from './database.ts';
@@ -202,7 +202,7 @@ test.each([2, 12])('the work is the same with %i sealed tiles', async (tiles) =>
   expect(plan).toContain(`${tiles} objects answered by the last-value cache; 3 hot series, 3 rows`);
 
   const searches = vi.spyOn(TileIndex.prototype, 'within');
-  const files = vi.spyOn(ObjectColumns, 'open');
+  const files = vi.spyOn(ObjectReader, 'open');
   expect(await table.rows(LAST)).toHaveLength(2);
   expect([searches.mock.calls.length, files.mock.calls.length]).toEqual([0, 0]);
 
@@ -227,7 +227,7 @@ test.each([2, 12])('the work is the same with %i sealed tiles', async (tiles) =>
   await table.seal();
   await database.settle();
   expect(files).toHaveBeenCalled();
-  expect(files.mock.calls.filter(([, path]) => earlier.some((key) => path.endsWith(key)))).toEqual(
+  expect(files.mock.calls.filter(([path]) => earlier.some((key) => path.endsWith(key)))).toEqual(
     [],
   );
   expect(await table.explain(LAST)).toContain('last-value cache; 2 hot series, 2 rows');

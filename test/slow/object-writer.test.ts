@@ -8,8 +8,7 @@ import {
 } from '../../src/base/limits/write.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, EngineError } from '../../src/engine/api.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
-import { ObjectColumns } from '../../src/magnetic/api.ts';
+import { ObjectReader } from '../../src/magnetic/api.ts';
 import { LAYOUT, type PlainRow, SCHEMA } from '../support/objects.ts';
 import { canonical, SealBench } from '../support/seal-bench.ts';
 
@@ -150,7 +149,7 @@ test.each<[string, (at: number) => PlainRow]>([
   const rows = rowsBy(20_000, (at) => ({ d0: 'h', ...textsOf(at) }));
   const { objects } = await bench.seal(schema, { generations: [rows] });
   const path = bench.magnetic.path(objects[0]!.key);
-  const groups = await ObjectColumns.with(nodeDisk, path, async (file) => file.groups);
+  const groups = await ObjectReader.with(path, async (file) => file.groups);
   const sizes = groups.map(({ columns }) =>
     sumOf([...columns.values()], ({ uncompressedBytes }) => uncompressedBytes),
   );

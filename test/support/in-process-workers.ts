@@ -2,7 +2,6 @@
 
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
 import type { Engine } from '../../src/engine/api.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
 import { type PinObject, SummaryCache } from '../../src/magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
 import {
@@ -33,6 +32,8 @@ export interface InProcessOptions {
   readonly during?: <T>(work: () => Promise<T>) => Promise<T>;
   /** Wraps work that pins objects, so that a simulation can fetch them before its clock stops. */
   readonly pinning?: <T>(work: Work, pinObject: PinObject, run: () => Promise<T>) => Promise<T>;
+  /** Wraps the pins that the work takes while it runs. */
+  readonly pinsInThread?: (pinObject: PinObject) => PinObject;
   /** Registers what has to happen if the process is killed. Returns a function that cancels this. */
   readonly onKilled?: (close: () => void) => () => void;
 }
@@ -44,7 +45,7 @@ export class InProcessWorkers implements QueryPool {
   readonly #options: InProcessOptions;
 
   constructor(engine: Engine, { slabs }: MemoryStore, options: InProcessOptions) {
-    const summaries = new SummaryCache(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
+    const summaries = new SummaryCache(SUMMARIES_KEPT_BYTES_MAX);
     this.workers = options.workers;
     this.#thread = {
       engine,
@@ -69,18 +70,29 @@ export class InProcessWorkers implements QueryPool {
     return (await this.#start(part, () => {}, pinObject).page(WHOLE))?.read;
   }
 
-  async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
-    const page = await this.#start({ kind: 'decode', object, lent }, () => {}).page(WHOLE);
+  async decode(
+    { resident: object }: DecodableObject,
+    lent: LentMemory,
+    pinObject?: PinObject,
+  ): Promise<TileImage> {
+    const page = await this.#start({ kind: 'decode', object, lent }, () => {}, pinObject).page(
+      WHOLE,
+    );
     return page!.read!.tiles[0]!.image!;
   }
 
-  async pack(request: PackRequest): Promise<ColumnImage> {
-    return (await this.#start(request, () => {}).page(WHOLE))!.read!.column!;
+  async pack(request: PackRequest, pinObject?: PinObject): Promise<ColumnImage> {
+    return (await this.#start(request, () => {}, pinObject).page(WHOLE))!.read!.column!;
   }
 
   #start(work: Work, release: () => void, pinObject?: PinObject): Attempt {
-    const { during = (each) => each(), pinning, onKilled } = this.#options;
-    const run = new ThreadRun(this.#thread, work, pinObject);
+    const {
+      during = (each) => each(),
+      pinning,
+      pinsInThread = (pins) => pins,
+      onKilled,
+    } = this.#options;
+    const run = new ThreadRun(this.#thread, work, pinObject && pinsInThread(pinObject));
     let isOver = false;
     const end = async (): Promise<void> => {
       if (isOver) return;
@@ -98,7 +110,7 @@ export class InProcessWorkers implements QueryPool {
       const answer = await run.page(request);
       if (answer.kind === 'failed') {
         await end();
-        throw new RunFailure(answer.failure, answer.text);
+        throw run.fetchError ?? new RunFailure(answer.failure, answer.text);
       }
       const made = answer.kind === 'page' ? answer.page : undefined;
       if (made?.last !== false) await end();

@@ -13,8 +13,13 @@ import {
 } from '../../src/magnetic/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 
+/** With these limits, even a tiny object is fetched in parts, between which its file has holes. */
+export const SMALL_RANGES = { blockBytesMin: 8, wholeBytesMax: 0 };
+
 export async function newMagnetic(
-  options: Partial<Pick<MagneticStoreOptions, 'manifestLimits' | 'objects' | 'fileBytesMax'>> = {},
+  options: Partial<
+    Pick<MagneticStoreOptions, 'manifestLimits' | 'objects' | 'fileBytesMax' | 'rangeLimits'>
+  > = {},
 ): Promise<MagneticStore> {
   const directory = await newTemporaryDirectory();
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));

@@ -7,12 +7,11 @@ import { textLiteral } from '../../src/base/sql-quotes.ts';
 import type { RowBounds } from '../../src/base/types.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
 import {
   type ColumnContent,
-  ObjectColumns,
   type ObjectContents,
   type ObjectLayout,
+  ObjectReader,
   type ObjectsRead,
   objectContents,
   objectLayout,
@@ -102,14 +101,14 @@ export async function writeObject(
   const order = objectOrder(layout, plan.sortFirst).map(({ name }) => `"${name}"`);
   const relation = `SELECT * FROM (${plan.relation}) ORDER BY ${order.join(', ')}`;
   if ((await writeParquet(engine, { layout, relation, path })) === 0) return undefined;
-  return await ObjectColumns.with(nodeDisk, path, (file) => objectContents(file, layout));
+  return await ObjectReader.with(path, (file) => objectContents(file, layout));
 }
 
 export function summaryOf({
   path,
   ...object
 }: Parameters<typeof summariseObject>[1] & { path: string }) {
-  return ObjectColumns.with(nodeDisk, path, (file) => summariseObject(file, object));
+  return ObjectReader.with(path, (file) => summariseObject(file, object));
 }
 
 let staging = 0;
@@ -144,5 +143,5 @@ export function objectSplit(key: string, object: ReadableObject, rows: RowBounds
   const about = { table: 1 as TableId, minTime: 0n, maxTime: 99n, columns: [] };
   const resident = { ...object, ...about, dimensions: [{ id: 0, name: 'host' }] };
   const file = { key, bytes: 0, crc32: 0 };
-  return { kind: 'object', place: 0, file, resident, rows, reading: 'kept' };
+  return { kind: 'object', place: 0, file, resident, rows };
 }

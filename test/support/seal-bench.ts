@@ -149,7 +149,7 @@ export class SealBench {
   async #put(written: readonly WrittenFile[]): Promise<TileObject[]> {
     const objects: TileObject[] = [];
     for (const { staged, summary, decoded: _, ...contents } of written) {
-      objects.push({ ...contents, ...(await this.magnetic.put(TABLE, staged, summary)) });
+      objects.push({ ...contents, ...(await this.magnetic.putObject(TABLE, staged, summary)) });
     }
     return objects;
   }

@@ -17,9 +17,10 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { intersectionOf, unionOf } from '../../base/intervals.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
 import { VIEW_SCANS_MAX } from '../../base/limits/views.ts';
-import { floorMs, intersectionOf, type MsRange, msRangeOf, unionOf } from '../../base/ms-ranges.ts';
+import { floorMs, type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
 import { done, runWaits } from '../../base/waits.ts';
 import {
   type Catalog,
@@ -39,6 +40,7 @@ import {
   omittedRowsFacts,
   omittedRowsStatement,
   type ReadableObject,
+  rowKeyParts,
   writeMicroTimes,
 } from '../../magnetic/api.ts';
 import { planSeal, type ThreadSealer, withViewRows } from '../../maintenance/api.ts';
@@ -60,7 +62,7 @@ import { type Period, WHOLE_TABLE } from './period.ts';
 
 export interface TableFilesDeps {
   readonly catalog: Catalog;
-  readonly memory: Pick<MemoryStore, 'snapshot' | 'usageOf' | 'adoptImage'>;
+  readonly memory: Pick<MemoryStore, 'snapshot' | 'usageOf' | 'adoptImage' | 'slabs'>;
   /** Queries bins of a materialized view, and yields their rows in batches. */
   readonly viewRows: (view: TableEntry, bins: MsRange) => AsyncIterable<readonly ResultRow[]>;
   readonly magnetic: MagneticStore;
@@ -353,13 +355,18 @@ export class TableFiles {
   ): Promise<Omit<MergedTile, 'state'>> {
     const { magnetic, sealer, objectRowsMax } = this.#deps;
     const { table, snapshots } = sources;
-    const plan = snapshots.length > 0 ? planSeal(sources) : undefined;
+    const plan =
+      snapshots.length > 0 ? planSeal({ ...sources, slabs: this.#deps.memory.slabs }) : undefined;
     const job = plan?.job(magnetic, objectRowsMax);
     if (plan === undefined || job === undefined) return { files: [], replaced: [] };
     const unused = new Set(job.staging);
     const files: MadeFile[] = [];
+    const reading = held?.read(
+      plan.objects.map((object) => ({ object, parts: rowKeyParts(job.layout) })),
+    );
     try {
-      const { written, replaced } = await sealer.seal(job, held?.pinInTurn(plan.objects));
+      await reading?.fetch?.();
+      const { written, replaced } = await sealer.seal(job, reading?.pinObject);
       for (const { staged: path, rows, minTime, maxTime } of written) {
         const about = { path, rows, minTime, maxTime };
         const drop = () => this.#discard([path]);
@@ -368,6 +375,7 @@ export class TableFiles {
       }
       return { files, replaced };
     } finally {
+      reading?.release();
       this.#discard([...unused]);
     }
   }

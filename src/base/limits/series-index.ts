@@ -28,10 +28,7 @@ export const LOOKUP_COLUMN_BYTES_MAX = 8 * 1024 * 1024;
 export const LOOKUP_TERMS_MAX = 250_000;
 
 /** Objects that one scan looks up at once. */
-export const LOOKUPS_AT_ONCE_MAX = 16;
-
-/** Ranged reads that a process has in flight. */
-export const RANGED_READS_AT_ONCE_MAX = 64;
+export const LOOKUPS_AT_ONCE_MAX = 192;
 
 /** The size of the block cache, as a share of `--object-cache-limit`. */
 export const BLOCK_CACHE_SHARE = 1 / 4;

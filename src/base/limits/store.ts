@@ -77,8 +77,8 @@ export const OBJECT_DIMENSIONS_LISTED_MAX = 128;
  * enough for 100 measures in an object of a million rows.
  */
 export const SUMMARY_STATISTICS_MAX = 500_000;
-/** Objects that are copied to this machine at once, which is enough to use a fast network. */
-export const OBJECT_FETCHES_AT_ONCE_MAX = 8;
+/** New objects of one seal that are uploaded at once. */
+export const OBJECT_UPLOADS_AT_ONCE_MAX = 4;
 /**
  * Decoded rows that a scan which streams through the disk cache reads at once, and keeps ready for
  * SQL. A row group with more columns than fit is decoded several times.

@@ -69,6 +69,10 @@ export const OBJECT_KEY_BYTES_MAX = 512;
  * allows objects of 80 GB.
  */
 export const OBJECT_PART_BYTES = 8 * 1024 * 1024;
+/** Parts that one client of the object store uploads at once. Each is in memory meanwhile. */
+export const OBJECT_PARTS_AT_ONCE_MAX = 4;
+/** Connections to the object store: enough for all ranged reads, their repeats and the uploads. */
+export const OBJECT_CONNECTIONS_MAX = 320;
 /**
  * Time that the object store has to accept a connection. It is expected to be in the same region.
  */

@@ -9,7 +9,7 @@ export { BloomFilter, mayContain } from './bloom-filter.ts';
 export { type DecodedChunk, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
 export { encodeChunk } from './encode-chunk.ts';
 export { encodeRuns, type TextRuns } from './encode-runs.ts';
-export { readTail } from './file-tail.ts';
+export { FOOTER_END_BYTES, footerBytesOf, readTail, type Tail, tailIn } from './file-tail.ts';
 export {
   type Footer,
   footerBytes,

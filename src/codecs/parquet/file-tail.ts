@@ -1,4 +1,5 @@
 /** Reads the end of a Parquet file, where its footer is, with few accesses to the disk. */
+import { dataViewOf } from '../../base/byte-ranges.ts';
 import type { DiskFile } from '../../host/disk.ts';
 
 /** Size of the initial read, which usually covers everything that is needed. */
@@ -15,14 +16,30 @@ export async function readTail(file: DiskFile): Promise<Tail> {
   const start = Math.max(0, size - TAIL_BYTES);
   const tail = new Uint8Array(size - start);
   await file.read(tail, start);
-  const view = new DataView(tail.buffer);
+  const { footerAt, bytes: buffered } = tailIn(tail, start);
   return {
-    // The footer ends with its length and the magic bytes PAR1.
-    footerAt: size - 8 - view.getUint32(tail.length - 8, true),
+    footerAt,
     async bytes(position, length) {
-      if (position >= start) return tail.subarray(position - start, position - start + length);
+      if (position >= start) return await buffered(position, length);
       const bytes = new Uint8Array(length);
       return bytes.subarray(0, await file.read(bytes, Math.max(0, position)));
     },
   };
+}
+
+/** Reads only the last bytes of a file, which begin at `start`. */
+export function tailIn(last: Uint8Array, start: number): Tail {
+  return {
+    footerAt: start + last.length - footerBytesOf(last),
+    bytes: async (position, length) =>
+      last.subarray(Math.max(0, position - start), position - start + length),
+  };
+}
+
+/** The size of the part of a file that ends its footer: the length, and the magic bytes PAR1. */
+export const FOOTER_END_BYTES = 8;
+
+/** Returns the size of the footer, with its end, from the last bytes of a file. */
+export function footerBytesOf(last: Uint8Array): number {
+  return FOOTER_END_BYTES + dataViewOf(last).getUint32(last.length - FOOTER_END_BYTES, true);
 }

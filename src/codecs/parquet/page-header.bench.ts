@@ -10,8 +10,7 @@ import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import { afterAll, bench, describe } from 'vitest';
 import { CPU_TIME } from '../../../test/support/cpu-time.ts';
 import { heldBy, LAYOUT, openWorkbench, writeObject } from '../../../test/support/objects.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { ObjectColumns } from '../../magnetic/api.ts';
+import { ObjectReader } from '../../magnetic/api.ts';
 import { readPageHeader } from './page-header.ts';
 
 const workbench = await openWorkbench();
@@ -28,7 +27,7 @@ const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 const offsets = await pageOffsets();
 
 async function pageOffsets(): Promise<readonly number[]> {
-  const object = await ObjectColumns.open(nodeDisk, path);
+  const object = await ObjectReader.open(path);
   await object.close();
   const found: number[] = [];
   for (const column of object.groups.flatMap(({ columns }) => [...columns.values()])) {
@@ -44,7 +43,7 @@ async function pageOffsets(): Promise<readonly number[]> {
 }
 
 async function decodeObject(): Promise<void> {
-  const object = await ObjectColumns.open(nodeDisk, path);
+  const object = await ObjectReader.open(path);
   for (const group of object.groups) {
     for (const column of heldBy(LAYOUT)) await object.read(group, column);
   }

@@ -12,7 +12,7 @@ export interface RowGroup {
   /** Its rows among those of the object. */
   readonly from: number;
   readonly until: number;
-  /** Its columns by their field ids. */
+  /** Its columns by their field ids. A column without one, as in a deletion list, has 0. */
   readonly columns: ReadonlyMap<number, ChunkLocation>;
 }
 
@@ -58,7 +58,7 @@ class FooterReader {
   readonly #thrift: ThriftReader;
   readonly #view: DataView;
   /** The field ids of the columns, in the order of their chunks. */
-  readonly #ids: (number | undefined)[] = [];
+  readonly #ids: number[] = [];
   readonly #groups: RowGroup[] = [];
   /** The integers of the current chunk's metadata by field number. Absent ones are NaN. */
   readonly #metadata = new Float64Array(METADATA.filterLength + 1);
@@ -82,7 +82,7 @@ class FooterReader {
 
   #readElement(): void {
     const element = this.#thrift.integers();
-    if (element.has(ELEMENT.type)) this.#ids.push(element.get(ELEMENT.fieldId));
+    if (element.has(ELEMENT.type)) this.#ids.push(element.get(ELEMENT.fieldId) ?? 0);
   }
 
   #readGroup(): void {
@@ -93,7 +93,8 @@ class FooterReader {
     const readChunk = (at: number) =>
       thrift.fields((id, type) => {
         if (id !== CHUNK_METADATA) thrift.skip(type);
-        else columns.set(assertDefined(this.#ids[at], 'a field id'), this.#readLocation());
+        else
+          columns.set(assertDefined(this.#ids[at], 'the column of a chunk'), this.#readLocation());
       });
     thrift.fields((id, type) => {
       if (id === GROUP.columns) thrift.list(readChunk);

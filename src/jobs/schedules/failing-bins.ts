@@ -2,8 +2,10 @@
  * Finds the bins of a materialized view whose query fails, by bisection, so that one bad value does
  * not keep the other bins from being stored.
  */
+
+import { overlaps, withoutAll } from '../../base/intervals.ts';
 import { FAILING_BINS_MAX } from '../../base/limits/views.ts';
-import { type MsRange, overlaps, withoutAll } from '../../base/ms-ranges.ts';
+import type { MsRange } from '../../base/ms-ranges.ts';
 import { binAt, binsAround, type ViewBins } from '../../catalog/api.ts';
 
 export class FailingBins {

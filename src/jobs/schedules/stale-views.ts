@@ -4,7 +4,8 @@
  */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { type MsRange, overlaps } from '../../base/ms-ranges.ts';
+import { overlaps } from '../../base/intervals.ts';
+import type { MsRange } from '../../base/ms-ranges.ts';
 import {
   binsToReopen,
   type CatalogChange,

@@ -10,8 +10,8 @@ import { viewOf } from '../../engine/api.ts';
 import type { Disk } from '../../host/disk.ts';
 import type { CheckedRange } from '../../tiles/api.ts';
 import { insertBeforeFooter } from '../before-footer.ts';
-import type { ObjectColumns } from '../object-columns.ts';
 import { type ColumnContent, type KeyColumn, objectColumn } from '../object-layout.ts';
+import type { ObjectReader } from '../object-reader.ts';
 import { readKeyAt } from '../object-series.ts';
 import {
   type DataPage,
@@ -41,10 +41,10 @@ export interface IndexedObject {
 
 type AddBlock = (block: Parameters<typeof packBlock>[0]) => CheckedRange;
 
-/** Resolves with the location of the index's directory. It must precede addSummary(). */
+/** Resolves with the location of the index's directory. It must precede addTail(). */
 export async function addSeriesIndex(
   disk: Disk,
-  file: ObjectColumns,
+  file: ObjectReader,
   object: IndexedObject,
 ): Promise<CheckedRange> {
   let directory: CheckedRange | undefined;
@@ -64,7 +64,7 @@ export async function addSeriesIndex(
 }
 
 async function directoryOf(
-  file: ObjectColumns,
+  file: ObjectReader,
   { keys, measures, starts }: IndexedObject,
   add: AddBlock,
 ): Promise<IndexDirectory> {
@@ -103,7 +103,7 @@ interface TermColumn {
 }
 
 async function sortedTerms(
-  file: ObjectColumns,
+  file: ObjectReader,
   key: KeyColumn,
   positions: Int32Array,
 ): Promise<TermColumn> {
@@ -147,7 +147,7 @@ function termBlocks({ terms, codes }: TermColumn, add: AddBlock): readonly TermB
   return entries;
 }
 
-async function onlyVersion(file: ObjectColumns): Promise<bigint | undefined> {
+async function onlyVersion(file: ObjectReader): Promise<bigint | undefined> {
   let first: bigint | undefined;
   for (const group of file.groups) {
     const { bigints, cells32 } = viewOf(await file.read(group, { kind: 'version' }), 'bigint');
@@ -160,13 +160,13 @@ async function onlyVersion(file: ObjectColumns): Promise<bigint | undefined> {
   return first;
 }
 
-async function pageListOf(file: ObjectColumns, column: ColumnContent): Promise<PageList> {
+async function pageListOf(file: ObjectReader, column: ColumnContent): Promise<PageList> {
   const dictionaries: (IndexedPage | null)[] = file.groups.map(() => null);
   const pages: DataPage[] = [];
   const times: [number, number][] = [];
   let format: Pick<PageList, 'type' | 'codec'> | undefined;
   for (const [at, group] of file.groups.entries()) {
-    const { type, codec, offset, bytes } = await file.readPages(group, column);
+    const { type, codec, offset, bytes } = file.pagesOf(group, column);
     format = { type, codec };
     const values = column.kind === 'time' ? viewOf(await file.read(group, column), 'bigint') : null;
     for (let from = 0, row = 0; row < group.until - group.from; ) {

@@ -7,8 +7,8 @@ import {
 } from '../../base/limits/series-index.ts';
 import {
   type KeyColumn,
-  type ObjectColumns,
   type ObjectContents,
+  type ObjectReader,
   readKeyAt,
 } from '../../magnetic/api.ts';
 import {
@@ -39,7 +39,7 @@ const RANGES_MAX = 4;
 
 /** Returns undefined for a small object that has few series and has not been re-tiled. */
 export async function describeSeries(
-  file: ObjectColumns,
+  file: ObjectReader,
   { contents, starts, keys, slot, objectRowsMax }: WrittenObject,
 ): Promise<SeriesFacts | undefined> {
   const positions = starts.subarray(0, -1);
@@ -71,7 +71,7 @@ export async function describeSeries(
  * would be as large as the key columns.
  */
 export function needsIndex(
-  file: ObjectColumns,
+  file: ObjectReader,
   { starts, keys }: Pick<WrittenObject, 'starts' | 'keys'>,
   facts: SeriesFacts | undefined,
 ): boolean {

@@ -7,10 +7,9 @@ import { SealBench } from '../../../test/support/seal-bench.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { TableId } from '../../base/brand.ts';
 import { readRows } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
 import {
   OBJECT_ROW_GROUP_ROWS,
-  ObjectColumns,
+  ObjectReader,
   objectsRelation,
   positionsStatement,
   type RowSelector,
@@ -77,7 +76,7 @@ async function rewritten(source: TileObject, named?: RowSelector): Promise<reado
     await readRows(bench.engine, filtered(`(${expected})`)),
   );
   const path = bench.magnetic.path(added[0]!.key);
-  const { groups } = await ObjectColumns.with(nodeDisk, path, async (file) => file);
+  const { groups } = await ObjectReader.with(path, async (file) => file);
   pin.release();
   return groups.map(({ from, until }) => until - from);
 }

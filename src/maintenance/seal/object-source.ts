@@ -2,16 +2,18 @@
  * Reads an object as an input of a seal job, with its deletion list and a statement's position file
  * applied. Positions are those of the file that has the rows.
  */
+
 import { lowerBound } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
 import { type Engine, type VectorView, viewOf } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
 import {
   type ColumnContent,
   excludedRows,
+  type FetchFile,
   type KeyColumn,
   listedRows,
-  ObjectColumns,
+  type ObjectParts,
+  ObjectReader,
   type ReadableObject,
   type RowSelector,
   readKeyAt,
@@ -27,6 +29,9 @@ export interface ObjectInput {
   readonly keys: readonly KeyColumn[];
   readonly named?: RowSelector | undefined;
   readonly keptFrom?: bigint | undefined;
+  readonly fetch?: FetchFile | undefined;
+  /** What may be read until fetchAll(). The default is all. */
+  readonly parts?: ObjectParts | undefined;
 }
 
 export class ObjectSource implements RowSource {
@@ -37,10 +42,10 @@ export class ObjectSource implements RowSource {
   /** For each position, 1 if the row gets new values. Undefined if none does. */
   isUpdated: Uint8Array | undefined;
   readonly #engine: Engine;
-  readonly #file: ObjectColumns;
+  readonly #file: ObjectReader;
   readonly #named: RowSelector | undefined;
 
-  private constructor(engine: Engine, file: ObjectColumns, { object, named }: ObjectInput) {
+  private constructor(engine: Engine, file: ObjectReader, { object, named }: ObjectInput) {
     this.path = (object.base ?? object).path;
     this.#engine = engine;
     this.#file = file;
@@ -49,19 +54,19 @@ export class ObjectSource implements RowSource {
 
   /** The caller must close the source. */
   static async open(engine: Engine, input: ObjectInput): Promise<ObjectSource> {
-    const { object, keys, named, keptFrom } = input;
+    const { object, keys, named, keptFrom, fetch, parts } = input;
     const { path, rows } = object.base ?? object;
-    const file = await ObjectColumns.open(nodeDisk, path);
+    const file = await ObjectReader.open(path, { fetch, parts });
     try {
       assert(file.rows === rows, `${path} has the rows that the tile index states`);
       const source = new ObjectSource(engine, file, input);
       source.runStarts = await seriesStarts(file, keys);
-      source.isExcluded = await excludedRows(nodeDisk, object);
+      source.isExcluded = await excludedRows(object, { fetch });
       if (named !== undefined) source.#apply(named, await source.#rowsIn(named.path));
       if (keptFrom !== undefined) source.#exclude(await source.#rowsBefore(keptFrom));
       return source;
     } catch (error) {
-      await file.close();
+      file.close();
       throw error;
     }
   }
@@ -97,8 +102,12 @@ export class ObjectSource implements RowSource {
     );
   }
 
-  close(): Promise<void> {
-    return this.#file.close();
+  fetchAll(): Promise<void> {
+    return this.#file.fetch();
+  }
+
+  close(): void {
+    this.#file.close();
   }
 
   /** Takes each run's value from the first of its rows that the SELECT returns. */

@@ -21,7 +21,7 @@ import { PAGE_ROWS } from '../../codecs/parquet/encode-chunk.ts';
 import { readPageHeader } from '../../codecs/parquet/page-header.ts';
 import { readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import { ObjectColumns, objectColumn, objectLayout, writeMicroTimes } from '../../magnetic/api.ts';
+import { ObjectReader, objectColumn, objectLayout, writeMicroTimes } from '../../magnetic/api.ts';
 import { seriesStarts } from '../../magnetic/object-series.ts';
 import { ColumnBuffer, Workspace } from './column-buffer.ts';
 import { ObjectWriter } from './object-writer.ts';
@@ -148,8 +148,8 @@ function expectSame(found: readonly unknown[], written: readonly Value[], what: 
   expect(row, `${what} has ${found[row]} instead of ${written[row]}`).toBe(-1);
 }
 
-async function expectDecoded(reader: typeof ObjectColumns, path: string, columns: Columns) {
-  await reader.with(nodeDisk, path, async (file) => {
+async function expectDecoded(reader: typeof ObjectReader, path: string, columns: Columns) {
+  await reader.with(path, async (file) => {
     for (const { holds, name } of NUMERIC) {
       for (const group of file.groups) {
         const written = columns[name]!.slice(group.from, group.until);
@@ -184,7 +184,7 @@ test('DuckDB, hyparquet and the decoder read what was written', needs('zstd'), a
   const property = fc.asyncProperty(anyColumns, async ({ make }) => {
     const columns = make();
     const path = await write(columns, { isRetiled: true });
-    await expectDecoded(ObjectColumns, path, columns);
+    await expectDecoded(ObjectReader, path, columns);
     await expectSameForEngine(path, columns);
     expect(await describedBy(path)).toEqual(await describedBy(await write(columns, {})));
     const file = Uint8Array.from(await readFile(path)).buffer;
@@ -204,10 +204,10 @@ test('the previous release decodes what was written', needs('zstd', 'history'), 
   execFileSync('git', ['archive', '--output', archive, ...sources], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive, '-C', bench.directory]);
   await symlink(join(ROOT, 'node_modules'), `${bench.directory}/node_modules`);
-  const released = await import(`${bench.directory}/src/magnetic/object-columns.ts`);
+  const released = await import(`${bench.directory}/src/magnetic/object-reader.ts`);
   const property = fc.asyncProperty(anyColumns, async ({ make }) => {
     const columns = make();
-    await expectDecoded(released.ObjectColumns, await write(columns, { isRetiled: true }), columns);
+    await expectDecoded(released.ObjectReader, await write(columns, { isRetiled: true }), columns);
   });
   await fc.assert(property, { numRuns: scaled(40) });
 });
@@ -255,9 +255,7 @@ test(
         expect(await read(own)).toEqual(await read(reference));
       }
       const startsOf = (path: string) =>
-        ObjectColumns.with(nodeDisk, path, (file) =>
-          seriesStarts(file, [{ kind: 'measure-name' }]),
-        );
+        ObjectReader.with(path, (file) => seriesStarts(file, [{ kind: 'measure-name' }]));
       expect(await startsOf(own)).toEqual(await startsOf(reference));
       if (nulls === 0) expect(await describedBy(own)).toEqual(await describedBy(reference));
     });
@@ -334,7 +332,7 @@ test('several row groups keep their Bloom filters, and work for Iceberg', async 
   const columns = columnsOf({ ...ALL, c5, c8: (row) => (row < 10 ? 1n : null) }, rows);
   const path = await write(columns, { isRetiled: true });
   await expectSameForEngine(path, columns);
-  await expectDecoded(ObjectColumns, path, columns);
+  await expectDecoded(ObjectReader, path, columns);
   const groupsWith = (value: number) =>
     readRows(
       bench.engine,

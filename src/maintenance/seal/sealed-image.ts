@@ -5,9 +5,9 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import type { TableId } from '../../base/brand.ts';
 import {
-  type ObjectColumns,
   type ObjectContents,
   type ObjectLayout,
+  type ObjectReader,
   objectColumn,
   type RowSink,
 } from '../../magnetic/api.ts';
@@ -30,7 +30,7 @@ interface DecodedFile {
 
 /** Returns undefined if the decoded object would be too large. Large columns are left out. */
 export function decodingSink(
-  file: ObjectColumns,
+  file: ObjectReader,
   { table, layout, contents, bytesMax }: DecodedFile,
 ): DecodingSink | undefined {
   if (!isDecodable(contents, [])) return undefined;

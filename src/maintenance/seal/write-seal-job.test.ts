@@ -98,7 +98,7 @@ async function seal(rows: Rows, objects: readonly TileObject[], objectRowsMax = 
   snapshots[0]?.release();
   const added: TileObject[] = [];
   for (const { staged, summary, ...contents } of written) {
-    added.push({ ...contents, ...(await magnetic.put(TABLE, staged, summary)) });
+    added.push({ ...contents, ...(await magnetic.putObject(TABLE, staged, summary)) });
   }
   return { added, replaced, rejected };
 }

@@ -14,6 +14,7 @@
  * columns are copied there, a few at a time (object-writer.ts). Memory therefore depends neither on
  * the number of columns nor on the length of strings.
  */
+
 import { lowerBound, sumOf } from '../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
 import { REPLACED_COLUMN_ID } from '../../base/hidden-columns.ts';
@@ -23,16 +24,17 @@ import type { Engine } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
   addSeriesIndex,
-  fetchObject,
+  fetchBy,
   isKeyColumn,
   type KeyColumn,
   keyColumnsOf,
   largeColumnsOf,
-  ObjectColumns,
   type ObjectLayout,
+  ObjectReader,
   objectContents,
   objectOrder,
   type PinObject,
+  rowKeyParts,
   seriesStarts,
   storedGroupsOf,
   summariseObject,
@@ -75,7 +77,7 @@ export async function writeSealJob(
   slabs: Slabs,
   job: SealJob,
   options: Partial<Pick<SealContext, 'pieceBytes' | 'checkpoint'>> & {
-    /** Present if the objects are not pinned yet. */
+    /** Present if the files of the objects may lack some parts. */
     readonly pinObject?: PinObject | undefined;
   } = {},
 ): Promise<SealResult> {
@@ -89,7 +91,7 @@ export async function writeSealJob(
   try {
     return await run.write(options.pinObject);
   } finally {
-    await run.close();
+    run.close();
   }
 }
 
@@ -101,8 +103,6 @@ class SealRun {
   readonly #generations: readonly GenerationSource[];
   /** The objects that are open to be rewritten, by their keys. */
   readonly #objects = new Map<string, ObjectSource>();
-  /** Releases the files that the job has pinned itself, by their keys. */
-  readonly #releases = new Map<string, () => void>();
   readonly #written: WrittenFile[] = [];
   readonly #displaced: WrittenFile[] = [];
   readonly #replacingLoads = new Set<string>();
@@ -138,9 +138,8 @@ class SealRun {
     };
   }
 
-  async close(): Promise<void> {
-    for (const source of this.#objects.values()) await source.close();
-    for (const release of this.#releases.values()) release();
+  close(): void {
+    for (const source of this.#objects.values()) source.close();
   }
 
   /** Opens the objects that share a key with the generations, or all if there are no generations. */
@@ -150,24 +149,24 @@ class SealRun {
     const hotKeys = isSeal ? await RowKeys.of(this.#generations, this.#keys) : undefined;
     for (const object of objects) {
       this.#context.checkpoint();
-      if (pinObject) this.#releases.set(object.key, await fetchObject(pinObject, object.key));
       const source = await ObjectSource.open(this.#context.engine, {
         object,
         keys: this.#keys,
         named,
         keptFrom,
+        fetch: pinObject && fetchBy(pinObject),
+        parts: hotKeys && rowKeyParts(this.#job.layout),
       });
       this.#objects.set(object.key, source);
       if (hotKeys === undefined) continue;
       if (await hotKeys.sharesKeyWith(source)) {
+        await source.fetchAll();
         if (object.slot === undefined || this.#replaced.length === budget.rewritesMax) continue;
         await this.#mergeOwnKeys(source, object.slot);
         this.#replaced.push(object.key);
       }
       this.#objects.delete(object.key);
-      await source.close();
-      this.#releases.get(object.key)?.();
-      this.#releases.delete(object.key);
+      source.close();
     }
   }
 
@@ -310,7 +309,7 @@ class SealRun {
     const isRetiled = slot !== UNSPLIT;
     const target = { layout, path, isRetiled, series: count };
     if (!(await ObjectWriter.write(this.#context, target, fill))) return;
-    await ObjectColumns.with(nodeDisk, path, async (file) => {
+    await ObjectReader.with(path, async (file) => {
       const listedCharsMax = isRetiled ? RETILED_LISTED_CHARS_MAX : budget.listedBytesMax;
       const statistics = await objectContents(file, layout, listedCharsMax);
       const starts = await seriesStarts(file, keyColumnsOf(statistics.dimensions));
@@ -367,9 +366,7 @@ class SealRun {
         : this.#readerOf(earlier)(column, slice);
     const fill = (writer: ObjectWriter) => writer.addRows({ from: 0, until: earlier.rows }, read);
     if (!(await ObjectWriter.write(this.#context, { layout, path }, fill))) return;
-    const contents = await ObjectColumns.with(nodeDisk, path, (file) =>
-      objectContents(file, layout, 0),
-    );
+    const contents = await ObjectReader.with(path, (file) => objectContents(file, layout, 0));
     // Only UNDO IMPORT and UNDELETE read these rows, so the entry lists no values.
     this.#displaced.push({ ...withinListedBytes(contents, 0), staged: path, summary: undefined });
   }

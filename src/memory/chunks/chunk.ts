@@ -231,7 +231,9 @@ export class Chunks {
     return added;
   }
 
-  /** Copies a row into a chunk of its own, which is in no list. The caller must retire its block. */
+  /**
+   * Copies a row into a chunk of its own, which is in no list. The caller must retire its block.
+   */
   copyOut({ chunk, row }: { readonly chunk: number; readonly row: number }): number {
     const from = this.block(chunk);
     const layout = this.layouts.encoded(from.layout, PLAIN);

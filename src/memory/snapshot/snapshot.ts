@@ -324,7 +324,9 @@ class SliceCollector {
     else this.#addVisible({ series, chunk, first, until }, isHidden, isLastOnly);
   }
 
-  /** Adds a slice for each run of rows that are not hidden, and for each that they have replaced. */
+  /**
+   * Adds a slice for each run of rows that are not hidden, and for each that they have replaced.
+   */
   #addVisible(
     { series, chunk, first, until }: Record<'series' | 'chunk' | 'first' | 'until', number>,
     isHidden: (row: number) => boolean,

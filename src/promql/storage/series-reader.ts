@@ -58,13 +58,10 @@ class SeriesReader {
   }
 
   async add(scan: SeriesScan): Promise<void> {
-    const { thread, reading: whole } = this.#run;
+    const { thread, reading } = this.#run;
     const columns = scan.columns.map((column) => new ColumnSamples(column));
-    const fetch = scan.isStreamed ? whole.fetch : undefined;
-    const { signal, readings } = whole;
-    const context = { turn: () => whole.turn(), signal, fetch, readings };
     const tiles: OpenTile[] = [];
-    await scanBySeries(scan.input, thread, context, async ({ tiles: opened, drop, isInMemory }) => {
+    await scanBySeries(scan.input, thread, reading, async ({ tiles: opened, drop, isInMemory }) => {
       if (drop !== undefined) this.#drops.push(drop);
       if (isInMemory) tiles.push(...opened);
       else if (this.#needsSamples) {

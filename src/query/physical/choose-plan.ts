@@ -123,11 +123,11 @@ function sqlOver(
   const all = aggregates.flatMap((each) => [each, ...(each.subqueries ?? [])]);
   const running = new Set(all.map(({ input }) => input.scanId));
   const logical = sqlPlan(query.plan, query, { running, exactScans: true });
-  const isSorted = sortsAllRows(logical);
+  const shape = { isSorted: sortsAllRows(logical), isLimited: takesFirstRows(logical) };
   const read = new SqlInputs();
   for (const table of tablesOf(query, logical)) {
     if (table.plan.kernel || table.plan.seriesFilters) continue;
-    if (!choices.forSql(table, read, isSorted)) return undefined;
+    if (!choices.forSql(table, read, shape)) return undefined;
   }
   const passes = passesOf(logical, query, read.requestedRows, engineBytesMax);
   const text = withRelations(lowerQuery(logical, query, passes), read.relations);
@@ -166,6 +166,17 @@ function passesOf(
   const passes = windowPasses(relation, { engineBytesMax, rows });
   if (passes.size > 0) fastPaths.recordUse('window_passes');
   return passes;
+}
+
+/** Whether the statement is a LIMIT without an order, above a scan without further conditions. */
+function takesFirstRows({ relation }: QueryPlan): boolean {
+  let hasLimit = false;
+  let at = relation;
+  for (; at.kind === 'project' || at.kind === 'extend' || at.kind === 'sort'; at = at.input) {
+    if (at.kind === 'sort' && at.keys.length > 0) hasLimit = false;
+    else hasLimit ||= at.kind === 'sort' && at.limit !== undefined;
+  }
+  return hasLimit && at.kind === 'scan';
 }
 
 /** Whether SQL would be faster at sorting this result, if it has many groups. */

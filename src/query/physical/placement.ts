@@ -157,7 +157,9 @@ function divided(operator: Fragment, placement: Placement): Fragment {
   return withExchange(withSplits(operator, []), 'threads', fragments);
 }
 
-/** Whether the scan ranks a measure or looks for an identifier, so that a LIMIT spares it no row. */
+/**
+ * Whether the scan ranks a measure or looks for an identifier, so that a LIMIT spares it no row.
+ */
 function readsAllRows({ filter, top }: Scan, { identifierMin }: Thresholds): boolean {
   if (top !== undefined && !isTopByTime(top)) return true;
   return filter.rowFilters.some(

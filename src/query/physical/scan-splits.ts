@@ -39,29 +39,26 @@ export class ScanSplits {
     return overlaps.map(({ objects, hot, scanned }) => {
       return {
         kind: 'overlap',
-        objects: this.objects(objects, 'kept'),
+        objects: this.objects(objects),
         tiles: this.tiles(hot),
         ...(scanned && { scanned }),
       };
     });
   }
 
-  objects(
-    objects: readonly TileObject[],
-    reading: ObjectSplit['reading'] = 'decoded',
-  ): readonly ObjectSplit[] {
+  objects(objects: readonly TileObject[]): readonly ObjectSplit[] {
     const { measures: columns, request: rows } = this.#scanned;
     const table = this.#table;
     return objects.map((object) => {
       const decodable = decodableObject(object, { table, columns, magnetic: this.#magnetic });
-      return { kind: 'object', ...decodable, rows, reading, place: this.#ordinal++ };
+      return { kind: 'object', ...decodable, rows, place: this.#ordinal++ };
     });
   }
 
   /** Describes objects whose summaries may be used. `hot` has the rows of the cached ones. */
   summed(objects: readonly TileObject[], hot: readonly MemorySource[]): readonly ObjectSplit[] {
     const decoded = new Map(hot.map((source) => [source.object, source.descriptor]));
-    return this.objects(objects, 'kept').map((source, at) => {
+    return this.objects(objects).map((source, at) => {
       const tile = decoded.get(objects[at]);
       return { ...source, isWhole: true, ...(tile && { tile }) };
     });

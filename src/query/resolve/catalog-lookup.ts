@@ -64,7 +64,9 @@ export class CatalogLookup implements SchemaLookup {
       /** Default database for unqualified table names. */
       readonly schema?: string | undefined;
       readonly session?: ClientSession | undefined;
-      /** Whether the statement may refer to the hidden batch load columns (base/hidden-columns.ts). */
+      /**
+       * Whether the statement may refer to the hidden batch load columns (base/hidden-columns.ts).
+       */
       readonly hasLoads?: boolean;
       readonly viewsAs?: ViewMode;
       readonly stepOn?: TableId | undefined;

@@ -6,8 +6,8 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
+import { unionOf, withoutAll } from '../../base/intervals.ts';
 import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../base/limits/views.ts';
-import { unionOf, withoutAll } from '../../base/ms-ranges.ts';
 import {
   type AccountState,
   type CatalogState,

@@ -9,7 +9,8 @@
  * to be checked against the state in which its snapshot is taken.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
-import { covers, type MsRange, overlaps, withoutAll } from '../../base/ms-ranges.ts';
+import { covers, overlaps, withoutAll } from '../../base/intervals.ts';
+import type { MsRange } from '../../base/ms-ranges.ts';
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import {
   type CatalogState,

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
+import { Requester } from '../../magnetic/api.ts';
 import { createMemoryStore } from '../../memory/api.ts';
+import type { ColumnRequest } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import { CacheSpace } from './cache-space.ts';
-import { ColumnCache, type ColumnRequest } from './column-cache.ts';
+import { ColumnCache } from './column-cache.ts';
 
 const COLUMN_BYTES = 8192;
 
@@ -21,7 +23,11 @@ function open(columnsMax: number, whilePacking = (): void => {}) {
   const cache = new ColumnCache(
     {
       memory,
-      magnetic: { path: (key) => key, isAvailableLocally: () => true },
+      magnetic: {
+        path: (key) => key,
+        hasBeenRead: () => true,
+        withFiles: (_reads, _options, read) => read(undefined),
+      },
       async pack({ path }) {
         packed.push(path);
         whilePacking();
@@ -31,6 +37,7 @@ function open(columnsMax: number, whilePacking = (): void => {}) {
       onFailed: (error) => failures.push(error),
     },
     new CacheSpace({ bytesMax: columnsMax * COLUMN_BYTES }),
+    new Requester('background'),
   );
   const scan = async (times: number, ...requests: readonly ColumnRequest[]): Promise<void> => {
     for (let run = 0; run < times; run++) {

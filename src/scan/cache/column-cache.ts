@@ -8,17 +8,19 @@
  * Requests are remembered only while their columns would fit in the cache together. A workload that
  * is larger than the cache therefore loads nothing that would be evicted before its next use.
  */
+
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../../base/arithmetic.ts';
 import { OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import { nextTurn } from '../../host/timers.ts';
-import type { MagneticStore } from '../../magnetic/api.ts';
+import type { MagneticStore, PinObject, Requester } from '../../magnetic/api.ts';
 import type { MemoryStore, SharedBlock } from '../../memory/api.ts';
 import {
   type CellKind,
   type ColumnInCache,
+  type ColumnRequest,
   type ColumnsInCache,
   columnsIn,
   contentOf,
@@ -33,19 +35,13 @@ import { LoadQueue, type LoadQueueOptions } from './load-queue.ts';
 
 export interface ColumnCacheOptions extends LoadQueueOptions {
   readonly memory: Pick<MemoryStore, 'blocks'>;
-  readonly magnetic: Pick<MagneticStore, 'path' | 'isAvailableLocally'>;
+  readonly magnetic: Pick<MagneticStore, 'path' | 'hasBeenRead' | 'withFiles'>;
   /** Packs a column in a query worker. Without it, no column is cached. */
-  readonly pack?: (request: PackRequest) => Promise<ColumnImage>;
+  readonly pack?: (request: PackRequest, pinObject: PinObject | undefined) => Promise<ColumnImage>;
   /** The strings of large columns that may be decoded for one object. Defaults to none. */
   readonly textBytesMax?: number;
   /** Called if loading fails in the background. */
   readonly onFailed: (error: unknown) => void;
-}
-
-/** Some columns of an object. It need not have them all. */
-export interface ColumnRequest {
-  readonly object: TileObject;
-  readonly columns: readonly KernelColumn[];
 }
 
 interface Entry extends SpaceEntry {
@@ -72,6 +68,7 @@ export class ColumnCache {
   bytes = 0;
   readonly #options: ColumnCacheOptions;
   readonly #space: CacheSpace;
+  readonly #requester: Requester;
   /** By the path of the file with the rows, and by field id. A deletion list changes neither. */
   readonly #byPath = new Map<string, Map<number, Entry>>();
   readonly #requested = new LRUCache<string, true>({
@@ -81,7 +78,8 @@ export class ColumnCache {
   /** The paths that are being loaded, and whether their columns are still wanted. */
   readonly #loading = new Map<string, boolean>();
 
-  constructor(options: ColumnCacheOptions, space: CacheSpace) {
+  constructor(options: ColumnCacheOptions, space: CacheSpace, requester: Requester) {
+    this.#requester = requester;
     this.#options = options;
     this.#space = space;
     this.queue = new LoadQueue({ ...options, batchItems: BATCH_OBJECTS }, (request) =>
@@ -149,23 +147,25 @@ export class ColumnCache {
     });
   }
 
-  /** The file is not pinned, so an object that is no longer local waits for its next request. */
+  /** An object that the disk cache no longer has waits for its next request. */
   async #load({ object, columns }: ColumnRequest): Promise<void> {
     const { magnetic, pack, onFailed } = this.#options;
     const path = this.#pathOf(object);
     if (this.#loading.has(path)) return;
     const isWanted = () =>
-      this.#loading.get(path) && !this.queue.isStopped && magnetic.isAvailableLocally(object);
+      this.#loading.get(path) && !this.queue.isStopped && magnetic.hasBeenRead(object);
     this.#loading.set(path, true);
     try {
       for (const column of columns) {
         const id = fieldIdOf(column);
         if (!isWanted() || this.#byPath.get(path)?.has(id)) continue;
-        await this.#insert(
-          path,
-          id,
-          await pack!({ kind: 'pack', path, column: contentOf(column) }),
+        const read = { object: object.base ?? object, parts: { fields: [id] } };
+        const image = await magnetic.withFiles(
+          [read],
+          { requester: this.#requester },
+          (pinObject) => pack!({ kind: 'pack', path, column: contentOf(column) }, pinObject),
         );
+        await this.#insert(path, id, image);
       }
     } catch (error) {
       for (const column of columns) this.#requested.delete(`${path} ${fieldIdOf(column)}`);

@@ -2,19 +2,24 @@
  * Checks new rows for conflicts with the rows that their tile holds outside the active generation:
  * in objects, and in frozen generations that are waiting to be sealed.
  *
- *     rows ──► objects in their time range ──► objects that overlap in a series (overlaps.ts)
- *                                                   └► decoded ──► outcome of each row
+ *     rows ──► objects that may have their series and times ──► those that do (overlaps.ts)
+ *                                                               └► decoded ──► outcome of each row
  *
- * A backfill that fills a gap or arrives host by host reads no object. Resending stored data
+ * A backfill that fills a gap or arrives host by host reads only summaries. Resending stored data
  * decodes each object once, because it then stays in the object cache for a while. Of an object
- * that is too large for the cache, each check decodes the rows around its own.
+ * that is too large for the cache, or that would have to be downloaded for a few rows, a check
+ * decodes only the rows around its own.
  */
+
+import { allEnded } from '../../base/all-ended.ts';
 import { larger, smaller } from '../../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
-import type { MagneticStore, ObjectHold } from '../../magnetic/api.ts';
+import type { MagneticStore } from '../../magnetic/api.ts';
+import { Requester } from '../../magnetic/api.ts';
 import {
   type MemoryStore,
   mayHaveRow,
@@ -31,11 +36,16 @@ import {
   seriesKeyOf,
 } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
+import { canHold } from '../../tiles/api.ts';
 import type { Overlaps } from '../select/overlaps.ts';
+import { seriesBounds } from '../select/series-bounds.ts';
 import type { ObjectCache } from './object-cache.ts';
 
 /** Memory for decoding an object with many strings, as a multiple of its compressed size. */
 const TEXT_GROWTH = 5;
+
+/** So many conflicts suggest that stored data is being sent again, and that more will follow. */
+const MANY_ROWS = 50;
 
 const LOAD_COLUMN = { id: LOAD_COLUMN_ID, type: 'varchar' } as const;
 
@@ -78,31 +88,27 @@ export class EarlierRows {
     return {
       tiles: held.state.tiles,
       outcomesOf: (rows: readonly CheckedRow[], sources: Sources) =>
-        this.#outcomesOf(rows, sources, held),
+        this.#outcomesOf(rows, sources),
       release: held.release,
     };
   }
 
   /** Resolves with the outcome of each row, in input order. Rejects if an object is unreadable. */
-  async #outcomesOf(
-    rows: readonly CheckedRow[],
-    sources: Sources,
-    held: ObjectHold,
-  ): Promise<readonly RowOutcome[]> {
+  async #outcomesOf(rows: readonly CheckedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
     const { memory } = this.#options;
     const outcomes: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
-    for (const object of overlapping(times, sources.objects)) {
-      const candidates = await this.#conflictCandidates({ rows, times }, object, sources.tile);
-      if (candidates.length === 0) continue;
-      const pin = held.pin([object]);
-      try {
-        await pin.fetch?.();
-        const check = { rows, met: candidates, outcomes, table: sources.table };
-        await this.#checkAgainstObject(object, check);
-      } finally {
-        pin.release();
-      }
+    // A client waits for the outcomes.
+    const requester = new Requester('query');
+    const objects = mayHaveRows({ rows, times }, sources.objects);
+    const found = await allEnded(
+      objects.map((object) =>
+        this.#conflictCandidates({ rows, times }, object, { tile: sources.tile, requester }),
+      ),
+    );
+    for (const [at, object] of objects.entries()) {
+      const check = { rows, met: found[at]!, outcomes, table: sources.table, requester };
+      if (check.met.length > 0) await this.#checkAgainstObject(object, check);
     }
     for (const generation of sources.generations) {
       // Wait for writes that are still in flight to the frozen generation.
@@ -122,9 +128,9 @@ export class EarlierRows {
   async #conflictCandidates(
     { rows, times }: { readonly rows: readonly CheckedRow[]; readonly times: readonly bigint[] },
     object: TileObject,
-    tile: TileId,
+    { tile, requester }: { readonly tile: TileId; readonly requester: Requester },
   ): Promise<readonly number[]> {
-    const seriesTimes = await this.#options.overlapFinder.timesOf(object, tile);
+    const seriesTimes = await this.#options.overlapFinder.timesOf(object, tile, requester);
     const { minTime, maxTime } = object;
     return [...rows.keys()].filter((at) => {
       const time = times[at]!;
@@ -142,10 +148,11 @@ export class EarlierRows {
       readonly met: readonly number[];
       readonly outcomes: RowOutcome[];
       readonly table: TableEntry;
+      readonly requester: Requester;
     },
   ): Promise<void> {
     const { magnetic, objectCache, onFailed } = this.#options;
-    const { rows, met: candidates, outcomes, table } = check;
+    const { rows, met: candidates, outcomes, table, requester } = check;
     const hasLocks = rows.some(({ batch }) => batch.lockedLoads !== undefined);
     const columns = hasLocks ? [...measuresOf(table), LOAD_COLUMN] : measuresOf(table);
     const decodable = decodableObject(object, { table, magnetic, columns });
@@ -154,14 +161,15 @@ export class EarlierRows {
     const compare = (tile: RemoteTile): void => {
       for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));
     };
+    const isAtHand = () =>
+      magnetic.isAvailableLocally(object) || objectCache.find(decodable.resident) !== undefined;
     try {
-      if (fits) await objectCache.read(decodable, compare);
-      else
-        await objectCache.readPoints(
-          decodable,
-          pointsOf(candidates.map((at) => rows[at]!)),
-          compare,
-        );
+      if (fits && (candidates.length >= MANY_ROWS || isAtHand())) {
+        await objectCache.read(decodable, compare, requester);
+      } else {
+        const points = pointsOf(candidates.map((at) => rows[at]!));
+        await objectCache.readPoints(decodable, points, compare, requester);
+      }
     } catch (error) {
       if (!(error instanceof RunFailure)) throw error;
       onFailed(error);
@@ -181,13 +189,15 @@ function pointsOf(rows: readonly CheckedRow[]): Points {
   return points;
 }
 
-function overlapping(
-  times: readonly bigint[],
+function mayHaveRows(
+  { rows, times }: { readonly rows: readonly CheckedRow[]; readonly times: readonly bigint[] },
   objects: readonly TileObject[],
 ): readonly TileObject[] {
   if (times.length === 0) return [];
-  const [from, to] = [times.reduce(smaller), times.reduce(larger)];
-  return objects.filter(({ minTime, maxTime }) => minTime <= to && from <= maxTime);
+  const [fromTime, last] = [times.reduce(smaller), times.reduce(larger)];
+  const inTime = objects.filter(({ minTime, maxTime }) => minTime <= last && fromTime <= maxTime);
+  const series = inTime.length === 0 ? undefined : seriesBounds(rows.map((row) => row.series));
+  return series ? inTime.filter((object) => canHold(object, { ...ALL_TIMES, ...series })) : inTime;
 }
 
 /**

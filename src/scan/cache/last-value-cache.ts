@@ -11,6 +11,7 @@
  * cached, so writes invalidate nothing. Updates happen in the background and affect only speed.
  * Only objects of resident tiles are added.
  */
+
 import { LRUCache } from 'lru-cache';
 import type { TableId } from '../../base/brand.ts';
 import {
@@ -23,13 +24,16 @@ import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { Catalog, CatalogChange, CatalogState, TableEntry } from '../../catalog/api.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MagneticStore, ObjectHold } from '../../magnetic/api.ts';
+import { type PinObject, Requester } from '../../magnetic/api.ts';
 import type { MemoryStore, TileImage } from '../../memory/api.ts';
 import {
   type CachedObject,
+  type DecodableObject,
   decodableObject,
   type FragmentResult,
   isDecodable,
   RunFailure,
+  seriesParts,
 } from '../../operators/api.ts';
 import type { TileIndex, TileObject } from '../../tiles/api.ts';
 import type { LastRowsRequest } from '../read/read-last-rows.ts';
@@ -41,11 +45,12 @@ type Columns = CachedObject['columns'];
 export interface LastValueCacheOptions {
   readonly catalog: Pick<Catalog, 'state' | 'onChange'>;
   readonly memory: Pick<MemoryStore, 'adoptImage'>;
-  readonly magnetic: Pick<MagneticStore, 'isAvailableLocally' | 'reading' | 'readable'>;
+  readonly magnetic: Pick<MagneticStore, 'hasBeenRead' | 'reading' | 'readable'>;
   /** Runs the request in a query worker. Settles once the worker has stopped reading. */
   readonly read: (
     request: LastRowsRequest,
     signal: AbortSignal,
+    pinObject: PinObject | undefined,
   ) => Promise<FragmentResult | undefined>;
   /** Resolves when an update may start without delaying queries. Defaults to at once. */
   readonly giveWay?: () => Promise<void>;
@@ -147,10 +152,10 @@ export class LastValueCache {
     }
   }
 
-  /** The cache never downloads an object. */
+  /** The cache downloads nothing of an object that no statement has read. */
   #isUsable(object: TileObject, columns: Columns): boolean {
     const { magnetic, textBytesMax } = this.#options;
-    return isDecodable(object, columns, textBytesMax) && magnetic.isAvailableLocally(object);
+    return isDecodable(object, columns, textBytesMax) && magnetic.hasBeenRead(object);
   }
 
   #enqueue(table: TableId, objects: readonly TileObject[], columns: Columns): void {
@@ -224,7 +229,6 @@ export class LastValueCache {
       tile.drop();
       this.#giveUp(table.id);
     } catch (error) {
-      // An object that is not pinned may have been evicted from the local disk.
       this.#entries.delete(table.id);
       if (this.#stopping.signal.aborted || !this.#areReadable(table.id, objects)) return;
       this.#giveUp(table.id);
@@ -237,26 +241,34 @@ export class LastValueCache {
     held: ObjectHold,
   ): Promise<TileImage | undefined> {
     const { magnetic, read, bytesMax } = this.#options;
-    const described = (object: TileObject): CachedObject =>
-      decodableObject(object, { table, columns, magnetic }).resident;
     const removed = previous?.spansWithout(kept) ?? [];
-    const pin = held.pin(added);
+    const [searched, newer] = [removed.length === 0 ? [] : kept, added].map((objects) =>
+      objects.map((object) => decodableObject(object, { table, columns, magnetic })),
+    ) as [DecodableObject[], DecodableObject[]];
+    const reads = [
+      ...newer.map(({ file, resident }) => ({ object: file, parts: seriesParts(resident) })),
+      ...searched.map(({ file }) => ({ object: file, parts: {}, isUncertain: true })),
+    ];
+    const { signal } = this.#stopping;
+    const requester = new Requester('background');
+    const files = held.read(reads, { requester });
     const rows = previous?.tile.snapshot(ALL_TIMES);
+    const request: LastRowsRequest = {
+      kind: 'last-rows',
+      table: table.id,
+      previous: rows?.descriptor,
+      removed,
+      kept: searched.map(({ resident }) => resident),
+      added: newer.map(({ resident }) => resident),
+      bytesMax,
+    };
     try {
-      await pin.fetch?.();
-      const request: LastRowsRequest = {
-        kind: 'last-rows',
-        table: table.id,
-        previous: rows?.descriptor,
-        removed,
-        kept: removed.length === 0 ? [] : kept.map(described),
-        added: added.map(described),
-        bytesMax,
-      };
-      return (await read(request, this.#stopping.signal))?.tiles[0]?.image;
+      if (files.fetch) await requester.until(signal, files.fetch);
+      return (await read(request, signal, files.pinObject))?.tiles[0]?.image;
     } finally {
+      requester.cancel();
       rows?.release();
-      pin.release();
+      files.release();
     }
   }
 
@@ -264,7 +276,7 @@ export class LastValueCache {
     const { catalog, magnetic } = this.#options;
     const tiles = catalog.state.tiles.resident(table);
     const keys = new Set(tiles.flatMap((tile) => tile.objects.map(({ key }) => key)));
-    return objects.every((object) => keys.has(object.key) && magnetic.isAvailableLocally(object));
+    return objects.every((object) => keys.has(object.key) && magnetic.hasBeenRead(object));
   }
 
   #giveUp(table: TableId): void {

@@ -20,6 +20,7 @@ import { hotScan, scanRelation } from '../../query/physical/choose/table-relatio
 import { openRows } from '../execute/open-tiles.ts';
 import { TileScanSource } from '../execute/tile-scan-source.ts';
 import { decodeObject, extractRows } from '../read/decode-object.ts';
+import { filesOf } from '../read/read-context.ts';
 import { TileDictionaries } from '../read/tile-dictionaries.ts';
 import { ObjectCache, type ObjectCacheOptions } from './object-cache.ts';
 
@@ -250,13 +251,13 @@ describe('an object of which rows are extracted', () => {
     };
     const wanted = { place: 0, rows: EVERYTHING };
     const slabsAfter = async () => {
-      const read = (await extractRows({}, { resident: whole, ...wanted }, {}))!;
+      const read = (await extractRows(filesOf({}, {}), { resident: whole, ...wanted }, {}))!;
       read.drop();
       return read.slabs.buffers.length;
     };
     const before = await slabsAfter();
     for (let query = 0; query < 150; query++) {
-      const extracted = extractRows({}, { resident: unreadable, ...wanted }, {});
+      const extracted = extractRows(filesOf({}, {}), { resident: unreadable, ...wanted }, {});
       await expect(extracted).rejects.toThrow('a column of the object');
     }
     expect(await slabsAfter()).toBe(before);

@@ -24,6 +24,7 @@ import type { RowBounds } from '../../base/types.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MemoryPressure } from '../../host/memory-budget.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
+import { type PinObject, Requester } from '../../magnetic/api.ts';
 import type {
   LentMemory,
   MemoryStore,
@@ -40,7 +41,9 @@ import {
   type DecodedObject,
   type ObjectPart,
   type Points,
+  seriesParts,
   textBytesOf,
+  tileFields,
 } from '../../operators/api.ts';
 import { CacheSpace, type CacheSpaceOptions, type SpaceEntry } from './cache-space.ts';
 import { ColumnCache, type ColumnCacheOptions } from './column-cache.ts';
@@ -50,7 +53,11 @@ export interface ObjectCacheOptions extends CacheSpaceOptions, ColumnCacheOption
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   /** Decodes an object in a query worker, in lent memory. Rejects with RunFailure. */
-  readonly decode: (object: DecodableObject, lent: LentMemory) => Promise<TileImage>;
+  readonly decode: (
+    object: DecodableObject,
+    lent: LentMemory,
+    pinObject: PinObject | undefined,
+  ) => Promise<TileImage>;
 }
 
 interface CacheEntry extends SpaceEntry {
@@ -86,12 +93,13 @@ export class ObjectCache {
   readonly #decoding = new Map<string, Promise<void>>();
   /** Paths of objects that were forgotten while they were being decoded. */
   readonly #forgotten = new Set<string>();
+  readonly #background = new Requester('background');
 
   constructor(options: ObjectCacheOptions) {
     this.#options = options;
     this.#space = new CacheSpace(options);
     this.#queue = new LoadQueue(options, (object) => this.#decodeRequested(object));
-    this.columns = new ColumnCache(options, this.#space);
+    this.columns = new ColumnCache(options, this.#space, this.#background);
   }
 
   /** The current budget of the cache, in bytes. */
@@ -142,6 +150,7 @@ export class ObjectCache {
    *
    * `wholeOf` describes an object with all its columns. If the object is small, and all objects fit
    * with all their columns, every column is decoded, because the next statement may need others.
+   * No column is downloaded for that reason.
    */
   want(
     objects: readonly DecodableObject[],
@@ -160,7 +169,8 @@ export class ObjectCache {
       const isSmall =
         whole.rows * (1 + whole.columns.length) <= WHOLE_CELLS_MAX &&
         this.#bytesOf(whole) <= this.objectBytesMax;
-      const cached = allFit && isSmall ? whole : object.resident;
+      const isWhole = allFit && isSmall && this.#options.magnetic.isAvailableLocally(object.file);
+      const cached = isWhole ? whole : object.resident;
       const columns = this.#unionOf(
         cached.columns,
         this.#queue.waiting.get(path)?.resident.columns,
@@ -187,16 +197,17 @@ export class ObjectCache {
 
   /**
    * Returns the rows of the objects to callers that cannot read them by SQL, decoding the missing
-   * ones. The caller keeps the files pinned and releases the snapshots. Rejects with RunFailure.
+   * ones. The caller holds the objects and releases the snapshots. Rejects with RunFailure.
    */
   async open(
     objects: readonly DecodableObject[],
     rows: RowBounds,
+    requester?: Requester,
   ): Promise<readonly TileSnapshot[]> {
     const snapshots: TileSnapshot[] = [];
     try {
       for (const each of objects)
-        await this.read(each, (tile) => snapshots.push(tile.snapshot(rows)));
+        await this.read(each, (tile) => snapshots.push(tile.snapshot(rows)), requester);
       assert(snapshots.length === objects.length, 'all objects have rows');
       return snapshots;
     } catch (error) {
@@ -229,6 +240,7 @@ export class ObjectCache {
   /** Stops decoding. Resolves when the decoding in progress has finished. */
   async stop(): Promise<void> {
     this.#space.stop();
+    this.#background.cancel();
     await Promise.all([this.#queue.stop(), this.columns.queue.stop()]);
   }
 
@@ -254,27 +266,28 @@ export class ObjectCache {
     return cachedBytes(object) * (this.#growth.get(object.path) ?? 1);
   }
 
-  /**
-   * The object's file is not pinned, because that would take disk cache space from queries. An
-   * object whose file is no longer local is skipped until it is requested again.
-   */
+  /** An object that the disk cache no longer has is skipped until it is requested again. */
   async #decodeRequested(object: DecodableObject): Promise<void> {
     const { magnetic, onFailed } = this.#options;
     const { file, resident } = object;
-    if (!magnetic.isAvailableLocally(file) || this.#find(resident) !== undefined) return;
+    if (!magnetic.hasBeenRead(file) || this.#find(resident) !== undefined) return;
     try {
       await this.read(object, () => {});
     } catch (error) {
       this.#uses.delete(resident.path);
-      if (!this.#queue.isStopped && magnetic.isAvailableLocally(file)) onFailed(error);
+      if (!this.#queue.isStopped && magnetic.hasBeenRead(file)) onFailed(error);
     }
   }
 
   /**
-   * Passes the cached object to `use`, which must not keep it after returning. The caller keeps the
-   * file pinned. Rejects with RunFailure.
+   * Passes the cached object to `use`, which must not keep it after returning. The caller holds
+   * the object. Rejects with RunFailure, or as the fetch of its file does.
    */
-  async read(object: DecodableObject, use: (tile: RemoteTile) => void): Promise<void> {
+  async read(
+    object: DecodableObject,
+    use: (tile: RemoteTile) => void,
+    requester = this.#background,
+  ): Promise<void> {
     const { path } = object.resident;
     for (let other = this.#decoding.get(path); other !== undefined; ) {
       await other.catch(() => {});
@@ -282,7 +295,7 @@ export class ObjectCache {
     }
     const cached = this.find(object.resident);
     if (cached !== undefined) use(cached);
-    else await this.#decode(object, use);
+    else await this.#decode(object, use, requester);
   }
 
   /** Like `read`, but decodes only the rows around the points, and caches nothing. */
@@ -290,9 +303,13 @@ export class ObjectCache {
     { file, resident }: DecodableObject,
     points: Points,
     use: (tile: RemoteTile) => void,
+    requester: Requester,
   ): Promise<void> {
     const part: ObjectPart = { ...resident, points };
-    const image = await this.#decoded({ file, resident: part }, 0);
+    const image = await this.#decoded(
+      { file, resident: part },
+      { bytes: 0, fields: [], requester },
+    );
     const tile = await this.#options.memory.adoptImage(image);
     try {
       use(tile);
@@ -302,9 +319,13 @@ export class ObjectCache {
   }
 
   /** Calls `onTile` before the tile can be evicted. */
-  async #decode(object: DecodableObject, onTile: (tile: RemoteTile) => void): Promise<void> {
+  async #decode(
+    object: DecodableObject,
+    onTile: (tile: RemoteTile) => void,
+    requester: Requester,
+  ): Promise<void> {
     const { path } = object.resident;
-    const decoding = this.#load(object, onTile);
+    const decoding = this.#load(object, onTile, requester);
     this.#decoding.set(path, decoding);
     try {
       await decoding;
@@ -320,13 +341,18 @@ export class ObjectCache {
   async #load(
     { file, resident }: DecodableObject,
     onTile: (tile: RemoteTile) => void,
+    requester: Requester,
   ): Promise<void> {
     const { memory } = this.#options;
     const { path } = resident;
     const columns = this.#unionOf(resident.columns, this.#byPath.get(path)?.columns);
     const requested = { ...resident, columns };
     const expected = chunkBytes(requested) * (this.#growth.get(path) ?? 1);
-    const image = await this.#decoded({ file, resident: requested }, expected);
+    const fields = tileFields(requested, true);
+    const image = await this.#decoded(
+      { file, resident: requested },
+      { bytes: expected, fields, requester },
+    );
     const tile = await memory.adoptImage(image);
     onTile(tile);
     const bytes = cachedBytes(requested);
@@ -334,16 +360,29 @@ export class ObjectCache {
     this.#insert(path, { tile, columns: requested.columns });
   }
 
-  async #decoded(object: DecodableObject, bytes: number): Promise<TileImage> {
-    const { decode, memory } = this.#options;
-    const lent = memory.lend(bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
-    let image: TileImage | undefined;
-    try {
-      image = await decode(object, lent);
-      return image;
-    } finally {
-      memory.takeBack(lent, image);
-    }
+  /**
+   * `fields` are fetched before a worker is taken, and `bytes` is the expected size of the rows.
+   */
+  #decoded(
+    object: DecodableObject,
+    {
+      bytes,
+      fields,
+      requester,
+    }: { bytes: number; fields: readonly number[]; requester: Requester },
+  ): Promise<TileImage> {
+    const { decode, memory, magnetic } = this.#options;
+    const read = { object: object.file, parts: seriesParts(object.resident, fields) };
+    return magnetic.withFiles([read], { requester }, async (pinObject) => {
+      const lent = memory.lend(bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
+      let image: TileImage | undefined;
+      try {
+        image = await decode(object, lent, pinObject);
+        return image;
+      } finally {
+        memory.takeBack(lent, image);
+      }
+    });
   }
 
   #insert(path: string, { tile, columns }: Pick<CacheEntry, 'tile' | 'columns'>): void {

@@ -14,6 +14,7 @@ import type { ObjectSplit, OverlapSplit, SeriesFilter } from '../../operators/ap
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import { extractRows } from '../read/decode-object.ts';
 import type { ReadContext, ReadingThread } from '../read/read-context.ts';
+import { filesOf } from '../read/read-context.ts';
 import { TileDictionaries } from '../read/tile-dictionaries.ts';
 import { timed } from './meters.ts';
 import { newestOf, openTile } from './open-tiles.ts';
@@ -76,10 +77,9 @@ async function open(
 ): Promise<OpenedTiles | undefined> {
   const { tile, place } = object;
   if (tile !== undefined) return { tiles: [openTile(thread, { tile, place })] };
-  const release = await reading.fetch?.(object.file.key);
   const options = { ...limits, hasVersions, signal: reading.signal };
-  const rows = await timed(reading.meter, () => extractRows(thread, object, options)).finally(
-    release,
+  const rows = await timed(reading.meter, () =>
+    extractRows(filesOf(thread, reading), object, options),
   );
   if (rows === undefined) return undefined;
   const { slabs, drop, ...own } = rows;

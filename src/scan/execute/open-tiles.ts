@@ -13,6 +13,7 @@ import {
 import { rangesOf } from '../kernel/rows/chunk-ranges.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import type { ReadContext, ReadingThread } from '../read/read-context.ts';
+import { filesOf } from '../read/read-context.ts';
 import { rewrittenTile } from '../read/rewritten-tile.ts';
 import { timed } from './meters.ts';
 
@@ -20,7 +21,7 @@ import { timed } from './meters.ts';
 export function openRows(
   splits: readonly Split[],
   thread: TileThread,
-  reading: Pick<ReadContext, 'turn' | 'meter'>,
+  reading: Pick<ReadContext, 'turn' | 'meter' | 'fetch'>,
 ): Promise<readonly OpenTile[]> {
   const { meter } = reading;
   if (meter === undefined) return newestRows(splits, thread, reading);
@@ -40,7 +41,7 @@ function tilesIn(splits: readonly Split[]): readonly SnapshotDescriptor[] {
 async function newestRows(
   splits: readonly Split[],
   thread: TileThread,
-  reading: Pick<ReadContext, 'turn'>,
+  reading: Pick<ReadContext, 'turn' | 'fetch'>,
 ): Promise<readonly OpenTile[]> {
   const open: OpenTile[] = [];
   let rows = 0;
@@ -50,7 +51,7 @@ async function newestRows(
     } else if (split.kind === 'tile') open.push(openTile(thread, split, open.length));
     else if (split.kind === 'overlap' && split.objects.length === 0) {
       const tiles = split.tiles.map((tile, at) => openTile(thread, tile, at));
-      const older = split.scanned ? await skippedRows(split.scanned, thread) : [];
+      const older = split.scanned ? await skippedRows(split.scanned, thread, reading) : [];
       for (const tile of newestOf([...older, ...tiles])) open.push({ ...tile, index: open.length });
       rows += rowsOf(split.tiles.map(({ tile }) => tile.statistics));
       if (rows < KERNEL_CELLS_PER_TURN) continue;
@@ -63,10 +64,12 @@ async function newestRows(
 
 async function skippedRows(
   objects: readonly ObjectSplit[],
-  { slabs, summaries }: Pick<ReadingThread, 'slabs' | 'summaries'>,
+  thread: TileThread,
+  reading: Pick<ReadContext, 'fetch'>,
 ): Promise<readonly OpenTile[]> {
   const tiles = [];
-  for (const object of objects) tiles.push(await rewrittenTile(object, slabs, summaries));
+  const files = filesOf(thread, reading);
+  for (const object of objects) tiles.push(await rewrittenTile(object, thread.slabs, files));
   return tiles.filter((tile) => tile !== undefined);
 }
 

@@ -27,7 +27,8 @@ export async function serveRead(
       return { groups: [], tiles: [], column: await packColumn(request, thread, context) };
     case 'decode': {
       const memory = { slabs: thread.slabs, lent: request.lent };
-      return resultOf(await decodeObject(request.object, { memory, signal: context.signal }));
+      const { signal, fetch } = context;
+      return resultOf(await decodeObject(request.object, { memory, signal, fetch }));
     }
     case 'last-rows': {
       const image = await readLastRows(request, thread, context);

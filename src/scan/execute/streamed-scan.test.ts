@@ -58,7 +58,7 @@ afterAll(() => engine.close());
 function streamed(
   objects: readonly ReadableObject[],
   where: RowBounds,
-  fetch: (key: string) => Promise<() => void>,
+  fetch: (path: string) => Promise<() => void>,
 ) {
   const scan: Scan = {
     kind: 'scan',
@@ -85,16 +85,19 @@ test.each<[string, RowBounds]>([
     { ...ALL_TIMES, measureNames: ['m1'], dimensions: new Map([[0, ['host-7', 'host-61']]]) },
   ],
   ['a missing dimension', { ...ALL_TIMES, dimensions: new Map([[1, ['x']]]) }],
-])('a scan of %s returns what SQL reads, and pins one object at a time', async (_, where) => {
+])('a scan of %s returns what SQL reads, and releases each file', async (_, where) => {
   const objects = [thinned, plain];
-  const events: string[] = [];
-  const { table } = streamed(objects, where, async (key) => {
-    events.push(`pin ${key}`);
-    return () => void events.push(`release ${key}`);
+  const pinned: string[] = [];
+  const together = new Set<string>();
+  const { table } = streamed(objects, where, async (path) => {
+    pinned.push(path);
+    together.add([...new Set(pinned)].join());
+    return () => void pinned.splice(pinned.indexOf(path), 1);
   });
   const expected = await digest(`(${objectsRelation({ objects, columns: COLUMNS, where })})`);
   expect(await digest(table)).toEqual(expected);
-  expect(events).toEqual(['pin 0', 'release 0', 'pin 1', 'release 1']);
+  expect([...together]).toEqual([plain.path, `${plain.path},${thinned.path}`]);
+  expect(pinned).toEqual([]);
 });
 
 test('a statement is interrupted while it waits for a file', async () => {
@@ -106,8 +109,8 @@ test('a statement is interrupted while it waits for a file', async () => {
 
 test('a fetch that fails after the first rows fails the statement', async () => {
   const failure = new Error('503 SlowDown');
-  const { source, table } = streamed([plain, plain], ALL_TIMES, (key) =>
-    key === '0' ? Promise.resolve(() => {}) : Promise.reject(failure),
+  const { source, table } = streamed([plain, thinned], ALL_TIMES, (path) =>
+    path === plain.path ? Promise.resolve(() => {}) : Promise.reject(failure),
   );
   await expect(readRows(engine, `SELECT time FROM ${table}`)).rejects.toThrow();
   expect(source.failure).toBe(failure);

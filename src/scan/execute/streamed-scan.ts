@@ -1,6 +1,6 @@
 /**
- * Runs a scan of objects whose files do not fit in the disk cache together, as a table that SQL
- * reads. DuckDB's own reader needs all files for the whole statement.
+ * Runs a scan of objects as a table that SQL reads. DuckDB's own reader needs the columns of all
+ * files before it begins and until it ends, whereas this one fetches them as it goes.
  *
  *     for each object: pinned and fetched ─► batches of rows ─► queue ─► the engine's vectors
  *                                              └ released after the last one
@@ -78,7 +78,11 @@ export class StreamedScanSource implements ScanSource {
     const deps = { thread: this.#thread, reading: this.#reading, ordinals: new ScanOrdinals() };
     const rowsMax = Math.ceil(STREAMED_BATCH_BYTES / (ROW_BYTES * (1 + columns.length)));
     for (const object of this.#objects) {
-      for await (const group of scanObject(this.#scan.filter, object, deps)) {
+      for await (const group of scanObject(
+        { read: this.#scan.filter, outputs: columns },
+        object,
+        deps,
+      )) {
         const positions = passingRows(group);
         for (let from = 0; from < positions.length; from += rowsMax)
           yield batchOf(group, columns, positions.subarray(from, from + rowsMax));

@@ -2,6 +2,7 @@
 
 import type { RowBounds } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
+import type { StoreTraffic } from '../../magnetic/api.ts';
 import type { SharedTile } from '../../memory/api.ts';
 import type { CachedObject, ScanKernel, SeriesFilter } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
@@ -25,16 +26,17 @@ export interface Lookups {
   /** The needed rows of objects, which are undefined if there are none. */
   readonly rows: ReadonlyMap<TileObject, SharedTile | undefined>;
   /**
-   * Whether rows were left out because other objects have nearer ones. The result is then valid
-   * only as long as the table has all of the objects.
+   * Present if rows were left out because these objects have nearer ones. The result is then valid
+   * only as long as the table has them all.
    */
-  readonly hasSkipped: boolean;
+  readonly nearer?: Iterable<TileObject> | undefined;
   /** Present if the terms of indexes give the kernel's groups for some objects. */
   readonly groups?: { readonly encoded: Uint8Array; readonly objects: readonly TileObject[] };
   /** The series that were read, counted once for each object. */
   readonly series: number;
   /** The bytes that the block cache lacked. */
   readonly bytesRead: number;
+  readonly traffic: StoreTraffic;
 }
 
 export function dropLookups(lookups: Pick<Lookups, 'rows'> | undefined): void {

@@ -4,6 +4,7 @@
  *
  * No row is in two objects, so the rows that were found in different objects add up.
  */
+import { sumOf } from '../../base/arithmetic.ts';
 import type { SharedTile } from '../../memory/api.ts';
 import { seriesKeyOf } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
@@ -18,24 +19,39 @@ interface FoundRows {
 
 type Times = Pick<TileObject, 'minTime' | 'maxTime'>;
 
+/** A series that has been silent for 300 objects is then found in five waves. */
+const WAVE_GROWTH = 4;
+
 export class NearestFirst {
-  hasSkipped = false;
+  #hasSkipped = false;
+  readonly #counted = new Set<TileObject>();
   readonly #request: LookupRequest;
-  /** For a top-N request there is one list for all series, under the empty key. */
-  readonly #found = new Map<string, FoundRows[]>();
+  /** For a top-N request there is one entry for all series, under the empty key. */
+  readonly #found = new Map<string, Map<TileObject, FoundRows>>();
 
   constructor(request: LookupRequest) {
     this.#request = request;
   }
 
-  /** Each wave has the objects that overlap the nearest of the remaining ones in time. */
+  /** The objects whose rows it has counted on, if it has left out others. */
+  get nearer(): Iterable<TileObject> | undefined {
+    return this.#hasSkipped ? this.#counted : undefined;
+  }
+
+  /**
+   * A wave has at least the objects that overlap its first one in time. They come nearest first.
+   */
   *waves(objects: readonly TileObject[]): Generator<readonly TileObject[]> {
-    if (this.#request.perSeries === undefined) return yield objects;
+    const { perSeries, isTopN } = this.#request;
+    if (perSeries === undefined) return yield objects;
     const sorted = objects.toSorted((a, b) => Number(this.#nearest(a) - this.#nearest(b)));
-    for (let from = 0, until = 0; from < sorted.length; from = until) {
+    // Any object may have a series that the nearer ones lack.
+    for (let from = 0, size = isTopN ? 1 : Infinity; from < sorted.length; size *= WAVE_GROWTH) {
       const end = this.#furthest(sorted[from]!);
+      let until = Math.min(sorted.length, from + size);
       while (until < sorted.length && this.#nearest(sorted[until]!) <= end) until++;
       yield sorted.slice(from, until);
+      from = until;
     }
   }
 
@@ -43,41 +59,51 @@ export class NearestFirst {
     return !this.#request.isTopN || this.#needs('', object);
   }
 
-  needsSeries(object: TileObject, { definition }: FoundSeries): boolean {
-    if (this.#request.isTopN || this.#found.size === 0) return true;
-    return this.#needs(seriesKeyOf(definition), object);
+  /**
+   * Returns the series of an object whose rows are needed, and counts on them. Nearer objects must
+   * have been passed before. Rows that a lookup then leaves out are scanned, so they still count.
+   */
+  choose(object: TileObject, all: readonly FoundSeries[]): readonly FoundSeries[] {
+    const { perSeries, isTopN, rows: request } = this.#request;
+    if (perSeries === undefined) return all;
+    const isRequested = request.fromTime <= object.minTime && object.maxTime < request.untilTime;
+    const distance = this.#furthest(object);
+    if (isTopN) {
+      if (!this.#needs('', object)) return [];
+      if (isRequested) this.#note('', object, { rows: sumOf(all, rowsOf), distance });
+      return all;
+    }
+    return all.filter((series) => {
+      const key = seriesKeyOf(series.definition);
+      if (!this.#needs(key, object)) return false;
+      if (isRequested) this.#note(key, object, { rows: rowsOf(series), distance });
+      return true;
+    });
   }
 
-  /** Records the rows that were read of an object. */
-  add(object: TileObject, series: readonly FoundSeries[], tile: SharedTile): void {
-    const { perSeries, isTopN, rows: request } = this.#request;
-    if (perSeries === undefined) return;
-    const { statistics, release } = tile.snapshot(request);
+  /** Records the rows that were read of an object, whose times are now known. */
+  add(object: TileObject, tile: SharedTile): void {
+    if (!this.#request.isTopN) return;
+    const { statistics, release } = tile.snapshot(this.#request.rows);
     release();
     const { minTime, maxTime, rows } = statistics;
     if (minTime === undefined || maxTime === undefined) return;
-    const distance = this.#furthest({ minTime, maxTime });
-    if (isTopN) this.#note('', { rows, distance });
-    else if (request.fromTime <= object.minTime && object.maxTime < request.untilTime) {
-      for (const { definition, from, until } of series)
-        this.#note(seriesKeyOf(definition), { rows: until - from, distance });
-    }
+    this.#note('', object, { rows, distance: this.#furthest({ minTime, maxTime }) });
   }
 
-  #note(key: string, rows: FoundRows): void {
-    const found = this.#found.get(key);
-    if (found === undefined) this.#found.set(key, [rows]);
-    else found.push(rows);
+  #note(key: string, object: TileObject, rows: FoundRows): void {
+    this.#counted.add(object);
+    this.#found.set(key, (this.#found.get(key) ?? new Map()).set(object, rows));
   }
 
   #needs(key: string, object: TileObject): boolean {
     const nearest = this.#nearest(object);
     let nearer = 0;
-    for (const { rows, distance } of this.#found.get(key) ?? []) {
+    for (const { rows, distance } of this.#found.get(key)?.values() ?? []) {
       if (distance < nearest) nearer += rows;
     }
     const isNeeded = nearer < (this.#request.perSeries?.count ?? Infinity);
-    this.hasSkipped ||= !isNeeded;
+    this.#hasSkipped ||= !isNeeded;
     return isNeeded;
   }
 
@@ -89,4 +115,8 @@ export class NearestFirst {
   #furthest({ minTime, maxTime }: Times): bigint {
     return this.#request.perSeries?.isNewestFirst ? -minTime : maxTime;
   }
+}
+
+function rowsOf({ from, until }: FoundSeries): number {
+  return until - from;
 }

@@ -3,12 +3,13 @@
  *
  *     series ─► their rows ─► narrowed by time ─► the pages of each column ─► tile
  */
+
+import { allEnded } from '../../base/all-ended.ts';
 import { sumOf } from '../../base/arithmetic.ts';
 import { floorMs } from '../../base/ms-ranges.ts';
 import type { RowRange } from '../../codecs/parquet/api.ts';
 import { Validity, type VectorView } from '../../engine/api.ts';
 import {
-  allEnded,
   type ColumnContent,
   ColumnPages,
   type ObjectBlocks,

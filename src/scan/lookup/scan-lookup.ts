@@ -3,12 +3,15 @@
  *
  *     objects ─► waves ─► in each: find the series, locate their pages ─► within budget? ─► read
  *
- * Usually all objects form one wave. If only the newest or oldest rows are needed, a wave is one
- * window of objects, beginning at that end, and later waves skip what earlier ones have found.
+ * A wave costs two round trips to the object store: one for the indexes, and one for the pages.
+ * Usually all objects form one. If the newest or oldest rows of all series suffice, the waves begin
+ * at that end and grow, until the remaining objects are too far away.
  *
  * An object is left to other ways of reading if much of it is requested, or if a range of it cannot
- * be read. They verify the whole file, and report damage.
+ * be read. They report damage.
  */
+
+import { allEnded } from '../../base/all-ended.ts';
 import { sumOf } from '../../base/arithmetic.ts';
 import {
   LOOKUP_CELLS_MAX,
@@ -18,7 +21,13 @@ import {
   LOOKUP_TERMS_MAX,
   LOOKUPS_AT_ONCE_MAX,
 } from '../../base/limits/series-index.ts';
-import { allEnded, type BlockCache, type ObjectBlocks, SeriesIndex } from '../../magnetic/api.ts';
+import {
+  type BlockCache,
+  type ObjectBlocks,
+  ReadCancelled,
+  type Requester,
+  SeriesIndex,
+} from '../../magnetic/api.ts';
 import type { SealedTiles, SharedTile } from '../../memory/api.ts';
 import {
   type KernelColumn,
@@ -31,11 +40,11 @@ import {
 import type { TileObject } from '../../tiles/api.ts';
 import { encodeGroups } from '../kernel/groups/encoded-groups.ts';
 import { groupsOfTerms } from './distinct-terms.ts';
-import { SeriesFinder } from './find-series.ts';
+import { type FoundSeries, SeriesFinder } from './find-series.ts';
 import { dropLookups, type LookupRequest, type Lookups } from './lookup-request.ts';
 import { NearestFirst } from './nearest-first.ts';
 import { ObjectLookup } from './object-lookup.ts';
-import type { Pacer } from './pacer.ts';
+import { Pacer } from './pacer.ts';
 
 export interface LookupDeps {
   readonly memory: SealedTiles;
@@ -54,13 +63,16 @@ const FEW_SERIES = 256;
 export class ScanLookup {
   readonly #deps: LookupDeps;
   readonly #request: LookupRequest;
+  readonly #requester: Requester;
   readonly #pacer: Pacer;
   readonly #finder: SeriesFinder;
   readonly #nearest: NearestFirst;
   readonly #rows = new Map<TileObject, SharedTile | undefined>();
   readonly #used = { candidates: 0, series: 0, cells: 0, pageBytes: 0, bytesRead: 0 };
 
-  constructor(deps: LookupDeps, request: LookupRequest, pacer: Pacer) {
+  constructor(deps: LookupDeps, request: LookupRequest, requester: Requester) {
+    const pacer = new Pacer(() => requester.isCancelled);
+    this.#requester = requester;
     this.#deps = deps;
     this.#request = request;
     this.#pacer = pacer;
@@ -80,7 +92,13 @@ export class ScanLookup {
       throw error;
     }
     const { series, bytesRead } = this.#used;
-    return { rows: this.#rows, hasSkipped: this.#nearest.hasSkipped, series, bytesRead };
+    return {
+      rows: this.#rows,
+      nearer: this.#nearest.nearer,
+      series,
+      bytesRead,
+      traffic: this.#requester.traffic,
+    };
   }
 
   /** Like rows(), for objects whose terms in one column are all that the kernel needs. */
@@ -100,7 +118,7 @@ export class ScanLookup {
       }
       return true;
     });
-    const found = { rows: this.#rows, hasSkipped: false, series: 0 };
+    const found = { rows: this.#rows, series: 0, traffic: this.#requester.traffic };
     const { bytesRead } = this.#used;
     if (done.size < objects.length) return { ...found, bytesRead };
     const encoded = encodeGroups(groupsOfTerms(kernel, [...texts], hasNulls));
@@ -115,8 +133,16 @@ export class ScanLookup {
     );
     if (this.#isOverBudget()) return false;
     const matching = needed.filter((object) => candidates.get(object)?.length);
-    const planned = await this.#withIndexes(matching, (index, object) =>
-      this.#plan(index, object, candidates.get(object)!),
+    const found = await this.#withIndexes(matching, async (index, object) => {
+      await this.#pacer.after(candidates.get(object)!.length * SERIES_WORK);
+      return await this.#finder.find(index, object, candidates.get(object)!);
+    });
+    // The indexes tell which rows of further objects are not needed, before any page is read.
+    const chosen = new Map<TileObject, readonly FoundSeries[]>();
+    for (const object of matching.filter((each) => found.has(each)))
+      chosen.set(object, this.#nearest.choose(object, found.get(object)!));
+    const planned = await this.#withIndexes([...chosen.keys()], (index, object) =>
+      this.#plan(index, object, chosen.get(object)!),
     );
     if (this.#isOverBudget()) return false;
     const isNeeded = new Set(needed);
@@ -130,7 +156,7 @@ export class ScanLookup {
       const tile = await lookup.read({ ...this.#deps, blocks, pacer: this.#pacer }, this.#request);
       this.#rows.set(object, tile);
       this.#used.series += lookup.series.length;
-      this.#nearest.add(object, lookup.series, tile);
+      this.#nearest.add(object, tile);
     });
     return true;
   }
@@ -150,12 +176,9 @@ export class ScanLookup {
   async #plan(
     index: SeriesIndex,
     object: TileObject,
-    candidates: Int32Array,
+    found: readonly FoundSeries[],
   ): Promise<ObjectLookup | undefined> {
     if (this.#isOverBudget()) return undefined;
-    await this.#pacer.after(candidates.length * SERIES_WORK);
-    const all = await this.#finder.find(index, object, candidates);
-    const found = all.filter((series) => this.#nearest.needsSeries(object, series));
     const lookup = await ObjectLookup.plan(index, { object, found }, this.#request);
     const { cells, pageBytes } = lookup;
     if (pageBytes.some((bytes) => bytes > LOOKUP_COLUMN_BYTES_MAX)) return undefined;
@@ -198,15 +221,16 @@ export class ScanLookup {
     const queue = items.values();
     const workOff = async (): Promise<void> => {
       for (const item of queue) {
-        const blocks = this.#deps.blocks.open(item[0]);
+        const blocks = this.#deps.blocks.open(item[0], this.#requester);
         try {
           await work(item, blocks);
         } catch (error) {
           if (error instanceof RunFailure) throw error;
+          if (error instanceof ReadCancelled) throw new RunFailure('cancelled', 'cancelled');
           this.#deps.onFailed(error, item[0].key);
         } finally {
           this.#used.bytesRead += blocks.bytesRead;
-          blocks.close().catch((error) => this.#deps.onFailed(error, item[0].key));
+          blocks.close();
         }
       }
     };

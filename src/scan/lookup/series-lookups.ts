@@ -11,6 +11,7 @@
 import type { RowBounds } from '../../base/types.ts';
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
+import { Requester } from '../../magnetic/api.ts';
 import { columnsIn, needsLastRowsOnly } from '../../operators/api.ts';
 import { canHold, type TileIndex, type TileObject, UNSPLIT } from '../../tiles/api.ts';
 import type { LastValueCache } from '../cache/last-value-cache.ts';
@@ -19,7 +20,6 @@ import { prunedEntries, prunedTiles } from '../select/tile-sources.ts';
 import { distinctColumn, isRequestedWhole } from './distinct-terms.ts';
 import { isSearchable } from './find-series.ts';
 import type { LookupRequest, Lookups } from './lookup-request.ts';
-import { Pacer } from './pacer.ts';
 import { type LookupDeps, ScanLookup } from './scan-lookup.ts';
 
 export interface SeriesLookupsOptions extends LookupDeps {
@@ -36,7 +36,7 @@ export interface LookupCaches {
 }
 
 /** The caller drops the result (dropLookups()). */
-export type StartLookups = (isCancelled: () => boolean) => Promise<Lookups>;
+export type StartLookups = (signal: AbortSignal | undefined) => Promise<Lookups>;
 
 export class SeriesLookups {
   readonly #options: SeriesLookupsOptions;
@@ -47,8 +47,7 @@ export class SeriesLookups {
 
   /** A quick test that rules out most scans of tables that have nothing to look up. */
   hasObjects({ id }: TableEntry): boolean {
-    const { blocks, catalog } = this.#options;
-    return blocks.isUsable && catalog.state.tiles.sizeOf(id).objects > 0;
+    return this.#options.catalog.state.tiles.sizeOf(id).objects > 0;
   }
 
   /** Returns undefined if the scan has nothing to look up. It loads no manifests. */
@@ -76,13 +75,14 @@ export class SeriesLookups {
     const { tiles } = catalog.state;
     const planned = objectsIn(tiles);
     if (planned.length === 0) return undefined;
-    return (isCancelled) =>
+    return (signal) =>
       magnetic.reading(catalog, async ({ state }) => {
         const objects = state.tiles === tiles ? planned : objectsIn(state.tiles);
-        const lookup = new ScanLookup(this.#options, request, new Pacer(isCancelled));
-        const found = await (column
-          ? lookup.terms(objects, { kernel, column })
-          : lookup.rows(objects));
+        const requester = new Requester('query');
+        const lookup = new ScanLookup(this.#options, request, requester);
+        const found = await requester.until(signal, () =>
+          column ? lookup.terms(objects, { kernel, column }) : lookup.rows(objects),
+        );
         this.#options.counter?.inc(found.groups?.objects.length ?? found.rows.size);
         return found;
       });

@@ -14,17 +14,16 @@ import { floorDiv, sumOf } from '../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { AbortSignalLike } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
 import {
   type ColumnContent,
+  type FileAccess,
   keyColumnsOf,
-  ObjectColumns,
+  ObjectReader,
   type ObjectSummary,
   readKeyAt,
   readSeries,
   readSummary,
   type SeriesTexts,
-  SummaryCache,
   seriesStarts,
 } from '../../magnetic/api.ts';
 import {
@@ -41,6 +40,7 @@ import {
   type CachedObject,
   cachedBytes,
   keyColumnOf,
+  keyFields,
   type ObjectPart,
   type ObjectSplit,
   type Points,
@@ -48,6 +48,7 @@ import {
   requestedSeriesFilters,
   type SeriesFilter,
   seriesKeyOf,
+  tileFields,
 } from '../../operators/api.ts';
 import { passingCells } from '../kernel/groups/summed-groups.ts';
 import { matcherOf } from '../kernel/rows/text-test.ts';
@@ -57,14 +58,15 @@ import {
   type SeriesRanges,
   withoutDeletedRows,
 } from './deletion-list.ts';
+import type { Files } from './read-context.ts';
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
-interface Cancellable {
+interface Reading extends FileAccess {
   readonly signal?: AbortSignalLike | undefined;
 }
 
-interface DecodeOptions extends Cancellable {
+interface DecodeOptions extends Reading {
   /** Memory for the rows. If it is too small, the image allocates its own. */
   readonly memory?: { readonly slabs: Slabs; readonly lent: LentMemory } | undefined;
 }
@@ -74,9 +76,11 @@ export async function decodeObject(
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
   const { path, rows } = object.base ?? object;
-  const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
+  const summary = await readSummary(path, KEYS_ONLY, options);
   const allSeries = async () =>
-    summary ? summedSeries(summary, object, rowsBySeries(summary)) : await seriesOf(object);
+    summary
+      ? summedSeries(summary, object, rowsBySeries(summary))
+      : await seriesOf(object, options);
   const { points } = object;
   const extract =
     points === undefined
@@ -84,12 +88,12 @@ export async function decodeObject(
       : summary
         ? cellsWith(points, summary, object)
         : seriesWith(points, await allSeries());
-  const { series, stretches } = await withoutDeletedRows(extract, object);
+  const { series, stretches } = await withoutDeletedRows(extract, object, options);
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
   const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
   const tile = new SealedTile(object.table, object.columns, lent && fitsLentMemory ? { lent } : {});
   tile.begin(series);
-  await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
+  await fillTile(tile, object, { ...options, stretches, hasVersions: true });
   return tile.image();
 }
 
@@ -167,16 +171,24 @@ function textOf(column: SeriesTexts | undefined): (series: number) => string | u
 /** Resolves with the series of an object's file, in its order. */
 export async function allSeriesOf(
   object: CachedObject,
-  summaries: SummaryCache,
+  files: Files,
 ): Promise<readonly SealedSeries[]> {
-  const summed = await summaries.read((object.base ?? object).path, { columns: [] }, (summary) => {
-    return summary && summedSeries(summary, object, rowsBySeries(summary));
-  });
-  return summed ?? (await seriesOf(object));
+  const { summaries, fetch } = files;
+  const summed = await summaries.read(
+    (object.base ?? object).path,
+    { columns: [], fetch },
+    (summary) => {
+      return summary && summedSeries(summary, object, rowsBySeries(summary));
+    },
+  );
+  return summed ?? (await seriesOf(object, files));
 }
 
-async function seriesOf(object: CachedObject): Promise<readonly SealedSeries[]> {
-  return (await seriesInKeys(object, [], Infinity))!.series;
+async function seriesOf(
+  object: CachedObject,
+  access: FileAccess,
+): Promise<readonly SealedSeries[]> {
+  return (await seriesInKeys(object, { filters: [], seriesMax: Infinity }, access))!.series;
 }
 
 /**
@@ -184,13 +196,13 @@ async function seriesOf(object: CachedObject): Promise<readonly SealedSeries[]> 
  * a condition on one column. Resolves with undefined if more than `seriesMax` are left.
  */
 function seriesInKeys(
-  { dimensions, ...object }: CachedObject,
-  filters: readonly SeriesFilter[],
-  seriesMax: number,
+  object: CachedObject,
+  { filters, seriesMax }: { readonly filters: readonly SeriesFilter[]; readonly seriesMax: number },
+  access: FileAccess,
 ): Promise<SeriesRanges | undefined> {
-  const names = new Map(dimensions.map(({ id, name }) => [id, name]));
+  const names = new Map(object.dimensions.map(({ id, name }) => [id, name]));
   const ids = [...names.keys()];
-  return ObjectColumns.with(nodeDisk, (object.base ?? object).path, async (file) => {
+  const read = async (file: ObjectReader): Promise<SeriesRanges | undefined> => {
     const starts = await seriesStarts(file, keyColumnsOf(ids));
     let chosen = starts.subarray(1).map((_, series) => series);
     for (const filter of filters.filter((each) => each.kind === 'text')) {
@@ -211,7 +223,9 @@ function seriesInKeys(
     const stretches: { from: number; until: number }[] = [];
     for (const each of chosen) addRange(stretches, starts[each]!, starts[each + 1]!);
     return { series, stretches };
-  });
+  };
+  const parts = { fields: keyFields(object) };
+  return ObjectReader.with((object.base ?? object).path, read, { ...access, parts });
 }
 
 function addRange(ranges: { from: number; until: number }[], from: number, until: number): void {
@@ -226,28 +240,30 @@ function addRange(ranges: { from: number; until: number }[], from: number, until
  */
 async function fillTile(
   tile: SealedTile,
-  { path, base, columns }: CachedObject,
-  rows: {
+  object: CachedObject,
+  rows: Reading & {
     readonly stretches: readonly RowPositionRange[];
     /** Whether the versions of the rows will be read. */
     readonly hasVersions: boolean;
-    readonly signal?: AbortSignalLike | undefined;
-    readonly footers?: SummaryCache;
   },
 ): Promise<void> {
-  const { stretches, hasVersions, signal, footers } = rows;
+  const { path, base, columns } = object;
+  const { stretches, hasVersions, signal, fetch, summaries } = rows;
   const filled: readonly (readonly [SealedColumn, ColumnContent])[] = [
     ['time', { kind: 'time' }],
     ...(hasVersions ? [['version', { kind: 'version' }] as const] : []),
     ...columns.map(({ id, type }) => [id, { kind: 'measure', columnId: id, type }] as const),
   ];
-  let file: ObjectColumns | undefined;
+  let file: ObjectReader | undefined;
   try {
-    const stored = base?.path ?? path;
-    file = await (footers?.open(stored) ?? ObjectColumns.open(nodeDisk, stored));
-    for (const group of file.groups) {
-      const own = rangesIn(group, stretches);
-      if (own.length === 0) continue;
+    file = await ObjectReader.open(base?.path ?? path, { fetch, summaries, parts: {} });
+    const selected = file.groups
+      .map((group) => ({ group, own: rangesIn(group, stretches) }))
+      .filter(({ own }) => own.length > 0);
+    const groups =
+      selected.length < file.groups.length ? selected.map(({ group }) => group.from) : undefined;
+    await file.fetch({ fields: tileFields(object, hasVersions), groups });
+    for (const { group, own } of selected) {
       if (signal?.aborted) throw new RunFailure('cancelled', 'cancelled');
       const needed = { from: own[0]!.from, until: own.at(-1)!.until };
       for (const [column, held] of filled) {
@@ -259,11 +275,11 @@ async function fillTile(
     tile.drop();
     throw error;
   } finally {
-    await file?.close();
+    file?.close();
   }
 }
 
-interface ExtractOptions extends Cancellable {
+interface ExtractOptions extends Pick<Reading, 'signal'> {
   readonly hasVersions?: boolean;
   /** Series that fail these filters may be left out. */
   readonly seriesFilters?: readonly SeriesFilter[];
@@ -289,26 +305,29 @@ interface Extract {
  * Throws RunFailure.
  */
 export async function extractRows(
-  thread: { readonly summaries?: SummaryCache },
+  files: Files,
   { resident: object, rows: request }: Pick<ObjectSplit, 'resident' | 'rows'>,
   { hasVersions = false, seriesFilters = [], seriesMax = Infinity, ...options }: ExtractOptions,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
-  const kept = thread.summaries ?? new SummaryCache(nodeDisk, 0);
-  const file = object.base ?? object;
-  const found = await kept.read(file.path, { columns: [] }, (summary) => {
-    if (summary === undefined) return undefined;
-    const { stretches, rows } = extractOf(summary, request, seriesFilters);
-    return { stretches, series: summedSeries(summary, object, rows) };
-  });
+  const { summaries, fetch } = files;
+  const found = await summaries.read(
+    (object.base ?? object).path,
+    { columns: [], fetch },
+    (summary) => {
+      if (summary === undefined) return undefined;
+      const { stretches, rows } = extractOf(summary, request, seriesFilters);
+      return { stretches, series: summedSeries(summary, object, rows) };
+    },
+  );
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
-  const extract = found ?? (await seriesInKeys(object, filters, seriesMax));
+  const extract = found ?? (await seriesInKeys(object, { filters, seriesMax }, files));
   if (extract === undefined) return undefined;
-  const { series, stretches } = await withoutDeletedRows(extract, object);
+  const { series, stretches } = await withoutDeletedRows(extract, object, files);
   const rows = sumOf(stretches, ({ from, until }) => until - from);
   const bytes = cachedBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
   tile.begin(series);
-  await fillTile(tile, object, { stretches, hasVersions, signal: options.signal, footers: kept });
+  await fillTile(tile, object, { ...files, stretches, hasVersions, signal: options.signal });
   return tile.open(request);
 }
 
@@ -319,13 +338,13 @@ export async function extractRows(
 export async function extractLastRows(
   object: CachedObject,
   isNeeded: (series: SealedSeries['definition'], timeMax: bigint) => boolean,
-  options: Cancellable,
+  options: Reading,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
   const { path, rows } = object.base ?? object;
-  const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
+  const summary = await readSummary(path, KEYS_ONLY, options);
   const all = summary
     ? summedSeries(summary, object, rowsBySeries(summary))
-    : await seriesOf(object);
+    : await seriesOf(object, options);
   const lastTimes = summary ? lastTimesOf(summary) : [];
   const needed: SealedSeries[] = [];
   const ranges: RowPositionRange[] = [];
@@ -340,11 +359,11 @@ export async function extractLastRows(
   assert(from === rows, 'the series of an object have all its rows');
   if (needed.length === 0) return undefined;
   const extract = { series: needed, stretches: ranges };
-  const { series, stretches } = lastRowsOf(await withoutDeletedRows(extract, object));
+  const { series, stretches } = lastRowsOf(await withoutDeletedRows(extract, object, options));
   const bytes = cachedBytes({ rows: series.length, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
   tile.begin(series);
-  await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
+  await fillTile(tile, object, { ...options, stretches, hasVersions: true });
   return tile.open(ALL_TIMES);
 }
 

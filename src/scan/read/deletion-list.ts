@@ -7,8 +7,7 @@
  *     list              2 3               9
  */
 import { assertDefined } from '../../base/assert.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { excludedRows, type ReadableObject } from '../../magnetic/api.ts';
+import { excludedRows, type FileAccess, type ReadableObject } from '../../magnetic/api.ts';
 import type { SealedSeries } from '../../memory/api.ts';
 
 /** A range of consecutive row positions in an object. */
@@ -39,8 +38,9 @@ export function rangesIn(
 export async function withoutDeletedRows<Series extends Pick<SealedSeries, 'rows'>>(
   extract: SeriesRanges<Series>,
   object: ReadableObject,
+  access: FileAccess,
 ): Promise<SeriesRanges<Series>> {
-  const isExcluded = await excludedRows(nodeDisk, object);
+  const isExcluded = await excludedRows(object, access);
   return isExcluded ? without(extract, runsOf(isExcluded)) : extract;
 }
 

@@ -3,20 +3,25 @@
  *
  *     select   the summary narrows the rows to ranges, deleted and rewritten rows cut holes into
  *              them, and Bloom filters rule out row groups
+ *     fetch    the columns of the remaining row groups, if the file may lack them
  *     read     columns from the cache or the file, one row group at a time (row-group-reader.ts)
  *     filter   zone maps decide whole vectors, and conditions narrow the selection of the others
  */
+
 import { sumOf } from '../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
-import { type RowGroup, type RowRange, zstdDecoder } from '../../codecs/parquet/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { SummaryCache } from '../../magnetic/api.ts';
+import type { RowGroup, RowRange } from '../../codecs/parquet/api.ts';
+import { ObjectReader, type ObjectSummary } from '../../magnetic/api.ts';
 import {
   type Filter,
-  narrowed,
+  fieldIdOf,
   type ObjectSplit,
   requestedSeriesFilters,
   requiredValues,
+  type ScannedColumns,
+  scannedFields,
+  selectingParts,
+  timesCutting,
 } from '../../operators/api.ts';
 import { VectorRows } from '../kernel/rows/open-tile.ts';
 import { type Prefilter, RowFilters } from '../kernel/rows/row-selection.ts';
@@ -24,6 +29,7 @@ import type { ScanOrdinals } from '../kernel/texts/text-ordinals.ts';
 import { extractOf } from './decode-object.ts';
 import { rangesIn, withoutDeletedRows } from './deletion-list.ts';
 import type { ReadContext, ReadingThread } from './read-context.ts';
+import { type Files, filesOf } from './read-context.ts';
 import { RewrittenRows } from './rewritten-rows.ts';
 import { type GroupRows, RowGroupReader } from './row-group-reader.ts';
 
@@ -57,33 +63,51 @@ export class GroupScan {
   }
 }
 
+/** Only the named columns may be read. `isNeeded` can leave out further row groups. */
 export async function* scanObject(
-  filters: Filter,
+  columns: ScannedColumns & { readonly isNeeded?: (group: RowGroup) => boolean },
   source: ObjectSplit,
-  deps: ObjectScanDeps,
+  { thread, reading, ordinals }: ObjectScanDeps,
 ): AsyncGenerator<GroupScan, void> {
-  const { resident: object, rows: request } = source;
-  const { thread, reading, ordinals } = deps;
-  const summaries = thread.summaries ?? new SummaryCache(nodeDisk, 0);
-  const reader = new RowGroupReader(source, thread.slabs, await zstdDecoder(), reading.meter);
-  const release = await reading.fetch?.(source.file.key);
+  const { read: filter, isNeeded = () => true } = columns;
+  const files = filesOf(thread, reading);
+  const { summary, ...parts } = selectingParts(filter, source);
+  const file = await ObjectReader.open((source.resident.base ?? source.resident).path, {
+    ...files,
+    parts,
+  });
+  const reader = new RowGroupReader(source, thread.slabs, file, reading.meter);
   try {
-    const { ranges, seriesFilters } = await selectRows(filters, source, summaries);
-    const range = narrowed(filters.time, { from: request.fromTime, until: request.untilTime });
-    const rowFilters = [...seriesFilters, { kind: 'time', range } as const, ...filters.rowFilters];
+    const { ranges, seriesFilters } = await selectRows(
+      filter,
+      source,
+      files,
+      summary !== undefined,
+    );
+    const required = filter.rowFilters.flatMap((each) => requiredValues(each) ?? []);
+    const mayPass = ({ group }: GroupRows): boolean =>
+      isNeeded(group) &&
+      required.every(({ column, values }) => file.mayHave(group, fieldIdOf(column), values));
+    const selected = groupsIn(file.groups, ranges, source.piece).filter(mayPass);
+    const groups =
+      selected.length < file.groups.length ? selected.map(({ group }) => group.from) : undefined;
+    await file.fetch({
+      fields: scannedFields(columns, source, seriesFilters.length === 0),
+      groups,
+    });
+    const range = timesCutting(filter, source);
+    const times = range ? [{ kind: 'time', range } as const] : [];
+    const rowFilters = [...seriesFilters, ...times, ...filter.rowFilters];
     const tests = new RowFilters({ time: {}, rowFilters }, ordinals);
-    const required = filters.rowFilters.flatMap((filter) => requiredValues(filter) ?? []);
-    const groups = await summaries.rowGroups((object.base ?? object).path);
-    const rewritten = source.late && (await RewrittenRows.of(source, thread.slabs, summaries));
-    for (const rows of groupsIn(groups, ranges, source.piece)) {
+    const rewritten = source.late && (await RewrittenRows.of(source, thread.slabs, files));
+    for (const rows of selected) {
       reader.moveTo(rows);
-      if (required.every(({ column, values }) => reader.mayHave(column, values)))
-        yield new GroupScan(reader, rewritten?.without(rows, reader) ?? rows, tests);
+      yield new GroupScan(reader, rewritten?.without(rows, reader) ?? rows, tests);
       await reading.turn();
     }
   } finally {
     reader.close();
-    release?.();
+    file.close();
   }
 }
 
@@ -102,19 +126,19 @@ function groupsIn(
 async function selectRows(
   { seriesFilters }: Filter,
   { resident: object, rows: request }: ObjectSplit,
-  summaries: SummaryCache,
+  files: Files,
+  isNarrowed: boolean,
 ) {
   const { path, rows } = object.base ?? object;
+  const { summaries, fetch } = files;
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
-  const hasAllTimes = request.fromTime <= object.minTime && object.maxTime < request.untilTime;
-  const located =
-    filters.length === 0 && hasAllTimes
-      ? undefined
-      : await summaries.read(path, { columns: [] }, (summary) => {
-          return summary && extractOf(summary, request, seriesFilters).stretches;
-        });
+  const locate = (summary: ObjectSummary | undefined) =>
+    summary && extractOf(summary, request, seriesFilters).stretches;
+  const located = isNarrowed
+    ? await summaries.read(path, { columns: [], fetch }, locate)
+    : undefined;
   const stretches = located ?? [{ from: 0, until: rows }];
   const series = [{ rows: sumOf(stretches, ({ from, until }) => until - from) }];
-  const kept = await withoutDeletedRows({ series, stretches }, object);
+  const kept = await withoutDeletedRows({ series, stretches }, object, files);
   return { ranges: kept.stretches, seriesFilters: located ? [] : filters };
 }

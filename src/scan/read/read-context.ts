@@ -1,6 +1,6 @@
 /** What a read needs of its thread and of its statement. */
 import type { Engine } from '../../engine/api.ts';
-import type { SummaryCache } from '../../magnetic/api.ts';
+import { type FetchFile, type FileAccess, SummaryCache } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
 import type { Reading } from '../../operators/api.ts';
 import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
@@ -23,11 +23,17 @@ export interface ReadContext {
   turn(): Promise<void>;
   /** Interrupts the engine, and the decoding of objects. */
   readonly signal: AbortSignal;
-  /**
-   * Present if the objects are not pinned yet, because they do not fit in the disk cache together.
-   * Resolves, once the file of one is readable, with the function that releases it.
-   */
-  readonly fetch?: ((key: string) => Promise<() => void>) | undefined;
+  /** Present if the files of the objects may lack some parts. */
+  readonly fetch?: FetchFile | undefined;
   /** Present for EXPLAIN ANALYZE. A scan adds what it reads to it. */
   readonly meter?: Reading | undefined;
+}
+
+export type Files = FileAccess & { readonly summaries: SummaryCache };
+
+export function filesOf(
+  { summaries = new SummaryCache(0) }: Pick<ReadingThread, 'summaries'>,
+  { fetch }: Pick<ReadContext, 'fetch'>,
+): Files {
+  return { summaries, fetch };
 }

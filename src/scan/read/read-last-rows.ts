@@ -1,3 +1,12 @@
+/**
+ * Computes an entry of the last-value cache in a query worker: the newest row of each series in a
+ * set of objects. It starts from the previous entry, so its cost depends on what has changed.
+ *
+ *     previous rows ─┬ not in the time range of a removed object ─► kept
+ *                    └ the others ─► discarded; kept objects are searched for their series,
+ *                                    unless an added object has a row that is at least as new
+ *     added objects, newest first ─► only the series for which they may have a newer row
+ */
 import type { TableId } from '../../base/brand.ts';
 import {
   LastRows,
@@ -37,7 +46,7 @@ export async function readLastRows(
     const extracted = await extractLastRows(
       object,
       (series, timeMax) => rows.isNewest(rows.resolve(series), timeMax),
-      { signal: reading.signal },
+      { signal: reading.signal, fetch: reading.fetch },
     );
     try {
       if (extracted) rows.add(new TileReader(extracted.slabs, extracted.tile));

@@ -5,13 +5,14 @@
  *     object      ├─ a: t1 t2 t3 t5 ─┤├─ b: t1 t2 ─┤
  *     late rows            t2   t4              t2      ──►  the positions 1 and 5
  */
+
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import type { RowRange } from '../../codecs/parquet/api.ts';
-import type { SummaryCache } from '../../magnetic/api.ts';
 import { type SealedSeries, type Slabs, TileReader } from '../../memory/api.ts';
 import { type ObjectSplit, seriesKeyOf } from '../../operators/api.ts';
 import { StoredCells, TIME } from '../kernel/rows/stored-cells.ts';
 import { allSeriesOf } from './decode-object.ts';
+import type { Files } from './read-context.ts';
 import type { GroupRows, RowGroupReader } from './row-group-reader.ts';
 
 type Definition = SealedSeries['definition'];
@@ -36,10 +37,10 @@ export class RewrittenRows {
     this.#series = series;
   }
 
-  static async of(source: ObjectSplit, slabs: Slabs, summaries: SummaryCache) {
+  static async of(source: ObjectSplit, slabs: Slabs, files: Files) {
     const late = lateTimes(source, slabs);
     let until = 0;
-    const all = await allSeriesOf(source.resident, summaries);
+    const all = await allSeriesOf(source.resident, files);
     const series = all.flatMap(({ definition, rows }) => {
       until += rows;
       const times = late.get(seriesKeyOf(definition));

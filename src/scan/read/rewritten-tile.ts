@@ -1,13 +1,14 @@
 /** Copies the rows that scans of an object skip (rewritten-rows.ts) into a tile of this thread. */
+
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import { ALL_TIMES, type StoredType } from '../../base/types.ts';
-import { zstdDecoder } from '../../codecs/parquet/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { SummaryCache } from '../../magnetic/api.ts';
+import { ObjectReader } from '../../magnetic/api.ts';
 import { type SealedCells, SealedTile, TileReader } from '../../memory/api.ts';
 import type { KernelColumn, ObjectSplit } from '../../operators/api.ts';
+import { fieldIdOf, tileFields } from '../../operators/api.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import { StoredCells, TIME } from '../kernel/rows/stored-cells.ts';
+import type { Files } from './read-context.ts';
 import { type RewrittenRow, RewrittenRows } from './rewritten-rows.ts';
 import { type GroupRows, RowGroupReader } from './row-group-reader.ts';
 
@@ -19,12 +20,16 @@ interface FoundGroup extends GroupRows {
 export async function rewrittenTile(
   source: ObjectSplit,
   slabs: TileReader['slabs'],
-  summaries = new SummaryCache(nodeDisk, 0),
+  files: Files,
 ): Promise<OpenTile | undefined> {
   const { table, columns, path } = source.resident;
-  const rewritten = await RewrittenRows.of(source, slabs, summaries);
-  const stored = new RowGroupReader(source, slabs, await zstdDecoder());
-  const file = await summaries.open(path);
+  const uncached = (ids: readonly number[]) => ids.filter((id) => !source.cached?.has(id));
+  const rewritten = await RewrittenRows.of(source, slabs, files);
+  const file = await ObjectReader.open(path, {
+    ...files,
+    parts: { fields: uncached([fieldIdOf(TIME)]) },
+  });
+  const stored = new RowGroupReader(source, slabs, file);
   try {
     const groups = file.groups.flatMap((group, ordinal): FoundGroup | [] => {
       const rows = { group, ordinal, ranges: [{ from: 0, until: group.until - group.from }] };
@@ -33,6 +38,8 @@ export async function rewrittenTile(
       return found.length === 0 ? [] : { ...rows, found };
     });
     if (groups.length === 0) return undefined;
+    const fields = uncached(tileFields(source.resident, true));
+    await file.fetch({ fields, groups: groups.map(({ group }) => group.from) });
     const tile = new SealedTile(table, columns);
     tile.begin(seriesIn(groups));
     for (const rows of groups) {
@@ -52,7 +59,7 @@ export async function rewrittenTile(
     return { index: 0, place: source.place, reader, dictionary, ranges: undefined };
   } finally {
     stored.close();
-    await file.close();
+    file.close();
   }
 }
 

@@ -4,15 +4,9 @@
  * no row passes a filter therefore costs only that filter's column.
  */
 
-import {
-  type ChunkLocation,
-  type Decompress,
-  mayContain,
-  type RowGroup,
-  type RowRange,
-} from '../../codecs/parquet/api.ts';
-import { BlockingFile } from '../../host/blocking-file.ts';
+import type { ChunkLocation, RowGroup, RowRange } from '../../codecs/parquet/api.ts';
 import { systemClock } from '../../host/clock.ts';
+import type { ObjectReader } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
 import {
   type CachedObject,
@@ -53,23 +47,23 @@ export class RowGroupReader implements OpenRowGroup {
   readonly maxTime: bigint;
   readonly #source: ObjectSplit;
   readonly #slabs: Slabs;
-  readonly #decompress: Decompress;
+  readonly #file: ObjectReader;
   readonly #times: ZoneMap;
   readonly #byId = new Map<number, Field>();
   /** A kernel may describe one column by several objects. */
   readonly #byColumn = new Map<StoredColumn, Field>();
   readonly #meter: Reading | undefined;
-  #file: BlockingFile | undefined;
   #rows: GroupRows | undefined;
 
-  constructor(source: ObjectSplit, slabs: Slabs, decompress: Decompress, meter?: Reading) {
+  /** The caller closes the file. */
+  constructor(source: ObjectSplit, slabs: Slabs, file: ObjectReader, meter?: Reading) {
     this.#meter = meter;
     this.place = source.place;
     this.minTime = source.resident.minTime;
     this.maxTime = source.resident.maxTime;
     this.#source = source;
     this.#slabs = slabs;
-    this.#decompress = decompress;
+    this.#file = file;
     this.#times = { bounds: [Number(this.minTime), Number(this.maxTime)], nulls: 'none' };
   }
 
@@ -88,7 +82,7 @@ export class RowGroupReader implements OpenRowGroup {
     const field = this.#fieldOf(column);
     if (!field.location?.hasValues) return undefined;
     if (field.packed !== undefined) return field.packed;
-    field.decoded ??= this.#decode(field.location);
+    field.decoded ??= this.#decode(field.id, field.location);
     return field.decoded;
   }
 
@@ -97,13 +91,6 @@ export class RowGroupReader implements OpenRowGroup {
     if (packed !== undefined) return packed.zoneOf(first);
     if (column.kind === 'time') return this.#times;
     return { bounds: location?.bounds ?? UNKNOWN, nulls: location?.hasValues ? 'some' : 'all' };
-  }
-
-  /** Returns false if the row group's Bloom filter has none of the values. */
-  mayHave(column: StoredColumn, values: readonly Uint8Array[]): boolean {
-    const filter = this.#fieldOf(column).location?.bloomFilter;
-    const read = (into: Uint8Array, position: number) => this.#opened().read(into, position);
-    return filter === undefined || values.some((value) => mayContain(filter, value, read));
   }
 
   /** Frees a decoded column before the end of its row group. */
@@ -121,13 +108,6 @@ export class RowGroupReader implements OpenRowGroup {
 
   close(): void {
     for (const field of this.#byId.values()) release(field);
-    this.#file?.close();
-  }
-
-  #opened(): BlockingFile {
-    const object = this.#source.resident;
-    this.#file ??= new BlockingFile((object.base ?? object).path);
-    return this.#file;
   }
 
   #fieldOf(column: StoredColumn): Field {
@@ -158,12 +138,11 @@ export class RowGroupReader implements OpenRowGroup {
     if (this.#meter && field.packed) this.#meter.bytes += field.location?.bytes ?? 0;
   }
 
-  #decode(location: ChunkLocation): FileChunk {
+  #decode(fieldId: number, location: ChunkLocation): FileChunk {
     const { group, ranges } = this.#rows!;
     const needed = { from: ranges[0]!.from, until: ranges.at(-1)!.until };
-    const rows = group.until - group.from;
     const startMs = systemClock.elapsedMs();
-    const chunk = new FileChunk(this.#opened(), location, { rows, needed }, this.#decompress);
+    const chunk = new FileChunk(this.#file, group, fieldId, needed);
     if (this.#meter !== undefined) {
       this.#meter.bytes += location.bytes;
       this.#meter.ms += systemClock.elapsedMs() - startMs;

@@ -3,10 +3,10 @@
  * sources and dispatches them to query workers.
  *
  *     generations ─► caught up, and known? ─► snapshots, all in one tick ───┐
- *     objects ─► fetched to this machine ─► decoded, unless cached ─────────┼─► groups, or rows
+ *     objects ─► their parts fetched ─► perhaps decoded into the cache ─────┼─► groups, or rows
  *     tiles that the statement has opened ──────────────────────────────────┘
  *
- * If the disk cache has no room for the objects of a fragment, its worker fetches them one by one.
+ * A fragment takes no worker until its first files have arrived.
  *
  * Hot rows are aggregated for other processes only if there are many and no other source can hold
  * versions of them. Otherwise the raw rows are sent.
@@ -15,6 +15,7 @@
  * are workers, so statements are interleaved fairly, and so are accounts (semaphore.ts).
  */
 
+import { allEnded } from '../../base/all-ended.ts';
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { ShardId } from '../../base/brand.ts';
@@ -23,7 +24,8 @@ import { QUERIES_RUNNING_PER_WORKER, QUERIES_WAITING_MAX } from '../../base/limi
 import { Semaphore } from '../../base/semaphore.ts';
 import { type Catalog, insertsInto } from '../../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
-import type { MagneticStore, ObjectPin, PinObject } from '../../magnetic/api.ts';
+import type { MagneticStore, PinObject } from '../../magnetic/api.ts';
+import { type FileRead, ReadCancelled, Requester } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import {
   extentsOf,
@@ -31,6 +33,7 @@ import {
   type FragmentResult,
   type FragmentsRequest,
   type FragmentsResponse,
+  fileReadsOf,
   fitsKernel,
   type GenerationSplit,
   hasOverlaps,
@@ -54,7 +57,7 @@ import { TileDictionaries } from '../read/tile-dictionaries.ts';
 /**
  * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
  * are no longer being read, even on failure. It resolves with undefined if there are too many
- * groups. With `pinObject`, the thread pins each object when it reads it.
+ * groups. With `pinObject`, the thread pins each file when it reads it.
  */
 export type ReadInThread = (
   fragment: Fragment,
@@ -100,11 +103,12 @@ interface RequestContext {
   readonly account: string | undefined;
   readonly signal: AbortSignal;
   readonly permits: Semaphore;
+  readonly requester: Requester;
 }
 
 export class FragmentRunner {
   readonly #options: FragmentRunnerOptions;
-  /** Admits fragments with objects. They hold no thread permit while their objects are decoded. */
+  /** Admits fragments whose objects are decoded first. They hold no thread permit meanwhile. */
   readonly #objects: Semaphore;
   readonly #threads: Semaphore;
 
@@ -139,6 +143,7 @@ export class FragmentRunner {
       account: request.account,
       signal: AbortSignal.any([signal, controller.signal]),
       permits: new Semaphore(this.#options.threads),
+      requester: new Requester('query'),
     };
     let hasGivenUp = false;
     const reads = request.fragments.map(async (fragment, at) => {
@@ -148,15 +153,21 @@ export class FragmentRunner {
       return result ?? [];
     });
     try {
-      const results = (await Promise.all(reads)).flat();
+      const { requester } = reading;
+      const results = (await requester.until(reading.signal, () => Promise.all(reads))).flat();
+      const { traffic } = requester;
+      if (results[0] && traffic.waitMs > 0) results[0] = { ...results[0], traffic };
       return hasGivenUp ? { kind: 'too-many' } : { kind: 'read', results };
     } catch (error) {
       const isCaused = hasGivenUp;
       controller.abort();
+      reading.requester.cancel();
       await Promise.allSettled(reads);
       if (isCaused) return { kind: 'too-many' };
       if (!(error instanceof RunFailure) || error.kind !== 'user') throw error;
       return { kind: 'refused', text: error.message };
+    } finally {
+      reading.requester.cancel();
     }
   }
 
@@ -190,10 +201,8 @@ export class FragmentRunner {
     hot: readonly OpenFragment[],
     reading: RequestContext,
   ): Promise<FragmentResult | undefined> {
-    const objects = scanOf(fragment).splits.flatMap((source) =>
-      source.kind === 'object' && source.reading !== 'kept' ? source : [],
-    );
-    if (objects.length > 0) return await this.#readObjects(fragment, objects, reading);
+    const files = fileReadsOf(fragment);
+    if (files.length > 0) return await this.#readObjects(fragment, files, reading);
     if (generationsOf(fragment).length === 0) return await this.#inThread(fragment, reading);
     const rows = joined(await Promise.all(hot.map((each) => this.#readHot(each, reading))));
     const slabs = rows?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
@@ -219,7 +228,7 @@ export class FragmentRunner {
         });
       }
       const shares = isSent ? [fragment] : splitFragment(fragment, threads, thresholds);
-      const rows = joined(await settled(shares.map((share) => this.#inThread(share, reading))));
+      const rows = joined(await allEnded(shares.map((share) => this.#inThread(share, reading))));
       if (rows === undefined || shares.length === 1) return rows;
       const tiles = snapshots.map(({ descriptor, statistics }) => {
         return { generation: descriptor.generation, statistics };
@@ -243,56 +252,54 @@ export class FragmentRunner {
     );
   }
 
-  /** Decodes the uncached objects from their local copies, then reads them in a worker thread. */
   async #readObjects(
     fragment: Fragment,
-    objects: readonly ObjectSplit[],
+    files: readonly FileRead[],
     reading: RequestContext,
   ): Promise<FragmentResult | undefined> {
-    const { signal, account } = reading;
-    const { magnetic, objectCache, metrics } = this.#options;
+    const { signal, requester } = reading;
+    const { magnetic, metrics } = this.#options;
     signal.throwIfAborted();
-    const files = objects.map(({ file }) => file);
-    const held = magnetic.borrow(files);
-    let pin: ObjectPin | undefined;
+    const splits = scanOf(fragment).splits.map((split) =>
+      split.kind === 'object' ? withLocalPaths(split, magnetic) : split,
+    );
+    const decoded = splits.flatMap((split) =>
+      split.kind === 'object' && split.isDecoded ? split : [],
+    );
     try {
-      pin = magnetic.fits(files) ? held.pin(files) : undefined;
-      await pin?.fetch?.();
-      const rows = await this.#objects.run(async () => {
-        signal.throwIfAborted();
-        const own = objects.map((object) => withLocalPaths(object, magnetic));
-        if (pin === undefined) {
-          return await this.#inThread(withSplits(fragment, own), reading, held.pinInTurn(files));
-        }
-        // All objects of a fragment have the same row request and read mode.
-        const { rows: requested, reading: mode } = assertDefined(own[0], 'an object');
-        const snapshots = mode === 'decoded' ? await objectCache.open(own, requested) : [];
-        const sources = own.map((object, at) => {
-          const tile = snapshots[at]?.descriptor;
-          return tile === undefined ? object : { ...object, tile };
-        });
-        try {
-          return await this.#inThread(withSplits(fragment, sources), reading);
-        } finally {
-          releaseAll(snapshots);
-        }
-      }, account);
+      const rows = await magnetic.withFiles(files, { requester }, (pinObject) =>
+        decoded.length === 0
+          ? this.#inThread(withSplits(fragment, splits), reading, pinObject)
+          : this.#readDecoded(fragment, decoded, reading),
+      );
       metrics.objectFragments.inc({ outcome: 'finished' });
       return rows;
     } catch (error) {
       metrics.objectFragments.inc({ outcome: signal.aborted ? 'cancelled' : 'failed' });
-      throw error;
-    } finally {
-      pin?.release();
-      held.release();
+      throw error instanceof ReadCancelled ? new RunFailure('cancelled', 'cancelled') : error;
     }
   }
-}
 
-/** Like Promise.all(), but waits for all promises to settle before it rejects. */
-async function settled<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
-  await Promise.allSettled(promises);
-  return await Promise.all(promises);
+  /**
+   * Reads the objects from the object cache. They are all splits of the fragment, with one request.
+   */
+  #readDecoded(
+    fragment: Fragment,
+    objects: readonly ObjectSplit[],
+    reading: RequestContext,
+  ): Promise<FragmentResult | undefined> {
+    const { signal, account, requester } = reading;
+    return this.#objects.run(async () => {
+      signal.throwIfAborted();
+      const snapshots = await this.#options.objectCache.open(objects, objects[0]!.rows, requester);
+      const splits = objects.map((object, at) => ({ ...object, tile: snapshots[at]!.descriptor }));
+      try {
+        return await this.#inThread(withSplits(fragment, splits), reading);
+      } finally {
+        releaseAll(snapshots);
+      }
+    }, account);
+  }
 }
 
 /** Concatenates results. Returns undefined if any of them had too many groups. */

@@ -8,7 +8,7 @@
  * row. Its rows then need no deduplication, and the objects can be read from their summaries.
  *
  * Summaries are loaded in the background as soon as a tile has both. Until then, and for an object
- * without a summary, an overlap is assumed.
+ * without a summary, an overlap is assumed. Only a write has a summary downloaded.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -25,7 +25,14 @@ import { ALL_TIMES } from '../../base/types.ts';
 import type { Catalog, TableSchema } from '../../catalog/api.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import type { Disk } from '../../host/disk.ts';
-import { type MagneticStore, type ObjectSummary, readSummary } from '../../magnetic/api.ts';
+import {
+  fetchBy,
+  type MagneticStore,
+  type ObjectSummary,
+  type PinObject,
+  type Requester,
+  readSummary,
+} from '../../magnetic/api.ts';
 import { type MemoryStore, type SeriesTimes, spaceOf } from '../../memory/api.ts';
 import { generationsOf, type TileObject } from '../../tiles/api.ts';
 
@@ -36,6 +43,7 @@ export interface OverlapsOptions {
   readonly disk: Disk;
 }
 
+const SUMMARY = { summary: [] };
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 /** Heap memory of an entry's key and its three typed arrays, without their elements. */
 const ENTRY_BYTES = 750;
@@ -84,10 +92,21 @@ export class Overlaps {
   }
 
   /** Resolves with the time ranges of the object's series; undefined if no summary is available. */
-  async timesOf(object: TileObject, tile: TileId): Promise<SeriesTimes | undefined> {
+  async timesOf(
+    object: TileObject,
+    tile: TileId,
+    requester: Requester,
+  ): Promise<SeriesTimes | undefined> {
     const cached = COUNTS.found(this.#times.get(object.key));
     if (cached !== undefined || this.#withoutSummary.has(object.key)) return cached;
-    await this.#summaryLoads.run(() => this.#read(object, tile));
+    const stored = object.base ?? object;
+    if (stored.summarySpanNanos === 0n) return undefined;
+    // Summaries are downloaded side by side, and decoded one at a time.
+    await this.#options.magnetic.withFiles(
+      [{ object: stored, parts: SUMMARY }],
+      { requester },
+      () => this.#summaryLoads.run(() => this.#read(object, tile, requester)),
+    );
     return this.#times.get(object.key);
   }
 
@@ -102,21 +121,27 @@ export class Overlaps {
     const missing = tile.objects.filter(({ key }) => !this.#times.has(key));
     if (missing.length === 0) return;
     void this.#summaryLoads.run(async () => {
-      for (const object of missing) await this.#read(object, id);
+      for (const object of missing)
+        if (this.#options.magnetic.hasBeenRead(object)) await this.#read(object, id);
     });
   }
 
-  async #read(object: TileObject, tile: TileId): Promise<void> {
+  async #read(object: TileObject, tile: TileId, requester?: Requester): Promise<void> {
     const { catalog, magnetic, disk } = this.#options;
     const table = catalog.state.tiles.tile(tile)?.table;
     const schema = table === undefined ? undefined : catalog.tableById(table)?.schema;
-    if (schema === undefined || this.#times.has(object.key) || !magnetic.isAvailableLocally(object))
-      return;
-    try {
-      const summary = await readSummary(
+    if (schema === undefined || this.#times.has(object.key)) return;
+    const stored = object.base ?? object;
+    const read = (pinObject: PinObject | undefined) =>
+      readSummary(magnetic.path(stored.key), KEYS_ONLY, {
         disk,
-        magnetic.path((object.base ?? object).key),
-        KEYS_ONLY,
+        fetch: pinObject && fetchBy(pinObject),
+      });
+    try {
+      const summary = await magnetic.withFiles(
+        [{ object: stored, parts: SUMMARY }],
+        { requester },
+        read,
       );
       if (summary === undefined) this.#withoutSummary.set(object.key, true);
       else this.#times.set(object.key, seriesTimesOf(summary, schema));

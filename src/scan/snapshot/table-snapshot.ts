@@ -12,6 +12,7 @@
  * This file does not deduplicate rows (tile-sources.ts) or choose the members that send them
  * (remote/send-fragments.ts).
  */
+
 import { larger } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, TableId } from '../../base/brand.ts';
@@ -23,7 +24,16 @@ import {
   retentionHorizon,
   type TableEntry,
 } from '../../catalog/api.ts';
-import type { MagneticSnapshot, MagneticStore, ObjectHold, ObjectPin } from '../../magnetic/api.ts';
+import type {
+  FileRead,
+  FileReading,
+  MagneticSnapshot,
+  MagneticStore,
+  ObjectHold,
+  ObjectPin,
+  Requester,
+  StoredFile,
+} from '../../magnetic/api.ts';
 import type { MemoryStore, RowsPerSeries, TileSnapshot } from '../../memory/api.ts';
 import {
   canHold,
@@ -214,13 +224,18 @@ export class TableSnapshot {
   }
 
   /** Keeps objects until the snapshot is released. It must be called while the snapshot opens. */
-  hold(objects: readonly TileObject[]): ObjectHold {
+  hold(objects: readonly StoredFile[]): ObjectHold {
     return this.#hold(this.#magnetic.hold(objects));
   }
 
-  /** Like hold(), and keeps their files readable. */
-  pin(objects: readonly TileObject[]): ObjectPin {
-    return this.#hold(this.#magnetic.pin(objects));
+  /** Like hold(), and keeps these parts of their files readable. */
+  pin(reads: readonly FileRead[], requester: Requester): ObjectPin {
+    return this.#hold(this.#magnetic.pinParts(reads, { requester }));
+  }
+
+  /** Like hold(), for a reader that takes their files in about this order. */
+  read(reads: readonly FileRead[], requester: Requester): FileReading {
+    return this.#hold(this.#magnetic.read(reads, { requester }));
   }
 
   /** Releases the resource together with the snapshot. */

@@ -147,7 +147,8 @@ function* fetchAndOpen<T>(
   const remoteRows = new RemoteRows(memory);
   let attempt: Attempt<T> = OUTDATED;
   try {
-    // Generations can start and shards can move during a fetch, so it repeats until none is missing.
+    // Generations can start and shards can move during a fetch, so it repeats until none is
+    // missing.
     for (;;) {
       if (reads.some((read) => isOutdated(read, catalog.state))) return OUTDATED;
       const missing = reads.flatMap((read) => remoteRows.missing(read, placementOf(deps)));

@@ -6,12 +6,10 @@
  */
 import { createHash } from 'node:crypto';
 import {
-  DeleteObjectCommand,
   GetObjectCommand,
   HeadObjectCommand,
   ListObjectsV2Command,
   PutObjectCommand,
-  S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { BUCKET_READ_TRIES_MAX } from '../../base/limits/buckets.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
@@ -160,8 +158,9 @@ export class S3Buckets implements Buckets {
   }
 
   async delete(bucket: string, key: string): Promise<void> {
-    const command = new DeleteObjectCommand({ Bucket: bucket, Key: key });
-    await this.#try(bucket, () => this.#requests.client.send(command));
+    await this.#requests.delete({ Bucket: bucket, Key: key }).catch((error: unknown) => {
+      throw failure(bucket, error);
+    });
   }
 
   /** Closes the connections. */
@@ -220,6 +219,6 @@ function failure(bucket: string, error: unknown): unknown {
 function kindOf(error: Error): BucketErrorKind {
   if (error.name === 'NoSuchBucket') return 'no-bucket';
   if (error.name === 'NoSuchKey') return 'no-file';
-  const isPermanent = error instanceof S3ServiceException && !isTransient(error);
+  const isPermanent = errorStatusOf(error) !== undefined && !isTransient(error);
   return isPermanent ? 'refused' : 'unavailable';
 }

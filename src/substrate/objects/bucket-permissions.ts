@@ -6,7 +6,6 @@
 import {
   AbortMultipartUploadCommand,
   CreateMultipartUploadCommand,
-  DeleteObjectCommand,
   GetObjectCommand,
   ListObjectsV2Command,
   S3ServiceException,
@@ -52,9 +51,7 @@ export async function checkBucketPermissions(probe: BucketProbe): Promise<void> 
   await Promise.all([
     requirePermission(probe, 's3:GetObject', () => requests.try(read)),
     requirePermission(probe, 's3:ListBucket', () => requests.try(list)),
-    requirePermission(probe, 's3:DeleteObject', () =>
-      requests.try(() => client.send(new DeleteObjectCommand(absent))),
-    ),
+    requirePermission(probe, 's3:DeleteObject', () => requests.delete(absent)),
     requirePermission(probe, 's3:AbortMultipartUpload', () => requests.try(upload)),
   ]);
 }

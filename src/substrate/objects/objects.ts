@@ -37,10 +37,15 @@ export interface Objects {
    */
   get(key: string): Promise<Uint8Array | undefined>;
   /**
-   * Some bytes of the object, or fewer where it ends; undefined if it does not exist. `offset` must
-   * be inside the object. Backups, which may be encrypted, omit the method.
+   * Some bytes of the object, or fewer where it ends; undefined if it does not exist. Backups,
+   * which may be encrypted, omit the method.
    */
-  getRange?(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined>;
+  getRange?(
+    key: string,
+    offset: number,
+    bytes: number,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array | undefined>;
   /**
    * Writes the object into a new file on the local disk, without syncing it. Returns false if the
    * object does not exist. After an error the caller has to remove the file.

@@ -3,7 +3,7 @@
  * so several cells can share a bucket:
  *
  *   small   conditional PUT, which fails if the key exists
- *   large   HEAD ─ multipart upload, one part at a time ─ complete
+ *   large   HEAD ─ multipart upload ─ complete
  *
  * Every upload carries its MD5, so the store rejects data corrupted in transit. Downloads are not
  * verified here, because everything Tessera reads has its own checksum.
@@ -17,12 +17,12 @@
 import { createHash } from 'node:crypto';
 import {
   CopyObjectCommand,
-  DeleteObjectCommand,
   GetObjectCommand,
   HeadObjectCommand,
   ListObjectsV2Command,
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
+import { sumOf } from '../../base/arithmetic.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
 import { type Disk, type DiskFile, readWhole, removeIfThere } from '../../host/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
@@ -62,6 +62,7 @@ const MARK_BYTES = 12;
 const LISTED_MAX = 1000;
 const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
+const RANGE_NOT_SATISFIABLE = 416;
 const NOT_IMPLEMENTED = 501;
 /** The name is hidden, so it cannot be the key of an object. */
 const PROBE = '.probe';
@@ -160,8 +161,19 @@ export class S3Objects implements ReplaceableObjects {
     return await this.#get(key, collected);
   }
 
-  async getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
-    return await this.#get(key, collected, `bytes=${offset}-${offset + bytes - 1}`);
+  async getRange(
+    key: string,
+    offset: number,
+    bytes: number,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const Range = `bytes=${offset}-${offset + bytes - 1}`;
+    const range = await this.#get(key, collected, { Range, signal }).catch((error: unknown) => {
+      if (errorStatusOf(error) !== RANGE_NOT_SATISFIABLE) throw error;
+      return new Uint8Array(0);
+    });
+    // A server may ignore the header, and send the whole object.
+    return range && range.length > bytes ? range.slice(offset, offset + bytes) : range;
   }
 
   async getFile(key: string, path: string): Promise<boolean> {
@@ -215,8 +227,7 @@ export class S3Objects implements ReplaceableObjects {
 
   async delete(key: string): Promise<void> {
     checkObjectKey(key);
-    const command = new DeleteObjectCommand({ Bucket: this.#options.bucket, Key: this.#name(key) });
-    await this.#requests.try(() => this.#requests.client.send(command));
+    await this.#requests.delete({ Bucket: this.#options.bucket, Key: this.#name(key) });
   }
 
   localPath(_key: string): undefined {
@@ -288,7 +299,7 @@ export class S3Objects implements ReplaceableObjects {
   async #get<T>(
     key: string,
     read: (chunks: AsyncIterable<Uint8Array>) => Promise<T>,
-    Range?: string,
+    { Range, signal }: { readonly Range?: string; readonly signal?: AbortSignal | undefined } = {},
   ): Promise<T | undefined> {
     checkObjectKey(key);
     const command = new GetObjectCommand({
@@ -298,7 +309,11 @@ export class S3Objects implements ReplaceableObjects {
     });
     try {
       return await this.#requests.try(async () => {
-        const { Body } = await this.#requests.client.send(command);
+        signal?.throwIfAborted();
+        const { Body } = await this.#requests.client.send(
+          command,
+          signal && { abortSignal: signal },
+        );
         return await read(Body as AsyncIterable<Uint8Array>);
       });
     } catch (error) {
@@ -336,5 +351,11 @@ export class S3Objects implements ReplaceableObjects {
 async function collected(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const body: Uint8Array[] = [];
   for await (const chunk of chunks) body.push(chunk);
-  return new Uint8Array(Buffer.concat(body));
+  const whole = new Uint8Array(sumOf(body, ({ length }) => length));
+  let filled = 0;
+  for (const chunk of body) {
+    whole.set(chunk, filled);
+    filled += chunk.length;
+  }
+  return whole;
 }

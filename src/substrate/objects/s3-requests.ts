@@ -9,12 +9,15 @@
  * two seconds.
  */
 
-import { S3Client, S3ServiceException } from '@aws-sdk/client-s3';
+import { DeleteObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import {
   OBJECT_CONNECT_MS_MAX,
+  OBJECT_CONNECTIONS_MAX,
+  OBJECT_PARTS_AT_ONCE_MAX,
   OBJECT_RETRY_MS_MAX,
   OBJECT_SILENCE_MS_MAX,
 } from '../../base/limits/substrate.ts';
+import { Semaphore } from '../../base/semaphore.ts';
 import { backoffDelayMs } from '../../host/backoff.ts';
 import type { Timers } from '../../host/timers.ts';
 
@@ -44,6 +47,8 @@ const DELAYS = { minDelayMs: 100, maxDelayMs: 2000 };
 
 export class S3Requests {
   readonly client: S3Client;
+  /** Limits the parts of all multipart uploads that are in memory. */
+  readonly parts = new Semaphore(OBJECT_PARTS_AT_ONCE_MAX);
   readonly #uploadClient: S3Client;
   readonly #timers: Timers;
 
@@ -79,6 +84,16 @@ export class S3Requests {
     }
   }
 
+  /** Amazon S3 reports success for a missing key, whereas other stores answer 404. */
+  async delete(target: { readonly Bucket: string; readonly Key: string }): Promise<void> {
+    try {
+      await this.try(() => this.client.send(new DeleteObjectCommand(target)));
+    } catch (error) {
+      const isGone = errorStatusOf(error) === NOT_FOUND && (error as Error).name !== 'NoSuchBucket';
+      if (!isGone) throw error;
+    }
+  }
+
   close(): void {
     this.client.destroy();
     this.#uploadClient.destroy();
@@ -104,13 +119,24 @@ function newClient({ endpoint, region, credentials }: S3Access, silenceMs: numbe
     requestHandler: {
       connectionTimeout: OBJECT_CONNECT_MS_MAX,
       socketTimeout: silenceMs,
+      httpAgent: { maxSockets: OBJECT_CONNECTIONS_MAX },
+      httpsAgent: { maxSockets: OBJECT_CONNECTIONS_MAX },
     },
   });
 }
 
-/** Returns the HTTP status of an S3 error response, or undefined for any other failure. */
+/** What the SDK adds to an error if it has received a response. */
+interface ResponseError {
+  readonly $metadata?: { readonly httpStatusCode?: number; readonly clockSkewCorrected?: boolean };
+}
+
+/**
+ * Returns the HTTP status of an error response, or undefined for any other failure. The body need
+ * not be an error of S3, because a proxy may have sent it.
+ */
 export function errorStatusOf(error: unknown): number | undefined {
-  return error instanceof S3ServiceException ? error.$metadata.httpStatusCode : undefined;
+  const status = (error as ResponseError | undefined)?.$metadata?.httpStatusCode;
+  return status !== undefined && status >= REDIRECTION ? status : undefined;
 }
 
 /** Returns the token for the next page of a listing. Some stores end the last page with an empty one. */
@@ -121,15 +147,18 @@ export function continuationOf(page: {
   return page.IsTruncated === false ? undefined : page.NextContinuationToken || undefined;
 }
 
+const REDIRECTION = 300;
 const FORBIDDEN = 403;
+const NOT_FOUND = 404;
 const NOT_IMPLEMENTED = 501;
 /** A timeout, concurrent conditional puts, or throttling. */
 const TRANSIENT_STATUSES = [408, 409, 429];
 /**
- * Transient errors with a 4xx status: a body that arrived too slowly, and clock skew on this
- * machine. The SDK signs the next attempt with the time from the response.
+ * Transient errors whatever their status: a body that arrived too slowly, clock skew on this
+ * machine, and failures that a copy reports after its 200. After skew, the SDK signs the next
+ * attempt with the time from the response.
  */
-const TRANSIENT_ERRORS = ['RequestTimeout', 'RequestTimeTooSkewed'];
+const TRANSIENT_ERRORS = ['RequestTimeout', 'RequestTimeTooSkewed', 'InternalError', 'SlowDown'];
 const CONNECTION_FAILURES = [
   'ECONNREFUSED',
   'ECONNRESET',
@@ -144,18 +173,14 @@ const CONNECTION_FAILURES = [
 
 /** Whether the same request may succeed later. */
 export function isTransient(error: unknown): boolean {
-  if (error instanceof S3ServiceException) {
-    const { httpStatusCode: status = 0 } = error.$metadata;
-    if (TRANSIENT_ERRORS.includes(error.name) || TRANSIENT_STATUSES.includes(status)) return true;
-    if (status === FORBIDDEN) return isClockCorrected(error);
-    return status >= 500 && status !== NOT_IMPLEMENTED;
-  }
   if (!(error instanceof Error)) return false;
-  const { code } = error as NodeJS.ErrnoException;
-  return error.name === 'TimeoutError' || CONNECTION_FAILURES.includes(code ?? '');
-}
-
-/** A failed HEAD response has no error code, but the SDK reports whether it corrected for skew. */
-function isClockCorrected({ $metadata }: S3ServiceException): boolean {
-  return 'clockSkewCorrected' in $metadata && $metadata.clockSkewCorrected === true;
+  const status = errorStatusOf(error);
+  if (TRANSIENT_ERRORS.includes(error.name)) return true;
+  if (status === undefined) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    return error.name === 'TimeoutError' || CONNECTION_FAILURES.includes(code);
+  }
+  // A failed HEAD response has no error code, but the SDK reports whether it corrected for skew.
+  if (status === FORBIDDEN) return (error as ResponseError).$metadata?.clockSkewCorrected === true;
+  return TRANSIENT_STATUSES.includes(status) || (status >= 500 && status !== NOT_IMPLEMENTED);
 }

@@ -1,6 +1,6 @@
 /**
- * Uploads a large file as an S3 multipart upload. Parts are sent sequentially, so only one is in
- * memory and only one is resent after a failure. The object appears atomically on completion.
+ * Uploads a large file as an S3 multipart upload. A few parts are sent at once, and each is resent
+ * by itself after a failure. The object appears atomically on completion.
  *
  * A crash leaves an incomplete upload, which is not listed but uses storage. A lifecycle rule on
  * the bucket (AbortIncompleteMultipartUpload) removes it.
@@ -14,6 +14,7 @@ import {
   type CreateMultipartUploadRequest,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
+import { allEnded } from '../../base/all-ended.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
 import type { DiskFile } from '../../host/disk.ts';
 import type { S3Requests } from './s3-requests.ts';
@@ -71,19 +72,25 @@ async function sendParts(
     readonly UploadId: string | undefined;
   },
 ): Promise<CompletedPart[]> {
-  const parts: CompletedPart[] = [];
-  for (let at = 0; at < bytes; at += OBJECT_PART_BYTES) {
+  let hasFailed = false;
+  const send = async (PartNumber: number): Promise<CompletedPart> => {
+    if (hasFailed) return { PartNumber };
+    const at = (PartNumber - 1) * OBJECT_PART_BYTES;
     const body = new Uint8Array(Math.min(OBJECT_PART_BYTES, bytes - at));
-    await file.read(body, at);
-    const PartNumber = parts.length + 1;
-    const command = new UploadPartCommand({
-      ...uploaded,
-      PartNumber,
-      Body: body,
-      ContentMD5: createHash('md5').update(body).digest('base64'),
-    });
-    const { ETag } = await requests.try(() => requests.clientFor(body).send(command));
-    parts.push({ PartNumber, ETag });
-  }
-  return parts;
+    try {
+      await file.read(body, at);
+      const ContentMD5 = createHash('md5').update(body).digest('base64');
+      const command = new UploadPartCommand({ ...uploaded, PartNumber, Body: body, ContentMD5 });
+      const { ETag } = await requests.try(() => requests.clientFor(body).send(command));
+      return { PartNumber, ETag };
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    }
+  };
+  const length = Math.ceil(bytes / OBJECT_PART_BYTES);
+  // Each upload is an account of the semaphore, so a small one does not wait for a large one.
+  const sendInTurn = (_: unknown, at: number) =>
+    requests.parts.run(() => send(at + 1), uploaded.Key);
+  return await allEnded(Array.from({ length }, sendInTurn));
 }

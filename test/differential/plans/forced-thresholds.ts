@@ -1,4 +1,6 @@
-/** Forces plans at random, by setting thresholds so low or so high that they always decide one way. */
+/**
+ * Forces plans at random, by setting thresholds so low or so high that they always decide one way.
+ */
 import { hash32 } from '../../../src/base/hash.ts';
 import { THRESHOLDS, type Thresholds } from '../../../src/operators/api.ts';
 import { Random } from '../../fuzz/random.ts';

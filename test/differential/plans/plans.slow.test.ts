@@ -10,7 +10,9 @@ import { PLANNED_QUERIES } from './queries.ts';
 
 const DATASET = datasetOf(4);
 
-/** What the golden files call each executor. Those with caches plan a statement until it is warm. */
+/**
+ * What the golden files call each executor. Those with caches plan a statement until it is warm.
+ */
 const SETTINGS: readonly (readonly [name: string, Executor])[] = [
   ['small tables', 'default'],
   ['large tables, not cached', 'files'],
@@ -95,7 +97,8 @@ test('every operator reports its work, and the root that of the result', {
   const queries = Object.values(PLANNED_QUERIES).flat();
   for (const [at, query] of [...queries, ...queries].entries()) {
     const sql = query.replaceAll('$', `iot.${['tiered', 'late', 'indexed'][at % 3]}`);
-    const executor = EXECUTORS[at % EXECUTORS.length]!;
+    // Some executors have too little memory for PromQL.
+    const executor = sql.includes('promql(') ? 'ranged' : EXECUTORS[at % EXECUTORS.length]!;
     const result = await database.query(sql, executor);
     const [root] = await figuresOf(sql, executor);
     expect(root?.rows, `${executor}: ${sql}`).toBe('rows' in result ? result.rows.length : result);

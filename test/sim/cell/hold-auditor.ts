@@ -3,7 +3,8 @@
  * for hours, so the simulated clients would not notice. A single server moves it away at once, and
  * would report the rows as missing.
  */
-import type { MagneticStore, ObjectHold } from '../../../src/magnetic/api.ts';
+
+import type { FileRead, MagneticStore, ObjectHold } from '../../../src/magnetic/api.ts';
 
 export const UNHELD_READ = 'an object is read that was retired before it was held';
 
@@ -22,11 +23,16 @@ export function auditHolds(magnetic: MagneticStore, report: (key: string) => voi
       for (const { key } of objects) if ((retired.get(key) ?? before) < before) report(key);
       return objects;
     };
+    const checkedReads = (reads: readonly FileRead[]) => {
+      checked(reads.map(({ object }) => object));
+      return reads;
+    };
     return {
       ...taken,
       hold: (objects) => taken.hold(checked(objects)),
       pin: (objects, options) => taken.pin(checked(objects), options),
-      pinInTurn: (objects, options) => taken.pinInTurn(checked(objects), options),
+      pinParts: (reads, options) => taken.pinParts(checkedReads(reads), options),
+      read: (reads, options) => taken.read(checkedReads(reads), options),
     };
   };
 }

@@ -20,8 +20,13 @@ export function diskOf(machine: Machine): Disk {
   const open: Disk['open'] = async (path, mode) => {
     const file = await nodeDisk.open(path, mode);
     const write: DiskFile['write'] = async (buffers, position) => {
-      await file.write(buffers, position);
-      checkRoom(machine, [path]);
+      // The disk cache writes into the holes of a file, whose other ranges a failure leaves alone.
+      const isHole = machine.ground.full.has(machine.name) && path.includes('/magnetic/files/');
+      await file.write(
+        isHole ? buffers.map((all) => all.subarray(0, all.length >> 1)) : buffers,
+        position,
+      );
+      checkRoom(machine, isHole ? [] : [path]);
     };
     return new Proxy(file, {
       get(_, key: keyof DiskFile) {

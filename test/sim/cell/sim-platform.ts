@@ -5,14 +5,15 @@
 
 import { readRows } from '../../../src/engine/api.ts';
 import { MemoryBudget } from '../../../src/host/memory-budget.ts';
-import { fetchObject, type PinObject } from '../../../src/magnetic/api.ts';
+import { fetchBy, type PinObject, type ReadableObject } from '../../../src/magnetic/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
-import { type Split, scanOf } from '../../../src/operators/api.ts';
 import type { Work } from '../../../src/query/execute/run/thread-run.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
+import { withBase } from '../../../src/tiles/api.ts';
 import { InProcessWorkers } from '../../support/in-process-workers.ts';
+import { SMALL_RANGES } from '../../support/new-magnetic.ts';
 import { InPlaceSealer } from '../in-place-sealer.ts';
 import { checkRoom, diskOf } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';
@@ -40,6 +41,7 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     timers: process.timers,
     random: ground.random,
     disk: diskOf(context),
+    rangeLimits: SMALL_RANGES,
     // The members share one process, so none has a resident size of its own.
     memoryBudget: new MemoryBudget({
       limitBytes: Number.POSITIVE_INFINITY,
@@ -77,43 +79,42 @@ function queryWorkers({ ground, process }: MemberContext, memory: MemoryStore): 
   const workers = new InProcessWorkers(ground.engine, memory, {
     workers: 1,
     during: (work) => ground.time.during(work),
-    pinning: (work, pinObject, run) => withFetched(keysOf(work), pinObject, run),
+    pinning: (work, pinObject, run) => withFetched(streamedFiles(work), pinObject, run),
+    pinsInThread: (pinObject) => waitingAside(ground, pinObject),
     onKilled: (close) => process.onEnd(close),
   });
   const done = async (): Promise<void> => {};
   return Object.assign(workers, { isIdle: true, giveWay: done, started: done, stop: done });
 }
 
-/** Fetches the objects that `run` will pin, because no request can complete while time stands still. */
+function waitingAside({ time }: CellGround, pinObject: PinObject): PinObject {
+  return (path, parts) => {
+    const { fetch, release } = pinObject(path, parts);
+    return { fetch: fetch && (() => time.aside(fetch)), release };
+  };
+}
+
+/** Fetches whole files before `run`, because the engine would go on polling a scan that waits. */
 async function withFetched<T>(
-  keys: readonly string[],
+  paths: readonly string[],
   pinObject: PinObject,
   run: () => Promise<T>,
 ): Promise<T> {
   const releases: (() => void)[] = [];
   try {
-    for (const key of keys) releases.push(await fetchObject(pinObject, key));
+    for (const path of paths) releases.push(await fetchBy(pinObject)(path));
     return await run();
   } finally {
     for (const release of releases) release();
   }
 }
 
-function keysOf(work: Work): readonly string[] {
-  if (!('root' in work))
-    return work.kind === 'scan' || work.kind === 'aggregate' ? keysIn(scanOf(work).splits) : [];
-  return (work.root.kind === 'sql' ? work.root.inputs : []).flatMap((input) => {
-    if ('streamedRows' in input) return keysIn(input.splits);
-    const bySeries = input.kind === 'promql' ? input.task.scans.flat() : [];
-    return bySeries.flatMap((scan) => (scan.isStreamed ? keysIn(scan.input.splits) : []));
-  });
-}
-
-function keysIn(sources: readonly Split[]): readonly string[] {
-  return sources.flatMap((source) => {
-    if (source.kind === 'overlap') return keysIn(source.objects);
-    return source.kind === 'object' ? source.file.key : [];
-  });
+function streamedFiles(work: Work): readonly string[] {
+  const inputs = 'root' in work && work.root.kind === 'sql' ? work.root.inputs : [];
+  return inputs
+    .flatMap((input) => ('streamedRows' in input ? input.splits : []))
+    .flatMap((split) => (split.kind === 'object' ? withBase<ReadableObject>(split.resident) : []))
+    .map(({ path }) => path);
 }
 
 function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter {
@@ -121,9 +122,8 @@ function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter
   const sealer = new InPlaceSealer(engine, memory.slabs);
   return {
     async seal(order, pinObject) {
-      const keys = order.objects.map(({ key }) => key);
-      const run = () => context.process.hear(time.during(() => sealer.seal(order, pinObject)));
-      const result = await (pinObject ? withFetched(keys, pinObject, run) : run());
+      const pins = pinObject && waitingAside(context.ground, pinObject);
+      const result = await context.process.hear(time.during(() => sealer.seal(order, pins)));
       await context.process.timers.sleep(context.ground.random.integer(SEAL_MS_MAX));
       const staging = result.written.map(({ staged }) => staged);
       checkRoom(context, staging);

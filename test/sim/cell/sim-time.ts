@@ -15,6 +15,12 @@ interface Alarm {
   ring: (() => void) | undefined;
 }
 
+/** Engine work, which may take several turns. */
+interface Job {
+  isOver: boolean;
+  endTurn: () => void;
+}
+
 export class SimTime {
   #nowMs = 0;
   #order = 0;
@@ -22,6 +28,7 @@ export class SimTime {
   readonly #alarms: Alarm[] = [];
   /** Work queued for the engine. */
   readonly #work: (() => Promise<void>)[] = [];
+  #running: Job | undefined;
   /** The total idle time that was skipped. */
   leaptMs = 0;
 
@@ -53,7 +60,39 @@ export class SimTime {
    * the engine's threads would finish it in any order.
    */
   during<T>(work: () => Promise<T>): Promise<T> {
-    return new Promise((resolve, reject) => this.#work.push(() => work().then(resolve, reject)));
+    const job: Job = { isOver: false, endTurn: () => {} };
+    return this.#turnOf(job)
+      .then(work)
+      .finally(() => {
+        job.isOver = true;
+        job.endTurn();
+      });
+  }
+
+  /** Lets time pass while the running engine work waits. It then goes on in a turn of its own. */
+  async aside<T>(wait: () => Promise<T>): Promise<T> {
+    const job = this.#running;
+    if (job === undefined) return await wait();
+    job.endTurn();
+    try {
+      return await wait();
+    } finally {
+      await this.#turnOf(job);
+    }
+  }
+
+  #turnOf(job: Job): Promise<void> {
+    return new Promise((begin) => {
+      this.#work.push(async () => {
+        begin();
+        if (job.isOver) return;
+        this.#running = job;
+        await new Promise<void>((end) => {
+          job.endTurn = end;
+        });
+        this.#running = undefined;
+      });
+    });
   }
 
   /** Advances time until `work` settles, and returns its result. */

@@ -268,7 +268,9 @@ export class ContendedTable {
     return this.#change(kind, sql, sql, apply, own);
   }
 
-  /** `mutation` numbers a statement that takes its snapshot at one moment, and commits at another. */
+  /**
+   * `mutation` numbers a statement that takes its snapshot at one moment, and commits at another.
+   */
   async #change(kind: string, name: string, sql: string, apply: Change, mutation?: number) {
     const start = this.#history.now();
     const outcome = await this.#execute(sql);

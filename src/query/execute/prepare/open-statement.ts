@@ -2,6 +2,7 @@
 
 import type { LogIndex } from '../../../base/brand.ts';
 import type { Clock } from '../../../host/clock.ts';
+import type { StoreTraffic } from '../../../magnetic/api.ts';
 import type { Lookups, TableSnapshot } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import type { Statistics } from '../../physical/choose/statistics.ts';
@@ -47,6 +48,8 @@ export interface PreparedQuery extends Claims {
 }
 
 export interface Analyzed extends Explained {
+  /** What its lookups and its root read from the object store. */
+  readonly traffic: readonly (StoreTraffic | undefined)[];
   readonly times: PlanningTimes & { readonly snapshot: number };
 }
 
@@ -81,7 +84,7 @@ export function openStatement(
     snapshot.release();
     return { kind: 'fixed', result: explainResult(explainLines(shown)), uses };
   }
-  const { fetch, pinObject } = claimNeeds(needs, snapshot, deps);
+  const { fetch, pinObject, traffic } = claimNeeds(choice, snapshot, deps);
   return {
     kind: 'query',
     planned,
@@ -93,9 +96,11 @@ export function openStatement(
     reports,
     fetch,
     pinObject,
+    traffic,
     release: () => snapshot.release(),
     analyzed: shown && {
       ...shown,
+      traffic: [traffic, ...[...(lookups?.values() ?? [])].map((each) => each.traffic)],
       times: { ...times, snapshot: allDeps.clock.elapsedMs() - startMs },
     },
   };

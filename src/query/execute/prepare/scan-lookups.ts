@@ -1,5 +1,6 @@
 /** Derives from a planned statement what its scans can look up in series indexes, and runs that. */
-import { isOfSeriesOnly, keysOnly } from '../../../operators/api.ts';
+import type { RowBounds } from '../../../base/types.ts';
+import { isOfSeriesOnly, keysOnly, type ScanKernel } from '../../../operators/api.ts';
 import {
   dropLookups,
   type LookupRequest,
@@ -45,11 +46,27 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
     };
   }
   const needsLastRow = scanned.needsLastRowsOnly || (keysOnly(kernel) && isOfSeriesOnly(kernel));
+  if (!(needsLastRow && planned.fastPaths.allows('last_rows'))) return { ...request, kernel };
+  const isTopN = scanned.needsLastRowsOnly && hasOneGroup(kernel, rows);
   return {
     ...request,
+    seriesFilters: isTopN ? kernel.seriesFilters : request.seriesFilters,
     kernel,
-    ...(needsLastRow && planned.fastPaths.allows('last_rows') && { perSeries: LAST_ROW }),
+    perSeries: LAST_ROW,
+    isTopN,
   };
+}
+
+/** Whether each key has only one requested value, so that the newest of all rows is the result. */
+function hasOneGroup({ keys }: ScanKernel, { dimensions, measureNames }: RowBounds): boolean {
+  return keys.every((key) => {
+    if (key.kind !== 'series') return false;
+    const { column } = key;
+    return (
+      (column.kind === 'dimension' ? dimensions?.get(column.dimensionId) : measureNames)?.length ===
+      1
+    );
+  });
 }
 
 /** Returns undefined if there is nothing to look up. Otherwise the result must be dropped. */
@@ -75,8 +92,7 @@ async function runAll(
   signal: AbortSignal | undefined,
 ): Promise<StatementLookups> {
   const byScan = new Map<number, Lookups>();
-  const isCancelled = () => signal?.aborted === true;
-  const runs = starts.map(async ({ scan, start }) => byScan.set(scan, await start(isCancelled)));
+  const runs = starts.map(async ({ scan, start }) => byScan.set(scan, await start(signal)));
   const failed = (await Promise.allSettled(runs)).find((run) => run.status === 'rejected');
   if (failed === undefined) return byScan;
   dropAll(byScan);

@@ -114,7 +114,7 @@ export function openScan(
 ): OpenScan {
   const { plan, table, request, measures, seesUncommitted } = scanned;
   const needsLastRowsOnly = fastPaths.allows('last_rows') && scanned.needsLastRowsOnly;
-  const relied = found?.groups?.objects ?? (found?.hasSkipped ? found.rows.keys() : undefined);
+  const relied = found?.groups?.objects ?? found?.nearer;
   const lookups = relied === undefined || snapshot.hasAll(scanned, relied) ? found : undefined;
   const lookedUp = lookups?.rows;
   if (lookedUp?.size) fastPaths.recordUse('series_index');

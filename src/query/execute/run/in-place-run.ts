@@ -1,6 +1,7 @@
 /** Runs a small plan in the main thread (physical/placement.ts). */
 
 import { assertDefined } from '../../../base/assert.ts';
+import type { PinObject } from '../../../magnetic/api.ts';
 import { RunFailure } from '../../../operators/api.ts';
 import type { Output, PhysicalPlan } from '../../physical/physical-plan.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
@@ -19,9 +20,17 @@ export class InPlaceRun implements PageSource {
   constructor(
     thread: RunningThread,
     plan: PhysicalPlan<Output>,
-    { release, inWorker }: { readonly release: () => void; readonly inWorker?: () => PageSource },
+    {
+      release,
+      inWorker,
+      pinObject,
+    }: {
+      readonly release: () => void;
+      readonly inWorker?: () => PageSource;
+      readonly pinObject?: PinObject | undefined;
+    },
   ) {
-    this.#run = new ThreadRun(thread, plan);
+    this.#run = new ThreadRun(thread, plan, pinObject);
     this.#release = release;
     this.#inWorker = inWorker;
   }
@@ -39,7 +48,7 @@ export class InPlaceRun implements PageSource {
     }
     if (result.kind === 'failed') {
       this.#end();
-      throw new RunFailure(result.failure, result.text);
+      throw this.#run.fetchError ?? new RunFailure(result.failure, result.text);
     }
     if (result.page.last) this.#end();
     return result.page;

@@ -57,7 +57,7 @@ registerFunctions(engine, (bytes) => {
   throw new EngineError('out-of-memory', 'the process holds as much memory as it may');
 });
 
-const summaries = new SummaryCache(nodeDisk, settings.summaryBytesMax);
+const summaries = new SummaryCache(settings.summaryBytesMax);
 const ordinals = new OrdinalCache(
   Math.min(ORDINAL_CACHE_BYTES_MAX, settings.memoryBytesMax * ORDINAL_CACHE_SHARE),
 );

@@ -1,7 +1,8 @@
 /** The context of the operators of one run. */
 
+import { ServiceError } from '../../../base/errors.ts';
 import { nextTurn } from '../../../host/timers.ts';
-import { fetchObject, type PinObject } from '../../../magnetic/api.ts';
+import { fetchBy, type PinObject } from '../../../magnetic/api.ts';
 import { type Reading, RunFailure } from '../../../operators/api.ts';
 import type { RunContext } from '../../../scan/api.ts';
 
@@ -11,29 +12,34 @@ const CLOSED = 'closed';
 export class Interruption implements RunContext {
   readonly readings: Reading[] = [];
   readonly fetch: RunContext['fetch'];
+  /** Set if a file is missing or damaged. */
+  fetchError: ServiceError | undefined;
   #isOver = false;
   #controller: AbortController | undefined;
   /** Rejects the fetches that are under way. */
   #stops: Set<(failure: RunFailure) => void> | undefined;
 
   constructor(pinObject: PinObject | undefined) {
-    this.fetch = pinObject && ((key) => fetchObject(this.#interruptible(pinObject), key));
+    this.fetch = pinObject && fetchBy(this.#interruptible(pinObject));
   }
 
   #interruptible(pinObject: PinObject): PinObject {
     this.#stops ??= new Set();
     const stops = this.#stops;
-    return (key) => {
+    return (path, parts) => {
       if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
-      const { fetch, release } = pinObject(key);
+      const { fetch, release } = pinObject(path, parts);
       const fetched = () =>
         new Promise<void>((resolve, reject) => {
           stops.add(reject);
           void Promise.resolve(fetch?.())
-            .then(resolve, reject)
+            .then(resolve, (error: unknown) => {
+              if (error instanceof ServiceError) this.fetchError ??= error;
+              reject(error);
+            })
             .finally(() => stops.delete(reject));
         });
-      return { fetch: fetched, release };
+      return { fetch: fetch && fetched, release };
     };
   }
 

@@ -54,12 +54,17 @@ export class ThreadRun {
   #pages: PageWriter | ResultFiles | undefined;
   #working: Promise<PageResult> | undefined;
 
-  /** With `pinObject`, the run pins each object when it reads it. */
+  /** With `pinObject`, the run pins each file when it reads it. */
   constructor(thread: RunningThread, work: Work, pinObject?: PinObject) {
     this.#thread = thread;
     this.#work = work;
     this.#context = new Interruption(pinObject);
     this.#execution = new PlanExecution(thread, this.#context);
+  }
+
+  /** The error of a fetch that has failed the run. Only the main thread has the real one. */
+  get fetchError(): unknown {
+    return this.#context.fetchError;
   }
 
   page(request: PageRequest): Promise<PageResult> {

@@ -151,17 +151,24 @@ export class WorkerPool {
   }
 
   /**
-   * Decodes an object, whose file has to stay until then, into memory that the store has lent.
+   * Decodes an object into memory that the store has lent.
    * Rejects with RunFailure. Nothing uses the memory any more when the promise settles.
    */
-  async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
-    const read = await this.read({ kind: 'decode', object, lent });
+  async decode(
+    { resident: object }: DecodableObject,
+    lent: LentMemory,
+    pinObject?: PinObject,
+  ): Promise<TileImage> {
+    const read = await this.read({ kind: 'decode', object, lent }, undefined, pinObject);
     return assertDefined(read?.tiles[0]?.image, 'the image of an object');
   }
 
   /** Packs a column for the column cache. Rejects with RunFailure. */
-  async pack(request: PackRequest): Promise<ColumnImage> {
-    return assertDefined((await this.read(request))?.column, 'the image of a column');
+  async pack(request: PackRequest, pinObject?: PinObject): Promise<ColumnImage> {
+    return assertDefined(
+      (await this.read(request, undefined, pinObject))?.column,
+      'the image of a column',
+    );
   }
 
   #start(worker: QueryWorker, work: Work, release: () => void, pinObject?: PinObject): Attempt {

@@ -5,6 +5,7 @@
 
 import { sumOf } from '../../../base/arithmetic.ts';
 import type { Clock } from '../../../host/clock.ts';
+import { type StoreTraffic, sumOfTraffic } from '../../../magnetic/api.ts';
 import {
   type Exchange,
   type FragmentResult,
@@ -98,12 +99,16 @@ export class Analysis {
       page.free?.();
     }
     const totalMs = this.#clock.elapsedMs() - startMs;
-    const { times } = this.#analyzed;
+    const { times, traffic } = this.#analyzed;
     const steps = Object.entries(times).map(([step, ms]) => `${step} ${ms.toFixed(2)} ms`);
     const lines = [
       ...explainLines(this.#analyzed, this.#readings),
       '',
       ...readersLines(this.#results),
+      ...trafficLines([
+        ...traffic,
+        ...[...this.#results.values()].flat().map((each) => each.traffic),
+      ]),
       `Time: ${steps.join(', ')}, first page ${firstMs.toFixed(2)} ms, all ${totalMs.toFixed(2)} ms`,
       `Result: ${rows} rows in ${pages} pages, ${bytes} bytes`,
     ];
@@ -125,4 +130,11 @@ function readersLines(results: ExchangeResults): readonly string[] {
     const names = [...counts].sort().map(([reader, count]) => `${count} by ${reader}`);
     return `Fragments of scan ${scan}: ${own.length} read, ${names.join(', ')}`;
   });
+}
+
+/** Returns a line if the statement has waited for the object store. */
+function trafficLines(all: readonly (StoreTraffic | undefined)[]): readonly string[] {
+  const { requests, bytes, waitMs } = sumOfTraffic(all);
+  if (requests === 0 && waitMs === 0) return [];
+  return [`Object store: ${requests} requests, ${bytes} bytes, waited ${waitMs.toFixed(2)} ms`];
 }

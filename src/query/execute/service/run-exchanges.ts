@@ -14,7 +14,7 @@ export type ExchangeResults = ReadonlyMap<Exchange, readonly FragmentResult[]>;
 
 export interface ExchangeRun {
   readonly account: string;
-  /** Resolves when the objects that the statement has pinned are readable. */
+  /** Resolves when the root has its files. Fragments fetch their own meanwhile. */
   readonly fetched: Promise<void> | undefined;
   readonly signal: AbortSignal;
   /** Receives the time that the exchanges to threads, and those to processes, have taken. */
@@ -38,8 +38,6 @@ export async function runExchanges(
   const run = async (to: Exchange['to']): Promise<void> => {
     const own = exchanges.filter((exchange) => exchange.to === to);
     if (own.length === 0) return;
-    // Other processes fetch their objects themselves.
-    if (to === 'threads') await fetched;
     const startMs = options.clock.elapsedMs();
     const request = { fragments: own.flatMap(({ fragments }) => fragments), account };
     const read = await (to === 'threads' ? readHere : send)(request, both, options);

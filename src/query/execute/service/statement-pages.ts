@@ -25,8 +25,7 @@ import {
 import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
 import { queryConcurrencyOf } from '../../../catalog/api.ts';
 import { cacheInHeap } from '../../../host/memory-budget.ts';
-import { nodeDisk } from '../../../host/node-disk.ts';
-import { SummaryCache } from '../../../magnetic/api.ts';
+import { ReadCancelled, SummaryCache } from '../../../magnetic/api.ts';
 import { RunFailure, THRESHOLDS } from '../../../operators/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
@@ -98,7 +97,7 @@ export class StatementPages {
 
   constructor(options: StatementPagesOptions) {
     this.#options = options;
-    const summaries = new SummaryCache(nodeDisk, options.workerPool.summaryBytesMax);
+    const summaries = new SummaryCache(options.workerPool.summaryBytesMax);
     options.memoryBudget?.add(cacheInHeap('summary_cache', summaries));
     this.#mainThread = {
       engine: undefined,
@@ -177,13 +176,13 @@ export class StatementPages {
       try {
         signal.throwIfAborted();
         const account = request.caller.accountId;
-        const run = { account, fetched: fetch?.(), signal, onRun: analysis?.onExchangesRun };
+        const run = { account, fetched: fetch?.(signal), signal, onRun: analysis?.onExchangesRun };
         results = await runExchanges(exchanges, run, this.#options);
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
         if (results !== undefined) return this.#runAfter(results, prepared, running);
       } catch (error) {
         release();
-        throw error;
+        throw error instanceof ReadCancelled ? new RunFailure('cancelled', 'cancelled') : error;
       }
       release();
       return await this.#again(prepared, running, signal);
@@ -198,14 +197,14 @@ export class StatementPages {
 
   /** Runs a plan that has no exchanges. */
   #run(prepared: PreparedQuery, running: Running): PageSource {
-    const { physical, release } = prepared;
+    const { physical, release, pinObject } = prepared;
     const inWorker = () =>
       new FallbackPages(
         this.#inWorkerPool(prepared, queueingOf(running.request)),
         () => new FetchedPages((signal) => this.#again(prepared, running, signal)),
       );
     return fitsInPlace(physical, this.#options.thresholds ?? THRESHOLDS)
-      ? new InPlaceRun(this.#mainThread, physical, { release, inWorker })
+      ? new InPlaceRun(this.#mainThread, physical, { release, inWorker, pinObject })
       : inWorker();
   }
 
@@ -242,7 +241,9 @@ export class StatementPages {
           return run.page(request);
         };
         const admit = () => this.#permits.run(begin, accountId, onWait);
-        const page = pinObject ? this.#streaming.run(admit, accountId, onStreamingWait) : admit();
+        const page = isStreamed(physical)
+          ? this.#streaming.run(admit, accountId, onStreamingWait)
+          : admit();
         metrics.waiting.set(this.#permits.waiting);
         try {
           return await page;
@@ -260,6 +261,10 @@ export class StatementPages {
       },
     };
   }
+}
+
+function isStreamed({ root }: PhysicalPlan): boolean {
+  return root.kind === 'sql' && root.inputs.some((input) => 'streamedRows' in input);
 }
 
 function queueingOf({ caller, queueMsMax = QUERY_QUEUE_MS_MAX }: StatementRequest): Queueing {

@@ -23,7 +23,6 @@ import {
 } from '../../../base/limits/query.ts';
 import { type AccountState, stateWithTable, TableSchema } from '../../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../../host/clock.ts';
-import { nodeDisk } from '../../../host/node-disk.ts';
 import { movableCopy } from '../../../host/thread-messages.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
 import type { Slabs, SnapshotDescriptor, TileSnapshot } from '../../../memory/api.ts';
@@ -83,7 +82,8 @@ const UNCHECKED: Reader = { require: () => {} };
 const NO_OBJECTS: Resources['magnetic'] = {
   readable: () => assertDefined<never>(undefined, 'a store of objects'),
   fits: () => true,
-  isAvailableLocally: () => false,
+  hasBeenRead: () => false,
+  isRemote: () => false,
 };
 
 export class SmallQueries {
@@ -97,7 +97,7 @@ export class SmallQueries {
 
   constructor(options: SmallQueriesOptions) {
     this.#options = options;
-    const [dictionaries, summaries] = [new TileDictionaries(), new SummaryCache(nodeDisk, 1)];
+    const [dictionaries, summaries] = [new TileDictionaries(), new SummaryCache(1)];
     this.#thread = { engine: undefined, slabs: options.slabs, dictionaries, summaries };
     this.#resources = { thresholds: THRESHOLDS, memory: options, magnetic: NO_OBJECTS };
   }

@@ -74,8 +74,6 @@ export function chooseAggregate(open: OpenScan, scan: StatementScan): AggregateC
   const gathered = gatheredOf({ ...division, files }, answered, scan);
   return {
     operator: gathered.length > 0 ? { ...own, gathered } : own,
-    pinned: division.pinned,
-    held: division.uncached,
     unread: answered.objects,
   };
 }
@@ -92,7 +90,7 @@ function smallAggregate(
   if (rows >= Math.min(summaryRowsMin, fileRowsMin, SAMPLED_ROWS_MIN)) return undefined;
   if (!alwaysFits(kernel, rows, thresholds)) return undefined;
   const operator = aggregateOver(described.tiles(hot, kernel), scan);
-  return { operator, pinned: [], held: [], unread: UNANSWERED.objects };
+  return { operator, unread: UNANSWERED.objects };
 }
 
 type Divided = Division & { readonly files: ObjectFragments };
@@ -142,7 +140,7 @@ function recordUse(
   const scanned = [...objects, ...late.flatMap(({ input }) => input.splits)];
   if (scanned.some((source) => source.kind === 'object' && source.isCached))
     fastPaths.recordUse('column_cache');
-  if (late.length > 0 || files.shares[0]?.[0]?.reading === 'brought')
+  if (late.length > 0 || files.shares[0]?.some(({ isDecoded }) => !isDecoded))
     fastPaths.recordUse('file_kernels');
   if (remoteGroups.length > 0 || files.isShared) fastPaths.recordUse('remote_aggregation');
 }
@@ -155,12 +153,10 @@ function answerFromMetadata({ sources, lookups }: OpenScan, scan: StatementScan)
   const facts =
     groupsOfIndexes(lookups, sources, all) ??
     (fastPaths.allows('tile_index') ? knownGroups(kernel, all, scanned.request) : undefined);
-  const found =
+  const summed =
     deps.readsFragments && fastPaths.allows('summaries')
       ? summable(scanned, kernel, facts?.rest ?? all, thresholds)
       : [];
-  // These files are pinned all at once, whereas fragments read their files in turn.
-  const summed = scan.fits(found) ? found : [];
   const objects = new Set([...(facts?.objects ?? []), ...summed]);
   const origin = lookups?.groups ? 'series indexes' : 'tile index';
   const known = facts && ({ kind: 'blocks', origin, blocks: [facts.groups] } as const);

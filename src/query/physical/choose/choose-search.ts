@@ -1,8 +1,6 @@
 /** Decides whether a scan searches objects for its few rows, and divides that among fragments. */
-import { isTopByTime, type Scan } from '../../../operators/api.ts';
+import { columnRequest, isTopByTime, type Scan } from '../../../operators/api.ts';
 import type { TileSources } from '../../../scan/api.ts';
-import type { TileObject } from '../../../tiles/api.ts';
-import { columnRequest } from '../rules/column-request.ts';
 import { searchesObjects } from '../rules/object-reading.ts';
 import { balancedShares } from '../rules/shares.ts';
 import { objectsOf } from '../rules/sources.ts';
@@ -14,7 +12,6 @@ export type RequestedRows = Pick<Scan, 'columns' | 'filter' | 'top'>;
 export interface SearchChoice {
   /** They search all sources that need no deduplication. */
   readonly fragments: readonly Scan[];
-  readonly pinned: readonly TileObject[];
   readonly overlaps: TileSources['overlaps'];
 }
 
@@ -24,12 +21,12 @@ export function chooseSearch(
   requested: RequestedRows,
   tableScan: TableScan & { readonly hasSql: boolean },
 ): SearchChoice | undefined {
-  const { scanned, deps, described, caches, fastPaths, fits, thresholds } = tableScan;
+  const { scanned, deps, described, caches, fastPaths, thresholds } = tableScan;
   const objects = objectsOf(sources);
   const { columns, filter, top } = requested;
   if (objects.length === 0 || !deps.readsFragments || deps.hasManyGroups) return undefined;
   const verdict = searchesObjects(requested, objects, scanned, tableScan);
-  if (verdict === 'never' || !fits(objects)) return undefined;
+  if (verdict === 'never') return undefined;
 
   const outputs = columns.flatMap(({ source }) => (source.kind === 'version' ? [] : source));
   const columnsOf = columnRequest(filter, scanned.request, outputs);
@@ -38,9 +35,9 @@ export function chooseSearch(
   caches.request(scan, sources, separated.suitable);
   // SQL deduplicates either all overlaps or none.
   const needsSql = separated.sources.overlaps.some((overlap) => overlap.objects.length > 0);
-  const { hot, objects: pinned, overlaps } = needsSql ? sources : separated.sources;
-  if (pinned.length === 0 || (needsSql && !tableScan.hasSql)) return undefined;
-  const read = separated.objects.slice(0, pinned.length);
+  const { hot, objects: searched, overlaps } = needsSql ? sources : separated.sources;
+  if (searched.length === 0 || (needsSql && !tableScan.hasSql)) return undefined;
+  const read = separated.objects.slice(0, searched.length);
   const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
   if (!(readsFiles || read.every(({ isCached }) => isCached))) return undefined;
 
@@ -60,5 +57,5 @@ export function chooseSearch(
   const fragments = shares.map(
     (splits): Scan => ({ kind: 'scan', scanId, splits, columns, filter, top, foundBytesMax }),
   );
-  return { fragments, pinned, overlaps };
+  return { fragments, overlaps };
 }

@@ -3,6 +3,7 @@
 import {
   type Aggregate,
   type Blocks,
+  columnRequest,
   isDecodable,
   isInMemory,
   type ObjectSplit,
@@ -12,7 +13,6 @@ import {
 } from '../../../operators/api.ts';
 import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
-import { columnRequest } from '../rules/column-request.ts';
 import { hasShortSeries } from '../rules/object-reading.ts';
 import { asFiles, hotOf, kindsOf, objectsOf, without } from '../rules/sources.ts';
 import { dividedOverlap } from './divided-overlap.ts';
@@ -30,9 +30,6 @@ export interface StatementScan extends KernelScan {
 
 export interface AggregateChoice {
   readonly operator: Aggregate;
-  /** The objects whose files the statement needs, and those that fragments fetch themselves. */
-  readonly pinned: readonly TileObject[];
-  readonly held: readonly TileObject[];
   /** The objects whose rows need not be read. */
   readonly unread: ReadonlySet<TileObject>;
 }
@@ -52,11 +49,9 @@ export interface Division {
   readonly local: readonly Split[];
   /** All objects of `rest` that need no deduplication, with their cached columns. */
   readonly objects: readonly ObjectSplit[];
-  readonly uncached: readonly TileObject[];
   /** The fragments of the uncached ones, or undefined if SQL reads them faster. */
   readonly files: ObjectFragments | undefined;
   readonly late: ReturnType<typeof dividedOverlap>;
-  readonly pinned: readonly TileObject[];
   /** The rows that SQL would read instead. */
   readonly rows: number;
 }
@@ -72,7 +67,7 @@ export function divide(
     answered === UNANSWERED ? sources : without(sources, answered.objects),
     scan,
   );
-  const columns = columnScanOf(objectsOf(unanswered), answered.summed, scan);
+  const columns = columnScanOf(objectsOf(unanswered), scan);
   const {
     sources: rest,
     objects,
@@ -80,15 +75,12 @@ export function divide(
   } = columns
     ? separateLateObjects(unanswered, columns, scan)
     : { sources: unanswered, objects: [], suitable: [] };
-  const pinned = [...answered.summed, ...rest.overlaps.flatMap(({ objects }) => objects)];
-  if (!scan.fits(pinned)) return undefined;
   const divided = rest.overlaps.map((overlap) => dividedOverlap(overlap, scan));
   const whole = rest.overlaps.filter((_, at) => divided[at]!.length === 0);
   const isReadable = (object: TileObject) => isDecodable(object, scanned.measures, textBytesMax);
   const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(whole)];
 
   const uncached = rest.objects.filter((_, at) => !objects[at]?.isCached);
-  pinned.push(...rest.objects.filter((_, at) => objects[at]?.isCached));
   const rows =
     rowsOf(hotOf(sources).map(({ statistics }) => statistics)) + rowsOf(objectsOf(sources));
   const files = objectFragments(uncached, rows, scan);
@@ -99,17 +91,15 @@ export function divide(
   }
   if (!whole.every(({ objects }) => objects.every(isReadable))) return undefined;
   if (!(deps.readsFragments || local.every(isInMemory))) return undefined;
-  return { rest, local, objects, uncached, files, late: divided.flat(), pinned, rows };
+  return { rest, local, objects, files, late: divided.flat(), rows };
 }
 
 /** Returns undefined unless the kernel can read these objects from the column cache. */
 function columnScanOf(
   objects: readonly TileObject[],
-  pinned: readonly TileObject[],
-  { scanned, kernel, deps, described, fits, hasTopBins }: StatementScan,
+  { scanned, kernel, deps, described, hasTopBins }: StatementScan,
 ): ColumnScan | undefined {
   if (objects.length === 0 || deps.hasManyGroups || readsBySeries(kernel)) return undefined;
-  if (!fits([...pinned, ...objects])) return undefined;
   const isByTime = hasTopBins || scanned.needsLastRowsOnly;
   return { scanned, described, columnsOf: columnRequest(kernel, scanned.request), isByTime };
 }
@@ -119,7 +109,7 @@ function shortSeriesAsFiles(sources: TileSources, scan: KernelScan): TileSources
   const { kernel, thresholds, deps } = scan;
   const files = sources.hot
     .filter((source) => hasShortSeries(source, kernel, thresholds))
-    .flatMap(({ object }) => (object && deps.magnetic.isAvailableLocally(object) ? object : []));
+    .flatMap(({ object }) => (object && deps.magnetic.hasBeenRead(object) ? object : []));
   const isScanned = files.length > 0 && fileVerdict(files, scan) === 'tentatively';
   return isScanned ? asFiles(sources, files) : sources;
 }

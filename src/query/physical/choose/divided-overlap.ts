@@ -6,15 +6,15 @@
  *     all other series              read from summaries or scanned, as if nothing were late
  */
 import type { Aggregate } from '../../../operators/api.ts';
+import { columnRequest } from '../../../operators/api.ts';
 import type { Overlap } from '../../../scan/api.ts';
-import { columnRequest } from '../rules/column-request.ts';
 import { lateSeries } from '../rules/late-series.ts';
 import { scannedShares } from '../rules/shares.ts';
 import { summable } from '../rules/summaries.ts';
 import { fileVerdict } from './object-fragments.ts';
 import { aggregateOver, type KernelScan } from './table-scan.ts';
 
-/** Returns no fragments if the overlap is better read whole. The caller pins its objects. */
+/** Returns no fragments if the overlap is better read whole. */
 export function dividedOverlap(overlap: Overlap, scan: KernelScan): readonly Aggregate[] {
   const { objects, hot } = overlap;
   const { scanned, kernel, deps, thresholds, described, fastPaths } = scan;

@@ -33,20 +33,25 @@ export function objectFragments(
     objectCache !== undefined &&
     isWorthSharing(sources, { sharing, isSelective, objectCache });
   if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax)))
-    return { shares: shareObjects(sources, sharing), isShared, isTentative: false };
+    return { shares: shareObjects(sources.map(asDecoded), sharing), isShared, isTentative: false };
   const verdict = fileVerdict(objects, scan);
   const isMinor = rowsOf(objects) <= rows * thresholds.fileShareMax;
   if (verdict === 'never' || (verdict === 'if-minor' && !isMinor)) return undefined;
-  const files = sources.map((source) => ({ ...source, reading: 'brought' }) as const);
   const isTentative = verdict !== 'always';
-  if (isShared) return { shares: shareObjects(files, sharing), isShared, isTentative };
+  if (isShared) return { shares: shareObjects(sources, sharing), isShared, isTentative };
   const threads = deps.readers?.threads ?? 1;
-  const isCut = files.length < threads && !isSelective && !readsBySeries(scan.kernel);
+  const isCut = sources.length < threads && !isSelective && !readsBySeries(scan.kernel);
   return {
-    shares: isCut ? balancedShares(files, threads, thresholds) : scannedShares(files, thresholds),
+    shares: isCut
+      ? balancedShares(sources, threads, thresholds)
+      : scannedShares(sources, thresholds),
     isShared,
     isTentative,
   };
+}
+
+function asDecoded(split: ObjectSplit): ObjectSplit {
+  return { ...split, isDecoded: true };
 }
 
 /** Returns whether this attempt of the statement should scan the files of these objects. */

@@ -1,6 +1,7 @@
 /**
  * Chooses the aggregates that the statement's own thread runs over all rows, because merging their
- * states would cost more than reading: those with many distinct strings, semi-joins or exact states.
+ * states would cost more than reading: those with many distinct strings, semi-joins or exact
+ * states.
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
@@ -86,5 +87,5 @@ export function wholeAggregate(
   if (rest.overlaps.length > 0) scan.fastPaths.recordUse('memory_deduplication');
   const aggregate = aggregateOver([...local, ...objects], scan);
   const operator = { ...aggregate, isWhole: true, blockBytesMax: bytesMaxOf(scan) } as const;
-  return { operator, pinned: rest.objects, held: [], unread: UNANSWERED.objects };
+  return { operator, unread: UNANSWERED.objects };
 }

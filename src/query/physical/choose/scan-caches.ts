@@ -1,10 +1,9 @@
 /** Finds the objects of one scan in the column cache, and notes what both caches lack. */
 
 import type { FastPaths } from '../../../base/fast-paths.ts';
-import { isDecodable, type ObjectSplit } from '../../../operators/api.ts';
+import { type columnRequest, isDecodable, type ObjectSplit } from '../../../operators/api.ts';
 import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
-import type { columnRequest } from '../rules/column-request.ts';
 import { prefersColumns } from '../rules/object-reading.ts';
 import { kindsOf } from '../rules/sources.ts';
 import type { ScanSplits } from '../scan-splits.ts';
@@ -31,15 +30,14 @@ export class ScanCaches {
     this.#fastPaths = fastPaths;
   }
 
-  /** Describes objects that the statement pins, with the columns that are cached. */
+  /** Describes objects with the columns that are cached. */
   sources(objects: readonly TileObject[], scan: ColumnScan): readonly ObjectSplit[] {
-    const sources = scan.described.objects(objects, 'kept');
+    const sources = scan.described.objects(objects);
     const cache = this.#columns;
     if (cache === undefined || objects.length === 0) return sources;
     this.#needs.readsColumns = true;
     return objects.map((object, at) => {
-      const { columns, hasAll } = cache.find(scan.columnsOf(object));
-      const isCached = hasAll && this.#deps.magnetic.isAvailableLocally(object);
+      const { columns, hasAll: isCached } = cache.find(scan.columnsOf(object));
       return columns.size === 0 ? sources[at]! : { ...sources[at]!, cached: columns, isCached };
     });
   }

@@ -49,6 +49,13 @@ export interface ChosenScan extends OpenScan {
   readonly unread?: number;
 }
 
+export interface StatementShape {
+  /** Whether it sorts all its rows. */
+  readonly isSorted: boolean;
+  /** Whether it ends after the first rows of its only scan. */
+  readonly isLimited: boolean;
+}
+
 /** What SQL reads, apart from the groups of aggregates. */
 export class SqlInputs {
   readonly operators: SqlInput[] = [];
@@ -69,8 +76,6 @@ export class ScanChoices {
   readonly scans = new Map<number, ChosenScan>();
   readonly needs: Needs = {
     pinned: [],
-    held: [],
-    streamed: [],
     readsColumns: false,
     wantedColumns: [],
     wantedSeries: [],
@@ -98,8 +103,7 @@ export class ScanChoices {
     const choices = [scanned, ...subqueries].flatMap(
       (each) => this.#aggregate(each, joinedAggregate) ?? [],
     );
-    if (choices.length <= subqueries.length || !this.#fits(choices.flatMap(({ pinned }) => pinned)))
-      return undefined;
+    if (choices.length <= subqueries.length) return undefined;
     const [outer, ...inner] = choices.map((choice) => this.#accept(choice));
     this.#fastPaths.recordUse('semi_joins');
     return { ...outer!, subqueries: inner };
@@ -134,13 +138,12 @@ export class ScanChoices {
     const described = this.#splits(scanned);
     const splits = [
       ...described.tiles(sources.hot),
-      ...described.objects(sources.objects, 'kept'),
+      ...described.objects(sources.objects),
       ...described.overlaps(sources.overlaps),
     ];
     return {
       dimensions: this.#statistics.table(scanned.table.id).schema.dimensions,
       input: { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] },
-      isStreamed: this.#keep(files) === 'streamed',
     };
   }
 
@@ -148,7 +151,7 @@ export class ScanChoices {
    * Adds a scan whose rows SQL reads. Returns false if other members have sent groups instead of
    * some of the rows.
    */
-  forSql(scanned: ScannedTable, sql: SqlInputs, isSorted: boolean): boolean {
+  forSql(scanned: ScannedTable, sql: SqlInputs, shape: StatementShape): boolean {
     const { scan: scanId, top, filters } = scanned.plan;
     if (this.#statistics.remoteGroups(scanId) !== undefined) return false;
     const scan = this.#open(scanned);
@@ -166,7 +169,7 @@ export class ScanChoices {
     } else {
       const found =
         search && this.#scan(scanned, { ...sources, overlaps: [] }, requested, search.fragments);
-      this.#addRelation({ scanned, sources }, sql, { isSorted, found });
+      this.#addRelation({ scanned, sources }, sql, { ...shape, found });
     }
     return true;
   }
@@ -206,13 +209,11 @@ export class ScanChoices {
     });
   }
 
-  #accept({ operator, unread, pinned, held }: AggregateChoice): Aggregate {
+  #accept({ operator, unread }: AggregateChoice): Aggregate {
     const { scanId } = operator.input;
     if (unread.size > 0)
       this.scans.set(scanId, { ...this.scans.get(scanId)!, unread: unread.size });
     for (const { bytes } of unread) this.bytes -= bytes;
-    for (const object of pinned) this.needs.pinned.push(object);
-    for (const object of held) this.needs.held.push(object);
     return operator;
   }
 
@@ -225,8 +226,7 @@ export class ScanChoices {
     if (objectsOf(sources).length === 0) return undefined;
     const search = chooseSearch(sources, requested, { ...this.#tableScan(scanned), hasSql });
     if (search === undefined) return undefined;
-    const { fragments, pinned, overlaps } = search;
-    this.needs.pinned.push(...pinned);
+    const { fragments, overlaps } = search;
     return { fragments, left: { ...sources, hot: [], objects: [], overlaps } };
   }
 
@@ -240,7 +240,7 @@ export class ScanChoices {
     // Cached objects that may overlap hot rows are deduplicated in memory.
     const files = found.hot.flatMap((source) => {
       const { object } = source;
-      if (object === undefined || top || !magnetic.isAvailableLocally(object)) return [];
+      if (object === undefined || top || !magnetic.hasBeenRead(object)) return [];
       const isShort = hasShortSeries(source, scanned.earlyFilters, thresholds);
       return isShort || isFile(object) ? object : [];
     });
@@ -255,7 +255,7 @@ export class ScanChoices {
   #addRelation(
     { scanned, sources }: OpenScan,
     sql: SqlInputs,
-    { isSorted, found }: { readonly isSorted: boolean; readonly found: Scan | undefined },
+    { isSorted, isLimited, found }: StatementShape & { readonly found: Scan | undefined },
   ): void {
     const { magnetic, engineBytesMax } = this.#deps;
     const { scan: scanId } = scanned.plan;
@@ -264,7 +264,7 @@ export class ScanChoices {
     const merged = this.#mergedVersions(scanned, sources);
     const read = merged === undefined ? sources : { ...sources, overlaps: [] };
     const objects = objectsOf(read);
-    const isStreamed = this.#keep(objects) === 'streamed';
+    const isStreamed = this.#streams(objects, isLimited && read.overlaps.length === 0);
     const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
     sql.rewrittenRows += rewritten;
     for (const object of objects)
@@ -283,6 +283,7 @@ export class ScanChoices {
     });
     sql.relations.set(scanId, relation.sql);
     sql.operators.push(...relation.inputs);
+    for (const file of relation.files) this.needs.pinned.push(file);
     if (isStreamed || objects.length === 0) return;
     const size = { rows: rowsOf(objects), bytes: sumOf(objects, ({ bytes }) => bytes) };
     const isJoined = read.overlaps.length > 0;
@@ -313,16 +314,16 @@ export class ScanChoices {
     return withExchange(scan, 'threads', searches);
   }
 
-  /** Objects are fetched one by one if the disk cache has no room to pin them. */
-  #keep(objects: readonly TileObject[]): 'pinned' | 'streamed' {
-    const way = this.#fits(objects) ? 'pinned' : 'streamed';
-    this.needs[way].push(...objects);
-    return way;
-  }
-
-  /** Whether the statement can pin these objects too. */
-  #fits(objects: readonly TileObject[]): boolean {
-    return objects.length === 0 || this.#deps.magnetic.fits([...this.needs.pinned, ...objects]);
+  /**
+   * DuckDB reads files itself only if it needs them all or has them, and they can be pinned
+   * together.
+   */
+  #streams(objects: readonly TileObject[], isLimited: boolean): boolean {
+    const { magnetic } = this.#deps;
+    if (objects.length === 0) return false;
+    if (isLimited && objects.length > 1 && objects.some((object) => magnetic.isRemote(object)))
+      return true;
+    return !magnetic.fits([...this.needs.pinned.map(({ object }) => object), ...objects]);
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
@@ -357,7 +358,6 @@ export class ScanChoices {
       fastPaths: this.#fastPaths,
       described: this.#splits(scanned),
       caches: this.#caches,
-      fits: (objects) => this.#fits(objects),
     };
   }
 

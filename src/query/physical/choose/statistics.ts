@@ -2,11 +2,10 @@
 
 import type { TableId } from '../../../base/brand.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
-import type { MagneticStore } from '../../../magnetic/api.ts';
+import type { FileRead, MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import type { Thresholds } from '../../../operators/api.ts';
+import type { ColumnRequest, Thresholds } from '../../../operators/api.ts';
 import type {
-  ColumnRequest,
   Lookups,
   ObjectCache,
   SeriesLookups,
@@ -39,7 +38,7 @@ export interface OpenScan {
 export interface Resources {
   readonly thresholds: Thresholds;
   readonly memory: Pick<MemoryStore, 'slabs'>;
-  readonly magnetic: Pick<MagneticStore, 'readable' | 'fits' | 'isAvailableLocally'>;
+  readonly magnetic: Pick<MagneticStore, 'readable' | 'fits' | 'hasBeenRead' | 'isRemote'>;
   /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: Pick<ObjectCache, 'bytesMax' | 'textBytesMax' | 'areRequestedOften'> & {
     readonly columns: Pick<ObjectCache['columns'], 'find'>;
@@ -64,13 +63,13 @@ export interface LocalReaders {
   readonly groupsBytesMax: number;
 }
 
-/** What has to be kept while a plan runs, and what would make the next such plan cheaper. */
+/**
+ * What a plan needs besides the splits of its operators, and what would make the next such plan
+ * cheaper.
+ */
 export interface Needs {
-  /** Objects whose files must be readable before it starts. */
-  readonly pinned: TileObject[];
-  /** Objects that its fragments fetch, and those that its root fetches one by one. */
-  readonly held: TileObject[];
-  readonly streamed: TileObject[];
+  /** What DuckDB reads itself, which must be readable before it starts. */
+  readonly pinned: FileRead[];
   /** Whether it has the addresses of cached columns. */
   readsColumns: boolean;
   /** What each scan would have liked to find in the column cache, and in the object cache. */

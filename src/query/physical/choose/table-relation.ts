@@ -22,10 +22,12 @@ import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {
   type ColumnContent,
+  type FileRead,
   type MagneticStore,
   mergedRelation,
   objectColumn,
   objectsRelation,
+  relationParts,
 } from '../../../magnetic/api.ts';
 import type { TileSnapshot } from '../../../memory/api.ts';
 import {
@@ -45,6 +47,8 @@ export interface TableRelation {
   readonly sql: SqlTemplate;
   /** The scans that its slots refer to. */
   readonly inputs: readonly Scan[];
+  /** What its read_parquet() may read. */
+  readonly files: readonly FileRead[];
 }
 
 export interface RelationRequest {
@@ -68,11 +72,12 @@ export interface RelationRequest {
 export function tableRelation(request: RelationRequest): TableRelation {
   const builder = new RelationBuilder(request);
   const sql = sqlTemplate(`(${builder.branches().join(' UNION ALL ')})`);
-  return { sql, inputs: builder.inputs };
+  return { sql, inputs: builder.inputs, files: builder.files };
 }
 
 class RelationBuilder {
   readonly inputs: Scan[] = [];
+  readonly files: FileRead[] = [];
   readonly #request: RelationRequest;
   readonly #held: readonly ColumnContent[];
 
@@ -164,7 +169,7 @@ class RelationBuilder {
     const { rows, narrowing, newScanId } = this.#request;
     const scan: Scan = {
       ...hotScan(held, [], newScanId()),
-      splits: splits.objects(objects, 'kept'),
+      splits: splits.objects(objects),
       // A row that fails the filter may still replace one that passes.
       filter: (isMerged ? undefined : narrowing?.filter) ?? NO_FILTER,
       streamedRows: sumOf(objects, (one) => (isMerged ? one.rows : requestedRows(one, rows))),
@@ -192,13 +197,16 @@ class RelationBuilder {
         const isNamed = some.every((object) =>
           object.measureNames?.every((name) => measureNames?.includes(name)),
         );
-        const relation = objectsRelation({
-          objects: some.map((object) => magnetic.readable(object)),
-          columns,
-          expectsAll,
-          where: isNamed ? others : where,
-        });
-        return relation ?? [];
+        const read = { columns, expectsAll, where: isNamed ? others : where };
+        const parts = some[0] && relationParts({}, read);
+        for (const object of some)
+          this.files.push({
+            object,
+            parts: object.visibility ? relationParts(object, read) : parts,
+          });
+        return (
+          objectsRelation({ ...read, objects: some.map((one) => magnetic.readable(one)) }) ?? []
+        );
       },
     );
     return relations.length === 0 ? undefined : relations.join(' UNION ALL ');

@@ -9,7 +9,6 @@ import {
   type Split,
   type Thresholds,
 } from '../../../operators/api.ts';
-import type { TileObject } from '../../../tiles/api.ts';
 import { columnName } from '../../plan/api.ts';
 import type { ScanSplits } from '../scan-splits.ts';
 import type { ScannedTable } from '../scanned-table.ts';
@@ -24,8 +23,6 @@ export interface TableScan {
   readonly fastPaths: FastPaths;
   readonly described: ScanSplits;
   readonly caches: ScanCaches;
-  /** Whether the statement can pin these objects too. */
-  readonly fits: (objects: readonly TileObject[]) => boolean;
 }
 
 export interface KernelScan extends TableScan {

@@ -90,12 +90,15 @@ export function prefersColumns(
   if (object.rows < fileRowsMin) return false;
   if ((object.series?.count ?? 0) * seriesFileRows > object.rows) return true;
   if (isByTime || (request.dimensions?.size ?? 0) > 0) return false;
-  // The first and the last object of a long scan go with the others, however little is read of them.
+  // The first and the last object of a long scan go with the others, however little is read of
+  // them.
   const isInside = object.minTime < request.fromTime && request.untilTime <= object.maxTime;
   return !isInside || requestedRows(object, request) > object.rows * columnShareMin;
 }
 
-/** Returns whether a scan should search objects for its few rows, instead of leaving them to SQL. */
+/**
+ * Returns whether a scan should search objects for its few rows, instead of leaving them to SQL.
+ */
 export function searchesObjects(
   { filter, top }: Pick<Scan, 'filter' | 'top'>,
   objects: readonly TileObject[],

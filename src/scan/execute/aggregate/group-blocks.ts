@@ -13,8 +13,6 @@ import {
   KERNEL_CELLS_PER_TURN,
   SUMMARY_CELLS_PER_TURN,
 } from '../../../base/limits/query.ts';
-import { nodeDisk } from '../../../host/node-disk.ts';
-import { SummaryCache } from '../../../magnetic/api.ts';
 import {
   type Aggregate,
   isInMemory,
@@ -33,6 +31,7 @@ import type { OrdinalCache } from '../../kernel/texts/ordinal-cache.ts';
 import { VectorRun } from '../../kernel/vector-run.ts';
 import { scanObject } from '../../read/object-scan.ts';
 import type { ReadContext, ReadingThread } from '../../read/read-context.ts';
+import { filesOf } from '../../read/read-context.ts';
 import { ordinalsFor } from '../../read/scan-ordinals.ts';
 import { timed } from '../meters.ts';
 import { readObjectTiles } from '../object-tiles.ts';
@@ -78,14 +77,15 @@ export async function readGroupBlocks(open: OpenAggregate, use: BlockUser): Prom
 /** Resolves with undefined if the object has no summary, or one that lacks a statistic. */
 function summedBlock(
   { resident, place, rows }: ObjectSplit,
-  { kernel: whole, thread, reading: { meter } }: OpenAggregate,
+  { kernel: whole, thread, reading }: OpenAggregate,
 ): Promise<PartialGroups | undefined> {
-  const { summaries = new SummaryCache(nodeDisk, 0) } = thread;
+  const { meter } = reading;
+  const { summaries, fetch } = filesOf(thread, reading);
   const columns = resident.columns.map(({ id }) => id);
   const seriesFilters = [...whole.seriesFilters, ...requestedSeriesFilters(rows)];
   const kernel = { ...whole, seriesFilters };
   return timed(meter, () =>
-    summaries.read(resident.path, { columns, detail: detailOf(kernel) }, (summary) => {
+    summaries.read(resident.path, { columns, fetch, detail: detailOf(kernel) }, (summary) => {
       const block = summary && summedGroups(kernel, { summary, columns, place });
       if (meter && block) meter.rows += block.groups;
       return block;
@@ -138,7 +138,7 @@ async function vectorBlocks(
   for (const object of objects) {
     run ??= newRun();
     const { ordinals } = run;
-    for await (const group of scanObject(kernel, object, { thread, reading, ordinals })) {
+    for await (const group of scanObject({ read: kernel }, object, { thread, reading, ordinals })) {
       run ??= newRun();
       group.feed(run);
       if (!run.isComplete) continue;

@@ -29,7 +29,7 @@ export async function wholeGroups(
   const run = new VectorRun(kernel, ordinals, 1 + Math.max(0, ...known));
   run.meter = reading.meter;
   for (const object of input.splits.filter((split) => split.kind === 'object')) {
-    for await (const group of scanObject(kernel, object, { thread, reading, ordinals })) {
+    for await (const group of scanObject({ read: kernel }, object, { thread, reading, ordinals })) {
       group.feed(run);
       if (run.bytes > blockBytesMax) return undefined;
     }

@@ -4,7 +4,7 @@
  */
 
 import type { ScanCursor } from '../../../engine/api.ts';
-import type { OutputColumn } from '../../../operators/api.ts';
+import type { OutputColumn, StoredColumn } from '../../../operators/api.ts';
 import { decodeGroups, encodeGroups } from '../../kernel/groups/encoded-groups.ts';
 import type { PartialColumn } from '../../kernel/groups/key-values.ts';
 import type { Prefilter } from '../../kernel/rows/row-selection.ts';
@@ -18,11 +18,11 @@ export class FoundRows {
   /** The encoded rows of each row group that has some. */
   readonly blocks: Uint8Array[] = [];
   rows = 0;
-  readonly #columns: readonly OutputColumn[];
+  readonly outputs: readonly StoredColumn[];
   #bytesLeft: number;
 
   constructor(columns: readonly OutputColumn[], bytesMax: number) {
-    this.#columns = columns;
+    this.outputs = columns.map(({ source }) => source);
     this.#bytesLeft = bytesMax;
   }
 
@@ -31,10 +31,10 @@ export class FoundRows {
     const positions = passingRows(scan, first);
     const groups = positions.length;
     if (groups === 0) return true;
-    this.#bytesLeft -= groups * this.#columns.length * CELL_BYTES;
+    this.#bytesLeft -= groups * this.outputs.length * CELL_BYTES;
     scan.reader.narrowTo({ from: positions[0]!, until: positions.at(-1)! + 1 });
     const keys: PartialColumn[] = [];
-    for (const { source } of this.#columns) {
+    for (const source of this.outputs) {
       if (this.#bytesLeft < 0) return false;
       const column = gather(scan.reader, source, positions);
       keys.push(column.kind === 'codes' ? this.#texts(column) : column);

@@ -42,7 +42,7 @@ export async function searchRows(
   let left: readonly SnapshotDescriptor[];
   if (top === undefined) {
     for (const object of objects)
-      for await (const group of scanObject(filter, object, deps))
+      for await (const group of scanObject({ read: filter, outputs: rows.outputs }, object, deps))
         if (!rows.fetch(group)) return undefined;
     left = await trimmed(await openRows(splits, thread, reading), filter, reading);
   } else {

@@ -8,6 +8,7 @@
  * nor deduplicated.
  */
 import { KERNEL_CELLS_PER_TURN } from '../../../base/limits/query.ts';
+import type { RowRange } from '../../../codecs/parquet/api.ts';
 import { selectedSnapshot, TileReader } from '../../../memory/api.ts';
 import type { Filter, ObjectSplit, Split, TopRows } from '../../../operators/api.ts';
 import type { OpenTile, VectorRows } from '../../kernel/rows/open-tile.ts';
@@ -27,6 +28,7 @@ interface RankedTile {
 export class TopSearch {
   readonly #top: TopBound;
   readonly #isDescending: boolean;
+  readonly #column: TopRows['column'];
   readonly #filters: Filter;
   readonly #deps: ObjectScanDeps;
   readonly #tiles: RankedTile[] = [];
@@ -37,6 +39,7 @@ export class TopSearch {
   constructor(top: TopRows, filters: Filter, deps: ObjectScanDeps) {
     this.#top = new TopBound(top);
     this.#isDescending = top.descending;
+    this.#column = top.column;
     this.#filters = filters;
     this.#deps = deps;
   }
@@ -71,8 +74,11 @@ export class TopSearch {
   async fetch(found: FoundRows): Promise<boolean> {
     const top = this.#top;
     for (const [object, ranks] of this.#objects) {
-      if ([...ranks.values()].every((rank) => rank > top.bound)) continue;
-      for await (const scan of scanObject(this.#filters, object, this.#deps)) {
+      const starts = [...ranks].flatMap(([start, rank]) => (rank <= top.bound ? start : []));
+      if (starts.length === 0) continue;
+      const isNeeded = ({ from, until }: RowRange) => starts.some((at) => from <= at && at < until);
+      const columns = { read: this.#filters, outputs: [this.#column, ...found.outputs], isNeeded };
+      for await (const scan of scanObject(columns, object, this.#deps)) {
         const { from } = scan.rows.group;
         const narrow = (rows: VectorRows) =>
           (ranks.get(from + rows.slice) ?? Number.NaN) <= top.bound && top.narrow(rows);
@@ -101,7 +107,8 @@ export class TopSearch {
 
   async #rankObject(object: ObjectSplit): Promise<void> {
     const ranks = new Map<number, number>();
-    for await (const scan of scanObject(this.#filters, object, this.#deps)) {
+    const columns = { read: this.#filters, outputs: [this.#column] };
+    for await (const scan of scanObject(columns, object, this.#deps)) {
       const add = (rows: VectorRows): void => {
         const start = scan.rows.group.from + rows.slice;
         ranks.set(start, Math.min(ranks.get(start) ?? Infinity, this.#top.add(rows)));

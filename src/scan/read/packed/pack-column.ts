@@ -1,8 +1,8 @@
 /** Reads one column of an object in a query worker, and packs it for the column cache. */
+
 import type { DecodedChunk } from '../../../codecs/parquet/api.ts';
-import { nodeDisk } from '../../../host/node-disk.ts';
 import { movable } from '../../../host/thread-messages.ts';
-import { type ColumnContent, ObjectColumns } from '../../../magnetic/api.ts';
+import { type ColumnContent, ObjectReader, objectColumn } from '../../../magnetic/api.ts';
 import type { CellKind, PackedColumn } from '../../../operators/api.ts';
 import { TextTable } from '../../kernel/texts/text-table.ts';
 import type { ReadContext, ReadingThread } from '../read-context.ts';
@@ -23,13 +23,14 @@ export type ColumnImage = PackedColumn<readonly Uint8Array[]>;
 export async function packColumn(
   { path, column }: PackRequest,
   { summaries }: Pick<ReadingThread, 'summaries'>,
-  reading: Pick<ReadContext, 'turn'>,
+  reading: Pick<ReadContext, 'turn' | 'fetch'>,
 ): Promise<ColumnImage> {
   const kind = kindOf(column);
   const table = new TextTable();
   const [chunks, pages]: [Uint8Array[], Uint8Array[]] = [[], []];
   let values = 0;
-  const file = await (summaries?.open(path) ?? ObjectColumns.open(nodeDisk, path));
+  const parts = { fields: [objectColumn(column).fieldId] };
+  const file = await ObjectReader.open(path, { summaries, fetch: reading.fetch, parts });
   try {
     for (const group of file.groups) {
       const decoded = await file.read(group, column);
@@ -41,7 +42,7 @@ export async function packColumn(
       await reading.turn();
     }
   } finally {
-    await file.close();
+    file.close();
   }
   for (let first = 0; first < table.count; first += PAGE_TEXTS) {
     pages.push(movable(packPage(table, first)));

@@ -15,7 +15,7 @@ import { assertDefined } from '../base/assert.ts';
 import { footerOf, hasValues, pagesOf } from '../codecs/parquet/api.ts';
 import { readRows, type VectorValue, type VectorView } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { ObjectColumns, objectsRelation, SummaryCache } from './api.ts';
+import { ObjectReader, objectsRelation, SummaryCache } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -65,7 +65,7 @@ function cellOf(view: VectorView, row: number): VectorValue {
 }
 
 async function columnsOf(path: string): Promise<VectorValue[][]> {
-  const file = await ObjectColumns.open(nodeDisk, path);
+  const file = await ObjectReader.open(path);
   const rows: VectorValue[][] = [];
   for (const group of file.groups) {
     const own = Array.from({ length: group.until - group.from }, (): VectorValue[] => []);
@@ -85,7 +85,7 @@ async function differenceInRanges(
   shares: readonly number[],
   expected: readonly (readonly VectorValue[])[],
 ): Promise<string | undefined> {
-  return await ObjectColumns.with(nodeDisk, path, async (file) => {
+  return await ObjectReader.with(path, async (file) => {
     for (const group of file.groups) {
       const bounds = shares.map((share) => Math.floor(share * (group.until - group.from - 1)));
       const needed = { from: Math.min(...bounds), until: Math.max(...bounds) + 1 };
@@ -123,7 +123,7 @@ async function expectSameLocations(path: string): Promise<void> {
       return [schema[at + 1]?.field_id, location];
     }),
   );
-  const found = await ObjectColumns.with(nodeDisk, path, async (file) => file.groups);
+  const found = await ObjectReader.with(path, async (file) => file.groups);
   expect(found.map((group) => [...group.columns])).toEqual(expected);
 }
 
@@ -170,11 +170,12 @@ it('has its footer parsed once if the summary cache has space for it', async () 
     1::BIGINT AS c8`;
   await writeObject(bench.engine, { layout: LAYOUT, relation, path, sortFirst: undefined });
   for (const bytesMax of [100, 100_000]) {
-    const cache = new SummaryCache(nodeDisk, bytesMax);
-    const [first, second] = [await cache.open(path), await cache.open(path)];
+    const cache = new SummaryCache(bytesMax);
+    const open = () => ObjectReader.open(path, { summaries: cache });
+    const [first, second] = [await open(), await open()];
     expect(first.groups === second.groups).toBe(bytesMax > 100);
     expect(cache.bytes).toBeLessThanOrEqual(bytesMax);
-    await Promise.all([first.close(), second.close()]);
+    for (const reader of [first, second]) reader.close();
   }
 });
 
