@@ -47,14 +47,17 @@ export {
 } from './file-reads.ts';
 export {
   type Arithmetic,
+  boundsOf,
   type Computed,
   type ComputedType,
   type Equality,
   equalityOf,
   type Filter,
+  isAmong,
   isOfSeriesOnly,
   type KernelColumn,
   type KernelComparison,
+  listedBy,
   NO_FILTER,
   type NumberFunction,
   narrowed,

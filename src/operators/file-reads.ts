@@ -98,11 +98,7 @@ export function fileReadsOf(operator: Fragment): readonly FileRead[] {
       return [{ object: split.file, parts: { summary } }];
     }
     const read = kernelOf(operator);
-    return [
-      split.isDecoded || readsBySeries(read)
-        ? tileRead(split, split.isDecoded)
-        : scanRead({ read }, split),
-    ];
+    return [readsBySeries(read) ? tileRead(split) : scanRead({ read }, split)];
   });
   return subqueries.length === 0 ? own : [...subqueries.flatMap(fileReadsOf), ...own];
 }
@@ -148,8 +144,8 @@ function overlapReads(split: Split): readonly FileRead[] {
 }
 
 function tileRead(split: ObjectSplit, hasVersions = false): FileRead {
-  const { file, resident, isDecoded } = split;
-  const fields = isDecoded || !skipsGroups(split) ? tileFields(resident, hasVersions) : [];
+  const { file, resident } = split;
+  const fields = skipsGroups(split) ? [] : tileFields(resident, hasVersions);
   return { object: file, parts: seriesParts(resident, fields) };
 }
 

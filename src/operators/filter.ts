@@ -6,8 +6,10 @@
  */
 
 import { larger, smaller } from '../base/arithmetic.ts';
+import type { Nanos } from '../base/brand.ts';
 import { noOtherFields } from '../base/fast-paths.ts';
-import type { RowBounds, StoredType } from '../base/types.ts';
+import { ALL_TIMES, type RowBounds, type StoredType } from '../base/types.ts';
+
 export type KernelColumn =
   | { readonly kind: 'time' }
   | { readonly kind: 'measure_name' }
@@ -168,7 +170,7 @@ export function isOfSeriesOnly<C>({ time, rowFilters }: Filter<C>): boolean {
   return rowFilters.length === 0 && (time.from ?? time.until) === undefined;
 }
 
-export function passesAll(filter: Filter): boolean {
+export function passesAll<C>(filter: Filter<C>): boolean {
   return filter.seriesFilters.length === 0 && isOfSeriesOnly(filter);
 }
 
@@ -176,14 +178,53 @@ export function semiJoinsOf<C>({ rowFilters }: Filter<C>) {
   return rowFilters.filter((filter) => filter.kind === 'in-scan');
 }
 
-/** Returns the bounds on series as filters, for sources that have further series. */
+/** Returns the filter that a key column is one of these strings. */
+export function isAmong<C>(column: C, texts: readonly string[]): SeriesFilter<C> {
+  return { kind: 'text', column, condition: { kind: 'in', texts } };
+}
+
+/** Returns the key column and the values of a filter that lists them. */
+export function listedBy<C>(filter: SeriesFilter<C>) {
+  if (filter.kind !== 'text' || filter.condition.kind !== 'in') return undefined;
+  return { column: filter.column, texts: filter.condition.texts };
+}
+
+/**
+ * Derives the bounds by which the tile index, the memory store and summaries prune. They are exact
+ * if the filter has nothing but a range of time and lists of values.
+ */
+export function boundsOf<C>(
+  { time, seriesFilters }: Filter<C>,
+  idOf: (column: C) => KernelColumn,
+): RowBounds {
+  const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = time;
+  const dimensions = new Map<number, readonly string[]>();
+  let measureNames: readonly string[] | undefined;
+  for (const filter of seriesFilters) {
+    const listed = listedBy(filter);
+    if (listed === undefined) continue;
+    const column = idOf(listed.column);
+    if (column.kind !== 'dimension') measureNames = common(measureNames, listed.texts);
+    else
+      dimensions.set(column.dimensionId, common(dimensions.get(column.dimensionId), listed.texts));
+  }
+  const bounds = { fromTime: from as Nanos, untilTime: until as Nanos, dimensions };
+  return measureNames ? { ...bounds, measureNames } : bounds;
+}
+
+function common(
+  earlier: readonly string[] | undefined,
+  texts: readonly string[],
+): readonly string[] {
+  return earlier?.filter((text) => texts.includes(text)) ?? texts;
+}
+
+/** Returns the bounds on series as filters again, for sources that have further series. */
 export function requestedSeriesFilters(request: RowBounds): SeriesFilter[] {
   const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
   noOtherFields(rest);
-  const filterOf = (column: KernelColumn, texts: readonly string[]) =>
-    ({ kind: 'text', column, condition: { kind: 'in', texts } }) as const;
   const filters = [...(dimensions ?? [])].map(([dimensionId, texts]) =>
-    filterOf({ kind: 'dimension', dimensionId }, texts),
+    isAmong<KernelColumn>({ kind: 'dimension', dimensionId }, texts),
   );
-  return measureNames ? [...filters, filterOf({ kind: 'measure_name' }, measureNames)] : filters;
+  return measureNames ? [...filters, isAmong({ kind: 'measure_name' }, measureNames)] : filters;
 }

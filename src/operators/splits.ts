@@ -27,8 +27,8 @@ export interface ObjectSplit extends DecodableObject {
   readonly rows: RowBounds;
   /** Whether all rows are requested, so that the object's summary can stand in for them. */
   readonly isWhole?: boolean;
-  /** Whether the process that runs its fragment first loads it into the object cache. */
-  readonly isDecoded?: boolean;
+  /** Whether the process that runs its fragment looks for it in its own object cache. */
+  readonly isCacheable?: boolean;
   /** The requested rows, if they are in memory. */
   readonly tile?: SnapshotDescriptor;
   /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */

@@ -8,7 +8,6 @@ import { ProtocolEndpoints } from '../../src/api/common/protocol-endpoints.ts';
 import type { GenerationId, LogIndex, ShardId } from '../../src/base/brand.ts';
 import { ServiceError } from '../../src/base/errors.ts';
 import type { FastPath } from '../../src/base/fast-paths.ts';
-import { ALL_TIMES } from '../../src/base/types.ts';
 import { type Engine, openEngine } from '../../src/engine/api.ts';
 import type { Logger } from '../../src/host/logger.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
@@ -381,8 +380,7 @@ export class Database {
     const objects = this.#tilesOf(name).flatMap((tile) => tile.objects);
     const decodable = objects.map((object) => decodableObject(object, deps));
     for (const executor of executors) {
-      for (const rows of await this.objectCache(executor).open(decodable, ALL_TIMES))
-        rows.release();
+      for (const each of decodable) await this.objectCache(executor).read(each, () => {});
     }
   }
 

@@ -1,5 +1,7 @@
 /** Runs a query on given rows, of which each scan returns only those that its plan asks for. */
+
 import type { Engine, VectorValue } from '../../src/engine/api.ts';
+import { listedBy } from '../../src/operators/api.ts';
 import type { ScanPlan } from '../../src/query/plan/api.ts';
 import { lowered, runLowered, type TestRow } from './test-run.ts';
 
@@ -13,12 +15,16 @@ export function runPruned(
   );
 }
 
-function isRequested(row: TestRow, { time, dimensionEquals, measureNames }: ScanPlan): boolean {
+/** Returns the values that a scan requests, by the names of their columns. */
+export function listsOf(scan: ScanPlan | undefined): Record<string, readonly string[]> {
+  const lists = scan!.pruning.seriesFilters.map((filter) => listedBy(filter)!);
+  return Object.fromEntries(lists.map(({ column, texts }) => [column.name, texts]));
+}
+
+export function isRequested(row: TestRow, scan: ScanPlan): boolean {
   const nanos = row['time'] as bigint;
-  return (
-    nanos >= (time.from ?? nanos) &&
-    nanos < (time.until ?? nanos + 1n) &&
-    (measureNames?.includes(row['measure_name'] as string) ?? true) &&
-    dimensionEquals.every(({ dimension, values }) => values.includes(row[dimension] as string))
-  );
+  const { from = nanos, until = nanos + 1n } = scan.pruning.time;
+  const isListed = ([name, texts]: [string, readonly string[]]) =>
+    texts.includes(row[name] as string);
+  return from <= nanos && nanos < until && Object.entries(listsOf(scan)).every(isListed);
 }

@@ -35,7 +35,7 @@ import {
   versionToBeat,
 } from '../tile/version-rule.ts';
 import {
-  hasStoredCells,
+  hasVector,
   isSameInBatch,
   isStoredValue,
   loadCodeOf,
@@ -221,7 +221,7 @@ function decideRow(
   if (amends(incoming)) {
     // Even equal values detach the row from its load, as they do when the row is sealed.
     if (typeof earlier === 'number' || loadCodeOf(earlier, tile) !== undefined) return 'amend';
-    return hasStoredCells(earlier, { batch, row }, tile) ? 'repeat' : 'amend';
+    return hasVector(earlier, { batch, row }, tile) ? 'repeat' : 'amend';
   }
   return decideVersion(incoming, earlierVersion(context, earlier), () =>
     typeof earlier === 'number'

@@ -1,7 +1,7 @@
 /** Turns the rows of a generation back into batches, so that they can be logged again. */
 import type { StoredType } from '../../base/types.ts';
 import { NEXT, ROWS, STRIDE } from '../chunks/chunk.ts';
-import { addStoredCells, storedVersion } from '../tile/amendments.ts';
+import { addVector, storedVersion } from '../tile/amendments.ts';
 import type { HotTile } from '../tile/hot-tile.ts';
 import type { StoredRow } from './stored-value.ts';
 import { type ColumnTypes, WriteBatch } from './write-batch.ts';
@@ -28,7 +28,7 @@ export function* batchesOf(tile: HotTile): Generator<RowBatch> {
     batch.time.set(added, time.lo, time.hi);
     const version = storedVersion(chunks, { chunk, row });
     batch.version.set(added, version.lo, version.hi);
-    addStoredCells(batch, { slabs: chunks.arena.slabs, block, row, dictionary }, new Set());
+    addVector(batch, { slabs: chunks.arena.slabs, block, row, dictionary }, new Set());
   };
   let definitionBytes = 0;
   for (let id = 0; id < series.count; id++) {

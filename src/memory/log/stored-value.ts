@@ -49,7 +49,7 @@ export function isStoredValue(
   let cells = batch.cellStart[row + 1]! - from;
   // Hidden cells are the last of their row.
   while (cells > 0 && isHiddenColumn(batch.cellColumn[from + cells - 1]!)) cells--;
-  return filled === cells && hasStoredCells(stored, incoming, tile);
+  return filled === cells && hasVector(stored, incoming, tile);
 }
 
 /** The dictionary code of the load that has stored the row, or undefined if none has. */
@@ -63,7 +63,7 @@ export function loadCodeOf({ chunk, row }: StoredRow, { chunks }: StoredTexts): 
 }
 
 /** Whether the stored row has all measures of the other one, with equal values. */
-export function hasStoredCells(
+export function hasVector(
   stored: StoredRow,
   { batch, row }: IncomingRow,
   { chunks, dictionary, isSealed = false }: StoredTexts,

@@ -18,7 +18,7 @@ import type { Block } from '../chunks/block.ts';
 import type { RowsPerSeries, SeriesDefinition } from '../contract.ts';
 import { EntryEncoder } from '../log/entry-encoder.ts';
 import { WriteBatch } from '../log/write-batch.ts';
-import { addStoredCells } from '../tile/amendments.ts';
+import { addVector } from '../tile/amendments.ts';
 import { HotTile } from '../tile/hot-tile.ts';
 import { takeLastRows, takeSnapshot } from './snapshot.ts';
 import { TileReader } from './tile-reader.ts';
@@ -71,7 +71,7 @@ export class UnitedTile {
     for (const { reader, block, row } of rows) {
       for (const { id, type } of block.layout.columns()) this.#types.set(id, type);
       const { slabs, dictionary } = reader;
-      addStoredCells(this.#batch, { slabs, block, row, dictionary }, columns);
+      addVector(this.#batch, { slabs, block, row, dictionary }, columns);
       // Only the newest row says which load the combined row belongs to.
       columns.add(LOAD_COLUMN_ID);
     }

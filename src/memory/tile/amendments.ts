@@ -73,7 +73,7 @@ export class Amendments {
     if (earlier !== undefined) {
       const { chunks, dictionary } = this.#tile;
       const stored = { slabs: chunks.arena.slabs, block: chunks.block(earlier.chunk), dictionary };
-      addStoredCells(whole, { ...stored, row: earlier.row }, columns);
+      addVector(whole, { ...stored, row: earlier.row }, columns);
       const { lo, hi } = storedVersion(chunks, earlier);
       version = Int32Array.of(lo, hi);
     }
@@ -104,7 +104,7 @@ export interface RowInBlock {
 }
 
 /** Adds the measures of a stored row to the last row of the batch, except those of `columns`. */
-export function addStoredCells(
+export function addVector(
   batch: WriteBatch,
   { slabs, block, row, dictionary }: RowInBlock,
   columns: Set<number>,

@@ -1,16 +1,13 @@
 /** Derives conditions on dimensions from matchers. They only prune: the reader applies the matchers. */
+
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
 import { SLOT_DIMENSION } from '../../base/names.ts';
 import type { SeriesFilter } from '../../operators/api.ts';
+import { isAmong } from '../../operators/api.ts';
 import { acceptedValues, type Matcher, requiredPrefix } from '../matchers.ts';
 import { BOUND_LABELS, otlpLabelNames } from './otlp-names.ts';
 import type { StoredMeasure, TableMetrics } from './table-metrics.ts';
-
-export interface Narrowing {
-  readonly dimensionEquals: { readonly dimension: string; readonly values: readonly string[] }[];
-  readonly seriesFilters: SeriesFilter[];
-}
 
 /** Maps each label that the measures may have to the ids of the dimensions that it comes from. */
 export function labelSources(
@@ -34,30 +31,26 @@ export function narrowingOf(
   metrics: TableMetrics,
   measures: readonly StoredMeasure[],
   matchers: readonly Matcher[],
-): Narrowing {
-  const narrowing: Narrowing = { dimensionEquals: [], seriesFilters: [] };
+): readonly SeriesFilter[] {
+  const filters: SeriesFilter[] = [];
   const sources = labelSources(metrics, measures);
   // A label may then be a dimension of some series, and in the JSON object of others.
   const mayMove = ({ otlp, dimensionIds }: StoredMeasure) =>
     otlp !== undefined || dimensionIds.length >= DIMENSIONS_PER_RECORD_MAX;
-  if (sources.has(OTHER_LABELS) && measures.some(mayMove)) return narrowing;
+  if (sources.has(OTHER_LABELS) && measures.some(mayMove)) return filters;
   for (const matcher of matchers) {
     const [dimensionId, another] = sources.get(matcher.name) ?? [];
     const isDerived = [NAME_LABEL, OTHER_LABELS, ...BOUND_LABELS].includes(matcher.name);
     if (dimensionId === undefined || another !== undefined || isDerived) continue;
     const values = acceptedValues(matcher);
     const prefix = matcher.match === '=~' ? requiredPrefix(matcher.value) : '';
+    const column = { kind: 'dimension', dimensionId } as const;
     if (values !== undefined && !values.includes('')) {
-      const dimension = metrics.schema.dimensions[dimensionId]!;
-      narrowing.dimensionEquals.push({ dimension, values: [...new Set(values)] });
+      filters.push(isAmong(column, [...new Set(values)]));
     } else if (prefix !== '') {
       const pattern = `${prefix.replace(/[%_!]/g, '!$&')}%`;
-      narrowing.seriesFilters.push({
-        kind: 'text',
-        column: { kind: 'dimension', dimensionId },
-        condition: { kind: 'like', pattern, escape: '!' },
-      });
+      filters.push({ kind: 'text', column, condition: { kind: 'like', pattern, escape: '!' } });
     }
   }
-  return narrowing;
+  return filters;
 }

@@ -1,7 +1,8 @@
 /** Tests ASOF JOIN, with pruned scans, against a nested loop and hand-computed results. */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runPruned } from '../../../test/support/pruned-run.ts';
+import { listsOf, runPruned } from '../../../test/support/pruned-run.ts';
 import { lowered, openTestEngine } from '../../../test/support/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
@@ -153,10 +154,11 @@ test.each([
 test('the right side is pruned only by keys and by the end of the left range', () => {
   const { scans } = lowered(`SELECT code FROM db.cpu l ASOF JOIN db.status r USING (host, time)
     WHERE host = 'a' AND r.measure_name = 's' AND time >= from_nanoseconds(5) AND time < from_nanoseconds(9)`);
-  const dimensionEquals = [{ dimension: 'host', values: ['a'] }];
-  expect(scans).toMatchObject([{ dimensionEquals }, { dimensionEquals }]);
-  expect(scans.map(({ time }) => time)).toEqual([{ from: 5n, until: 9n }, { until: 9n }]);
-  expect(scans[1]?.measureNames).toBeUndefined();
+  expect(scans.map(listsOf)).toEqual([{ host: ['a'] }, { host: ['a'] }]);
+  expect(scans.map(({ pruning }) => pruning.time)).toEqual([
+    { from: 5n, until: 9n },
+    { until: 9n },
+  ]);
 });
 
 test('a join of many rows with NULL keys agrees with a window', async () => {

@@ -6,12 +6,8 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import {
-  lowered,
-  openTestEngine,
-  runLowered,
-  type TestRow,
-} from '../../../test/support/test-run.ts';
+import { isRequested } from '../../../test/support/pruned-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import { TEST_NOW } from '../../../test/support/test-schema.ts';
 import type { Engine } from '../../engine/api.ts';
 import type { ScanPlan } from '../plan/api.ts';
@@ -109,16 +105,6 @@ const queries = fc.oneof(
     ),
 );
 
-function satisfies({ time, measureNames, dimensionEquals }: ScanPlan, each: TestRow): boolean {
-  const at = each['time'] as bigint;
-  if (time.from !== undefined && at < time.from) return false;
-  if (time.until !== undefined && at >= time.until) return false;
-  if (measureNames && !measureNames.includes(each['measure_name'] as string)) return false;
-  return dimensionEquals.every(({ dimension, values }) =>
-    values.includes(each[dimension] as string),
-  );
-}
-
 function bag(rows: readonly (readonly unknown[])[]): readonly string[] {
   return rows.map((each) => each.map(String).join()).toSorted();
 }
@@ -128,7 +114,7 @@ test('pruning by the scan plans changes no answer', async () => {
     fc.asyncProperty(queries, fc.array(row, { maxLength: 8 }), async (sql, rows) => {
       const query = lowered(sql);
       const whole = await runLowered(engine, query, () => rows);
-      const wanted = (scan: ScanPlan) => rows.filter((each) => satisfies(scan, each));
+      const wanted = (scan: ScanPlan) => rows.filter((each) => isRequested(each, scan));
       const pruned = await runLowered(engine, query, wanted);
       expect(bag(pruned)).toEqual(bag(whole));
       const decided = await runLowered(engine, lowered(sql, true), wanted);

@@ -8,7 +8,7 @@
 
 import type { FastPaths } from '../../base/fast-paths.ts';
 import { withRelations } from '../../base/sql-template.ts';
-import { type Aggregate, semiJoinsOf, type Thresholds } from '../../operators/api.ts';
+import { type Aggregate, passesAll, semiJoinsOf, type Thresholds } from '../../operators/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../lower/api.ts';
 import {
   type DirectResult,
@@ -186,9 +186,8 @@ function sortsMany({ order, limit, offset = 0n }: DirectResult, thresholds: Thre
 
 /** Records the fast paths that the logical plan has proposed and that the operators do take. */
 function recordFastPaths(root: Rooted['root'], { scans }: QueryPlan, fastPaths: FastPaths): void {
-  for (const { time, measureNames, dimensionEquals, kernel } of scans) {
-    const predicate = time.from ?? time.until ?? measureNames ?? dimensionEquals[0];
-    if (predicate !== undefined) fastPaths.recordUse('pruning');
+  for (const { pruning, kernel } of scans) {
+    if (!passesAll(pruning)) fastPaths.recordUse('pruning');
     if (kernel !== undefined) fastPaths.recordUse('kernels');
     if (kernel?.kernel.window !== undefined) fastPaths.recordUse('lag_kernels');
     if (kernel?.whole !== undefined) fastPaths.recordUse('two_phase_aggregation');

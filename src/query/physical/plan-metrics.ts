@@ -3,10 +3,12 @@
  * table, and one of the marker table, so it is pruned, looked up in series indexes and fetched from
  * other members like those of SQL, within the statement's one snapshot.
  */
+
 import { floorDiv } from '../../base/arithmetic.ts';
 import { validation } from '../../base/errors.ts';
 import { PROMQL_SELECTORS_MAX } from '../../base/limits/promql.ts';
 import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
+import { isAmong, listedBy } from '../../operators/api.ts';
 import {
   acceptedValues,
   checkRange,
@@ -20,6 +22,7 @@ import {
   type Steps,
   type StoredMeasure,
 } from '../../promql/api.ts';
+import type { ColumnRef } from '../analyse/api.ts';
 import { walk } from '../analyse/tree.ts';
 import type { RelationOf } from '../analyse/typed.ts';
 import { foldTime, foldToNanos } from '../plan/fold.ts';
@@ -128,6 +131,14 @@ export class MetricsPlanner {
   ): SeriesScanPlan {
     const columns = [...new Set([...new Set(measures.map((each) => each.columns))].flat())];
     const isSingle = columns.every(({ name }) => metrics.schema.column(name)?.kind !== 'multi');
+    const filters = narrowingOf(metrics, measures, matchers);
+    const names =
+      measures.length < metrics.schema.measures.size ? measures.map(({ name }) => name) : undefined;
+    const lists = filters.flatMap((filter) => {
+      const { column, texts = [] } = listedBy(filter) ?? {};
+      if (column?.kind !== 'dimension') return [];
+      return isAmong(keyRef('dimension', metrics.schema.dimensions[column.dimensionId]!), texts);
+    });
     const plan: ScanPlan = {
       scan: ++this.#lastScan,
       table,
@@ -138,11 +149,12 @@ export class MetricsPlanner {
           source: { name, kind: 'multi', type: { kind } },
         };
       }),
-      time: { from: nanosOf(fromMs), until: nanosOf(toMs + 1) },
-      ...(measures.length < metrics.schema.measures.size && {
-        measureNames: measures.map(({ name }) => name),
-      }),
-      ...narrowingOf(metrics, measures, matchers),
+      pruning: {
+        time: { from: nanosOf(fromMs), until: nanosOf(toMs + 1) },
+        seriesFilters: names ? [isAmong(keyRef('measure_name'), names), ...lists] : lists,
+        rowFilters: [],
+      },
+      seriesFilters: filters.filter((filter) => listedBy(filter) === undefined),
       // The last row of a multi-measure series may lack some of its metrics.
       ...(isListing && isSingle && { lastRows: true }),
     };
@@ -151,6 +163,10 @@ export class MetricsPlanner {
     );
     return { plan, mapping: { columns, otlp, isTranslated: metrics.isTranslated } };
   }
+}
+
+function keyRef(kind: 'dimension' | 'measure_name', name: string = kind): ColumnRef {
+  return { name, kind, type: { kind: 'varchar' } };
 }
 
 /** A join with the metric in which Prometheus keeps the attributes of resources would be empty. */

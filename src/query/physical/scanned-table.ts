@@ -1,11 +1,11 @@
 /** Resolves a planned scan for its operators: the names of columns become ids of the catalog. */
 
 import { assertDefined, assertNever } from '../../base/assert.ts';
-import type { Nanos } from '../../base/brand.ts';
 import { noFieldsLeft } from '../../base/fast-paths.ts';
-import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
+import type { RowBounds } from '../../base/types.ts';
 import type { SchemaColumn, TableEntry } from '../../catalog/api.ts';
 import {
+  boundsOf,
   type CachedObject,
   type Filter,
   isDivisible,
@@ -21,7 +21,6 @@ import {
 import { withinRetention } from '../../scan/api.ts';
 import type { ColumnRef } from '../analyse/api.ts';
 import type { DirectRows, ScanPlan } from '../plan/api.ts';
-import type { Pruning } from '../plan/scan-plan.ts';
 import { type CatalogLookup, SCHEMALESS_COLUMNS } from '../resolve/catalog-lookup.ts';
 
 export class ScannedTable {
@@ -37,7 +36,11 @@ export class ScannedTable {
   constructor(plan: ScanPlan, lookup: CatalogLookup, nowNanos: bigint) {
     this.plan = plan;
     this.table = assertDefined(lookup.entry(plan.table), 'the table of a scan');
-    this.request = requestOf(plan, this.table, nowNanos);
+    noFieldsLeft<Omit<ScanPlan, OfOperators | 'pruning' | 'scan' | 'table' | 'input'>>();
+    const bounds = boundsOf(plan.pruning, (column) => this.sourceOf(column));
+    this.request = plan.table.includesExpired
+      ? bounds
+      : withinRetention(bounds, this.table, nowNanos);
     this.seesUncommitted = lookup.stepOn === this.table.id;
   }
 
@@ -111,24 +114,6 @@ export class ScannedTable {
 
 /** The fields of a scan's plan that its operators apply. */
 type OfOperators = 'columns' | 'filters' | 'top' | 'lastRows' | 'kernel' | 'seriesFilters';
-
-function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): RowBounds {
-  const { time, measureNames, dimensionEquals } = plan;
-  noFieldsLeft<Omit<ScanPlan, keyof Pruning | OfOperators | 'scan' | 'table' | 'input'>>();
-  const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = time;
-  const request = {
-    fromTime: from as Nanos,
-    untilTime: until as Nanos,
-    ...(measureNames && { measureNames }),
-    dimensions: new Map(
-      dimensionEquals.map(({ dimension, values }) => [
-        assertDefined(table.schema.dimensionId(dimension), `dimension ${dimension}`),
-        values,
-      ]),
-    ),
-  };
-  return plan.table.includesExpired ? request : withinRetention(request, table, nowNanos);
-}
 
 function sourceOf(column: SchemaColumn): KernelColumn {
   switch (column.kind) {

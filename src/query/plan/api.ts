@@ -12,7 +12,7 @@ export { planQuery, planQueryInSteps, type QueryPlan, sqlPlan } from './plan-que
 export { conjunctsOf, isComparison } from './predicate.ts';
 export {
   columnName,
-  type DimensionEquality,
+  listsDimensions,
   type ScanColumnPlan,
   type ScanPlan,
 } from './scan-plan.ts';

@@ -28,6 +28,7 @@ import { addDefinitions, KernelInput, resolved } from './kernel-input.ts';
 import { columnOf } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { ScanPlan } from './scan-plan.ts';
+import { listsDimensions } from './scan-plan.ts';
 import { ValueReader } from './value-reader.ts';
 
 export interface DirectResult {
@@ -178,7 +179,7 @@ export function directRows(
   const [key, ...otherKeys] = sort?.keys ?? [];
   if (key !== undefined && !isTopByTime(scan?.top)) {
     const isByTime = otherKeys.length === 0 && input.sourceOf(key.expression)?.kind === 'time';
-    if (!(isByTime && scan?.dimensionEquals.length)) return undefined;
+    if (!(isByTime && scan && listsDimensions(scan))) return undefined;
   }
   const columns: ColumnRef[] = [];
   const numberOf = (expression: Expression): number | undefined => {

@@ -1,6 +1,7 @@
 /** Tests what a scan has to read for the text of a query. */
 
 import { describe, expect, test } from 'vitest';
+import { listsOf } from '../../../test/support/pruned-run.ts';
 import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
 import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
@@ -17,12 +18,12 @@ function scans(sql: string): readonly ScanPlan[] {
   return sqlPlan(planQuery(analysed, constants), constants).scans;
 }
 
-function time(condition: string): ScanPlan['time'] | undefined {
-  return scans(`SELECT host FROM db.cpu WHERE ${condition}`)[0]?.time;
+function time(condition: string): ScanPlan['pruning']['time'] | undefined {
+  return scans(`SELECT host FROM db.cpu WHERE ${condition}`)[0]?.pruning.time;
 }
 
 describe('time bounds', () => {
-  test.each<[string, ScanPlan['time']]>([
+  test.each<[string, ScanPlan['pruning']['time']]>([
     ['time > ago(1h)', { from: TEST_NOW - HOUR + 1n }],
     ['ago(1h) <= time', { from: TEST_NOW - HOUR }],
     ['time < now() AND time >= now() - 2 * 1h', { from: TEST_NOW - 2n * HOUR, until: TEST_NOW }],
@@ -66,13 +67,12 @@ describe('equalities', () => {
       `SELECT 1 FROM db.cpu WHERE measure_name IN ('a', 'b', 'c') AND measure_name <> 'x'
        AND (measure_name = 'b' OR measure_name = 'd') AND host = 'h' AND region LIKE 'eu%'`,
     );
-    expect(scan?.measureNames).toEqual(['b']);
-    expect(scan?.dimensionEquals).toEqual([{ dimension: 'host', values: ['h'] }]);
+    expect(listsOf(scan)).toEqual({ measure_name: ['b'], host: ['h'] });
   });
 
   test('with a NULL or a column among the options prune nothing', () => {
     const [scan] = scans(`SELECT 1 FROM db.cpu WHERE host IN ('a', NULL) OR region IN ('a', host)`);
-    expect(scan?.dimensionEquals).toEqual([]);
+    expect(listsOf(scan)).toEqual({});
   });
 });
 
@@ -82,10 +82,10 @@ describe('predicates', () => {
       `SELECT a.host FROM (SELECT host, max(time) FROM db.cpu WHERE time > ago(1h) GROUP BY host) a
        JOIN db.status s ON a.host = s.host WHERE s.host = 'x' AND s.time > ago(2h)`,
     );
-    expect(cpu?.dimensionEquals).toEqual([{ dimension: 'host', values: ['x'] }]);
-    expect(cpu?.time).toEqual({ from: TEST_NOW - HOUR + 1n });
-    expect(status?.dimensionEquals).toEqual([{ dimension: 'host', values: ['x'] }]);
-    expect(status?.time).toEqual({ from: TEST_NOW - 2n * HOUR + 1n });
+    expect(listsOf(cpu)).toEqual({ host: ['x'] });
+    expect(cpu?.pruning.time).toEqual({ from: TEST_NOW - HOUR + 1n });
+    expect(listsOf(status)).toEqual({ host: ['x'] });
+    expect(status?.pruning.time).toEqual({ from: TEST_NOW - 2n * HOUR + 1n });
   });
 
   test('of a LEFT JOIN condition prune the right side only', () => {
@@ -93,9 +93,9 @@ describe('predicates', () => {
       `SELECT a.host FROM db.cpu a LEFT JOIN db.status s
        ON a.host = s.host AND a.host = 'x' AND s.time > ago(1h)`,
     );
-    expect(cpu?.dimensionEquals).toEqual([]);
-    expect(status?.dimensionEquals).toEqual([{ dimension: 'host', values: ['x'] }]);
-    expect(status?.time).toEqual({ from: TEST_NOW - HOUR + 1n });
+    expect(listsOf(cpu)).toEqual({});
+    expect(listsOf(status)).toEqual({ host: ['x'] });
+    expect(status?.pruning.time).toEqual({ from: TEST_NOW - HOUR + 1n });
   });
 
   test('on a named query are those that all of its uses have', () => {
@@ -104,10 +104,10 @@ describe('predicates', () => {
       `${named} SELECT 1 FROM w WHERE time > ago(1h) AND host = 'a'
        UNION ALL SELECT 2 FROM w WHERE time > ago(2h) AND host = 'b'`,
     );
-    expect(scan?.time).toEqual({ from: TEST_NOW - 2n * HOUR + 1n, until: TEST_NOW });
-    expect(scan?.dimensionEquals).toEqual([{ dimension: 'host', values: ['a', 'b'] }]);
+    expect(scan?.pruning.time).toEqual({ from: TEST_NOW - 2n * HOUR + 1n, until: TEST_NOW });
+    expect(listsOf(scan)).toEqual({ host: ['a', 'b'] });
     const [other] = scans(`${named} SELECT 1 FROM w WHERE time > ago(1h) UNION SELECT 2 FROM w`);
-    expect(other?.time).toEqual({ until: TEST_NOW });
+    expect(other?.pruning.time).toEqual({ until: TEST_NOW });
   });
 
   test.each([
@@ -117,7 +117,7 @@ describe('predicates', () => {
     "SELECT count(*) FILTER (WHERE host = 'a') FROM db.cpu",
     "SELECT host = 'a' FROM db.cpu",
   ])('do not pass in %s', (sql) => {
-    expect(scans(sql)[0]?.dimensionEquals).toEqual([]);
+    expect(listsOf(scans(sql)[0])).toEqual({});
   });
 });
 

@@ -27,7 +27,15 @@
 
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { narrowed, type SeriesFilter, type TopRows } from '../../operators/api.ts';
+import {
+  isAmong,
+  listedBy,
+  NO_FILTER,
+  narrowed,
+  type SeriesFilter,
+  type TimeRange,
+  type TopRows,
+} from '../../operators/api.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
@@ -45,7 +53,7 @@ import { binnedRanges } from './binned-ranges.ts';
 import type { ChosenKernel } from './choose-kernels.ts';
 import { KnownKeys } from './join-keys.ts';
 import type { Filters } from './kernel-filter.ts';
-import { addDefinitions, KernelInput } from './kernel-input.ts';
+import { addDefinitions, belongsToSeries, KernelInput } from './kernel-input.ts';
 import type { PlanContext } from './plan-context.ts';
 import {
   type ColumnEquality,
@@ -69,12 +77,6 @@ export interface ScanColumnPlan {
   readonly source: ColumnRef;
 }
 
-export interface DimensionEquality {
-  readonly dimension: string;
-  /** Rows are needed only if the dimension equals one of these. */
-  readonly values: readonly string[];
-}
-
 /**
  * What a scan has to read. Every row that the statement needs satisfies all conditions here. A scan
  * may return other rows, too.
@@ -83,10 +85,8 @@ export interface ScanPlan {
   readonly scan: ScanId;
   readonly table: TableRef;
   readonly columns: readonly ScanColumnPlan[];
-  /** `time.from <= time < time.until`, in nanoseconds since 1970; absent ends are unlimited. */
-  readonly time: { readonly from?: bigint; readonly until?: bigint };
-  readonly measureNames?: readonly string[];
-  readonly dimensionEquals: readonly DimensionEquality[];
+  /** A range of time and lists of values, from which the bounds of the scan are derived. */
+  readonly pruning: Filters;
   /** The row conditions, from which `filters` are derived if SQL reads the rows. */
   readonly input?: KernelInput | undefined;
   /** Conditions that the scan also evaluates, where that is faster than leaving them to SQL. */
@@ -117,7 +117,7 @@ export function planScan(
     columns,
     input,
     top,
-    ...pruning(sourcesOf(scan), predicates),
+    pruning: pruning(sourcesOf(scan), predicates),
   };
 }
 
@@ -125,25 +125,24 @@ export function scanColumns({ columns }: Scan): readonly ScanColumnPlan[] {
   return columns.map(({ column, source }) => ({ name: columnName(column.id), column, source }));
 }
 
-export type Pruning = Pick<ScanPlan, 'time' | 'measureNames' | 'dimensionEquals'>;
-
 /** Returns the conditions by which the scan can skip rows. */
-function pruning(sources: KernelInput['sources'], predicates: readonly SimplePredicate[]): Pruning {
-  let time: ScanPlan['time'] = {};
-  let measureNames: readonly string[] | undefined;
-  const dimensionEquals: DimensionEquality[] = [];
+function pruning(sources: KernelInput['sources'], predicates: readonly SimplePredicate[]): Filters {
+  let time: TimeRange = {};
+  const seriesFilters: SeriesFilter<ColumnRef>[] = [];
   for (const predicate of predicates) {
     const source = sources.get(predicate.column);
     if (source === undefined) continue;
-    if (isNever(predicate)) return { time: { from: 0n, until: 0n }, dimensionEquals: [] };
+    if (isNever(predicate)) return { ...NO_FILTER, time: { from: 0n, until: 0n } };
     if (predicate.kind === 'range') {
       if (source.kind === 'time') time = narrowed(predicate, {});
-    } else if (source.kind === 'measure_name') measureNames = predicate.values;
-    else if (source.kind === 'dimension') {
-      dimensionEquals.push({ dimension: source.name, values: predicate.values });
-    }
+    } else if (belongsToSeries(source)) seriesFilters.push(isAmong(source, predicate.values));
   }
-  return measureNames ? { time, measureNames, dimensionEquals } : { time, dimensionEquals };
+  return { time, seriesFilters, rowFilters: NO_FILTER.rowFilters };
+}
+
+/** Whether the scan requests only some values of a dimension. */
+export function listsDimensions({ pruning }: ScanPlan): boolean {
+  return pruning.seriesFilters.some((filter) => listedBy(filter)?.column.kind === 'dimension');
 }
 
 /** The constraints on the rows that are needed from a relation. */
@@ -364,7 +363,7 @@ class Pusher {
 export function pruningAndRest(
   { conditions, sources }: KernelInput,
   context: PlanContext,
-): { readonly skipped: Pruning; readonly rest: readonly Expression[] } {
+): { readonly skipped: Filters; readonly rest: readonly Expression[] } {
   const predicates: SimplePredicate[] = [];
   const equalities: ColumnEquality[] = [];
   const rest: Expression[] = [];

@@ -6,6 +6,7 @@ import { writeObject } from '../../../test/support/objects.ts';
 import { SPILL_FOLDER } from '../../../test/support/spill-folder.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
+import type { RowBounds } from '../../base/types.ts';
 import { type Engine, openEngine } from '../../engine/api.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { type MagneticStore, objectLayout } from '../../magnetic/api.ts';
@@ -86,6 +87,13 @@ beforeEach(() => {
   idleThreads = 0;
 });
 
+/** Resolves with the rows of the objects, which are decoded unless they are cached. */
+async function open(cache: ObjectCache, objects: readonly DecodableObject[], rows: RowBounds) {
+  const snapshots: TileSnapshot[] = [];
+  for (const each of objects) await cache.read(each, (tile) => snapshots.push(tile.snapshot(rows)));
+  return snapshots;
+}
+
 function newResidents(
   bytesMax = 2 ** 26,
   spare?: ObjectCacheOptions['spare'],
@@ -159,7 +167,7 @@ function textsOf(snapshot: TileSnapshot | undefined): string[] {
 
 async function bytesInCache(object: DecodableObject): Promise<number> {
   const objectCache = newResidents();
-  releaseAll(await objectCache.open([object], EVERYTHING));
+  releaseAll(await open(objectCache, [object], EVERYTHING));
   return objectCache.bytes;
 }
 
@@ -170,17 +178,17 @@ function releaseAll(snapshots: readonly TileSnapshot[]): void {
 describe('an object that is opened', () => {
   it('has the rows of the hot tile that it was made of', async () => {
     const wanting = await sealed();
-    const open = await newResidents().open([wanting('d', 'b', 'v', 'o', 't')], EVERYTHING);
-    expect(textsOf(open[0])).toEqual(texts(world.rows()));
-    expect(open[0]?.statistics.rows).toBe(ROWS);
-    releaseAll(open);
+    const opened = await open(newResidents(), [wanting('d', 'b', 'v', 'o', 't')], EVERYTHING);
+    expect(textsOf(opened[0])).toEqual(texts(world.rows()));
+    expect(opened[0]?.statistics.rows).toBe(ROWS);
+    releaseAll(opened);
   });
 
   it('is decoded anew when another column is wanted, and keeps those it had', async () => {
     const wanting = await sealed();
     const objectCache = newResidents();
-    const first = await objectCache.open([wanting('d')], EVERYTHING);
-    const second = await objectCache.open([wanting('v')], EVERYTHING);
+    const first = await open(objectCache, [wanting('d')], EVERYTHING);
+    const second = await open(objectCache, [wanting('v')], EVERYTHING);
     expect(textsOf(first[0])).toEqual(texts(world.rows(), ['b', 'v', 'o', 't']));
     expect(textsOf(second[0])).toEqual(texts(world.rows(), ['b', 'o', 't']));
     releaseAll([...first, ...second]);
@@ -195,7 +203,7 @@ describe('an object that is opened', () => {
       dimensions: new Map([[0, ['long']]]),
     };
     const objectCache = newResidents();
-    const opened = await Promise.all([1, 2, 3].map(() => objectCache.open([object], rows)));
+    const opened = await Promise.all([1, 2, 3].map(() => open(objectCache, [object], rows)));
     for (const [snapshot] of opened) expect(snapshot?.statistics.rows).toBe(10);
     expect(decoded).toHaveLength(1);
     releaseAll(opened.flat());
@@ -205,12 +213,12 @@ describe('an object that is opened', () => {
     const [one, other] = [await sealed(), await sealed()];
     const expected = texts(world.rows(), ['b', 'v', 'o', 't']);
     const objectCache = newResidents(120_000);
-    const open = [
-      ...(await objectCache.open([one('d'), other('d')], EVERYTHING)),
-      ...(await newResidents(1).open([one('d')], EVERYTHING)),
+    const opened = [
+      ...(await open(objectCache, [one('d'), other('d')], EVERYTHING)),
+      ...(await open(newResidents(1), [one('d')], EVERYTHING)),
     ];
-    for (const snapshot of open) expect(textsOf(snapshot)).toEqual(expected);
-    releaseAll(open);
+    for (const snapshot of opened) expect(textsOf(snapshot)).toEqual(expected);
+    releaseAll(opened);
   });
 });
 
@@ -309,7 +317,7 @@ describe('an object that is wanted', () => {
   it('follows others that are there at once', async () => {
     const all = [await sealed(), await sealed(), await sealed()].map((wanting) => wanting('d'));
     const objectCache = newResidents();
-    releaseAll(await objectCache.open(all.slice(1), EVERYTHING));
+    releaseAll(await open(objectCache, all.slice(1), EVERYTHING));
     objectCache.want(all);
     await objectCache.settled();
     expect(decoded).toHaveLength(3);
@@ -337,7 +345,7 @@ describe('an object that is wanted', () => {
     const objectCache = newResidents(undefined, undefined, () => ended);
     const whole = () => wanting('d', 'b', 'v', 'o', 't').resident;
     for (let use = 0; use < 2; use++) objectCache.want([wanting('d')], undefined, whole);
-    releaseAll(await objectCache.open([wanting('d')], EVERYTHING));
+    releaseAll(await open(objectCache, [wanting('d')], EVERYTHING));
     expect(decoded.map(({ columns }) => columns.length)).toEqual([1]);
     endQueries();
     await objectCache.settled();
@@ -382,13 +390,13 @@ describe('an object that is wanted', () => {
       },
     };
     const objectCache = newResidents(one, { bytes: () => spare, timers });
-    releaseAll(await objectCache.open(objects, EVERYTHING));
+    releaseAll(await open(objectCache, objects, EVERYTHING));
     const found = () => objects.map(({ resident }) => objectCache.find(resident) !== undefined);
     expect(found()).toEqual([true, true, true, true]);
     spare = one;
     trim();
     expect(found()).toEqual([false, false, true, true]);
-    releaseAll(await objectCache.open(objects.slice(0, 1), EVERYTHING));
+    releaseAll(await open(objectCache, objects.slice(0, 1), EVERYTHING));
     expect(found()).toEqual([true, false, false, true]);
   });
 
@@ -398,14 +406,14 @@ describe('an object that is wanted', () => {
     const timers = { ...systemTimers, every: () => () => {} };
     const objectCache = newResidents(one, { bytes: () => one, timers });
     const found = () => objects.map(({ resident }) => objectCache.find(resident) !== undefined);
-    releaseAll(await objectCache.open(objects, EVERYTHING));
+    releaseAll(await open(objectCache, objects, EVERYTHING));
     objectCache.setPressure('high');
     expect(found()).toEqual([false, true]);
     objectCache.setPressure('critical');
-    releaseAll(await objectCache.open(objects, EVERYTHING));
+    releaseAll(await open(objectCache, objects, EVERYTHING));
     expect([found(), objectCache.bytes]).toEqual([[false, false], 0]);
     objectCache.setPressure('normal');
-    releaseAll(await objectCache.open(objects, EVERYTHING));
+    releaseAll(await open(objectCache, objects, EVERYTHING));
     expect(found()).toEqual([true, true]);
   });
 

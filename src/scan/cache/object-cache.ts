@@ -17,21 +17,13 @@
 
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../../base/arithmetic.ts';
-import { assert } from '../../base/assert.ts';
 import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
-import type { RowBounds } from '../../base/types.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MemoryPressure } from '../../host/memory-budget.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import { type PinObject, Requester } from '../../magnetic/api.ts';
-import type {
-  LentMemory,
-  MemoryStore,
-  RemoteTile,
-  TileImage,
-  TileSnapshot,
-} from '../../memory/api.ts';
+import type { LentMemory, MemoryStore, RemoteTile, TileImage } from '../../memory/api.ts';
 import {
   type CachedObject,
   cachedBytes,
@@ -193,27 +185,6 @@ export class ObjectCache {
     return objects.every(
       ({ resident: { path } }) => (this.#uses.get(path) ?? 0) >= OBJECT_CACHE_USES_MIN,
     );
-  }
-
-  /**
-   * Returns the rows of the objects to callers that cannot read them by SQL, decoding the missing
-   * ones. The caller holds the objects and releases the snapshots. Rejects with RunFailure.
-   */
-  async open(
-    objects: readonly DecodableObject[],
-    rows: RowBounds,
-    requester?: Requester,
-  ): Promise<readonly TileSnapshot[]> {
-    const snapshots: TileSnapshot[] = [];
-    try {
-      for (const each of objects)
-        await this.read(each, (tile) => snapshots.push(tile.snapshot(rows)), requester);
-      assert(snapshots.length === objects.length, 'all objects have rows');
-      return snapshots;
-    } catch (error) {
-      for (const snapshot of snapshots) snapshot.release();
-      throw error;
-    }
   }
 
   /** Caches an object that was decoded with all its columns when it was written. */

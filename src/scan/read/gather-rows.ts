@@ -6,7 +6,7 @@ import { columnTypeOf, type StoredColumn } from '../../operators/api.ts';
 import type { PartialColumn } from '../kernel/groups/key-values.ts';
 import type { VectorRows } from '../kernel/rows/open-tile.ts';
 import type { Prefilter } from '../kernel/rows/row-selection.ts';
-import { NO_DICTIONARY, NO_INTS, StoredCells } from '../kernel/rows/stored-cells.ts';
+import { NO_DICTIONARY, NO_INTS, Vector } from '../kernel/rows/vector.ts';
 import type { GroupScan } from './object-scan.ts';
 import type { RowGroupReader } from './row-group-reader.ts';
 
@@ -43,7 +43,7 @@ export function gather(
   const type = column.kind === 'version' ? 'bigint' : columnTypeOf(column);
   const rows = positions.length;
   const chunk = reader.chunkOf(column);
-  const cells = new StoredCells();
+  const cells = new Vector();
   const ints = new Int32Array(type === 'varchar' ? rows : 2 * rows);
   const flags = new Uint8Array(ints.buffer);
   let isNull: Uint8Array | undefined;

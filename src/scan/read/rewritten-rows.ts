@@ -10,7 +10,7 @@ import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import type { RowRange } from '../../codecs/parquet/api.ts';
 import { type SealedSeries, type Slabs, TileReader } from '../../memory/api.ts';
 import { type ObjectSplit, seriesKeyOf } from '../../operators/api.ts';
-import { StoredCells, TIME } from '../kernel/rows/stored-cells.ts';
+import { TIME, Vector } from '../kernel/rows/vector.ts';
 import { allSeriesOf } from './decode-object.ts';
 import type { Files } from './read-context.ts';
 import type { GroupRows, RowGroupReader } from './row-group-reader.ts';
@@ -31,7 +31,7 @@ export interface RewrittenRow {
 
 export class RewrittenRows {
   readonly #series: readonly LateSeries[];
-  readonly #cells = new StoredCells();
+  readonly #cells = new Vector();
 
   private constructor(series: readonly LateSeries[]) {
     this.#series = series;

@@ -7,7 +7,7 @@ import { type SealedCells, SealedTile, TileReader } from '../../memory/api.ts';
 import type { KernelColumn, ObjectSplit } from '../../operators/api.ts';
 import { fieldIdOf, tileFields } from '../../operators/api.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
-import { StoredCells, TIME } from '../kernel/rows/stored-cells.ts';
+import { TIME, Vector } from '../kernel/rows/vector.ts';
 import type { Files } from './read-context.ts';
 import { type RewrittenRow, RewrittenRows } from './rewritten-rows.ts';
 import { type GroupRows, RowGroupReader } from './row-group-reader.ts';
@@ -77,7 +77,7 @@ function copy(
   tile: SealedTile,
 ): void {
   const isMeasure = column.kind === 'measure';
-  const cells = new StoredCells();
+  const cells = new Vector();
   for (const { position } of rows) {
     const row = position % CHUNK_ROWS_MAX;
     const isNull = !cells.locate(stored, position - row, column) || cells.isNull(row);
@@ -88,7 +88,7 @@ function copy(
 }
 
 /** All cells of eight bytes are copied as integers. */
-function vectorOf(cells: StoredCells, type: StoredType, isAbsent: boolean): SealedCells {
+function vectorOf(cells: Vector, type: StoredType, isAbsent: boolean): SealedCells {
   const { ints, bytes, dictionary } = cells;
   const [allValid, isNull] = [!isAbsent, () => isAbsent];
   if (type === 'boolean') return { kind: type, allValid, isNull, bytes };

@@ -3,7 +3,7 @@
  * sources and dispatches them to query workers.
  *
  *     generations ─► caught up, and known? ─► snapshots, all in one tick ───┐
- *     objects ─► their parts fetched ─► perhaps decoded into the cache ─────┼─► groups, or rows
+ *     objects ─► in the object cache, or else their parts fetched ──────────┼─► groups, or rows
  *     tiles that the statement has opened ──────────────────────────────────┘
  *
  * A fragment takes no worker until its first files have arrived.
@@ -20,12 +20,11 @@ import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { ShardId } from '../../base/brand.ts';
 import { OWNER_RESPONSE_MS_MAX, REMOTE_ROWS_BYTES_MAX } from '../../base/limits/cluster.ts';
-import { QUERIES_RUNNING_PER_WORKER, QUERIES_WAITING_MAX } from '../../base/limits/query.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { type Catalog, insertsInto } from '../../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
 import type { MagneticStore, PinObject } from '../../magnetic/api.ts';
-import { type FileRead, ReadCancelled, Requester } from '../../magnetic/api.ts';
+import { ReadCancelled, Requester } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import {
   extentsOf,
@@ -108,15 +107,11 @@ interface RequestContext {
 
 export class FragmentRunner {
   readonly #options: FragmentRunnerOptions;
-  /** Admits fragments whose objects are decoded first. They hold no thread permit meanwhile. */
-  readonly #objects: Semaphore;
   readonly #threads: Semaphore;
 
   constructor(options: FragmentRunnerOptions) {
     this.#options = options;
     const { threads, threadsOf: maxOf } = options;
-    const permits = threads * QUERIES_RUNNING_PER_WORKER;
-    this.#objects = new Semaphore(permits, { lineMax: QUERIES_WAITING_MAX });
     this.#threads = new Semaphore(threads, maxOf && { maxOf });
   }
 
@@ -201,8 +196,7 @@ export class FragmentRunner {
     hot: readonly OpenFragment[],
     reading: RequestContext,
   ): Promise<FragmentResult | undefined> {
-    const files = fileReadsOf(fragment);
-    if (files.length > 0) return await this.#readObjects(fragment, files, reading);
+    if (fileReadsOf(fragment).length > 0) return await this.#readObjects(fragment, reading);
     if (generationsOf(fragment).length === 0) return await this.#inThread(fragment, reading);
     const rows = joined(await Promise.all(hot.map((each) => this.#readHot(each, reading))));
     const slabs = rows?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
@@ -252,53 +246,36 @@ export class FragmentRunner {
     );
   }
 
-  async #readObjects(
-    fragment: Fragment,
-    files: readonly FileRead[],
-    reading: RequestContext,
-  ): Promise<FragmentResult | undefined> {
+  async #readObjects(sent: Fragment, reading: RequestContext): Promise<FragmentResult | undefined> {
     const { signal, requester } = reading;
-    const { magnetic, metrics } = this.#options;
+    const { magnetic, objectCache, metrics } = this.#options;
     signal.throwIfAborted();
-    const splits = scanOf(fragment).splits.map((split) =>
-      split.kind === 'object' ? withLocalPaths(split, magnetic) : split,
-    );
-    const decoded = splits.flatMap((split) =>
-      split.kind === 'object' && split.isDecoded ? split : [],
-    );
+    const snapshots: TileSnapshot[] = [];
+    const wanted: ObjectSplit[] = [];
+    const splits = scanOf(sent).splits.map((each) => {
+      if (each.kind !== 'object') return each;
+      const split = withLocalPaths(each, magnetic);
+      if (!split.isCacheable) return split;
+      wanted.push(split);
+      const rows = objectCache.find(split.resident)?.snapshot(split.rows);
+      if (rows === undefined) return split;
+      snapshots.push(rows);
+      return { ...split, tile: rows.descriptor };
+    });
+    const fragment = withSplits(sent, splits);
     try {
-      const rows = await magnetic.withFiles(files, { requester }, (pinObject) =>
-        decoded.length === 0
-          ? this.#inThread(withSplits(fragment, splits), reading, pinObject)
-          : this.#readDecoded(fragment, decoded, reading),
+      const rows = await magnetic.withFiles(fileReadsOf(fragment), { requester }, (pinObject) =>
+        this.#inThread(fragment, reading, pinObject),
       );
+      if (wanted.length > 0) objectCache.want(wanted);
       metrics.objectFragments.inc({ outcome: 'finished' });
       return rows;
     } catch (error) {
       metrics.objectFragments.inc({ outcome: signal.aborted ? 'cancelled' : 'failed' });
       throw error instanceof ReadCancelled ? new RunFailure('cancelled', 'cancelled') : error;
+    } finally {
+      releaseAll(snapshots);
     }
-  }
-
-  /**
-   * Reads the objects from the object cache. They are all splits of the fragment, with one request.
-   */
-  #readDecoded(
-    fragment: Fragment,
-    objects: readonly ObjectSplit[],
-    reading: RequestContext,
-  ): Promise<FragmentResult | undefined> {
-    const { signal, account, requester } = reading;
-    return this.#objects.run(async () => {
-      signal.throwIfAborted();
-      const snapshots = await this.#options.objectCache.open(objects, objects[0]!.rows, requester);
-      const splits = objects.map((object, at) => ({ ...object, tile: snapshots[at]!.descriptor }));
-      try {
-        return await this.#inThread(withSplits(fragment, splits), reading);
-      } finally {
-        releaseAll(snapshots);
-      }
-    }, account);
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * The object store of a simulated cell as one member sees it. It can be slow, throttle requests and
  * respond late. An upload or a delete can also time out, and has then taken effect, takes effect
- * later, or never does.
+ * later, or never does. While that happens, ranges may arrive with a flipped bit.
  */
 
 import { readWhole } from '../../../src/host/disk.ts';
@@ -27,6 +27,8 @@ const DELAY_MS_MAX = 6000;
 
 export class StoreClient implements Objects {
   readonly #options: StoreClientOptions;
+  /** The keys of the objects of which a range has been damaged. Twice would mean a lost object. */
+  readonly #damaged = new Set<string>();
 
   constructor(options: StoreClientOptions) {
     this.#options = options;
@@ -46,8 +48,17 @@ export class StoreClient implements Objects {
     return this.#ask(({ objects }) => objects.get(key));
   }
 
-  getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
-    return this.#ask(async ({ objects }) => objects.getRange?.(key, offset, bytes));
+  async getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
+    const { ground, process } = this.#options;
+    const { random, storeFaults } = ground;
+    const happens = (oneIn: number): boolean => oneIn > 0 && random.integer(oneIn) === 0;
+    const range = await this.#ask(async ({ objects }) => objects.getRange?.(key, offset, bytes));
+    if (happens(storeFaults.lateOneIn)) await process.timers.sleep(random.integer(DELAY_MS_MAX));
+    if (!range?.length || this.#damaged.has(key) || !happens(storeFaults.timeoutOneIn))
+      return range;
+    this.#damaged.add(key);
+    const at = random.integer(range.length);
+    return range.map((byte, own) => (own === at ? byte ^ 1 : byte));
   }
 
   getFile(key: string, path: string): Promise<boolean> {

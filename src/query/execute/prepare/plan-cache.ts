@@ -164,8 +164,7 @@ function listBoundFields(scan: ScanPlan): void {
   // Only plans with SQL have `lastRows` or `seriesFilters`, and those are not cached.
   const { top: _top, lastRows: _lastRows, seriesFilters: _bySeries, ...ofConditions } = others;
   // These fields follow from the conditions, and are computed again.
-  const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
-  const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
+  const { input: _input, filters: _filters, pruning: _pruning, ...rest } = ofConditions;
   noOtherFields(rest);
   if (kernel === undefined) return;
   const { keys: _keys, aggregates: _aggregates, window: _window, ...filters } = kernel.kernel;
@@ -217,17 +216,7 @@ function boundPlan(
   const filters = filtersOfUndecided(rest, input, context);
   if (filters === undefined) return undefined;
   const { scan: id, table, columns, kernel, top } = assertDefined(plan.scans[0], 'a scan');
-  const { time, measureNames, dimensionEquals } = skipped;
-  const scan: Mutable<ScanPlan> = {
-    scan: id,
-    table,
-    columns,
-    input,
-    top,
-    time,
-    dimensionEquals,
-  };
-  if (measureNames !== undefined) scan.measureNames = measureNames;
+  const scan: Mutable<ScanPlan> = { scan: id, table, columns, input, top, pruning: skipped };
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
   }

@@ -140,7 +140,7 @@ function recordUse(
   const scanned = [...objects, ...late.flatMap(({ input }) => input.splits)];
   if (scanned.some((source) => source.kind === 'object' && source.isCached))
     fastPaths.recordUse('column_cache');
-  if (late.length > 0 || files.shares[0]?.some(({ isDecoded }) => !isDecoded))
+  if (late.length > 0 || files.shares[0]?.some(({ isCacheable }) => isCacheable === undefined))
     fastPaths.recordUse('file_kernels');
   if (remoteGroups.length > 0 || files.isShared) fastPaths.recordUse('remote_aggregation');
 }

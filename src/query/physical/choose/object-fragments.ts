@@ -1,7 +1,15 @@
 /** Distributes the uncached objects of an aggregate over the fragments of an exchange. */
 
-import { isDecodable, type ObjectSplit, readsBySeries, rowsOf } from '../../../operators/api.ts';
+import { sumOf } from '../../../base/arithmetic.ts';
+import {
+  cachedBytes,
+  isDecodable,
+  type ObjectSplit,
+  readsBySeries,
+  rowsOf,
+} from '../../../operators/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { listsDimensions } from '../../plan/api.ts';
 import { scansFiles } from '../rules/object-reading.ts';
 import { balancedShares, isWorthSharing, scannedShares, shareObjects } from '../rules/shares.ts';
 import type { KernelScan } from './table-scan.ts';
@@ -27,13 +35,18 @@ export function objectFragments(
   const { scanned, deps, described, thresholds, textBytesMax } = scan;
   const sources = described.objects(objects);
   const { objectCache, sharing } = deps;
-  const isSelective = scanned.plan.dimensionEquals.length > 0;
+  const isSelective = listsDimensions(scanned.plan);
   const isShared =
     sharing !== undefined &&
     objectCache !== undefined &&
     isWorthSharing(sources, { sharing, isSelective, objectCache });
-  if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax)))
-    return { shares: shareObjects(sources.map(asDecoded), sharing), isShared, isTentative: false };
+  if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax))) {
+    const bytes = sumOf(sources, ({ resident }) => cachedBytes(resident));
+    // Objects that exceed the caches of all processes together would only evict each other.
+    const isCacheable = bytes <= objectCache.bytesMax * sharing.readers().length;
+    const splits = sources.map((split) => ({ ...split, isCacheable }));
+    return { shares: shareObjects(splits, sharing), isShared, isTentative: false };
+  }
   const verdict = fileVerdict(objects, scan);
   const isMinor = rowsOf(objects) <= rows * thresholds.fileShareMax;
   if (verdict === 'never' || (verdict === 'if-minor' && !isMinor)) return undefined;
@@ -48,10 +61,6 @@ export function objectFragments(
     isShared,
     isTentative,
   };
-}
-
-function asDecoded(split: ObjectSplit): ObjectSplit {
-  return { ...split, isDecoded: true };
 }
 
 /** Returns whether this attempt of the statement should scan the files of these objects. */

@@ -11,6 +11,7 @@
 
 import { FAST_PATHS, type FastPaths } from '../../../base/fast-paths.ts';
 import type { Reading } from '../../../operators/api.ts';
+import { listedBy } from '../../../operators/api.ts';
 import type { Unload } from '../../analyse/api.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
 import type { QueryPlan, ScanPlan } from '../../plan/api.ts';
@@ -103,12 +104,15 @@ function named({ ids, all }: ScanReport['tiles']): string {
   return ` (${ranges.map(([from, to]) => (from === to ? from : `${from}-${to}`)).join(', ')})`;
 }
 
-function prunedBy({ time, measureNames, dimensionEquals }: ScanPlan): string {
+function prunedBy({ pruning: { time, seriesFilters } }: ScanPlan): string {
+  const lists = seriesFilters.flatMap((filter) => listedBy(filter) ?? []);
+  const isDimension = ({ column }: (typeof lists)[number]) => Number(column.kind === 'dimension');
   const reasons = [
     time.from === undefined ? undefined : `time >= '${formatTimestamp(time.from)}'`,
     time.until === undefined ? undefined : `time < '${formatTimestamp(time.until)}'`,
-    measureNames && `measure_name in [${measureNames.join(', ')}]`,
-    ...dimensionEquals.map(({ dimension, values }) => `${dimension} in [${values.join(', ')}]`),
+    ...lists
+      .sort((a, b) => isDimension(a) - isDimension(b))
+      .map(({ column, texts }) => `${column.name} in [${texts.join(', ')}]`),
   ].filter((reason) => reason !== undefined);
   return reasons.length === 0 ? '; nothing to prune by' : `; pruned by ${reasons.join(' and ')}`;
 }

@@ -3,8 +3,9 @@
  * versions, so all other rows of the overlapped objects need no deduplication.
  */
 
+import { ALL_TIMES } from '../../../base/types.ts';
 import type { Slabs } from '../../../memory/api.ts';
-import type { KernelColumn, SeriesFilter } from '../../../operators/api.ts';
+import { listedBy, requestedSeriesFilters, type SeriesFilter } from '../../../operators/api.ts';
 import type { MemorySource } from '../../../scan/api.ts';
 import { seriesBoundsIn } from '../../../scan/api.ts';
 
@@ -22,18 +23,13 @@ const DIMENSIONS_MAX = 4;
 export function lateSeries(tiles: readonly MemorySource[], slabs: Slabs): LateSeries | undefined {
   const bounds = seriesBoundsIn(tiles, slabs);
   if (bounds === undefined) return undefined;
-  const late = [...bounds.dimensions]
+  const dimensions = [...bounds.dimensions]
     .sort(([, a], [, b]) => b.length - a.length)
-    .slice(0, DIMENSIONS_MAX)
-    .map(([dimensionId, values]) => isAmong({ kind: 'dimension', dimensionId }, values))
-    .concat(isAmong({ kind: 'measure_name' }, bounds.measureNames));
+    .slice(0, DIMENSIONS_MAX);
+  const late = requestedSeriesFilters({ ...ALL_TIMES, ...bounds, dimensions: new Map(dimensions) });
   const operands = late.flatMap((operand): SeriesFilter[] => [
     { kind: 'not', operand },
-    { kind: 'is-null', column: operand.column },
+    { kind: 'is-null', column: listedBy(operand)!.column },
   ]);
   return { late, others: { kind: 'or', operands } };
-}
-
-function isAmong(column: KernelColumn, texts: readonly string[]) {
-  return { kind: 'text', column, condition: { kind: 'in', texts } } as const;
 }

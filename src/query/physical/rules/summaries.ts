@@ -1,4 +1,5 @@
 /** Decides which objects an aggregate reads from their summaries. Pure. */
+
 import {
   COSTS,
   coversObject,
@@ -8,6 +9,7 @@ import {
 } from '../../../operators/api.ts';
 import { isSummable, type MemorySource } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { listsDimensions } from '../../plan/api.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 /** Returns the objects that the request covers fully and whose summaries may replace their rows. */
 export function summable(
@@ -18,7 +20,7 @@ export function summable(
 ): readonly TileObject[] {
   if (!isSummable(kernel)) return [];
   // For a selective query on a small object, SQL is as fast as the summary.
-  const rowsMin = plan.dimensionEquals.length > 0 ? summaryRowsMin : 0;
+  const rowsMin = listsDimensions(plan) ? summaryRowsMin : 0;
   return objects.filter(
     (object) =>
       object.rows >= rowsMin &&

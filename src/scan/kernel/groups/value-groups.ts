@@ -18,7 +18,7 @@ import { BinStarts } from '../rows/bin-starts.ts';
 import { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
-import { NO_INTS, TIME } from '../rows/stored-cells.ts';
+import { NO_INTS, TIME } from '../rows/vector.ts';
 import { vectorLoops } from '../rows/vector-loops.ts';
 import type { Runs } from '../states/accumulator.ts';
 import type { ScanOrdinals } from '../texts/text-ordinals.ts';

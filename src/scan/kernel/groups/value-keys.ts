@@ -11,7 +11,7 @@ import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ColumnType } from '../../../engine/api.ts';
 import type { ColumnView, RowRange } from '../rows/column-view.ts';
 import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
-import { NO_INTS } from '../rows/stored-cells.ts';
+import { NO_INTS } from '../rows/vector.ts';
 import { vectorLoops } from '../rows/vector-loops.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { KeyValues, NULL_NUMBER } from './key-values.ts';

@@ -3,7 +3,7 @@
 import type { ScanColumn, ScanDictionary } from '../../../engine/api.ts';
 import type { KernelColumn, Moment, PairStatistic } from '../../../operators/api.ts';
 import { seriesCode } from '../rows/series-filter.ts';
-import { StoredCells } from '../rows/stored-cells.ts';
+import { Vector } from '../rows/vector.ts';
 import { newInts } from '../small-arrays.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
 import type { Moments } from '../states/moments.ts';
@@ -85,7 +85,7 @@ export function momentColumn(states: Moments, statistic: Moment | PairStatistic)
 export function edgeColumn(states: EdgeRows, column: KernelColumn): ResultColumn {
   if (column.kind === 'time')
     return { write: (out, from, until) => writeTimes(states, out, from, until) };
-  const cells = new StoredCells();
+  const cells = new Vector();
   /** Returns the number of the slot's cell, or -1 for NULL. */
   const cellOf = (slot: number): number => {
     const source = states.sources[states.source[slot]!];
@@ -116,7 +116,7 @@ function writeTimes(states: EdgeRows, out: ScanColumn, from: number, until: numb
   }
 }
 
-function edgeCells(cells: StoredCells, cellOf: (slot: number) => number): ResultColumn {
+function edgeCells(cells: Vector, cellOf: (slot: number) => number): ResultColumn {
   return {
     write(out, from, until) {
       const bytes = out.type === 'boolean' ? out.bytes : undefined;

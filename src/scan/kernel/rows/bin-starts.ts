@@ -1,12 +1,12 @@
 /** Computes the start of each row's time bin, for rows in any order. */
 import { type ComputedValues, ShownValues } from './column-view.ts';
 import type { VectorRows } from './open-tile.ts';
-import { StoredCells, TIME } from './stored-cells.ts';
+import { TIME, Vector } from './vector.ts';
 import { vectorLoops } from './vector-loops.ts';
 
 export class BinStarts extends ShownValues implements ComputedValues {
   readonly #nanos: bigint;
-  readonly #times = new StoredCells();
+  readonly #times = new Vector();
 
   constructor(nanos: bigint) {
     super();

@@ -20,7 +20,7 @@ import type { StoredType } from '../../../base/types.ts';
 import type { KernelColumn, Operand } from '../../../operators/api.ts';
 import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { selectLoops } from './select-loops.ts';
-import { NO_BYTES, NO_DOUBLES, NO_INTS, StoredCells } from './stored-cells.ts';
+import { NO_BYTES, NO_DOUBLES, NO_INTS, Vector } from './vector.ts';
 
 const HIGH = 2 ** 32;
 /** Stands for `valid` where that is undefined. */
@@ -104,7 +104,7 @@ export class ColumnView extends ShownValues implements ComputedValues {
   readonly column: Operand;
   bytes: Uint8Array = NO_BYTES;
   /** The column as it is stored, with its dictionary. */
-  readonly stored = new StoredCells();
+  readonly stored = new Vector();
   readonly #isDouble: boolean;
   readonly #computed: ComputedValues | undefined;
   /** The memory of `valid`, which is allocated for the first slice with NULLs. */

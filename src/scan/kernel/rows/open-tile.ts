@@ -7,10 +7,12 @@
  *
  * Operators take any vector. In a slice they may rely on constant dimensions and ascending times.
  */
+
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelColumn, KernelComparison } from '../../../operators/api.ts';
+import type { Vector } from './vector.ts';
 
 export interface SourceDictionary extends ScanDictionary {
   /** An upper bound on the codes. */
@@ -74,18 +76,7 @@ export interface ZoneMap {
 export interface ColumnChunk {
   readonly dictionary: ColumnDictionary;
   /** Finds the vector that begins at row `first`. It may return false if all its rows are NULL. */
-  locate(first: number, cells: VectorCells): boolean;
-}
-
-/** Where the values of a vector are. The arrays are used as ColumnView describes. */
-export interface VectorCells {
-  doubles: Float64Array;
-  ints: Int32Array;
-  bytes: Uint8Array;
-  base: number;
-  /** A bit for each row from `firstBit` on, which is 0 for NULL. Undefined if no row is NULL. */
-  bits: Uint8Array | undefined;
-  firstBit: number;
+  locate(first: number, cells: Vector): boolean;
 }
 
 export type ColumnDictionary = SourceDictionary & Required<Pick<SourceDictionary, 'size' | 'utf8'>>;

@@ -2,16 +2,18 @@
  * Narrows long selections in WebAssembly (select-loops.wat), which checks no bounds for each value.
  * That more than pays for copying a vector in and its selection out.
  */
+
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
-import { IN_PLACE, type VectorCells, type VectorRows } from './open-tile.ts';
+import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { WASM } from './select-loops.generated.ts';
+import type { Vector } from './vector.ts';
 
 type Loop = (row: number, end: number, to: number, ...others: (number | bigint)[]) => number;
 type Loops = WasmExports &
   Record<`select${'Doubles' | 'Integers' | 'Bytes' | 'Codes'}` | 'expandBits', Loop>;
 
-type Values = Pick<VectorCells, 'doubles' | 'ints' | 'base'> & {
+type Values = Pick<Vector, 'doubles' | 'ints' | 'base'> & {
   readonly valid: Uint8Array | undefined;
 };
 

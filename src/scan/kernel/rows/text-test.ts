@@ -25,7 +25,7 @@ import type {
 } from './open-tile.ts';
 import { PageSweep } from './page-sweep.ts';
 import { requiredTail } from './required-literal.ts';
-import { NO_BYTES } from './stored-cells.ts';
+import { NO_BYTES } from './vector.ts';
 
 /** The cached result for a string: 0 if untested, or one of these. */
 export const NO_MATCH = 1;

@@ -4,7 +4,7 @@ import { larger, smaller } from '../../../base/arithmetic.ts';
 import type { TimeRange } from '../../../operators/api.ts';
 import { type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import type { RowTest } from './row-test.ts';
-import { StoredCells, TIME } from './stored-cells.ts';
+import { TIME, Vector } from './vector.ts';
 import { vectorLoops } from './vector-loops.ts';
 
 const TIME_MAX = 2n ** 63n - 1n;
@@ -51,7 +51,7 @@ export class TimeTest implements RowTest {
   readonly #range: { readonly first: bigint; readonly last: bigint; readonly isInside: boolean };
   readonly #roundedFirst: number;
   readonly #roundedLast: number;
-  readonly #times = new StoredCells();
+  readonly #times = new Vector();
   #slice: SliceRows | undefined;
 
   constructor(range: TimeRange, isInside: boolean) {

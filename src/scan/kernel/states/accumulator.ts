@@ -13,7 +13,7 @@
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import type { VectorRows } from '../rows/open-tile.ts';
-import { NO_DOUBLES } from '../rows/stored-cells.ts';
+import { NO_DOUBLES } from '../rows/vector.ts';
 import { extendedDoubles, extendedInts } from '../small-arrays.ts';
 
 export interface Accumulator {

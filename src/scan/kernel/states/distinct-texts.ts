@@ -15,7 +15,7 @@ import { countColumn } from '../results/results.ts';
 import { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, SliceRows, type VectorRows } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
-import { NO_INTS } from '../rows/stored-cells.ts';
+import { NO_INTS } from '../rows/vector.ts';
 import { extendedInts } from '../small-arrays.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';

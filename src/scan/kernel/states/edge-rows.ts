@@ -6,7 +6,7 @@
 import { grownInts } from '../../../base/group-table.ts';
 import { ChunkTimes } from '../../../memory/api.ts';
 import { SliceRows, type VectorRows, type VectorSource } from '../rows/open-tile.ts';
-import { StoredCells, TIME } from '../rows/stored-cells.ts';
+import { TIME, Vector } from '../rows/vector.ts';
 import type { Accumulator, Runs } from './accumulator.ts';
 
 export class EdgeRows implements Accumulator {
@@ -19,7 +19,7 @@ export class EdgeRows implements Accumulator {
   readonly sources: readonly VectorSource[];
   readonly #isLast: boolean;
   #rows: VectorRows | undefined;
-  readonly #cells = new StoredCells();
+  readonly #cells = new Vector();
   readonly #times = new ChunkTimes();
 
   constructor(sources: readonly VectorSource[], which: 'first' | 'last') {

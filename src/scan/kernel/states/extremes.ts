@@ -4,7 +4,7 @@
  */
 
 import type { ColumnView } from '../rows/column-view.ts';
-import { NO_DOUBLES, NO_INTS } from '../rows/stored-cells.ts';
+import { NO_DOUBLES, NO_INTS } from '../rows/vector.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 type DoubleExtremeState = {

@@ -12,7 +12,7 @@ import type { ScanColumn } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import { numberLoops } from '../rows/number-loops.ts';
-import { NO_DOUBLES } from '../rows/stored-cells.ts';
+import { NO_DOUBLES } from '../rows/vector.ts';
 import { extendedDoubles, newDoubles } from '../small-arrays.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 

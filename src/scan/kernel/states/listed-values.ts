@@ -7,7 +7,7 @@ import { assert } from '../../../base/assert.ts';
 import { grownInts } from '../../../base/group-table.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
-import { NO_DOUBLES, NO_INTS } from '../rows/stored-cells.ts';
+import { NO_DOUBLES, NO_INTS } from '../rows/vector.ts';
 import { extendedDoubles } from '../small-arrays.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 import { rankOf } from './percentiles.ts';

@@ -7,7 +7,7 @@
 
 import type { Moment, PairStatistic } from '../../../operators/api.ts';
 import { ALL_VALID, type ColumnView } from '../rows/column-view.ts';
-import { NO_DOUBLES } from '../rows/stored-cells.ts';
+import { NO_DOUBLES } from '../rows/vector.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 type MomentState = {

@@ -5,8 +5,8 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import type { Operand, TextFunction } from '../../../operators/api.ts';
 import type { ColumnDictionary, VectorSource } from '../rows/open-tile.ts';
-import { NO_DICTIONARY, NO_INTS } from '../rows/stored-cells.ts';
 import { type DerivedTexts, SharedDerivedTexts } from '../rows/text-functions.ts';
+import { NO_DICTIONARY, NO_INTS } from '../rows/vector.ts';
 import { ColumnOrdinals } from './ordinal-cache.ts';
 import type { TextTable } from './text-table.ts';
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { createMemoryStore } from '../../../memory/api.ts';
 import type { CellKind } from '../../../operators/api.ts';
-import { NO_DICTIONARY, StoredCells } from '../../kernel/rows/stored-cells.ts';
+import { NO_DICTIONARY, Vector } from '../../kernel/rows/vector.ts';
 import { packChunk } from './pack-chunk.ts';
 import { PackedChunk } from './packed-chunk.ts';
 
@@ -29,7 +29,7 @@ function pack(kind: CellKind, values: readonly Value[]): Uint8Array {
 }
 
 function valueAt(kind: CellKind, chunk: PackedChunk, position: number): Value {
-  const cells = new StoredCells();
+  const cells = new Vector();
   const row = position % 1024;
   if (!chunk.locate(position - row, cells) || cells.isNull(row)) return null;
   const { doubles, ints, bytes, base } = cells;

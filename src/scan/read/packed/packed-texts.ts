@@ -4,7 +4,7 @@ import type { Utf8Span } from '../../../base/utf8-span.ts';
 import { byteOf, type Slabs, slabOf } from '../../../memory/api.ts';
 import type { ColumnInCache } from '../../../operators/api.ts';
 import type { ColumnDictionary } from '../../kernel/rows/open-tile.ts';
-import { NO_BYTES } from '../../kernel/rows/stored-cells.ts';
+import { NO_BYTES } from '../../kernel/rows/vector.ts';
 import type { TextTable } from '../../kernel/texts/text-table.ts';
 import { PAGE_SHIFT, PAGE_TEXTS } from './packed-format.ts';
 

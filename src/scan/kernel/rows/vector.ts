@@ -1,4 +1,8 @@
-/** Locates a column of one vector, in a tile's slabs or in a chunk of a row group. */
+/**
+ * The one form in which operators read a column, whether its cells are in the slabs of a tile, in
+ * the column cache or in a decoded chunk of a file. It refers to them in place. column-view.ts says
+ * which of its arrays has each type.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -18,7 +22,7 @@ function noText(): never {
 
 export const NO_DICTIONARY: ColumnDictionary = { size: 0, text: noText, utf8: noText };
 
-export class StoredCells {
+export class Vector {
   doubles = NO_DOUBLES;
   ints = NO_INTS;
   bytes = NO_BYTES;

@@ -1,0 +1,202 @@
+/**
+ * Measures queries with empty caches, on objects in a store that is 30 ms and 80 MB/s away.
+ *
+ *   npm run bench -- cold [--objects 12] [--object-rows 2000000] [--duckdb PATH]
+ *
+ * Each query runs on a new member. Its figures are those of a proxy before the store: requests,
+ * bytes, and the longest sequence of requests that depend on each other. With `--duckdb`, DuckDB's
+ * shell scans the same column of the same files through that proxy. It needs the httpfs extension,
+ * which may be unsigned, as that of conda-forge is.
+ */
+import { execFile } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { sumOf } from '../src/base/arithmetic.ts';
+import { readTail } from '../src/codecs/parquet/api.ts';
+import { nodeDisk } from '../src/host/node-disk.ts';
+import { ObjectReader, objectColumn } from '../src/magnetic/api.ts';
+import { locateSummary } from '../src/magnetic/read-summary.ts';
+import { ColdMember, DAY_MS, SILENT_DEVICE } from '../test/support/cold-member.ts';
+import { bytesOf, roundTripsOf } from '../test/support/distant-store.ts';
+import { startS3Server } from '../test/support/s3-server.ts';
+import { numberFlag, textFlag } from './lib/flags.ts';
+import { describeMachine, median, quantile } from './lib/machine.ts';
+
+const OBJECTS = numberFlag('objects', 12);
+const OBJECT_ROWS = numberFlag('object-rows', 2_000_000);
+const DEVICES = 200;
+const DAYS = 150;
+const READINGS = Math.floor((OBJECTS * OBJECT_ROWS) / DEVICES);
+/** `volts` is the first attribute of the table. */
+const VOLTS = { kind: 'measure', columnId: 4, type: 'double' } as const;
+const ONE_COLUMN = 'SELECT count(*) FROM lab.hosts WHERE volts > 234';
+const LOOKUPS = 300;
+const STALL = { oneIn: 100, extraMs: 5000 };
+
+console.log(`machine   ${describeMachine()}`);
+const member = await ColdMember.start(await startS3Server(), [
+  ...['--tile-rows', String(OBJECT_ROWS), '--memory-limit', '3G', '--query-workers', '2'],
+]);
+try {
+  await member.load({
+    devices: DEVICES,
+    readings: READINGS,
+    stepMs: Math.floor((DAYS * DAY_MS) / READINGS),
+  });
+  const objects = await member.sql('SHOW OBJECTS FROM lab.hosts');
+  const tableBytes = sumOf(objects, (row) => Number(row[5]));
+  console.log(
+    `table     ${READINGS * DEVICES} rows in ${objects.length} objects, ${megabytes(tableBytes)}`,
+  );
+  await measureLookups();
+  await measureScans();
+  await measureLargeScan(
+    objects.map((row) => row[1]!),
+    tableBytes,
+  );
+  await measureStalls();
+} finally {
+  await member.parts.dispose();
+}
+
+function oneDay(device: string, daysAgo: number): string {
+  const [from, until] = [daysAgo, daysAgo - 1].map((days) => member.endMs - days * DAY_MS);
+  const times = `time >= from_milliseconds(${from}) AND time < from_milliseconds(${until})`;
+  return `SELECT time, volts FROM lab.hosts WHERE device = '${device}' AND ${times}`;
+}
+
+async function measureLookups(): Promise<void> {
+  const newest = 'SELECT max_by(volts, time) FROM lab.hosts WHERE device =';
+  await measure('one device, one day', oneDay('d0077', 60));
+  await measure('its newest value', `${newest} 'd0077'`);
+  await measure('that of a silent device', `${newest} '${SILENT_DEVICE}'`);
+  await measure(
+    'devices of one site',
+    "SELECT DISTINCT device FROM lab.hosts WHERE site = 'site7'",
+  );
+  await measure('any ten rows', 'SELECT * FROM lab.hosts LIMIT 10');
+}
+
+async function measureScans(): Promise<void> {
+  await measure(
+    'averages by device',
+    'SELECT device, avg(volts) FROM lab.hosts GROUP BY 1',
+    summaryBytes,
+  );
+  await measure('one column', ONE_COLUMN, columnBytes);
+  await measure(
+    'one column, for SQL',
+    'SELECT count(*) FROM lab.hosts WHERE sin(volts) > 0',
+    columnBytes,
+  );
+}
+
+async function timed(sql: string): Promise<number> {
+  const startMs = performance.now();
+  await member.sql(sql);
+  return performance.now() - startMs;
+}
+
+/** `needed` returns the bytes of one file that the query cannot do without. */
+async function measure(name: string, sql: string, needed?: (path: string) => Promise<number>) {
+  await member.restart();
+  const coldMs = await timed(sql);
+  const reads = member.store.take();
+  const files = join(member.server.dataDir, 'magnetic', 'files');
+  const sizes =
+    needed && (await Promise.all(readdirSync(files).map((file) => needed(join(files, file)))));
+  const share = sizes
+    ? `, ${(bytesOf(reads) / sumOf(sizes, Number)).toFixed(2)} times the need`
+    : '';
+  console.log(
+    `cold      ${name.padEnd(25)}${roundTripsOf(reads)} round trips, ${reads.length} requests, ` +
+      `${megabytes(bytesOf(reads))}${share}; ${coldMs.toFixed(0)} ms, and again ${(await timed(sql)).toFixed(0)} ms`,
+  );
+}
+
+function columnBytes(path: string): Promise<number> {
+  const { fieldId } = objectColumn(VOLTS);
+  return ObjectReader.with(path, async ({ groups }) =>
+    sumOf(groups, ({ columns }) => columns.get(fieldId)?.bytes ?? 0),
+  );
+}
+
+async function summaryBytes(path: string): Promise<number> {
+  const file = await nodeDisk.open(path, 'read');
+  const located = await locateSummary(await readTail(file), [VOLTS.columnId]).finally(() =>
+    file.close(),
+  );
+  return located
+    ? sumOf([...located.ranges.values()], ([from, until]) => until - from)
+    : await columnBytes(path);
+}
+
+async function measureLargeScan(keys: readonly string[], tableBytes: number): Promise<void> {
+  const duckdb = textFlag('duckdb');
+  const times: [own: number, peer: number][] = [];
+  for (let run = 0; run < 3; run++) {
+    await member.restart({ flags: ['--disk-cache-limit', String(Math.floor(tableBytes / 3))] });
+    const ownMs = await timed(ONE_COLUMN);
+    const [[count] = []] = await member.sql(ONE_COLUMN);
+    const [prefix] = member.store.take()[0]!.path.split('/tiles/');
+    const files = keys.map((key) => `'s3:/${prefix}/${key}'`);
+    times.push([ownMs, duckdb ? await timeDuckDb(duckdb, files, count!) : Number.NaN]);
+  }
+  const [own, peer] = [median(times.map(([ms]) => ms)), median(times.map(([, ms]) => ms))];
+  const ratio = duckdb ? `, ${(own / peer).toFixed(2)} times DuckDB's ${peer.toFixed(0)} ms` : '';
+  console.log(
+    `scan      one column of a table of three times the disk cache: ${own.toFixed(0)} ms${ratio}`,
+  );
+}
+
+/** Resolves with the time of the query alone, as the shell reports it. */
+async function timeDuckDb(
+  program: string,
+  files: readonly string[],
+  expected: string,
+): Promise<number> {
+  const { endpoint, credentials, region } = member.store.account;
+  const secret =
+    `CREATE SECRET (TYPE s3, ENDPOINT '${new URL(endpoint).host}', USE_SSL false, URL_STYLE 'path', ` +
+    `REGION '${region}', KEY_ID '${credentials.accessKeyId}', SECRET '${credentials.secretAccessKey}')`;
+  const query = ONE_COLUMN.replace('lab.hosts', `read_parquet([${files.join()}])`);
+  const commands = [
+    'SET autoinstall_known_extensions = false',
+    'LOAD httpfs',
+    secret,
+    '.timer on',
+    query,
+  ];
+  const args = [
+    '-unsigned',
+    '-csv',
+    '-noheader',
+    ...commands.flatMap((command) => ['-c', command]),
+  ];
+  const env = { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' };
+  const { stdout } = await promisify(execFile)(program, args, { env });
+  if (!stdout.split(/\r?\n/).includes(expected)) throw new Error(`DuckDB answers ${stdout}`);
+  return Number(/real ([\d.]+)/.exec(stdout)?.[1]) * 1000;
+}
+
+/** Nothing stays in a cache of one byte, so each lookup reads from the store. */
+async function measureStalls(): Promise<void> {
+  await member.restart({ flags: ['--disk-cache-limit', '1', '--object-cache-limit', '1'] });
+  let reads = 0;
+  member.store.disturb = () => (++reads % STALL.oneIn === 0 ? STALL : undefined);
+  const times: number[] = [];
+  for (let run = 0; run < LOOKUPS; run++)
+    times.push(
+      await timed(oneDay(`d${String(2 + (run % 190)).padStart(4, '0')}`, 1 + (run % 149))),
+    );
+  const [p50, p99, max] = [0.5, 0.99, 1].map((share) => quantile(times, share).toFixed(0));
+  console.log(
+    `stalls    ${Math.floor(reads / STALL.oneIn)} of ${reads} reads take 5 s longer: ` +
+      `${LOOKUPS} lookups take ${p50} ms, at the 99th percentile ${p99} ms, and at most ${max} ms`,
+  );
+}
+
+function megabytes(bytes: number): string {
+  return `${(bytes / 1e6).toFixed(2)} MB`;
+}

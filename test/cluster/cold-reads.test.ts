@@ -1,0 +1,115 @@
+/** A member with empty caches reads only what it needs of the objects in a distant store. */
+import { setTimeout } from 'node:timers/promises';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { ColdMember, DAY_MS, SILENT_DEVICE, tagsOf } from '../support/cold-member.ts';
+import { bytesOf, roundTripsOf } from '../support/distant-store.ts';
+import { newS3Account } from '../support/s3-server.ts';
+
+const HISTORY = { devices: 100, readings: 3000, stepMs: DAY_MS / 48 };
+const ONE_COLUMN = 'SELECT count(*) FROM lab.hosts WHERE volts > 234';
+const FOR_SQL = 'SELECT count(*), max(amps) FROM lab.hosts WHERE sin(volts) > 0 AND rssi = -70';
+const AVERAGES = 'SELECT device, round(avg(volts), 6) FROM lab.hosts GROUP BY 1 ORDER BY 1';
+const newestOf = (device: string) =>
+  `SELECT max_by(step, time) FROM lab.hosts WHERE device = '${device}'`;
+
+let member: ColdMember;
+let tableBytes: number;
+/** The results of the member that wrote the objects, without any fast path. */
+const expected = new Map<string, unknown>();
+
+beforeAll(async () => {
+  member = await ColdMember.start(await newS3Account(), ['--tile-rows', '40000']);
+  await member.load(HISTORY);
+  const objects = await member.sql('SHOW OBJECTS FROM lab.hosts');
+  expect(objects.length).toBeGreaterThan(6);
+  tableBytes = objects.reduce((sum, row) => sum + Number(row[5]), 0);
+  for (const sql of [ONE_COLUMN, FOR_SQL, AVERAGES])
+    expected.set(sql, await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`));
+}, 300_000);
+afterAll(() => member?.parts.dispose());
+beforeEach(async () => {
+  member.store.disturb = undefined;
+  member.store.latencyMs = 30;
+  await member.restart();
+}, 120_000);
+
+test('lookups take two round trips, and a silent device one more for each wave', async () => {
+  // With this latency, the requests of a wave overlap even on a busy machine.
+  member.store.latencyMs = 350;
+  const sites = "SELECT DISTINCT device FROM lab.hosts WHERE site = 'site7' ORDER BY 1";
+  expect(await member.sql(newestOf('d0077'))).toEqual([['2999']]);
+  const newest = member.store.take();
+  expect([roundTripsOf(newest), new Set(newest.map(({ path }) => path)).size]).toEqual([2, 1]);
+  expect(await member.sql(newestOf(SILENT_DEVICE))).toEqual([['9']]);
+  expect(roundTripsOf(member.store.take())).toBeLessThanOrEqual(3);
+  await member.restart();
+  expect(await member.sql(sites)).toEqual([['d0007'], ['d0047'], ['d0087']]);
+  expect(roundTripsOf(member.store.take())).toBe(2);
+});
+
+test('scans fetch their summaries or columns once, also across a restart', async () => {
+  for (const [sql, share] of [
+    [AVERAGES, 0.2],
+    [ONE_COLUMN, 0.45],
+    [FOR_SQL, 0.65],
+  ] as const) {
+    expect(await member.sql(sql)).toEqual(expected.get(sql));
+    expect(bytesOf(member.store.take()) / tableBytes, sql).toBeLessThan(share);
+  }
+  await member.restart({ keepsDisk: true });
+  for (const sql of [ONE_COLUMN, FOR_SQL]) expect(await member.sql(sql)).toEqual(expected.get(sql));
+  expect(member.store.take()).toEqual([]);
+});
+
+test('scans are right although the disk cache is smaller than one object', async () => {
+  await member.restart({ flags: ['--disk-cache-limit', '1'] });
+  for (const [sql, rows] of expected) expect(await member.sql(sql)).toEqual(rows);
+});
+
+test('EXPLAIN ANALYZE and the metrics report what the store has sent', async () => {
+  const plan = (await member.sql(`EXPLAIN ANALYZE ${ONE_COLUMN}`)).join('\n');
+  const reads = member.store.take();
+  const [, requests, bytes, waitMs] =
+    /Object store: (\d+) requests, (\d+) bytes, waited ([\d.]+) ms/.exec(plan)!;
+  // A request that was sent again, and aborted, may not have reached the proxy.
+  expect(Number(requests)).toBeGreaterThanOrEqual(reads.length);
+  expect(Number(bytes) / bytesOf(reads)).toBeCloseTo(1, 0);
+  expect(Number(waitMs)).toBeGreaterThan(0);
+  const metrics = await (await fetch(`${member.server.url}/metrics`)).text();
+  expect(metrics).toContain(`tessera_magnetic_fetched_bytes_total ${bytes}\n`);
+  expect(metrics).toMatch(
+    /tessera_magnetic_store_reads_total\{priority="query",attempt="first"\} [1-9]/,
+  );
+  expect(metrics).toContain('tessera_magnetic_store_wait_seconds_total{priority="query"}');
+});
+
+test('a read is sent again if it gets no response, or the error page of a proxy', async () => {
+  const disturbances = [{ extraMs: 3_600_000 }, { status: 502 }, { status: 503 }];
+  member.store.disturb = () => disturbances.shift();
+  expect(await member.sql(newestOf('d0077'))).toEqual([['2999']]);
+  expect(disturbances).toEqual([]);
+  expect(member.server.log()).not.toContain('failed');
+});
+
+test('a cancelled query sends no further requests', async () => {
+  member.store.latencyMs = 1500;
+  const outcome = member.sql(FOR_SQL).then(String, String);
+  while (member.store.reads.length === 0) await setTimeout(10);
+  const running = (await member.sql('SHOW QUERIES')).find((row) => row.includes(FOR_SQL));
+  await member.call('CancelQuery', { QueryId: running![0] });
+  expect(await outcome).toContain('ConflictException');
+  await setTimeout(300);
+  member.store.take();
+  await setTimeout(2500);
+  expect(member.store.take()).toEqual([]);
+});
+
+test('a late row is checked and sealed without the measures of other objects', async () => {
+  await member.write(`hosts,${tagsOf(77)} step=-1i ${member.endMs - 30 * DAY_MS + 1}`);
+  await member.advance(3_600_000);
+  const reads = member.store.take();
+  expect(new Set(reads.map(({ path }) => path)).size).toBe(1);
+  expect(bytesOf(reads) / tableBytes).toBeLessThan(0.04);
+  const count = "SELECT count(*), min(step) FROM lab.hosts WHERE device = 'd0077'";
+  expect(await member.sql(count)).toEqual([['3001', '-1']]);
+});
