@@ -161,3 +161,14 @@ export class RowsLocked extends ServiceError {
     this.inserts = inserts;
   }
 }
+
+const TRANSIENT: ReadonlySet<ServiceErrorName> = new Set([
+  'ThrottlingException',
+  'ServiceUnavailableException',
+  'InternalServerException',
+]);
+
+/** Whether the same request may succeed later, and so is retried. */
+export function isTransient(error: unknown): boolean {
+  return error instanceof ServiceError && TRANSIENT.has(error.name);
+}

@@ -37,6 +37,7 @@ import {
   missingTable,
   openInsert,
   type TableEntry,
+  type TableName,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
@@ -244,6 +245,12 @@ export class Ingest {
     if (delayMs === 0) return undefined;
     this.#metrics?.delayed.inc(delayMs / 1000);
     return this.#timers.sleep(delayMs);
+  }
+
+  isAppendOnly(name: TableName, accountId: string): boolean {
+    return (
+      this.#catalog.forAccount(accountId).findTable(name)?.schema.traits?.isAppendOnly === true
+    );
   }
 
   async #withBackpressure<T>(accountId: string, write: () => Promise<T>): Promise<T> {

@@ -153,9 +153,20 @@ async function listenOnHttp(
       const member = cluster && { url: memberOf(cluster, url).url, untilCurrent };
       tables.files.open({ catalog, snapshots, member });
       tables.catalog.open({ catalog, snapshots, member });
-      protocols.open({ catalog, ingest: writing.ingest, queries, clock, region, auditLog });
+      const { ingest } = writing;
+      protocols.open({ catalog, ingest, queries, clock, region, auditLog });
       const [{ dispatcher }, { turns }] = [api, timestream];
-      threads.open({ dispatcher, turns, callers, guard, cells, operations, lender, logger });
+      threads.open({
+        dispatcher,
+        turns,
+        callers,
+        guard,
+        cells,
+        operations,
+        ingest,
+        lender,
+        logger,
+      });
     },
     drain: () => api.drain(AbortSignal.timeout(DRAIN_MS_MAX)),
   };

@@ -40,6 +40,7 @@ export interface IngestWorld extends CatalogWorld {
 export const CONTEXT = {
   accountId: ACCOUNT,
   caller: OWNER,
+  signal: () => new AbortController().signal,
 } as RequestContext;
 
 export async function newIngest(

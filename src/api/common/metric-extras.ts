@@ -2,7 +2,7 @@
  * Collects what a request says about its metrics besides their finite samples, and stores it after
  * them: descriptions in the catalog, and all else in the marker table (base/metric-names.ts).
  */
-import { ServiceError } from '../../base/errors.ts';
+import { isTransient, ServiceError } from '../../base/errors.ts';
 import { MEASURE_NAME_BYTES_MAX, MEASURE_NAMES_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { MARKER_COLUMNS, markersOf } from '../../base/metric-names.ts';
 import type { DescribedMetric, TableName } from '../../catalog/api.ts';
@@ -15,7 +15,7 @@ import {
   TIMESTAMP,
 } from '../../ingest/api.ts';
 import type { RequestDeps } from './protocol-endpoint.ts';
-import { type BodyReader, isTransient, type WrittenRequest, writeBody } from './write-body.ts';
+import { type BodyReader, type WrittenRequest, writeBody } from './write-body.ts';
 import { WriteReport } from './write-report.ts';
 
 export interface Marker {

@@ -4,26 +4,25 @@
  *
  *   admit (access, readiness)  →  body  →  write  →  response  |  error
  */
-import { randomUUID } from 'node:crypto';
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
-import { type Clock, nowNanos } from '../../host/clock.ts';
-import { fencingTokensOf, gatewayIdOf, isSentAgain } from '../../host/sent-again.ts';
+import type { Clock } from '../../host/clock.ts';
+import { fencingTokensOf, isSentAgain } from '../../host/sent-again.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders } from '../../http/route.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
-import type { UnfinishedRequests } from './unfinished-requests.ts';
-import type { BatchTarget, RequestIdentity } from './write-body.ts';
+import type { RequestIdentities, RequestIdentity } from './request-identities.ts';
+import type { BatchTarget } from './write-body.ts';
 import type { WriteQueue, WriteQueues } from './write-queues.ts';
 import { type Noun, WriteReport } from './write-report.ts';
 
 /** The dependencies of a write, for the request's account. Available once the server is ready. */
 export interface EndpointDeps extends Pick<BatchTarget, 'ingest' | 'tables'> {
-  readonly unfinished: UnfinishedRequests<RequestIdentity>;
+  readonly identities: RequestIdentities;
   readonly queues: WriteQueues;
   readonly clock: Clock;
   readonly catalog: AccountCatalog;
@@ -133,50 +132,30 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const queue = account.queues.forRequest(head);
       const fencingTokens = fencingTokensOf(head.headers);
-      const { identity, remember } = identified(account, { body, head, caller, fencingTokens });
       const request = {
         caller,
         signal,
         queue,
         isSentAgain: isSentAgain(head.headers),
         fencingTokens,
-        identity,
       };
-      const writing = endpoint.write(body, head, { ...account, ...request });
-      const report = await writing.catch((error) => {
-        account.tables.logDenied(error, caller);
-        if (refusalOf(error).status >= 500) remember();
-        throw error;
+      const sent = { target: `${caller.accountId} ${head.url}`, body, fencingTokens, signal };
+      return await account.identities.attempt(sent, async (identity) => {
+        const writing = endpoint.write(body, head, { ...account, ...request, identity });
+        const report = await writing.catch((error) => {
+          account.tables.logDenied(error, caller);
+          throw error;
+        });
+        if (!(report instanceof WriteReport)) return counted(report);
+        count(metrics, protocol, report);
+        const delay = account.ingest.delayResponse(body.length);
+        if (delay !== undefined) await delay;
+        if (report.failed === 0) return counted(endpoint.success?.(report, head) ?? NO_CONTENT);
+        return refused({ status: 400, message: report.text(endpoint.noun) }, head, report);
       });
-      if (!(report instanceof WriteReport)) return counted(report);
-      count(metrics, protocol, report);
-      const delay = account.ingest.delayResponse(body.length);
-      if (delay !== undefined) await delay;
-      if (signal().aborted) remember();
-      if (report.failed === 0) return counted(endpoint.success?.(report, head) ?? NO_CONTENT);
-      return refused({ status: 400, message: report.text(endpoint.noun) }, head, report);
     },
     formatError: (thrown, request) => refused(refusalOf(thrown), request),
   };
-}
-
-/**
- * Returns the identity of a request, and a function that keeps it for a retry. Only a gateway knows
- * whether another member has completed one of its requests, so it remembers those itself.
- */
-function identified(
-  { unfinished, clock }: EndpointDeps,
-  request: Pick<RequestDeps, 'caller' | 'fencingTokens'> & {
-    readonly body: Uint8Array;
-    readonly head: RequestHead;
-  },
-): { readonly identity: RequestIdentity; readonly remember: () => void } {
-  const { body, head, caller, fencingTokens } = request;
-  const [origin, nanos] = [gatewayIdOf(fencingTokens), nowNanos(clock)];
-  if (origin !== undefined) return { identity: { origin, nanos }, remember() {} };
-  const sent = { target: `${caller.accountId} ${head.url}`, body };
-  const identity = unfinished.take(sent) ?? { origin: randomUUID(), nanos };
-  return { identity, remember: () => unfinished.add(sent, { ...identity, isKnownOrigin: true }) };
 }
 
 export function refusalOf(thrown: unknown): Refusal {

@@ -17,9 +17,8 @@ import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
 import { type EndpointContext, type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
+import { RequestIdentities } from './request-identities.ts';
 import { TableMaker } from './table-maker.ts';
-import { UnfinishedRequests } from './unfinished-requests.ts';
-import type { RequestIdentity } from './write-body.ts';
 import { WriteQueues } from './write-queues.ts';
 
 export interface OpenOptions {
@@ -60,7 +59,7 @@ export class ProtocolEndpoints {
   open({ region, auditLog, catalog: whole, ...deps }: OpenOptions): void {
     const shared = {
       ...deps,
-      unfinished: new UnfinishedRequests<RequestIdentity>(deps.clock),
+      identities: new RequestIdentities(deps.clock),
       queues: new WriteQueues({ clock: systemClock, timers: systemTimers }),
     };
     const accounts = new Map<string, EndpointDeps>();

@@ -9,7 +9,7 @@
  * retry, records that were already stored count as stored (unfinished-requests.ts).
  */
 import { type Caller, tableResource } from '../../base/caller.ts';
-import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
+import { isTransient, ServiceError } from '../../base/errors.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
 import { nextTurn } from '../../host/timers.ts';
@@ -21,18 +21,10 @@ import {
 } from '../../ingest/api.ts';
 import type { Creates } from './destination.ts';
 import { recordText } from './record-text.ts';
+import type { RequestIdentity } from './request-identities.ts';
 import type { TableMaker } from './table-maker.ts';
 import type { WriteQueue } from './write-queues.ts';
 import type { WriteReport } from './write-report.ts';
-
-/** What all attempts of a request have in common. */
-export interface RequestIdentity {
-  /** As in WriteSettings. */
-  readonly origin: string;
-  readonly isKnownOrigin?: true;
-  /** The time of the first attempt, which records without a time of their own get. */
-  readonly nanos: bigint;
-}
 
 export interface BatchTarget {
   readonly caller: Caller;
@@ -59,17 +51,6 @@ export interface WrittenRequest extends Omit<BatchWriterOptions, 'write'> {
   readonly bytes: number;
   readonly creates: Creates;
   readonly report: WriteReport;
-}
-
-/** Transient errors: a retry of the same request may succeed. */
-const PASSING: readonly ServiceErrorName[] = [
-  'ThrottlingException',
-  'ServiceUnavailableException',
-  'InternalServerException',
-];
-
-export function isTransient({ name }: ServiceError): boolean {
-  return PASSING.includes(name);
 }
 
 /** Throws errors from the reader, and errors that are not caused by the records. */

@@ -68,6 +68,7 @@ const MEMBER_PATHS = '/member/';
  */
 const ICEBERG_TABLE = /^\/v1\/namespaces\/[^/]+\/tables\/[^/]+/;
 const OK = 200;
+const THROTTLED = 429;
 const SERVER_ERROR = 500;
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
@@ -113,7 +114,7 @@ export class Gateway implements RouteHandler {
   /** Throws ServiceUnavailableException if no member responds. */
   async forward(call: Call): Promise<MemberResponse> {
     const { request, body, signal } = call;
-    const hasId = request.headers['x-amz-target'] !== undefined;
+    const hasId = request.headers['amz-sdk-invocation-id'] !== undefined;
     if (hasId || workloadOf(request) !== 'ingest')
       return await this.#attempt(call, { revoked: '' });
     const sent = { target: `${request.url}`, body };
@@ -121,7 +122,8 @@ export class Gateway implements RouteHandler {
     let isAnswered = false;
     try {
       const response = await this.#attempt(call, attempts);
-      isAnswered = response.status < SERVER_ERROR && !signal.aborted;
+      isAnswered =
+        response.status < SERVER_ERROR && response.status !== THROTTLED && !signal.aborted;
       return response;
     } finally {
       if (!isAnswered && attempts.revoked !== '') this.#unfinished.add(sent, attempts.revoked);

@@ -91,7 +91,14 @@ function versionNote(rows: number, { version }: DryRunTarget): string {
 function ruleCheckOf(target: DryRunTarget) {
   const table = entryOf(target);
   const loads = new ColumnLoads(new RecordChecker(table, target.nowMs));
-  const destination = { accountId: '', database: table.database, table, fencingTokens: '' };
+  const destination = {
+    accountId: '',
+    database: table.database,
+    table,
+    fencingTokens: '',
+    origin: '',
+    isKnownOrigin: false,
+  };
   return async (bytes: Uint8Array): Promise<(row: number) => string | undefined> => {
     try {
       const { rejected } = await loads.load(

@@ -43,16 +43,17 @@ export class ColumnLoads {
    */
   async load(
     { bytes, version, load, rejectedMax, origin }: GivenColumns,
-    target: LoadTarget,
+    given: LoadTarget,
   ): Promise<LoadedRows> {
+    const target = origin
+      ? { ...given, origin: origin.Origin, isKnownOrigin: origin.IsKnown ?? true }
+      : given;
     const reader = await ColumnReader.open(bytes, nextTurn);
     const series = await seriesOf(reader, this.#series);
     const request = new RequestWriter(this.#ingest, target, load, version);
     const { writer } = request;
     if (origin !== undefined) {
-      writer.settings.origin = origin.Origin;
       writer.settings.source = origin.Source ?? '';
-      writer.settings.isKnownOrigin = origin.IsKnown ?? true;
       writer.settings.places = readPositions(origin.Positions, reader.rows);
       if (!writer.settings.places) throw validation('Positions must have one number for each row.');
     }

@@ -2,7 +2,7 @@
  * Creates the writer of a batch load, an import or an INSERT. Its batches are retried, and wait
  * while the memory store is full. Clients have priority: a load leaves part of the memory to them.
  */
-import { ServiceError } from '../../base/errors.ts';
+import { isTransient, ServiceError } from '../../base/errors.ts';
 import type { Backoff } from '../../host/backoff.ts';
 import {
   BatchWriter,
@@ -23,12 +23,6 @@ interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
   readonly onRefused: (reason: string, lines: readonly [number, number]) => void;
 }
 
-const TRANSIENT: ReadonlySet<string> = new Set([
-  'ThrottlingException',
-  'ServiceUnavailableException',
-  'InternalServerException',
-]);
-
 export function loadWriter(options: LoadWriterOptions): BatchWriter {
   const settings = { ...options.settings, isReported: true };
   return new BatchWriter({ ...options, settings, write: (batch) => write(batch, options) });
@@ -47,7 +41,7 @@ async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<vo
       backoff.reset();
       return;
     } catch (error) {
-      if (!(error instanceof ServiceError) || !TRANSIENT.has(error.name)) throw error;
+      if (!(error instanceof ServiceError) || !isTransient(error)) throw error;
       batch.settings.isKnownOrigin = true;
       await backoff.wait(new LoadStopped(error.message));
     }

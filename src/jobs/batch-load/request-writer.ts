@@ -11,7 +11,10 @@ export interface LoadTarget {
   readonly accountId: string;
   readonly database: string;
   readonly table: TableEntry;
+  /** These three are as in WriteSettings. */
   readonly fencingTokens: string;
+  readonly origin: string;
+  readonly isKnownOrigin: boolean;
 }
 
 export interface LoadedRows {
@@ -63,8 +66,11 @@ export class RequestWriter {
   }
 
   /** Resolves when all records that `addRecords` gives to the writer are stored or rejected. */
-  async run({ fencingTokens }: LoadTarget, addRecords: () => Promise<void>): Promise<LoadedRows> {
-    this.writer.settings.fencingTokens = fencingTokens;
+  async run(
+    { fencingTokens, origin, isKnownOrigin }: LoadTarget,
+    addRecords: () => Promise<void>,
+  ): Promise<LoadedRows> {
+    Object.assign(this.writer.settings, { fencingTokens, origin, isKnownOrigin });
     try {
       await addRecords();
       await this.writer.settled();

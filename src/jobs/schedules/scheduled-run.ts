@@ -10,7 +10,7 @@
  * An aborted run is not recorded and is retried.
  */
 import { type Caller, type CreatorOf, tableResource } from '../../base/caller.ts';
-import { ServiceError } from '../../base/errors.ts';
+import { isTransient, ServiceError } from '../../base/errors.ts';
 import { SCHEDULED_ERRORS_REPORTED_MAX } from '../../base/limits/catalog.ts';
 import type { RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -54,15 +54,8 @@ export interface RunOutcome {
   readonly mayPass: boolean;
 }
 
-/** Errors of an overloaded or partitioned server. The run is retried. */
-const RETRYABLE: ReadonlySet<string> = new Set([
-  'ThrottlingException',
-  'ServiceUnavailableException',
-  'InternalServerException',
-]);
-/** Errors that do not disable the schedule. */
-const TRANSIENT: ReadonlySet<string> = new Set([
-  ...RETRYABLE,
+/** Errors that do not disable the schedule, besides the transient ones. */
+const TOLERATED: ReadonlySet<string> = new Set([
   'QueryExecutionException',
   // The creator may get the permission back.
   'AccessDeniedException',
@@ -84,8 +77,9 @@ export async function runScheduledQuery(
     if (context.signal.aborted) return undefined;
     if (!(error instanceof ServiceError)) throw error;
     const run = work.summary({ failureReason: error.message });
-    const disables = context.trigger === 'AUTO' && !TRANSIENT.has(error.name);
-    return { run, disables, mayPass: RETRYABLE.has(error.name) };
+    const mayPass = isTransient(error);
+    const disables = context.trigger === 'AUTO' && !mayPass && !TOLERATED.has(error.name);
+    return { run, disables, mayPass };
   }
   return { run: await work.reported(), disables: false, mayPass: false };
 }

@@ -160,7 +160,13 @@ function listenAt(
       const { clock, config } = parts;
       protocols.open({ catalog, ingest, queries, clock, region: config.region, auditLog });
       api.operations = operations;
-      api.thread = simRequestThread(parts, { ...deps, operations, lender, logger: parts.logger });
+      api.thread = simRequestThread(parts, {
+        ...deps,
+        operations,
+        ingest,
+        lender,
+        logger: parts.logger,
+      });
     },
     drain: async () => {},
   };

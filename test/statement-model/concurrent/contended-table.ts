@@ -44,7 +44,7 @@ export const KINDS = {
     definition: `(time timestamp, id varchar, v bigint) ${APPENDING}`,
     appends: true,
     idType: 'varchar',
-    writers: ['lines', 'lines', 'records', 'import'],
+    writers: ['lines', 'lines', 'records', 'bareRecords', 'bareColumns', 'import'],
   },
   keyless: {
     definition: '(time timestamp, id bigint, v bigint)',

@@ -60,6 +60,30 @@ export const WRITERS = {
         },
       ),
   },
+  bareRecords: {
+    hasId: false,
+    request: (points) =>
+      apiCall('WriteRecords', {
+        DatabaseName: points.database,
+        TableName: points.table,
+        Records: recordsOf(points),
+      }),
+  },
+  bareColumns: {
+    hasId: false,
+    request(points) {
+      const { bytes } = columnBatches(recordsOf(points))[0]!;
+      const header = {
+        TargetDatabaseName: points.database,
+        TargetTableName: points.table,
+        Bytes: bytes.length,
+      };
+      return apiCall(
+        'LoadColumns',
+        Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), bytes]),
+      );
+    },
+  },
   import: {
     hasId: true,
     request(points, attempt) {

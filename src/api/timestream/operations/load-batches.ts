@@ -8,16 +8,18 @@
  * because per-request overhead dominates when a whole file is written with WriteRecords.
  */
 import { tableResource } from '../../../base/caller.ts';
-import { ServiceError, validation } from '../../../base/errors.ts';
+import { isTransient, ServiceError, validation } from '../../../base/errors.ts';
 import {
   LOAD_ROWS_MODEL_BYTES_MAX,
   LOAD_ROWS_REJECTED_MAX,
 } from '../../../base/limits/batch-load.ts';
 import { BODY_BYTES_PER_TURN } from '../../../base/limits/requests.ts';
+import { systemClock } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { errorResponse } from '../../../http/respond.ts';
 import type { LoadedRows, LoadTarget } from '../../../jobs/api.ts';
-import type { Handler, Needs } from '../operation.ts';
+import { RequestIdentities, type RequestIdentity } from '../../common/request-identities.ts';
+import type { Handler, Needs, RequestContext } from '../operation.ts';
 import { NAME } from '../shapes/names.ts';
 import { integer, long, type readRequest, required, text } from '../shapes/shape.ts';
 import { writableTable } from '../writable-table.ts';
@@ -31,7 +33,11 @@ export const BATCH_HEADER = {
   Bytes: required(integer({ min: 0, max: Number.MAX_SAFE_INTEGER })),
 };
 
-type BatchHeader = ReturnType<typeof readRequest<typeof BATCH_HEADER>>;
+type BatchHeader = ReturnType<typeof readRequest<typeof BATCH_HEADER>> & {
+  readonly Origin?: string | undefined;
+};
+
+export type LoadDeps = Needs<'catalog' | 'ingest'> & Partial<Needs<'peers' | 'clock'>>;
 
 export interface GivenBatch {
   readonly bytes: Uint8Array;
@@ -60,10 +66,24 @@ const WHOLE: ReadonlySet<string> = new Set([
 const REJECTED_PER_TURN = 5000;
 
 export function loadBatches<Header extends BatchHeader>(
-  { catalog, peers }: Needs<'catalog'> & Partial<Needs<'peers'>>,
+  { catalog, ingest, peers, clock = systemClock }: LoadDeps,
   encoding: BatchEncoding<Header>,
 ): Handler {
-  return async (body, { caller, accountId, fencingTokens = '' }) => {
+  const identities = new RequestIdentities(clock);
+  /** Appended rows that name no origin are recognized only if their whole request is sent again. */
+  const failsRequest = (error: unknown, header: Header, accountId: string): boolean => {
+    if (!(error instanceof ServiceError) || WHOLE.has(error.name)) return true;
+    const name = { database: header.TargetDatabaseName, table: header.TargetTableName };
+    return (
+      isTransient(error) && header.Origin === undefined && ingest.isAppendOnly(name, accountId)
+    );
+  };
+  const loadAll = async (
+    body: Uint8Array,
+    { caller, accountId, fencingTokens = '', isSentAgain = false }: RequestContext,
+    identity: Pick<RequestIdentity, 'origin' | 'isKnownOrigin'>,
+  ): Promise<string> => {
+    const isKnownOrigin = identity.isKnownOrigin ?? isSentAgain;
     const outcomes: string[] = [];
     let rejectedMax = LOAD_ROWS_REJECTED_MAX;
     for (let at = 0; at < body.length; ) {
@@ -86,17 +106,24 @@ export function loadBatches<Header extends BatchHeader>(
           rejectedMax,
           target: () => {
             const entry = writableTable(catalog.forAccount(accountId), { database, table });
-            return { accountId, database, table: entry, fencingTokens };
+            const origin = `${identity.origin} ${outcomes.length}`;
+            return { accountId, database, table: entry, fencingTokens, origin, isKnownOrigin };
           },
         });
         rejectedMax -= loaded.rejected.length;
         outcomes.push(await outcomeOf(loaded, encoding.position));
       } catch (error) {
-        if (!(error instanceof ServiceError) || WHOLE.has(error.name)) throw error;
+        if (failsRequest(error, header, accountId)) throw error;
         outcomes.push(errorResponse(error).body);
       }
     }
     return `{"Outcomes":[${outcomes.join(',')}]}`;
+  };
+  return (body, context) => {
+    const { accountId: target, signal, invocation, fencingTokens = '' } = context;
+    if (invocation) return loadAll(body, context, { origin: `${invocation}` });
+    const sent = { target, body, fencingTokens, signal };
+    return identities.attempt(sent, (identity) => loadAll(body, context, identity));
   };
 }
 

@@ -3,9 +3,9 @@
  * (load-batches.ts, codecs/columns/column-format.ts). Imports use it.
  */
 import { ColumnLoads } from '../../../jobs/api.ts';
-import type { Handler, Needs } from '../operation.ts';
+import type { Handler } from '../operation.ts';
 import { flag, readRequest, text } from '../shapes/shape.ts';
-import { BATCH_HEADER, loadBatches } from './load-batches.ts';
+import { BATCH_HEADER, type LoadDeps, loadBatches } from './load-batches.ts';
 
 const HEADER = {
   ...BATCH_HEADER,
@@ -15,7 +15,7 @@ const HEADER = {
   IsKnown: flag,
 };
 
-export function loadColumns(deps: Needs<'catalog' | 'ingest'> & Partial<Needs<'peers'>>): Handler {
+export function loadColumns(deps: LoadDeps): Handler {
   const loads = new ColumnLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Row',

@@ -8,11 +8,11 @@
 import { validation } from '../../../base/errors.ts';
 import type { CsvConfiguration, LoadModel } from '../../../catalog/api.ts';
 import { RowLoads } from '../../../jobs/api.ts';
-import type { Handler, Needs } from '../operation.ts';
+import type { Handler } from '../operation.ts';
 import { CSV, csvError, MODEL } from '../shapes/batch-load.ts';
 import { flag, list, readRequest, required, structure, text } from '../shapes/shape.ts';
 import { keptForm } from '../shapes/stored-form.ts';
-import { BATCH_HEADER, loadBatches } from './load-batches.ts';
+import { BATCH_HEADER, type LoadDeps, loadBatches } from './load-batches.ts';
 
 const HEADER = {
   ...BATCH_HEADER,
@@ -23,7 +23,7 @@ const HEADER = {
   HasEmptyTexts: flag,
 };
 
-export function loadRows(deps: Needs<'catalog' | 'ingest'> & Partial<Needs<'peers'>>): Handler {
+export function loadRows(deps: LoadDeps): Handler {
   const loads = new RowLoads(deps.ingest);
   return loadBatches(deps, {
     position: 'Line',

@@ -10,33 +10,61 @@
 import { assertNever } from '../../../base/assert.ts';
 import { type Caller, tableResource } from '../../../base/caller.ts';
 import { ServiceError } from '../../../base/errors.ts';
+import { systemClock } from '../../../host/clock.ts';
 import type { JsonObject } from '../../../http/json.ts';
-import type { IngestOutcome, RejectedRecord } from '../../../ingest/api.ts';
-import type { Handler, Needs } from '../operation.ts';
+import type { Ingest, IngestOutcome, RecordBatch, RejectedRecord } from '../../../ingest/api.ts';
+import { RequestIdentities } from '../../common/request-identities.ts';
+import type { Handler, Needs, RequestContext } from '../operation.ts';
 import type { DecodedWrite } from '../write-records/decoded-write.ts';
 import { WriteRecordsDecoder } from '../write-records/decoder.ts';
 import { mergeRecords } from '../write-records/merge.ts';
 
 const REJECTED_MESSAGE = 'One or more records have been rejected. See RejectedRecords for details.';
 
-export function writeRecords({ ingest }: Needs<'ingest'>): Handler {
+export function writeRecords({
+  ingest,
+  clock = systemClock,
+}: Needs<'ingest'> & Partial<Needs<'clock'>>): Handler {
   const decoder = new WriteRecordsDecoder();
-  return async (body, context) => {
-    const { caller, accountId, reportRepeated } = context;
-    const decoded = context.decoded ?? decoder.decode(body);
-    requireWrite(caller, decoded);
-    const batch = mergeRecords(decoded);
-    const { settings } = batch;
-    settings.isReported = reportRepeated !== undefined;
-    settings.isSentAgain = context.isSentAgain ?? false;
-    settings.invocation = context.invocation ?? 0;
-    settings.fencingTokens = context.fencingTokens ?? '';
-    const outcome = await ingest.write(batch, accountId).finally(() => batch.release());
-    const delay = ingest.delayResponse(body.length);
+  const identities = new RequestIdentities(clock);
+  const store = async (batch: RecordBatch, bytes: number, context: RequestContext) => {
+    const outcome = await ingest.write(batch, context.accountId).finally(() => batch.release());
+    const delay = ingest.delayResponse(bytes);
     if (delay !== undefined) await delay;
-    reportRepeated?.(outcome.repeated);
+    context.reportRepeated?.(outcome.repeated);
     return responseOf(outcome);
   };
+  return async (body, context) => {
+    const { caller, accountId, signal, invocation = 0, fencingTokens = '' } = context;
+    const decoded = context.decoded ?? decoder.decode(body);
+    requireWrite(caller, decoded);
+    const lacksId =
+      invocation === 0 && (fencingTokens !== '' || isAppend(ingest, accountId, decoded));
+    const batch = mergeRecords(decoded);
+    const { settings } = batch;
+    settings.isReported = context.reportRepeated !== undefined;
+    settings.isSentAgain = context.isSentAgain ?? false;
+    settings.invocation = invocation;
+    settings.fencingTokens = fencingTokens;
+    if (!lacksId) return await store(batch, body.length, context);
+    return await identities.attempt(
+      { target: accountId, body, fencingTokens, signal },
+      (identity) => {
+        settings.origin = identity.origin;
+        settings.isKnownOrigin = identity.isKnownOrigin ?? false;
+        return store(batch, body.length, context);
+      },
+    );
+  };
+}
+
+/** Whether repeating the request would add its rows again. */
+export function isAppend(
+  ingest: Pick<Ingest, 'isAppendOnly'>,
+  accountId: string,
+  { databaseName, tableName }: DecodedWrite,
+): boolean {
+  return ingest.isAppendOnly({ database: databaseName, table: tableName }, accountId);
 }
 
 function requireWrite(caller: Caller, { databaseName, tableName }: DecodedWrite): void {

@@ -7,9 +7,11 @@ import type { CellDirectory } from '../../../cells/api.ts';
 import type { Logger } from '../../../host/logger.ts';
 import type { BegunRequest } from '../../../host/request-order.ts';
 import { clientError } from '../../../http/respond.ts';
+import type { Ingest } from '../../../ingest/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
 import type { LentSnapshot, SnapshotLender, SnapshotLoan } from '../../../query/execute/api.ts';
 import type { Operation } from '../operation.ts';
+import { isAppend } from '../operations/write-records.ts';
 import type { RequestTurns } from '../request-turns.ts';
 import type { Call, CallToMain, CallToThread, Sender, WriteResponse } from './call-messages.ts';
 import { SlotReader } from './slot-reader.ts';
@@ -18,6 +20,7 @@ export interface ThreadCallsDeps {
   readonly callers: Pick<Callers, 'callerOf' | 'signingKeys'>;
   readonly cells: Pick<CellDirectory, 'isHere'>;
   readonly operations: readonly Operation[];
+  readonly ingest: Pick<Ingest, 'isAppendOnly'>;
   readonly lender: SnapshotLender;
   readonly logger: Pick<Logger, 'error'>;
   /** Absent where no signatures are verified. */
@@ -87,7 +90,7 @@ export class ThreadCalls {
   }
 
   async #write({ call, sender, input }: WriteCall): Promise<void> {
-    const { turns, logger } = this.#deps;
+    const { turns, ingest, logger } = this.#deps;
     const decoded = this.#slots.read(input);
     let begun: BegunRequest | undefined;
     let repeated: number | undefined;
@@ -99,6 +102,9 @@ export class ThreadCalls {
       begun = turn && (await turn);
       const caller = await this.#callerOf(sender, 'WriteRecords');
       if (caller === undefined) return;
+      // To recognize its retry, the main thread has to know whether the client gets the response.
+      const lacksId = !input.invocation && input.fencingTokens === '';
+      if (lacksId && isAppend(ingest, caller.accountId, decoded)) return;
       const reportRepeated = (records: number): void => {
         repeated = records;
       };

@@ -1,0 +1,64 @@
+/**
+ * Gives all attempts of a write that has no id the same identity, so that its rows are appended once.
+ *
+ *     from a gateway    the token of the gateway's first attempt. Only it knows whether another
+ *                       member has completed the request, so it remembers its failures itself
+ *     from a client     that of an equal request which has failed or whose client has left, or else
+ *                       a new one
+ */
+import { randomUUID } from 'node:crypto';
+import { isTransient, ServiceError } from '../../base/errors.ts';
+import { type Clock, nowNanos } from '../../host/clock.ts';
+import { gatewayIdOf } from '../../host/sent-again.ts';
+import { type SentRequest, UnfinishedRequests } from './unfinished-requests.ts';
+
+/** What all attempts of a request have in common. */
+export interface RequestIdentity {
+  /** As in WriteSettings. */
+  readonly origin: string;
+  readonly isKnownOrigin?: true;
+  /** The time of the first attempt, which records without a time of their own get. */
+  readonly nanos: bigint;
+}
+
+interface ArrivedRequest extends SentRequest {
+  readonly fencingTokens: string;
+  /** Returns a signal that is aborted when the client can no longer get the response. */
+  readonly signal: () => AbortSignal;
+}
+
+export class RequestIdentities {
+  readonly #clock: Clock;
+  readonly #unfinished: UnfinishedRequests<RequestIdentity>;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#unfinished = new UnfinishedRequests(clock);
+  }
+
+  /** Runs one attempt. A client that leaves may send its retry while `write` is still running. */
+  async attempt<T>(
+    request: ArrivedRequest,
+    write: (identity: RequestIdentity) => Promise<T>,
+  ): Promise<T> {
+    const [origin, nanos] = [gatewayIdOf(request.fencingTokens), nowNanos(this.#clock)];
+    if (origin !== undefined) return await write({ origin, nanos });
+    const identity = this.#unfinished.take(request) ?? { origin: randomUUID(), nanos };
+    let isRemembered = false;
+    const remember = (): void => {
+      if (!isRemembered) this.#unfinished.add(request, { ...identity, isKnownOrigin: true });
+      isRemembered = true;
+    };
+    const signal = request.signal();
+    if (signal.aborted) remember();
+    signal.addEventListener('abort', remember);
+    try {
+      return await write(identity);
+    } catch (error) {
+      if (isTransient(error) || !(error instanceof ServiceError)) remember();
+      throw error;
+    } finally {
+      signal.removeEventListener('abort', remember);
+    }
+  }
+}
