@@ -9,7 +9,8 @@
  * which may be unsigned, as that of conda-forge is.
  */
 import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { sumOf } from '../src/base/arithmetic.ts';
@@ -35,6 +36,9 @@ const LOOKUPS = 300;
 const STALL = { oneIn: 100, extraMs: 5000 };
 
 console.log(`machine   ${describeMachine()}`);
+const copies = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+/** The files as the member that wrote them had them, from which the needs of scans are computed. */
+const wholeFiles: string[] = [];
 const member = await ColdMember.start(await startS3Server(), [
   ...['--tile-rows', String(OBJECT_ROWS), '--memory-limit', '3G', '--query-workers', '2'],
 ]);
@@ -49,6 +53,9 @@ try {
   console.log(
     `table     ${READINGS * DEVICES} rows in ${objects.length} objects, ${megabytes(tableBytes)}`,
   );
+  const files = join(member.server.dataDir, 'magnetic', 'files');
+  cpSync(files, copies, { recursive: true });
+  for (const [, key] of objects) wholeFiles.push(join(copies, key!.replaceAll('/', '-')));
   await measureLookups();
   await measureScans();
   await measureLargeScan(
@@ -58,6 +65,7 @@ try {
   await measureStalls();
 } finally {
   await member.parts.dispose();
+  rmSync(copies, { recursive: true });
 }
 
 function oneDay(device: string, daysAgo: number): string {
@@ -103,9 +111,7 @@ async function measure(name: string, sql: string, needed?: (path: string) => Pro
   await member.restart();
   const coldMs = await timed(sql);
   const reads = member.store.take();
-  const files = join(member.server.dataDir, 'magnetic', 'files');
-  const sizes =
-    needed && (await Promise.all(readdirSync(files).map((file) => needed(join(files, file)))));
+  const sizes = needed && (await Promise.all(wholeFiles.map(needed)));
   const share = sizes
     ? `, ${(bytesOf(reads) / sumOf(sizes, Number)).toFixed(2)} times the need`
     : '';

@@ -109,6 +109,13 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
           `${averages} ${regexpLike}(meter, '^${prefix(run + 500)}[0-4]b?$') GROUP BY meter`,
       },
       { name: 'drop-down', keys: 1, sql: () => `SELECT DISTINCT feeder FROM ${TABLE}` },
+      {
+        name: 'filtered drop-down',
+        isAlsoWarm: true,
+        keys: 1,
+        sql: (run) =>
+          `SELECT DISTINCT meter FROM ${TABLE} WHERE feeder = 'f${pick(run + 700, feeders)}'`,
+      },
       { name: 'cardinality', keys: 0, sql: () => `SELECT count(DISTINCT meter) FROM ${TABLE}` },
       ...scansOf('volts', 'feeder', fromMs),
     ],

@@ -20,6 +20,7 @@ export const LIMIT_MODULES = [
   'store',
   'manifests',
   'series-index',
+  'range-reads',
   'views',
   'substrate',
   'backup',

@@ -54,7 +54,7 @@ export {
 } from './micro-times.ts';
 export type { StoredFile } from './object-checks.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
-export type { MagneticSnapshot, ObjectHold } from './object-holds.ts';
+export type { MagneticSnapshot, ObjectHold, ReadClaim } from './object-holds.ts';
 export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
 export {
   type ColumnContent,

@@ -12,7 +12,7 @@ import { ManualClock } from '../host/clock.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
-import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
+import { DirectoryObjects, InMemoryObjects, type RangedObjects } from '../substrate/objects/api.ts';
 import { type NamedFile, tileObjectToJson } from '../tiles/api.ts';
 import { MagneticStore, magneticMetrics, type ObjectReferences, type StoredFile } from './api.ts';
 import type { FoundObjects } from './reconcile-objects.ts';
@@ -31,11 +31,11 @@ class World {
   readonly live = new Set<string>();
   manifests: readonly NamedFile[] = [];
   readonly directory: string;
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   #timers: (() => void)[] = [];
   #stores = 0;
 
-  constructor(directory: string, objects: Objects) {
+  constructor(directory: string, objects: RangedObjects) {
     this.directory = directory;
     this.objects = objects;
   }
@@ -112,7 +112,7 @@ class World {
   }
 }
 
-const kinds: Record<string, (directory: string) => Promise<Objects>> = {
+const kinds: Record<string, (directory: string) => Promise<RangedObjects>> = {
   'a folder': (directory) =>
     DirectoryObjects.open({
       directory: `${directory}/objects`,

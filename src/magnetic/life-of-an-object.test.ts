@@ -16,7 +16,7 @@ import type { TableId } from '../base/brand.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
-import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
+import { DirectoryObjects, InMemoryObjects, type RangedObjects } from '../substrate/objects/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { MagneticStore, magneticMetrics, mergedRelation, objectsRelation } from './api.ts';
 
@@ -26,7 +26,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-const implementations: Record<string, (directory: string) => Promise<Objects>> = {
+const implementations: Record<string, (directory: string) => Promise<RangedObjects>> = {
   'a folder': (directory) =>
     DirectoryObjects.open({
       directory: `${directory}/objects`,
@@ -36,7 +36,7 @@ const implementations: Record<string, (directory: string) => Promise<Objects>> =
   memory: async () => new InMemoryObjects(nodeDisk),
 };
 
-async function open(create: (directory: string) => Promise<Objects>) {
+async function open(create: (directory: string) => Promise<RangedObjects>) {
   const directory = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
   cleanups.push(() => rm(directory, { recursive: true }));
   await mkdir(`${directory}/magnetic`);

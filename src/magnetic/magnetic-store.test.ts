@@ -9,7 +9,7 @@ import { pinOf } from '../../test/support/new-magnetic.ts';
 import type { TableId } from '../base/brand.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
-import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
+import { DirectoryObjects, InMemoryObjects, type RangedObjects } from '../substrate/objects/api.ts';
 import { MagneticStore, magneticMetrics, type StoredFile } from './api.ts';
 
 const TABLE = 5 as TableId;
@@ -20,13 +20,13 @@ afterEach(async () => {
 
 interface Parts {
   readonly store: MagneticStore;
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   readonly directory: string;
   readonly registry: Registry;
   readonly warnings: string[];
 }
 
-type Implementation = (directory: string) => Promise<Objects>;
+type Implementation = (directory: string) => Promise<RangedObjects>;
 
 const implementations: Record<string, Implementation> = {
   'a folder': (directory) =>
@@ -44,7 +44,7 @@ async function open(create: Implementation): Promise<Parts> {
   return openIn(directory, await create(directory));
 }
 
-async function openIn(directory: string, objects: Objects): Promise<Parts> {
+async function openIn(directory: string, objects: RangedObjects): Promise<Parts> {
   await mkdir(`${directory}/magnetic`, { recursive: true });
   const registry = new Registry();
   const warnings: string[] = [];
@@ -66,7 +66,7 @@ async function put({ store }: Pick<Parts, 'store'>, text: string): Promise<Store
   return await store.put(TABLE, staged);
 }
 
-async function keysOf(objects: Objects): Promise<string[]> {
+async function keysOf(objects: RangedObjects): Promise<string[]> {
   const keys: string[] = [];
   for await (const key of objects.list('')) keys.push(key);
   return keys;

@@ -31,7 +31,7 @@ import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
 import { emptyDirectory } from '../host/scratch-directory.ts';
 import { systemTimers, type Timers } from '../host/timers.ts';
-import type { Objects } from '../substrate/objects/api.ts';
+import type { RangedObjects } from '../substrate/objects/api.ts';
 import {
   type Manifest,
   type ManifestContents,
@@ -60,7 +60,7 @@ import {
   type MagneticSnapshot,
   type ObjectHold,
   ObjectHolds,
-  type PinOptions,
+  type ReadClaim,
 } from './object-holds.ts';
 import { getEvenIfSetAside, OBJECTS, tableOfKey } from './object-keys.ts';
 import type { FileRead, ObjectPin, PinObject } from './object-pins.ts';
@@ -75,7 +75,7 @@ import { spanOfSummary } from './summary-format.ts';
 const NAME_BYTES = 12;
 
 export interface MagneticStoreOptions {
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   /**
    * An existing directory for this store's exclusive use, on the same file system as the objects.
    */
@@ -108,7 +108,7 @@ export interface MagneticStoreOptions {
 export class MagneticStore {
   readonly manifests: ManifestCache;
   readonly #options: MagneticStoreOptions;
-  readonly #objects: Objects;
+  readonly #objects: RangedObjects;
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #metrics: MagneticMetrics;
@@ -277,9 +277,16 @@ export class MagneticStore {
   }
 
   /** Returns where the engine reads the object's rows, once it is pinned and fetched. */
-  readable(object: Pick<TileObject, 'key' | 'rows' | 'base' | 'visibility'>): ReadableObject {
-    const { key, rows, base, visibility } = object;
-    const file = { path: this.path(key), rows, ...(base && { base: this.readable(base) }) };
+  readable(
+    object: Pick<TileObject, 'key' | 'rows' | 'tail' | 'base' | 'visibility'>,
+  ): ReadableObject {
+    const { key, rows, tail, base, visibility } = object;
+    const file = {
+      path: this.path(key),
+      rows,
+      ...(tail && { footerAt: tail.footerAt }),
+      ...(base && { base: this.readable(base) }),
+    };
     return visibility === undefined ? file : { ...file, visibility };
   }
 
@@ -312,15 +319,14 @@ export class MagneticStore {
     return this.#holds.hold(objects);
   }
 
-  /**
-   * Runs a reader of objects that its caller holds or borrows, once their first files have arrived.
-   */
+  /** Runs a reader of objects, once their first files have arrived. */
   async withFiles<T>(
     reads: readonly FileRead[],
-    options: PinOptions,
+    options: ReadClaim,
     read: (pinObject: PinObject | undefined) => Promise<T>,
   ): Promise<T> {
-    const held = this.borrow(reads.map(({ object }) => object));
+    const objects = reads.map(({ object }) => object);
+    const held = options.held?.hold(objects) ?? this.borrow(objects);
     let files: FileReading | undefined;
     try {
       files = held.read(reads, options);
@@ -353,11 +359,15 @@ export class MagneticStore {
   }
 
   /**
-   * Like isAvailableLocally(), for at least its tail, which means that a statement has scanned or
-   * summarised it.
+   * Like isAvailableLocally(), for its footer or summary, which means that a statement has scanned
+   * or summarised it.
    */
   hasBeenRead(object: StoredFile): boolean {
-    return this.#files?.has((object.base ?? object).key, {}) ?? this.isAvailableLocally(object);
+    const files = this.#files;
+    const { key } = object.base ?? object;
+    return files
+      ? files.has(key, {}) || files.has(key, { summary: [] })
+      : this.isAvailableLocally(object);
   }
 
   /** Whether the disk cache has room to pin all of these objects now. */

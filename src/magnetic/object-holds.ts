@@ -31,6 +31,15 @@ export interface PinOptions {
   readonly requester?: Requester | undefined;
 }
 
+/** On whose behalf objects are read. */
+export interface ReadClaim extends PinOptions {
+  /**
+   * The hold that has them. Without one they are borrowed, which is for the fragments of other
+   * statements, and for filling caches, where a missing file does no harm.
+   */
+  readonly held?: ObjectHold;
+}
+
 export interface ObjectHold {
   /** Holds some of the objects, with their bases, until the result is released. */
   hold(objects: readonly StoredFile[]): ObjectHold;
@@ -147,8 +156,9 @@ export class ObjectHolds {
   }
 
   #read(files: readonly FileRead[], options: FetchOptions): FileReading {
-    const { pinFiles, isHere } = this.#options;
-    if (files.every(({ object }) => isHere(object.key)))
+    const { pinFiles, isHere, fits } = this.#options;
+    const objects = files.map(({ object }) => object);
+    if (objects.every(({ key }) => isHere(key)) && fits(objects))
       return { ...pinFiles(files, options), pinObject: undefined };
     const ahead = { requester: options.requester };
     const pin = (read: FileRead, isAhead: boolean) => pinFiles([read], isAhead ? ahead : options);

@@ -1,9 +1,7 @@
 /** Names the parts of an object's file that a reader needs. Pure. */
 import { isKeyColumn, type ObjectLayout } from './object-layout.ts';
 
-/**
- * Every selection includes the footer. Where there may be none, its absence means the whole file.
- */
+/** It includes the footer, unless it names only the summary. No selection means the whole file. */
 export interface ObjectParts {
   /** The field ids of columns. */
   readonly fields?: readonly number[] | undefined;
@@ -21,6 +19,10 @@ export function rowKeyParts(layout: ObjectLayout): ObjectParts {
   return { fields: keys.map(({ fieldId }) => fieldId) };
 }
 
+export function needsFooter({ fields, filters, summary }: ObjectParts): boolean {
+  return (fields ?? filters) !== undefined || summary === undefined;
+}
+
 /** Whether the footer is all that is selected. */
 export function isFooterOnly({ fields = [], groups, filters = [], summary }: ObjectParts): boolean {
   return (fields.length === 0 || groups?.length === 0) && filters.length === 0 && !summary;
@@ -35,12 +37,8 @@ export class PartSet {
   #summary: Set<number> | undefined;
   #hasFooter = false;
 
-  get isWhole(): boolean {
-    return this.#isWhole;
-  }
-
   add(parts: ObjectParts | undefined): void {
-    this.#hasFooter = true;
+    this.#hasFooter ||= parts === undefined || needsFooter(parts);
     this.#isWhole ||= parts === undefined;
     const { fields = [], groups, filters = [], summary } = parts ?? {};
     for (const field of fields) {
@@ -58,7 +56,7 @@ export class PartSet {
       groups?.every((from) => this.hasChunk(field, from)) ?? this.#fields.get(field) === 'all';
     const measures = this.#summary;
     return (
-      this.#hasFooter &&
+      (this.#hasFooter || !needsFooter(parts)) &&
       fields.every(hasField) &&
       filters.every((field) => this.#filters.has(field)) &&
       (!summary || (measures !== undefined && summary.every((id) => measures.has(id))))

@@ -73,7 +73,8 @@ export class ObjectReader {
     const reader = new ObjectReader(path, fetch, await zstdDecoder());
     try {
       const cached = summaries?.footerOf(path);
-      if (!(cached && parts && isFooterOnly(parts))) await reader.fetch(parts);
+      if (!(cached && parts && isFooterOnly(parts)))
+        await reader.fetch(parts && { fields: [], ...parts });
       reader.groups = cached ?? reader.#readFooter();
       if (cached === undefined) summaries?.keepFooter(path, reader.groups);
       return reader;

@@ -5,8 +5,9 @@
  *     └───────────────────── blocks ───────────────────┘└──────────────── tail ────────────────┘
  *
  * The checksums are the CRC-32 of each block, as little-endian u32. The tile index has the offset
- * and the CRC-32 of the tail. A summary counts the checksums among its arrays, so readers that know
- * nothing of them find all else where they expect it.
+ * and the CRC-32 of the footer, and of the rest of the tail, which suffices to read a summary. That
+ * counts the checksums among its arrays, so readers that know nothing of them find all else where
+ * they expect it.
  */
 import { crc32 } from 'node:zlib';
 import { dataViewOf } from '../base/byte-ranges.ts';
@@ -15,7 +16,7 @@ import { CHECKED_BLOCKS_MAX } from '../base/limits/range-reads.ts';
 import { type RowGroup, readRowGroups, readTail, tailIn } from '../codecs/parquet/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
 import type { CheckedRange, ObjectTail } from '../tiles/api.ts';
-import type { ObjectParts } from './object-parts.ts';
+import { needsFooter, type ObjectParts } from './object-parts.ts';
 import { locateSummary } from './read-summary.ts';
 import { summaryAround } from './summary-format.ts';
 
@@ -44,14 +45,11 @@ export async function addTail(
       2 ** Math.ceil(Math.log2(offset / CHECKED_BLOCKS_MAX)),
     );
     const checksums = await checksumsOf(file, offset, blockBytes);
-    const tail = Buffer.concat([
-      checksums,
-      ...(around ? [around.rest(checksums.length)] : []),
-      footer,
-    ]);
-    await file.write([tail], offset);
+    const head = Buffer.concat([checksums, ...(around ? [around.rest(checksums.length)] : [])]);
+    await file.write([head, footer], offset);
     const indexBytes = footerAt - endOf(readRowGroups(footer));
-    return { offset, crc32: crc32(tail), blockBytes, indexBytes };
+    const ofFooter = { footerAt: offset + head.length, footerCrc32: crc32(footer) };
+    return { offset, crc32: crc32(head), ...ofFooter, blockBytes, indexBytes };
   } finally {
     await file.close();
   }
@@ -78,14 +76,27 @@ function endOf(groups: readonly RowGroup[]): number {
   return end;
 }
 
-/** Resolves with the blocks that hold these parts. `bytes` are those of the tail. */
+/** Returns what has to be read of the tail of a file of this size, to find these parts. */
+export function tailRanges(
+  parts: ObjectParts,
+  tail: ObjectTail,
+  size: number,
+): readonly CheckedRange[] {
+  const { offset, footerAt } = tail;
+  const head = [offset, footerAt - offset, tail.crc32] as const;
+  return needsFooter(parts) ? [head, [footerAt, size - footerAt, tail.footerCrc32]] : [head];
+}
+
+/** Resolves with the blocks that hold these parts. `bytes` are those of tailRanges(). */
 export async function blocksOf(
   parts: ObjectParts,
-  { offset, blockBytes }: ObjectTail,
+  { offset, footerAt, blockBytes }: ObjectTail,
   bytes: Uint8Array,
 ): Promise<readonly CheckedRange[]> {
   const checksums = dataViewOf(bytes);
-  const numbers = (await rangesOf(parts, tailIn(bytes, offset), offset + bytes.length)).map(
+  const numbers = (
+    await rangesOf(parts, tailIn(bytes, offset, footerAt), offset + bytes.length)
+  ).map(
     ([from, until]): Interval => [Math.floor(from / blockBytes), Math.ceil(until / blockBytes)],
   );
   return unionOf(numbers).flatMap(([first, end]) =>

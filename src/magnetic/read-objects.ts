@@ -28,6 +28,8 @@ import { visibilityConditions } from './visible-rows.ts';
 export interface ReadableObject {
   readonly path: string;
   readonly rows: number;
+  /** Present if the tile index knows where its footer begins. */
+  readonly footerAt?: number;
   /** If the file is a deletion list, the one with the rows. */
   readonly base?: ReadableObject;
   readonly visibility?: Visibility;

@@ -99,7 +99,7 @@ describe('the summary of an object', () => {
     const relation = `SELECT * REPLACE (CAST("time" // 1000000000 AS DOUBLE) AS c4)
       FROM (${relationOf(0n)})`;
     const { path, plain, summary } = await summarised(relation);
-    const found = await readSummary(path, { ...ALL, columns: [4] });
+    const found = await readSummary({ path }, { ...ALL, columns: [4] });
     expect(sorted(cellsOf(found!, 4))).toEqual(sorted(await expectedCells(plain, 'idle')));
     const { directoryBytes } = decodeTrailer(summary!.subarray(-TRAILER_BYTES))!;
     const { arrays } = decodeDirectory(
@@ -128,7 +128,7 @@ describe('the summary of an object', () => {
     ['around 1970', -5n * HOUR - 7n],
   ])('matches the aggregates of its rows, %s', async (_, start) => {
     const { path, plain } = await summarised(relationOf(start));
-    const found = await readSummary(path, { ...ALL, columns: [4, 5, 6, 8] });
+    const found = await readSummary({ path }, { ...ALL, columns: [4, 5, 6, 8] });
     expect(found?.spanNanos).toBe(HOUR);
     expect([...found!.measures.keys()]).toEqual([4, 5]);
     for (const [column, name] of [
@@ -150,11 +150,11 @@ describe('the summary of an object', () => {
       untilTime: (start + 5n * HOUR - 1n) as Nanos,
       columns: [4],
     };
-    const found = await readSummary(path, request);
+    const found = await readSummary({ path }, request);
     expect(new Set(found?.spans)).toEqual(new Set([1002, 1003]));
     expect(found?.rows).toHaveLength(16);
     expect(found?.measures.get(4)?.sums).toHaveLength(16);
-    const all = await readSummary(path, { ...ALL, columns: [4] });
+    const all = await readSummary({ path }, { ...ALL, columns: [4] });
     expect(cellsOf(all!, 4)).toEqual(expect.arrayContaining([...cellsOf(found!, 4)]));
   });
 
@@ -168,7 +168,7 @@ describe('the summary of an object', () => {
     const idle = `CASE WHEN i = 79 THEN 'nan' ELSE '1' END`;
     const large = relationOf(0n, idle).replace('- 500000 AS c5', '+ 9000000000000000000 AS c5');
     const { path } = await summarised(large);
-    const found = await readSummary(path, { ...ALL, columns: [4, 5] });
+    const found = await readSummary({ path }, { ...ALL, columns: [4, 5] });
     expect(found?.measures.size).toBe(0);
     expect(found?.rows.reduce((sum, rows) => sum + rows, 0)).toBe(ROWS);
   });
@@ -177,9 +177,9 @@ describe('the summary of an object', () => {
     const sparse = relationOf(0n).replace("'h' || (i % 5) AS d1", "'h' || i AS d1");
     const { summary, path } = await summarised(sparse);
     expect(summary).toBeUndefined();
-    expect(await readSummary(path, { ...ALL, columns: [4] })).toBeUndefined();
+    expect(await readSummary({ path }, { ...ALL, columns: [4] })).toBeUndefined();
     const { plain } = await summarised(relationOf(0n));
-    expect(await readSummary(plain, { ...ALL, columns: [4] })).toBeUndefined();
+    expect(await readSummary({ path: plain }, { ...ALL, columns: [4] })).toBeUndefined();
   });
 
   it('does not affect Parquet readers', async () => {
@@ -196,7 +196,7 @@ describe('the summary cache', () => {
     const one = await summarised(relationOf(0n));
     const kept = new SummaryCache(150_000);
     const read = (path: string, columns: readonly number[]) =>
-      kept.read(path, { columns }, (summary) => {
+      kept.read({ path }, { columns }, (summary) => {
         const sums = columns.map((id) => summary?.measures.get(id)?.sums.length);
         return { summary, sums, cells: summary?.rows.length };
       });
@@ -208,7 +208,7 @@ describe('the summary cache', () => {
     expect((await read(one.path, [4, 5])).summary).toBe(both.summary);
     expect((await read(one.plain, [4])).summary).toBeUndefined();
     const small = new SummaryCache(1);
-    const again = () => small.read(one.path, { columns: [4] }, (summary) => summary);
+    const again = () => small.read(one, { columns: [4] }, (summary) => summary);
     expect(await again()).not.toBe(await again());
   });
 
@@ -218,7 +218,7 @@ describe('the summary cache', () => {
     const kept = new SummaryCache(14_000);
     const detail = { spanNanos: ALL_TIMES_NANOS, isBySeries: true };
     const read = (statistic: 'sums' | 'maxima' | 'lasts') =>
-      kept.read(path, { columns: [4], detail }, (summary) => {
+      kept.read({ path }, { columns: [4], detail }, (summary) => {
         const texts = summary?.dimensions.get(1);
         return {
           hosts: Array.from(summary?.series ?? [], (series) => texts?.texts[texts.codes[series]!]),

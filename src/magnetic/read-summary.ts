@@ -1,7 +1,7 @@
 /**
  * Reads the summary of an object: precomputed aggregates that can replace reading its rows.
  *
- *     readSummary(path, { fromTime, untilTime, columns })  ─►  cells, typed arrays
+ *     readSummary(file, { fromTime, untilTime, columns })  ─►  cells, typed arrays
  *
  * A reader may use a summary instead of rows if both conditions hold:
  *
@@ -87,7 +87,7 @@ export interface SummaryArrays {
  * use the rows. Arrays are unpacked on first access.
  */
 export async function readSummary(
-  path: string,
+  { path, footerAt }: SummedFile,
   request: SummaryRequest,
   { disk = nodeDisk, fetch, arrays = new Map() }: SummaryAccess = {},
 ): Promise<ObjectSummary | undefined> {
@@ -95,7 +95,7 @@ export async function readSummary(
   let file: DiskFile | undefined;
   try {
     file = await disk.open(path, 'read');
-    const tail = await readTail(file);
+    const tail = await readTail(file, footerAt);
     const located = await locateSummary(tail, request.columns);
     if (located === undefined) return undefined;
     const groups = [...located.ranges].map(async ([group, [from, until]]) => {
@@ -108,6 +108,12 @@ export async function readSummary(
     await file?.close();
     release?.();
   }
+}
+
+export interface SummedFile {
+  readonly path: string;
+  /** Required if the file may have its summary, but not its footer. */
+  readonly footerAt?: number;
 }
 
 interface SummaryAccess {

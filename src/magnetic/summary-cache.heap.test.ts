@@ -36,8 +36,8 @@ describe.each([
     columns.map((id) => summary!.measures.get(id)!.sums);
   const reads: Record<string, (cache: SummaryCache, path: string) => Promise<unknown>> = {
     footers: (summaries, path) => ObjectReader.with(path, async () => {}, { summaries }),
-    summaries: (cache, path) => cache.read(path, { columns }, use),
-    'coarse summaries': (cache, path) => cache.read(path, { columns, detail }, use),
+    summaries: (cache, path) => cache.read({ path }, { columns }, use),
+    'coarse summaries': (cache, path) => cache.read({ path }, { columns, detail }, use),
   };
 
   let paths: readonly string[];

@@ -19,7 +19,7 @@ import type { RowGroup } from '../codecs/parquet/api.ts';
 import { CacheCounts } from '../host/cache-counts.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
 import type { FetchFile } from './object-pins.ts';
-import { bytesOfArray, type ObjectSummary, readSummary } from './read-summary.ts';
+import { bytesOfArray, type ObjectSummary, readSummary, type SummedFile } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
 
 interface CachedSummary {
@@ -97,15 +97,15 @@ export class SummaryCache {
    * `use` may be called twice.
    */
   async read<T>(
-    path: string,
+    file: SummedFile,
     { columns, detail, fetch }: SummaryProjection,
     use: (summary: ObjectSummary | undefined) => T,
   ): Promise<T> {
-    const name = detail && `${path} ${detail.spanNanos} ${detail.isBySeries}`;
+    const name = detail && `${file.path} ${detail.spanNanos} ${detail.isBySeries}`;
     const coarse = name === undefined ? undefined : this.#coarse.get(name);
     const used = coarse?.use(columns, use);
     if (used !== undefined) return COUNTS.found(used).result;
-    const summary = await this.#whole(path, { columns, fetch });
+    const summary = await this.#whole(file, { columns, fetch });
     let result: T;
     if (name === undefined || detail === undefined || !hasMore(summary, detail)) {
       result = use(summary);
@@ -127,9 +127,10 @@ export class SummaryCache {
   }
 
   async #whole(
-    path: string,
+    file: SummedFile,
     { columns, fetch }: SummaryProjection,
   ): Promise<ObjectSummary | undefined> {
+    const { path } = file;
     const cached = this.#packed.get(path);
     const hasColumns = columns.every((id) => cached?.columns.includes(id));
     const found = COUNTS.found(hasColumns ? cached : undefined);
@@ -140,7 +141,7 @@ export class SummaryCache {
       set: (name: string, array: SummaryArray) => this.#arrays.set(`${path} ${name}`, array),
     };
     const request = { ...ALL_TIMES, columns: all };
-    const summary = await readSummary(path, request, { fetch, arrays });
+    const summary = await readSummary(file, request, { fetch, arrays });
     if (summary !== undefined) this.#packed.set(path, { columns: all, summary });
     return summary;
   }

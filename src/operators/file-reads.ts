@@ -89,7 +89,10 @@ export function seriesParts(object: CachedObject, fields: readonly number[] = []
 
 /** Lists the files that an operator reads itself, without those of its exchanges. */
 export function fileReadsOf(operator: Fragment): readonly FileRead[] {
-  if (operator.kind === 'scan') return searchReads(operator);
+  if (operator.kind === 'scan') {
+    const reads = searchReads(operator);
+    return operator.isLimited ? reads.map((read) => ({ ...read, isUncertain: true })) : reads;
+  }
   const { input, subqueries = [] } = operator;
   const own = input.splits.flatMap((split): readonly FileRead[] => {
     if (split.kind !== 'object' || isInMemory(split)) return overlapReads(split);

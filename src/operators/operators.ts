@@ -50,6 +50,8 @@ export interface Scan extends Metered {
    * to expect.
    */
   readonly streamedRows?: number;
+  /** Whether such a scan is likely to be ended early, so that nothing is fetched ahead. */
+  readonly isLimited?: boolean | undefined;
   /** Further rows, which other threads find. */
   readonly gathered?: readonly Gathered[] | undefined;
 }

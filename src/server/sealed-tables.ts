@@ -22,12 +22,12 @@ import { type CatalogState, onlyTables, storedObjects, type TableEntry } from '.
 import { singleCell } from '../cells/api.ts';
 import { readConfig } from '../host/config/config.ts';
 import { temporaryCredentials } from '../host/credentials.ts';
-import { copyWhole } from '../host/disk.ts';
+import { copyWhole, readRange } from '../host/disk.ts';
 import { createLogger } from '../host/logger.ts';
 import { machineMemory } from '../host/memory-limit.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { withAllResident } from '../magnetic/api.ts';
-import type { Objects } from '../substrate/objects/api.ts';
+import type { RangedObjects } from '../substrate/objects/api.ts';
 import { generationsOf, type TileIndex, type TileObject } from '../tiles/api.ts';
 import { objectDirOf } from './data-directory.ts';
 import { type Member, startMember } from './member.ts';
@@ -90,7 +90,7 @@ export async function sealTables(
   const hasHotRows = generations.some((generation) => rowsOf.has(generation));
   const needsRecovery = hasHotRows || reduced.inserts.open.length > 0;
   const tiles = needsRecovery
-    ? await sealInMember(dataDir, (own) => withArchived(own, source.files, archived))
+    ? await sealInMember(dataDir, (own) => withArchived(own, source.files, { archived, dataDir }))
     : state.tiles;
   const fetch = (object: StoredFile, path: string): Promise<void> =>
     archived.has(object.key)
@@ -111,7 +111,7 @@ function withoutUnfinishedTables(state: CatalogState): CatalogState {
 
 async function sealInMember(
   dataDir: string,
-  objectsOf: (own: Objects) => Objects,
+  objectsOf: (own: RangedObjects) => RangedObjects,
 ): Promise<TileIndex> {
   const flags = {
     data: dataDir,
@@ -168,14 +168,28 @@ async function sealAll({ stores: { catalog, rows }, writing }: Member): Promise<
 
 /** Returns a store that has the archived objects in addition to its own, and deletes none of them. */
 function withArchived(
-  own: Objects,
+  own: RangedObjects,
   files: BackupFiles,
-  archived: ReadonlyMap<string, StoredFile>,
-): Objects {
+  { archived, dataDir }: { archived: ReadonlyMap<string, StoredFile>; dataDir: string },
+): RangedObjects {
+  // A copy may be encrypted as a whole, so its ranges are read from a local file.
+  const copies = new Map<string, Promise<string>>();
+  const pathOf = (object: StoredFile): Promise<string> => {
+    const path = `${dataDir}/archived-${copies.size}`;
+    const copy =
+      copies.get(object.key) ?? fetchCopy(files, object, { disk: nodeDisk, path }).then(() => path);
+    copies.set(object.key, copy);
+    return copy;
+  };
   return {
     putIfAbsent: (key, body) => own.putIfAbsent(key, body),
     putFileIfAbsent: (key, path) => own.putFileIfAbsent(key, path),
     get: (key) => (archived.has(key) ? files.get(objectKey(key)) : own.get(key)),
+    async getRange(key, offset, bytes) {
+      const object = archived.get(key);
+      if (object === undefined) return await own.getRange(key, offset, bytes);
+      return await readRange(nodeDisk, await pathOf(object), offset, bytes);
+    },
     async getFile(key, path) {
       const object = archived.get(key);
       if (object === undefined) return await own.getFile(key, path);

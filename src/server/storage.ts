@@ -20,7 +20,7 @@ import { systemTimers } from '../host/timers.ts';
 import type { Bus } from '../substrate/bus/api.ts';
 import { type GuardedLog, guardOwnLog } from '../substrate/metadata/api.ts';
 import type { ServersState } from '../substrate/nats/api.ts';
-import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
+import { DirectoryObjects, InMemoryObjects, type RangedObjects } from '../substrate/objects/api.ts';
 import {
   examineLog,
   type FollowedLogs,
@@ -74,7 +74,7 @@ export interface Storage {
   readonly logs: Logs;
   /** What the members of a cluster share; absent for a single server. */
   readonly cluster?: ClusterSubstrate;
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   /** The staging directory for new objects, on the same file system as the objects. */
   readonly magneticDir: string;
   /** The directory of the buckets through which users exchange files with the server. */

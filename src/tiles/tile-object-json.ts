@@ -186,17 +186,19 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   return object;
 }
 
-function tailText({ offset, crc32, blockBytes, indexBytes }: ObjectTail): string {
-  return `${offset},${crc32},${blockBytes},${indexBytes}`;
+function tailText(tail: ObjectTail): string {
+  const { offset, crc32, footerAt, footerCrc32, blockBytes, indexBytes } = tail;
+  return [offset, crc32, footerAt, footerCrc32, blockBytes, indexBytes].join();
 }
 
 /** Throws if the text is malformed, because a client supplies it when it restores a table. */
 function tailOf(text: string, bytes: number): ObjectTail {
   const numbers = text.split(',').map(Number);
-  const [offset = 0, crc32 = 0, blockBytes = 0, indexBytes = 0] = numbers;
-  const isInside = blockBytes > 0 && indexBytes >= 0 && indexBytes < offset && offset < bytes;
-  assert(isInside && numbers.every(Number.isInteger), 'the tail of an object is inside it');
-  return { offset, crc32, blockBytes, indexBytes };
+  const [offset = 0, crc32 = 0, footerAt = 0, footerCrc32 = 0, blockBytes = 0, indexBytes = 0] =
+    numbers;
+  const isInside = indexBytes >= 0 && indexBytes < offset && offset < footerAt && footerAt < bytes;
+  assert(isInside && blockBytes > 0 && numbers.every(Number.isInteger), 'an object has its tail');
+  return { offset, crc32, footerAt, footerCrc32, blockBytes, indexBytes };
 }
 
 function largeColumnText({ id, textMib }: LargeColumn): string {

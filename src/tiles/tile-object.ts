@@ -75,8 +75,10 @@ export type CheckedRange = readonly [offset: number, bytes: number, crc32: numbe
  */
 export interface ObjectTail {
   readonly offset: number;
-  /** The CRC-32 of all bytes from the offset on. */
+  /** The CRC-32 of the bytes from the offset up to the footer. */
   readonly crc32: number;
+  readonly footerAt: number;
+  readonly footerCrc32: number;
   /** The size of the blocks that precede the tail, each of which has a checksum in it. */
   readonly blockBytes: number;
   /** The size of the series index, which ends with its directory; 0 if there is none. */

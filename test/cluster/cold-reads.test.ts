@@ -61,6 +61,11 @@ test('scans fetch their summaries or columns once, also across a restart', async
   expect(member.store.take()).toEqual([]);
 });
 
+test('a LIMIT without an order fetches little more than its first rows', async () => {
+  expect(await member.sql('SELECT * FROM lab.hosts LIMIT 10')).toHaveLength(10);
+  expect(bytesOf(member.store.take()) / tableBytes).toBeLessThan(0.5);
+});
+
 test('scans are right although the disk cache is smaller than one object', async () => {
   await member.restart({ flags: ['--disk-cache-limit', '1'] });
   for (const [sql, rows] of expected) expect(await member.sql(sql)).toEqual(rows);

@@ -131,7 +131,7 @@ const grouped = (snapshots: readonly TileSnapshot[]) => {
 const TIME = { kind: 'time' } as const;
 const UNFETCHABLE = {
   key: 'tiles/1/a',
-  path: '',
+  path: 'files/tiles-1-a',
   rows: 1,
   minTime: 0n as Nanos,
   maxTime: 0n as Nanos,
@@ -139,9 +139,9 @@ const UNFETCHABLE = {
 
 function failingPins() {
   const released: string[] = [];
-  const pinObject = (key: string) => ({
+  const pinObject = (path: string) => ({
     fetch: () => Promise.reject(new Error('503 SlowDown')),
-    release: () => void released.push(key),
+    release: () => void released.push(path),
   });
   return { pinObject, released };
 }
@@ -214,7 +214,7 @@ test('a query worker exchanges every kind of message', async () => {
       pinObject,
     );
     await expect(worker.page(streamed, PAGE)).rejects.toThrow('503 SlowDown');
-    await expect.poll(() => released).toEqual([UNFETCHABLE.key]);
+    await expect.poll(() => released).toEqual([UNFETCHABLE.path]);
     const endless = worker.start(sql('SELECT sum(a.range) FROM range(1e9::BIGINT) a'), () => {});
     const page = worker.page(endless, PAGE);
     worker.cancel(endless);
@@ -262,7 +262,7 @@ test('the sealing thread exchanges every kind of message', async () => {
     const { pinObject, released } = failingPins();
     const objects = [{ ...UNFETCHABLE, weight: 1 }];
     await expect(sealer.seal({ ...job, objects }, pinObject)).rejects.toThrow('503 SlowDown');
-    expect(released).toEqual([UNFETCHABLE.key]);
+    expect(released).toEqual([UNFETCHABLE.path]);
     expect(await sealer.run('SELECT 7')).toBe(7);
   }
   const job = plan.job(magnetic, 1) as SealJob;

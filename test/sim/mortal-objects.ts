@@ -2,15 +2,15 @@
  * An object store whose owner can be killed. As in a real crash, operations in flight may or may
  * not take effect, and later ones never return.
  */
-import type { Objects, PutOutcome } from '../../src/substrate/objects/api.ts';
+import type { PutOutcome, RangedObjects } from '../../src/substrate/objects/api.ts';
 import { never } from './sim-logs.ts';
 
-export class MortalObjects implements Objects {
-  readonly #inner: Objects;
+export class MortalObjects implements RangedObjects {
+  readonly #inner: RangedObjects;
   readonly #begun = new Set<Promise<unknown>>();
   #isAlive = true;
 
-  constructor(inner: Objects) {
+  constructor(inner: RangedObjects) {
     this.#inner = inner;
   }
 
@@ -33,7 +33,7 @@ export class MortalObjects implements Objects {
   }
 
   getRange(key: string, offset: number, bytes: number): Promise<Uint8Array | undefined> {
-    return this.#do(async () => this.#inner.getRange?.(key, offset, bytes));
+    return this.#do(async () => this.#inner.getRange(key, offset, bytes));
   }
 
   getFile(key: string, path: string): Promise<boolean> {

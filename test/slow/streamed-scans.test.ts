@@ -76,13 +76,14 @@ function readings(fromMs: number, reading: number, version = 1): Record[] {
   });
 }
 
-/** The sizes of the files in a server's disk cache. */
+/** The sizes of the files in a server's disk cache, without their holes. */
 function cachedSizes({ temporary }: Server): readonly number[] {
   const own = readdirSync(temporary).find((name) => existsSync(join(temporary, name, 'magnetic')))!;
   const files = join(temporary, own, 'magnetic', 'files');
-  return readdirSync(files).map(
-    (name) => statSync(join(files, name), { throwIfNoEntry: false })?.size ?? 0,
-  );
+  return readdirSync(files).map((name) => {
+    const { size = 0, blocks = 0 } = statSync(join(files, name), { throwIfNoEntry: false }) ?? {};
+    return Math.min(size, blocks * 512);
+  });
 }
 
 const cachedBytes = (server: Server) => cachedSizes(server).reduce((sum, size) => sum + size, 0);
@@ -118,6 +119,8 @@ const rows = (sql: string) => (server: Server) =>
 
 const ALL = 'SELECT host, zone, $minute, n, x, ok, note, seen FROM $ ORDER BY host, time';
 const TOTALS = 'SELECT count(*), sum(n), sum(x), count_if(ok), max(note), min(seen) FROM $';
+const SOME_SERIES =
+  "SELECT host, n FROM $ WHERE zone IN ('1', '3') AND time < $start + 7m ORDER BY 1, time";
 const JOIN =
   'SELECT count(*), sum(a.n - b.n) FROM $ a JOIN $ b ON a.host = b.host AND a.time = b.time + 1m';
 
@@ -143,7 +146,7 @@ test.each([
   TOTALS,
   JOIN,
   'SELECT zone, count(DISTINCT n), approx_percentile(n, 1.0) FROM $ GROUP BY 1 ORDER BY 1',
-  "SELECT host, n FROM $ WHERE zone IN ('1', '3') AND time < $start + 7m ORDER BY 1, time",
+  `/*+ NO_FAST_PATHS(series_index) */ ${SOME_SERIES}`,
   'SELECT n FROM $ ORDER BY n DESC LIMIT 5',
   'SELECT count(*) FROM (SELECT * FROM $ LIMIT 700)',
   'SELECT sum(d) FROM (SELECT n - lag(n) OVER (PARTITION BY host ORDER BY time) AS d FROM $)',
@@ -151,6 +154,10 @@ test.each([
   "/*+ NO_FAST_PATHS */ SELECT count(*) FROM $ WHERE CAST(coalesce(substr(host, 6), 'x') AS bigint) > 9",
 ])('%s', async (sql) => {
   expect(await same(rows(sql))).not.toEqual([]);
+});
+
+test('a lookup, which reads ranges of all its objects at once, then releases them', async () => {
+  expect(await same(rows(SOME_SERIES), cachedSizes(servers[0]!).length)).not.toEqual([]);
 });
 
 test('UNLOAD writes all rows', async () => {

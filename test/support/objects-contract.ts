@@ -1,11 +1,11 @@
 /** Tests that every implementation of objects has to pass. */
 import { describe, expect, it } from 'vitest';
 import { type Disk, readWhole, writeWhole } from '../../src/host/disk.ts';
-import { checkObjectKey, type Objects } from '../../src/substrate/objects/api.ts';
+import { checkObjectKey, type RangedObjects } from '../../src/substrate/objects/api.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export interface ObjectsUnderTest {
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   /** The disk and the folder in which the test may create files. */
   readonly disk: Disk;
   readonly directory: string;
@@ -18,9 +18,9 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
       const { objects } = await create();
       expect(await objects.putIfAbsent('tiles/7/a.parquet', text('body'))).toBe('stored');
       expect(await objects.get('tiles/7/a.parquet')).toEqual(text('body'));
-      expect(await objects.getRange?.('tiles/7/a.parquet', 1, 2)).toEqual(text('od'));
-      expect(await objects.getRange?.('tiles/7/a.parquet', 2, 9)).toEqual(text('dy'));
-      expect(await objects.getRange?.('tiles/7/b.parquet', 0, 1)).toBeUndefined();
+      expect(await objects.getRange('tiles/7/a.parquet', 1, 2)).toEqual(text('od'));
+      expect(await objects.getRange('tiles/7/a.parquet', 2, 9)).toEqual(text('dy'));
+      expect(await objects.getRange('tiles/7/b.parquet', 0, 1)).toBeUndefined();
     });
 
     it('keeps the first of two puts under one key', async () => {
@@ -104,7 +104,7 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
   });
 }
 
-export async function listed(objects: Objects, prefix: string): Promise<string[]> {
+export async function listed(objects: RangedObjects, prefix: string): Promise<string[]> {
   const keys: string[] = [];
   for await (const key of objects.list(prefix)) keys.push(key);
   return keys;

@@ -36,7 +36,7 @@ export const CHECKED_BLOCKS_MAX = 4096;
 export const WHOLE_OBJECT_BYTES_MAX = 64 * KB;
 
 /** A series index of at most this size is fetched in one request. */
-export const WHOLE_INDEX_BYTES_MAX = RANGE_BYTES_MAX;
+export const WHOLE_INDEX_BYTES_MAX = 1024 * KB;
 
 /** Objects that are fetched ahead of one reader, if the disk cache has room for them. */
 export const OBJECTS_AHEAD_MAX = 192;

@@ -11,26 +11,29 @@ export interface Tail {
   readonly bytes: (position: number, length: number) => Promise<Uint8Array>;
 }
 
-export async function readTail(file: DiskFile): Promise<Tail> {
-  const size = await file.size();
+/** If `knownAt` says where the footer begins, only what precedes it is read at first. */
+export async function readTail(file: DiskFile, knownAt?: number): Promise<Tail> {
+  const size = knownAt ?? (await file.size());
   const start = Math.max(0, size - TAIL_BYTES);
   const tail = new Uint8Array(size - start);
   await file.read(tail, start);
-  const { footerAt, bytes: buffered } = tailIn(tail, start);
+  const { footerAt, bytes: buffered } = tailIn(tail, start, knownAt);
   return {
     footerAt,
     async bytes(position, length) {
-      if (position >= start) return await buffered(position, length);
+      if (position >= start && position + length <= size) return await buffered(position, length);
       const bytes = new Uint8Array(length);
       return bytes.subarray(0, await file.read(bytes, Math.max(0, position)));
     },
   };
 }
 
-/** Reads only the last bytes of a file, which begin at `start`. */
-export function tailIn(last: Uint8Array, start: number): Tail {
+/**
+ * Reads only some bytes of a file, which begin at `start`. Without `footerAt`, they are its last.
+ */
+export function tailIn(last: Uint8Array, start: number, footerAt?: number): Tail {
   return {
-    footerAt: start + last.length - footerBytesOf(last),
+    footerAt: footerAt ?? start + last.length - footerBytesOf(last),
     bytes: async (position, length) =>
       last.subarray(Math.max(0, position - start), position - start + length),
   };

@@ -230,7 +230,7 @@ export const OPTIONS = [
     type: 'bytes',
     default: '32G',
     description:
-      'maximum disk space for local copies of remote objects; a query that reads more ' +
+      'maximum disk space for the cached ranges of remote objects; a query that reads more ' +
       'streams through it, and may exceed it by one object for each scan',
   },
   {

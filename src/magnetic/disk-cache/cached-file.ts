@@ -20,7 +20,7 @@ import type { CheckedRange } from '../../tiles/api.ts';
 import type { MagneticMetrics } from '../metrics.ts';
 import type { ObjectState, StoredFile } from '../object-checks.ts';
 import { type ObjectParts, PartSet } from '../object-parts.ts';
-import { blocksOf } from '../object-tail.ts';
+import { blocksOf, tailRanges } from '../object-tail.ts';
 import { planRequests } from './plan-requests.ts';
 import { RangeRead, type ReadScheduler } from './read-scheduler.ts';
 import type { Requester } from './requester.ts';
@@ -31,6 +31,8 @@ export interface CachedFileDeps {
   readonly metrics: Pick<MagneticMetrics, 'objectsFetched'>;
   /** Objects of at most this size are fetched whole. */
   readonly wholeBytesMax: number;
+  /** Evicts idle files to make room for these bytes, and then runs their download. */
+  readonly withRoom: <T>(bytes: number, download: () => Promise<T>) => Promise<T>;
   /** Called with the change of a file's `bytes`. */
   readonly onResized: (file: CachedFile, by: number) => void;
 }
@@ -103,11 +105,11 @@ export class CachedFile {
     options: FetchOptions,
   ): Promise<ObjectState> {
     const { bytes, tail } = object;
-    const [known, isWhole] = [this.#parts, !(parts && tail) || bytes <= this.#deps.wholeBytesMax];
-    const first: CheckedRange =
-      isWhole || !tail ? [0, bytes, object.crc32] : [tail.offset, bytes - tail.offset, tail.crc32];
-    let state = await this.#ensure(object, [first], options);
-    if (state === 'whole' && !isWhole && parts && tail) {
+    const known = this.#parts;
+    const isWhole = !(parts && tail) || bytes <= this.#deps.wholeBytesMax;
+    const first = isWhole ? [[0, bytes, object.crc32] as const] : tailRanges(parts, tail, bytes);
+    let state = await this.#ensure(object, first, options);
+    if (state === 'whole' && !isWhole) {
       const last = await this.#readVerified(first);
       if (last) state = await this.#ensure(object, await blocksOf(parts, tail, last), options);
     }
@@ -163,8 +165,17 @@ export class CachedFile {
     this.#parts = new PartSet();
   }
 
+  #download(
+    object: StoredFile,
+    ranges: readonly Interval[],
+    requester: Requester,
+  ): Promise<boolean> {
+    const bytes = lengthOf(withoutAll(ranges, this.#verified));
+    return this.#deps.withRoom(bytes, () => this.#request(object, ranges, requester));
+  }
+
   /** Joins the reads that are under way, and begins others for the rest. */
-  async #download(
+  async #request(
     object: StoredFile,
     ranges: readonly Interval[],
     requester: Requester,
@@ -220,12 +231,14 @@ export class CachedFile {
     });
   }
 
-  /** Resolves with undefined, and forgets the range, if it has changed since it was verified. */
-  async #readVerified(range: CheckedRange): Promise<Uint8Array | undefined> {
-    const [offset, length, checksum] = range;
-    const bytes = await readRange(this.#deps.disk, this.path, offset, length);
-    if (crc32(bytes) === checksum) return bytes;
-    this.#forget([intervalOf(range)]);
+  /** Reads adjacent ranges. Resolves with undefined, and forgets them, if they have changed. */
+  async #readVerified(ranges: readonly CheckedRange[]): Promise<Uint8Array | undefined> {
+    const [[start, end]] = unionOf(ranges.map(intervalOf)) as [Interval];
+    const all = await readRange(this.#deps.disk, this.path, start, end - start);
+    const isRight = ([offset, bytes, checksum]: CheckedRange) =>
+      crc32(all.subarray(offset - start, offset - start + bytes)) === checksum;
+    if (ranges.every(isRight)) return all;
+    this.#forget([[start, end]]);
     return undefined;
   }
 
@@ -237,11 +250,7 @@ export class CachedFile {
 
   /** Some file systems report the space of a write only later. */
   #resize(reported: number): void {
-    const by =
-      Math.max(
-        reported,
-        sumOf(this.#verified, ([from, until]) => until - from),
-      ) - this.bytes;
+    const by = Math.max(reported, lengthOf(this.#verified)) - this.bytes;
     this.bytes += by;
     this.#deps.onResized(this, by);
   }
@@ -274,6 +283,10 @@ async function wrongBlocks(
 
 function intervalOf([offset, bytes]: CheckedRange): Interval {
   return [offset, offset + bytes];
+}
+
+function lengthOf(ranges: readonly Interval[]): number {
+  return sumOf(ranges, ([from, until]) => until - from);
 }
 
 function spanOf({ offset, bytes }: RangeRead): Interval {

@@ -5,7 +5,6 @@
  *     first request    ├────────────────────────────────── aborted
  *     second request   │◄─ four times the usual ─►├──────┤
  */
-import { assertDefined } from '../../base/assert.ts';
 import {
   RANGE_BYTES_MAX,
   RANGE_REPEAT_FACTOR,
@@ -14,10 +13,10 @@ import {
 } from '../../base/limits/range-reads.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
-import type { Objects } from '../../substrate/objects/api.ts';
+import type { RangedObjects } from '../../substrate/objects/api.ts';
 
 export interface HedgedReadsOptions {
-  readonly objects: Pick<Objects, 'getRange'>;
+  readonly objects: Pick<RangedObjects, 'getRange'>;
   readonly clock: Pick<Clock, 'elapsedMs'>;
   readonly timers: Pick<Timers, 'after'>;
 }
@@ -30,7 +29,7 @@ export interface RangeRequest {
   readonly onSent: (isRepeat: boolean) => void;
 }
 
-/** The usual time is the median of so many of the latest reads. */
+/** The usual time is the median of this number of the latest reads. */
 const SAMPLES = 31;
 /** What is assumed before the first response. The first requests also have to connect. */
 const FIRST_MS = 100;
@@ -50,7 +49,7 @@ export class HedgedReads {
 
   /** Resolves with undefined if the object does not exist. It fails if all its requests have. */
   read(request: RangeRequest, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    const { clock, timers } = this.#options;
+    const { objects, clock, timers } = this.#options;
     const attempts = new Set<AbortController>();
     const weight = 1 + request.bytes / RANGE_BYTES_MAX;
     let stopTimer = (): void => {};
@@ -60,7 +59,7 @@ export class HedgedReads {
         const [attempt, startMs] = [new AbortController(), clock.elapsedMs()];
         request.onSent(attempts.size > 0);
         attempts.add(attempt);
-        this.#get(request, attempt.signal).then(
+        objects.getRange(request.key, request.offset, request.bytes, attempt.signal).then(
           (bytes) => {
             attempts.delete(attempt);
             this.#sample((clock.elapsedMs() - startMs) / weight);
@@ -75,13 +74,13 @@ export class HedgedReads {
       let sentMs = clock.elapsedMs();
       const watch = (): void => {
         // The usual time may have grown since the request was sent.
-        const isLate = clock.elapsedMs() - sentMs >= this.#patienceMs(weight, attempts.size);
+        const isLate = clock.elapsedMs() - sentMs >= this.#delayMs(weight, attempts.size);
         if (isLate && this.#repeatsSaved >= 1) {
           this.#repeatsSaved -= 1;
           sentMs = clock.elapsedMs();
           send();
         }
-        const leftMs = sentMs + this.#patienceMs(weight, attempts.size) - clock.elapsedMs();
+        const leftMs = sentMs + this.#delayMs(weight, attempts.size) - clock.elapsedMs();
         if (attempts.size < ATTEMPTS_MAX)
           stopTimer = timers.after(leftMs > 0 ? Math.ceil(leftMs) : RANGE_REPEAT_MS_MIN, watch);
       };
@@ -94,19 +93,8 @@ export class HedgedReads {
     });
   }
 
-  async #get({ key, offset, bytes }: RangeRequest, signal: AbortSignal) {
-    const { objects } = this.#options;
-    return await assertDefined(objects.getRange, 'ranged reads').call(
-      objects,
-      key,
-      offset,
-      bytes,
-      signal,
-    );
-  }
-
-  /** Returns how long the latest of so many requests for one range may take. */
-  #patienceMs(weight: number, attempts: number): number {
+  /** Returns how long the latest request for a range may take before another is sent. */
+  #delayMs(weight: number, attempts: number): number {
     const usualMs = this.#samples.toSorted((a, b) => a - b)[this.#samples.length >> 1] ?? FIRST_MS;
     return Math.max(RANGE_REPEAT_MS_MIN, RANGE_REPEAT_FACTOR * usualMs * weight) * attempts;
   }

@@ -166,17 +166,22 @@ describe('the parts of an object', () => {
     const { objects, open } = await newCache();
     const files = await open();
     const request = { ...ALL_TIMES, columns: [IDLE.columnId] };
-    const summary = await readSummary(files.path(sample.object.key), request, {
-      fetch: fetchOf(files),
-    });
-    const original = await readSummary(sample.path, request);
+    const summary = await readSummary(
+      { path: files.path(sample.object.key), footerAt: sample.object.tail!.footerAt },
+      request,
+      {
+        fetch: fetchOf(files),
+      },
+    );
+    const original = await readSummary(sample, request);
     expect(summary!.measures.get(IDLE.columnId)!.sums).toEqual(
       original!.measures.get(IDLE.columnId)!.sums,
     );
     expect(objects.takeBytes()).toBeLessThan(sample.body.length / 100);
     const [, second] = await chunks();
     await pin(files, [sample.object], { ...ONE_COLUMN, groups: [second!.from] }).fetch!();
-    expect(objects.takeBytes()).toBeLessThan(second!.bytes + 2 * 4096);
+    const footerBytes = sample.body.length - sample.object.tail!.footerAt;
+    expect(objects.takeBytes()).toBeLessThan(footerBytes + second!.bytes + 2 * 4096);
     expect(files.has(sample.object.key, ONE_COLUMN)).toBe(false);
   });
 

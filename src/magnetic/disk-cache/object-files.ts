@@ -65,6 +65,8 @@ export class ObjectFiles {
   readonly #removals = new Map<string, { queue: SerialQueue; removal: Promise<void> }>();
   #bytes = 0;
   #reservedBytes = 0;
+  /** The size of the ranges that are being downloaded. */
+  #comingBytes = 0;
 
   private constructor(options: ObjectFilesOptions) {
     const { disk, metrics, wholeBytesMax = WHOLE_OBJECT_BYTES_MAX } = options;
@@ -76,7 +78,8 @@ export class ObjectFiles {
       this.#bytes += by;
       this.#reserve(entry);
     };
-    this.#deps = { disk, metrics, wholeBytesMax, onResized, scheduler: new ReadScheduler(options) };
+    const [scheduler, withRoom] = [new ReadScheduler(options), this.#withRoom.bind(this)];
+    this.#deps = { disk, metrics, wholeBytesMax, onResized, scheduler, withRoom };
   }
 
   static async open(options: ObjectFilesOptions): Promise<ObjectFiles> {
@@ -193,9 +196,11 @@ export class ObjectFiles {
   /** It has a pin of its own, because the reader may release its pin meanwhile. */
   async #fetch({ object, parts }: FileRead, options: FetchOptions): Promise<void> {
     const entry = this.#pin(object);
+    this.#reserve(entry, 1);
     try {
       this.#options.checks.settle(object, await entry.file.fetch(object, parts, options));
     } finally {
+      this.#reserve(entry, -1);
       this.#release(entry);
       this.#makeSpace();
     }
@@ -236,9 +241,20 @@ export class ObjectFiles {
     entry.reserved = reserved;
   }
 
-  #makeSpace(): void {
+  async #withRoom<T>(bytes: number, download: () => Promise<T>): Promise<T> {
+    this.#comingBytes += bytes;
+    try {
+      this.#makeSpace(this.#comingBytes);
+      if (this.#removals.size > 0) await this.settled();
+      return await download();
+    } finally {
+      this.#comingBytes -= bytes;
+    }
+  }
+
+  #makeSpace(extraBytes = 0): void {
     for (const entry of this.#entries.values()) {
-      if (this.#bytes <= this.#options.bytesMax) return;
+      if (this.#bytes + extraBytes <= this.#options.bytesMax) return;
       if (entry.pins === 0) this.#remove(entry);
     }
   }

@@ -148,7 +148,9 @@ function expectSame(found: readonly unknown[], written: readonly Value[], what: 
   expect(row, `${what} has ${found[row]} instead of ${written[row]}`).toBe(-1);
 }
 
-async function expectDecoded(reader: typeof ObjectReader, path: string, columns: Columns) {
+type Reader = Pick<typeof ObjectReader, 'with'>;
+
+async function expectDecoded(reader: Reader, path: string, columns: Columns) {
   await reader.with(path, async (file) => {
     for (const { holds, name } of NUMERIC) {
       for (const group of file.groups) {
@@ -204,10 +206,11 @@ test('the previous release decodes what was written', needs('zstd', 'history'), 
   execFileSync('git', ['archive', '--output', archive, ...sources], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive, '-C', bench.directory]);
   await symlink(join(ROOT, 'node_modules'), `${bench.directory}/node_modules`);
-  const released = await import(`${bench.directory}/src/magnetic/object-reader.ts`);
+  const released = await import(`${bench.directory}/src/magnetic/object-columns.ts`);
+  const reader: Reader = { with: (path, use) => released.ObjectColumns.with(nodeDisk, path, use) };
   const property = fc.asyncProperty(anyColumns, async ({ make }) => {
     const columns = make();
-    await expectDecoded(released.ObjectReader, await write(columns, { isRetiled: true }), columns);
+    await expectDecoded(reader, await write(columns, { isRetiled: true }), columns);
   });
   await fc.assert(property, { numRuns: scaled(40) });
 });

@@ -8,6 +8,7 @@
 
 import type { FastPaths } from '../../base/fast-paths.ts';
 import { withRelations } from '../../base/sql-template.ts';
+import { OBJECT_ROW_GROUP_ROWS } from '../../magnetic/api.ts';
 import { type Aggregate, passesAll, semiJoinsOf, type Thresholds } from '../../operators/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../lower/api.ts';
 import {
@@ -168,13 +169,15 @@ function passesOf(
   return passes;
 }
 
-/** Whether the statement is a LIMIT without an order, above a scan without further conditions. */
+/**
+ * Whether the statement is a small LIMIT without an order, above a scan without further conditions.
+ */
 function takesFirstRows({ relation }: QueryPlan): boolean {
   let hasLimit = false;
   let at = relation;
   for (; at.kind === 'project' || at.kind === 'extend' || at.kind === 'sort'; at = at.input) {
     if (at.kind === 'sort' && at.keys.length > 0) hasLimit = false;
-    else hasLimit ||= at.kind === 'sort' && at.limit !== undefined;
+    else hasLimit ||= at.kind === 'sort' && (at.limit ?? Infinity) <= OBJECT_ROW_GROUP_ROWS;
   }
   return hasLimit && at.kind === 'scan';
 }

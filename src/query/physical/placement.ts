@@ -175,6 +175,7 @@ function searchFragments(scan: Scan, { readers, thresholds }: Placement): readon
     foundBytesMax: _bytes,
     meter: _meter,
     streamedRows,
+    isLimited: _isLimited,
     ...rest
   } = others;
   noOtherFields(rest);

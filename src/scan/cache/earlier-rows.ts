@@ -18,8 +18,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
-import type { MagneticStore } from '../../magnetic/api.ts';
-import { Requester } from '../../magnetic/api.ts';
+import { type MagneticStore, type ReadClaim, Requester } from '../../magnetic/api.ts';
 import {
   type MemoryStore,
   mayHaveRow,
@@ -44,7 +43,7 @@ import type { ObjectCache } from './object-cache.ts';
 /** Memory for decoding an object with many strings, as a multiple of its compressed size. */
 const TEXT_GROWTH = 5;
 
-/** So many conflicts suggest that stored data is being sent again, and that more will follow. */
+/** This number of conflicts suggests that stored data is being sent again, and that more will follow. */
 const MANY_ROWS = 50;
 
 const LOAD_COLUMN = { id: LOAD_COLUMN_ID, type: 'varchar' } as const;
@@ -88,26 +87,29 @@ export class EarlierRows {
     return {
       tiles: held.state.tiles,
       outcomesOf: (rows: readonly CheckedRow[], sources: Sources) =>
-        this.#outcomesOf(rows, sources),
+        // A client waits for the outcomes.
+        this.#outcomesOf(rows, sources, { held, requester: new Requester('query') }),
       release: held.release,
     };
   }
 
   /** Resolves with the outcome of each row, in input order. Rejects if an object is unreadable. */
-  async #outcomesOf(rows: readonly CheckedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
+  async #outcomesOf(
+    rows: readonly CheckedRow[],
+    sources: Sources,
+    claim: ReadClaim,
+  ): Promise<readonly RowOutcome[]> {
     const { memory } = this.#options;
     const outcomes: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
-    // A client waits for the outcomes.
-    const requester = new Requester('query');
     const objects = mayHaveRows({ rows, times }, sources.objects);
     const found = await allEnded(
       objects.map((object) =>
-        this.#conflictCandidates({ rows, times }, object, { tile: sources.tile, requester }),
+        this.#conflictCandidates({ rows, times }, object, { tile: sources.tile, claim }),
       ),
     );
     for (const [at, object] of objects.entries()) {
-      const check = { rows, met: found[at]!, outcomes, table: sources.table, requester };
+      const check = { rows, met: found[at]!, outcomes, table: sources.table, claim };
       if (check.met.length > 0) await this.#checkAgainstObject(object, check);
     }
     for (const generation of sources.generations) {
@@ -128,9 +130,9 @@ export class EarlierRows {
   async #conflictCandidates(
     { rows, times }: { readonly rows: readonly CheckedRow[]; readonly times: readonly bigint[] },
     object: TileObject,
-    { tile, requester }: { readonly tile: TileId; readonly requester: Requester },
+    { tile, claim }: { readonly tile: TileId; readonly claim: ReadClaim },
   ): Promise<readonly number[]> {
-    const seriesTimes = await this.#options.overlapFinder.timesOf(object, tile, requester);
+    const seriesTimes = await this.#options.overlapFinder.timesOf(object, tile, claim);
     const { minTime, maxTime } = object;
     return [...rows.keys()].filter((at) => {
       const time = times[at]!;
@@ -148,11 +150,11 @@ export class EarlierRows {
       readonly met: readonly number[];
       readonly outcomes: RowOutcome[];
       readonly table: TableEntry;
-      readonly requester: Requester;
+      readonly claim: ReadClaim;
     },
   ): Promise<void> {
     const { magnetic, objectCache, onFailed } = this.#options;
-    const { rows, met: candidates, outcomes, table, requester } = check;
+    const { rows, met: candidates, outcomes, table, claim } = check;
     const hasLocks = rows.some(({ batch }) => batch.lockedLoads !== undefined);
     const columns = hasLocks ? [...measuresOf(table), LOAD_COLUMN] : measuresOf(table);
     const decodable = decodableObject(object, { table, magnetic, columns });
@@ -165,10 +167,10 @@ export class EarlierRows {
       magnetic.isAvailableLocally(object) || objectCache.find(decodable.resident) !== undefined;
     try {
       if (fits && (candidates.length >= MANY_ROWS || isAtHand())) {
-        await objectCache.read(decodable, compare, requester);
+        await objectCache.read(decodable, compare, claim);
       } else {
         const points = pointsOf(candidates.map((at) => rows[at]!));
-        await objectCache.readPoints(decodable, points, compare, requester);
+        await objectCache.readPoints(decodable, points, compare, claim);
       }
     } catch (error) {
       if (!(error instanceof RunFailure)) throw error;

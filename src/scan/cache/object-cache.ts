@@ -21,8 +21,12 @@ import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/qu
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { CacheCounts } from '../../host/cache-counts.ts';
 import type { MemoryPressure } from '../../host/memory-budget.ts';
-import type { MagneticStore } from '../../magnetic/api.ts';
-import { type PinObject, Requester } from '../../magnetic/api.ts';
+import {
+  type MagneticStore,
+  type PinObject,
+  type ReadClaim,
+  Requester,
+} from '../../magnetic/api.ts';
 import type { LentMemory, MemoryStore, RemoteTile, TileImage } from '../../memory/api.ts';
 import {
   type CachedObject,
@@ -257,7 +261,7 @@ export class ObjectCache {
   async read(
     object: DecodableObject,
     use: (tile: RemoteTile) => void,
-    requester = this.#background,
+    claim: ReadClaim = { requester: this.#background },
   ): Promise<void> {
     const { path } = object.resident;
     for (let other = this.#decoding.get(path); other !== undefined; ) {
@@ -266,7 +270,7 @@ export class ObjectCache {
     }
     const cached = this.find(object.resident);
     if (cached !== undefined) use(cached);
-    else await this.#decode(object, use, requester);
+    else await this.#decode(object, use, claim);
   }
 
   /** Like `read`, but decodes only the rows around the points, and caches nothing. */
@@ -274,13 +278,10 @@ export class ObjectCache {
     { file, resident }: DecodableObject,
     points: Points,
     use: (tile: RemoteTile) => void,
-    requester: Requester,
+    claim: ReadClaim,
   ): Promise<void> {
     const part: ObjectPart = { ...resident, points };
-    const image = await this.#decoded(
-      { file, resident: part },
-      { bytes: 0, fields: [], requester },
-    );
+    const image = await this.#decoded({ file, resident: part }, { bytes: 0, fields: [], claim });
     const tile = await this.#options.memory.adoptImage(image);
     try {
       use(tile);
@@ -293,10 +294,10 @@ export class ObjectCache {
   async #decode(
     object: DecodableObject,
     onTile: (tile: RemoteTile) => void,
-    requester: Requester,
+    claim: ReadClaim,
   ): Promise<void> {
     const { path } = object.resident;
-    const decoding = this.#load(object, onTile, requester);
+    const decoding = this.#load(object, onTile, claim);
     this.#decoding.set(path, decoding);
     try {
       await decoding;
@@ -312,7 +313,7 @@ export class ObjectCache {
   async #load(
     { file, resident }: DecodableObject,
     onTile: (tile: RemoteTile) => void,
-    requester: Requester,
+    claim: ReadClaim,
   ): Promise<void> {
     const { memory } = this.#options;
     const { path } = resident;
@@ -322,7 +323,7 @@ export class ObjectCache {
     const fields = tileFields(requested, true);
     const image = await this.#decoded(
       { file, resident: requested },
-      { bytes: expected, fields, requester },
+      { bytes: expected, fields, claim },
     );
     const tile = await memory.adoptImage(image);
     onTile(tile);
@@ -336,15 +337,11 @@ export class ObjectCache {
    */
   #decoded(
     object: DecodableObject,
-    {
-      bytes,
-      fields,
-      requester,
-    }: { bytes: number; fields: readonly number[]; requester: Requester },
+    { bytes, fields, claim }: { bytes: number; fields: readonly number[]; claim: ReadClaim },
   ): Promise<TileImage> {
     const { decode, memory, magnetic } = this.#options;
     const read = { object: object.file, parts: seriesParts(object.resident, fields) };
-    return magnetic.withFiles([read], { requester }, async (pinObject) => {
+    return magnetic.withFiles([read], claim, async (pinObject) => {
       const lent = memory.lend(bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
       let image: TileImage | undefined;
       try {

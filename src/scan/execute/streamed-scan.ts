@@ -65,7 +65,10 @@ export class StreamedScanSource implements ScanSource {
 
   open(projected: readonly number[]): ScanCursor {
     const columns = projected.map((at) => this.#scan.columns[at]!.source);
-    const cursor = new BatchCursor(this.#batches(columns));
+    const cursor = new BatchCursor(
+      this.#batches(columns),
+      this.#scan.isLimited ? 1 : STREAMED_BATCH_BYTES,
+    );
     this.#cursors.push(cursor);
     return cursor;
   }
@@ -76,13 +79,10 @@ export class StreamedScanSource implements ScanSource {
 
   async *#batches(columns: readonly StoredColumn[]): AsyncGenerator<RowBatch, void> {
     const deps = { thread: this.#thread, reading: this.#reading, ordinals: new ScanOrdinals() };
+    const scan = { read: this.#scan.filter, outputs: columns, isLimited: this.#scan.isLimited };
     const rowsMax = Math.ceil(STREAMED_BATCH_BYTES / (ROW_BYTES * (1 + columns.length)));
     for (const object of this.#objects) {
-      for await (const group of scanObject(
-        { read: this.#scan.filter, outputs: columns },
-        object,
-        deps,
-      )) {
+      for await (const group of scanObject(scan, object, deps)) {
         const positions = passingRows(group);
         for (let from = 0; from < positions.length; from += rowsMax)
           yield batchOf(group, columns, positions.subarray(from, from + rowsMax));
@@ -115,13 +115,16 @@ class BatchCursor implements ScanCursor {
   failure: unknown;
   readonly #batches: AsyncGenerator<RowBatch, void>;
   readonly #queue: RowBatch[] = [];
+  /** It reads on while its queue has less than this. */
+  readonly #aheadBytes: number;
   #queuedBytes = 0;
   /** The next row of the first batch in the queue. */
   #row = 0;
   #state: 'idle' | 'reading' | 'ended' = 'idle';
   #error: unknown;
 
-  constructor(batches: AsyncGenerator<RowBatch, void>) {
+  constructor(batches: AsyncGenerator<RowBatch, void>, aheadBytes: number) {
+    this.#aheadBytes = aheadBytes;
     this.#batches = batches;
   }
 
@@ -152,7 +155,7 @@ class BatchCursor implements ScanCursor {
   async #readAhead(): Promise<void> {
     this.#state = 'reading';
     try {
-      while (this.#queuedBytes < STREAMED_BATCH_BYTES) {
+      while (this.#queuedBytes < this.#aheadBytes) {
         const { value: batch } = await this.#batches.next();
         if (batch === undefined) {
           this.#state = 'ended';

@@ -75,8 +75,8 @@ export async function decodeObject(
   object: ObjectPart,
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
-  const { path, rows } = object.base ?? object;
-  const summary = await readSummary(path, KEYS_ONLY, options);
+  const { rows } = object.base ?? object;
+  const summary = await readSummary(object.base ?? object, KEYS_ONLY, options);
   const allSeries = async () =>
     summary
       ? summedSeries(summary, object, rowsBySeries(summary))
@@ -174,13 +174,9 @@ export async function allSeriesOf(
   files: Files,
 ): Promise<readonly SealedSeries[]> {
   const { summaries, fetch } = files;
-  const summed = await summaries.read(
-    (object.base ?? object).path,
-    { columns: [], fetch },
-    (summary) => {
-      return summary && summedSeries(summary, object, rowsBySeries(summary));
-    },
-  );
+  const summed = await summaries.read(object.base ?? object, { columns: [], fetch }, (summary) => {
+    return summary && summedSeries(summary, object, rowsBySeries(summary));
+  });
   return summed ?? (await seriesOf(object, files));
 }
 
@@ -310,15 +306,11 @@ export async function extractRows(
   { hasVersions = false, seriesFilters = [], seriesMax = Infinity, ...options }: ExtractOptions,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
   const { summaries, fetch } = files;
-  const found = await summaries.read(
-    (object.base ?? object).path,
-    { columns: [], fetch },
-    (summary) => {
-      if (summary === undefined) return undefined;
-      const { stretches, rows } = extractOf(summary, request, seriesFilters);
-      return { stretches, series: summedSeries(summary, object, rows) };
-    },
-  );
+  const found = await summaries.read(object.base ?? object, { columns: [], fetch }, (summary) => {
+    if (summary === undefined) return undefined;
+    const { stretches, rows } = extractOf(summary, request, seriesFilters);
+    return { stretches, series: summedSeries(summary, object, rows) };
+  });
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
   const extract = found ?? (await seriesInKeys(object, { filters, seriesMax }, files));
   if (extract === undefined) return undefined;
@@ -340,8 +332,8 @@ export async function extractLastRows(
   isNeeded: (series: SealedSeries['definition'], timeMax: bigint) => boolean,
   options: Reading,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
-  const { path, rows } = object.base ?? object;
-  const summary = await readSummary(path, KEYS_ONLY, options);
+  const { rows } = object.base ?? object;
+  const summary = await readSummary(object.base ?? object, KEYS_ONLY, options);
   const all = summary
     ? summedSeries(summary, object, rowsBySeries(summary))
     : await seriesOf(object, options);

@@ -2,8 +2,8 @@
 
 import { ROW_BYTES, type RowGroup, type RowRange } from '../../codecs/parquet/api.ts';
 import { type ObjectReader, returnBuffer, takeBuffer } from '../../magnetic/api.ts';
-import type { ColumnChunk, ColumnDictionary } from '../kernel/rows/open-tile.ts';
-import { NO_BYTES, NO_DICTIONARY, type Vector } from '../kernel/rows/vector.ts';
+import type { ColumnChunk, ColumnDictionary, VectorCells } from '../kernel/rows/open-tile.ts';
+import { NO_BYTES, NO_DICTIONARY } from '../kernel/rows/vector.ts';
 
 export class FileChunk implements ColumnChunk {
   readonly dictionary: ColumnDictionary;
@@ -29,7 +29,7 @@ export class FileChunk implements ColumnChunk {
     this.dictionary = values.encoded ?? NO_DICTIONARY;
   }
 
-  locate(first: number, cells: Vector): boolean {
+  locate(first: number, cells: VectorCells): boolean {
     cells.doubles = this.#doubles;
     cells.ints = this.#ints;
     cells.bytes = this.#bytes;

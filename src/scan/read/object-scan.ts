@@ -63,13 +63,20 @@ export class GroupScan {
   }
 }
 
-/** Only the named columns may be read. `isNeeded` can leave out further row groups. */
+/** What is read of an object. No other columns may be. */
+export interface ObjectScan extends ScannedColumns {
+  /** Leaves out further row groups. */
+  readonly isNeeded?: (group: RowGroup) => boolean;
+  /** Whether each row group is fetched only when it is reached. */
+  readonly isLimited?: boolean | undefined;
+}
+
 export async function* scanObject(
-  columns: ScannedColumns & { readonly isNeeded?: (group: RowGroup) => boolean },
+  columns: ObjectScan,
   source: ObjectSplit,
   { thread, reading, ordinals }: ObjectScanDeps,
 ): AsyncGenerator<GroupScan, void> {
-  const { read: filter, isNeeded = () => true } = columns;
+  const { read: filter, isNeeded = () => true, isLimited } = columns;
   const files = filesOf(thread, reading);
   const { summary, ...parts } = selectingParts(filter, source);
   const file = await ObjectReader.open((source.resident.base ?? source.resident).path, {
@@ -91,16 +98,15 @@ export async function* scanObject(
     const selected = groupsIn(file.groups, ranges, source.piece).filter(mayPass);
     const groups =
       selected.length < file.groups.length ? selected.map(({ group }) => group.from) : undefined;
-    await file.fetch({
-      fields: scannedFields(columns, source, seriesFilters.length === 0),
-      groups,
-    });
+    const fields = scannedFields(columns, source, seriesFilters.length === 0);
+    if (!isLimited) await file.fetch({ fields, groups });
     const range = timesCutting(filter, source);
     const times = range ? [{ kind: 'time', range } as const] : [];
     const rowFilters = [...seriesFilters, ...times, ...filter.rowFilters];
     const tests = new RowFilters({ time: {}, rowFilters }, ordinals);
     const rewritten = source.late && (await RewrittenRows.of(source, thread.slabs, files));
     for (const rows of selected) {
+      if (isLimited) await file.fetch({ fields, groups: [rows.group.from] });
       reader.moveTo(rows);
       yield new GroupScan(reader, rewritten?.without(rows, reader) ?? rows, tests);
       await reading.turn();
@@ -129,15 +135,15 @@ async function selectRows(
   files: Files,
   isNarrowed: boolean,
 ) {
-  const { path, rows } = object.base ?? object;
+  const file = object.base ?? object;
   const { summaries, fetch } = files;
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
   const locate = (summary: ObjectSummary | undefined) =>
     summary && extractOf(summary, request, seriesFilters).stretches;
   const located = isNarrowed
-    ? await summaries.read(path, { columns: [], fetch }, locate)
+    ? await summaries.read(file, { columns: [], fetch }, locate)
     : undefined;
-  const stretches = located ?? [{ from: 0, until: rows }];
+  const stretches = located ?? [{ from: 0, until: file.rows }];
   const series = [{ rows: sumOf(stretches, ({ from, until }) => until - from) }];
   const kept = await withoutDeletedRows({ series, stretches }, object, files);
   return { ranges: kept.stretches, seriesFilters: located ? [] : filters };

@@ -23,8 +23,12 @@ import { OWNER_RESPONSE_MS_MAX, REMOTE_ROWS_BYTES_MAX } from '../../base/limits/
 import { Semaphore } from '../../base/semaphore.ts';
 import { type Catalog, insertsInto } from '../../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
-import type { MagneticStore, PinObject } from '../../magnetic/api.ts';
-import { ReadCancelled, Requester } from '../../magnetic/api.ts';
+import {
+  type MagneticStore,
+  type PinObject,
+  ReadCancelled,
+  Requester,
+} from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import {
   extentsOf,
@@ -52,6 +56,7 @@ import { runFragment } from '../execute/execute.ts';
 import { sampledValues } from '../execute/sampled-values.ts';
 import type { FragmentRunnerMetrics } from '../metrics.ts';
 import { TileDictionaries } from '../read/tile-dictionaries.ts';
+import { FragmentFiles } from './fragment-files.ts';
 
 /**
  * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
@@ -102,7 +107,7 @@ interface RequestContext {
   readonly account: string | undefined;
   readonly signal: AbortSignal;
   readonly permits: Semaphore;
-  readonly requester: Requester;
+  readonly files: FragmentFiles;
 }
 
 export class FragmentRunner {
@@ -134,11 +139,12 @@ export class FragmentRunner {
       return { kind: 'too-many' };
     }
     const controller = new AbortController();
+    const requester = new Requester('query');
     const reading = {
       account: request.account,
       signal: AbortSignal.any([signal, controller.signal]),
       permits: new Semaphore(this.#options.threads),
-      requester: new Requester('query'),
+      files: new FragmentFiles(this.#options.magnetic, requester),
     };
     let hasGivenUp = false;
     const reads = request.fragments.map(async (fragment, at) => {
@@ -148,7 +154,6 @@ export class FragmentRunner {
       return result ?? [];
     });
     try {
-      const { requester } = reading;
       const results = (await requester.until(reading.signal, () => Promise.all(reads))).flat();
       const { traffic } = requester;
       if (results[0] && traffic.waitMs > 0) results[0] = { ...results[0], traffic };
@@ -156,13 +161,13 @@ export class FragmentRunner {
     } catch (error) {
       const isCaused = hasGivenUp;
       controller.abort();
-      reading.requester.cancel();
+      requester.cancel();
       await Promise.allSettled(reads);
       if (isCaused) return { kind: 'too-many' };
       if (!(error instanceof RunFailure) || error.kind !== 'user') throw error;
       return { kind: 'refused', text: error.message };
     } finally {
-      reading.requester.cancel();
+      requester.cancel();
     }
   }
 
@@ -247,7 +252,7 @@ export class FragmentRunner {
   }
 
   async #readObjects(sent: Fragment, reading: RequestContext): Promise<FragmentResult | undefined> {
-    const { signal, requester } = reading;
+    const { signal, files } = reading;
     const { magnetic, objectCache, metrics } = this.#options;
     signal.throwIfAborted();
     const snapshots: TileSnapshot[] = [];
@@ -264,7 +269,7 @@ export class FragmentRunner {
     });
     const fragment = withSplits(sent, splits);
     try {
-      const rows = await magnetic.withFiles(fileReadsOf(fragment), { requester }, (pinObject) =>
+      const rows = await files.read(fileReadsOf(fragment), (pinObject) =>
         this.#inThread(fragment, reading, pinObject),
       );
       if (wanted.length > 0) objectCache.want(wanted);

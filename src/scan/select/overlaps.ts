@@ -30,7 +30,7 @@ import {
   type MagneticStore,
   type ObjectSummary,
   type PinObject,
-  type Requester,
+  type ReadClaim,
   readSummary,
 } from '../../magnetic/api.ts';
 import { type MemoryStore, type SeriesTimes, spaceOf } from '../../memory/api.ts';
@@ -95,17 +95,15 @@ export class Overlaps {
   async timesOf(
     object: TileObject,
     tile: TileId,
-    requester: Requester,
+    claim: ReadClaim,
   ): Promise<SeriesTimes | undefined> {
     const cached = COUNTS.found(this.#times.get(object.key));
     if (cached !== undefined || this.#withoutSummary.has(object.key)) return cached;
     const stored = object.base ?? object;
     if (stored.summarySpanNanos === 0n) return undefined;
     // Summaries are downloaded side by side, and decoded one at a time.
-    await this.#options.magnetic.withFiles(
-      [{ object: stored, parts: SUMMARY }],
-      { requester },
-      () => this.#summaryLoads.run(() => this.#read(object, tile, requester)),
+    await this.#options.magnetic.withFiles([{ object: stored, parts: SUMMARY }], claim, () =>
+      this.#summaryLoads.run(() => this.#read(object, tile, claim)),
     );
     return this.#times.get(object.key);
   }
@@ -126,23 +124,19 @@ export class Overlaps {
     });
   }
 
-  async #read(object: TileObject, tile: TileId, requester?: Requester): Promise<void> {
+  async #read(object: TileObject, tile: TileId, claim: ReadClaim = {}): Promise<void> {
     const { catalog, magnetic, disk } = this.#options;
     const table = catalog.state.tiles.tile(tile)?.table;
     const schema = table === undefined ? undefined : catalog.tableById(table)?.schema;
     if (schema === undefined || this.#times.has(object.key)) return;
     const stored = object.base ?? object;
     const read = (pinObject: PinObject | undefined) =>
-      readSummary(magnetic.path(stored.key), KEYS_ONLY, {
+      readSummary(magnetic.readable(stored), KEYS_ONLY, {
         disk,
         fetch: pinObject && fetchBy(pinObject),
       });
     try {
-      const summary = await magnetic.withFiles(
-        [{ object: stored, parts: SUMMARY }],
-        { requester },
-        read,
-      );
+      const summary = await magnetic.withFiles([{ object: stored, parts: SUMMARY }], claim, read);
       if (summary === undefined) this.#withoutSummary.set(object.key, true);
       else this.#times.set(object.key, seriesTimesOf(summary, schema));
     } catch {

@@ -4,7 +4,13 @@
 
 export { DirectoryObjects } from './directory-objects.ts';
 export { InMemoryObjects } from './in-memory-objects.ts';
-export type { Objects, PutOutcome, ReplaceableObjects, StoredObjects } from './objects.ts';
+export type {
+  Objects,
+  PutOutcome,
+  RangedObjects,
+  ReplaceableObjects,
+  StoredObjects,
+} from './objects.ts';
 export { checkObjectKey } from './objects.ts';
 export { openS3Objects } from './open-s3-objects.ts';
 export { ReadOnlyDirectoryObjects } from './read-only-directory-objects.ts';

@@ -1,8 +1,8 @@
 /** Objects in memory, for --in-memory and for tests. They do not survive the process. */
 import { type Disk, readWhole, writeWhole } from '../../host/disk.ts';
-import { checkObjectKey, type Objects, type PutOutcome } from './objects.ts';
+import { checkObjectKey, type PutOutcome, type RangedObjects } from './objects.ts';
 
-export class InMemoryObjects implements Objects {
+export class InMemoryObjects implements RangedObjects {
   readonly #bodies = new Map<string, Uint8Array>();
   /** The disk used by putFileIfAbsent() and getFile(). */
   readonly #disk: Disk;

@@ -37,16 +37,6 @@ export interface Objects {
    */
   get(key: string): Promise<Uint8Array | undefined>;
   /**
-   * Some bytes of the object, or fewer where it ends; undefined if it does not exist. Backups,
-   * which may be encrypted, omit the method.
-   */
-  getRange?(
-    key: string,
-    offset: number,
-    bytes: number,
-    signal?: AbortSignal,
-  ): Promise<Uint8Array | undefined>;
-  /**
    * Writes the object into a new file on the local disk, without syncing it. Returns false if the
    * object does not exist. After an error the caller has to remove the file.
    */
@@ -64,8 +54,19 @@ export interface Objects {
   localPath(key: string): string | undefined;
 }
 
+/** A store that queries can read. A backup is none, as its files may be encrypted as a whole. */
+export interface RangedObjects extends Objects {
+  /** Some bytes of the object, or fewer where it ends; undefined if it does not exist. */
+  getRange(
+    key: string,
+    offset: number,
+    bytes: number,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array | undefined>;
+}
+
 /** A store whose objects can be overwritten, which only re-encrypting a backup does. */
-export interface ReplaceableObjects extends Objects {
+export interface ReplaceableObjects extends RangedObjects {
   /** Like putFileIfAbsent(), but atomically replaces an existing object. */
   replaceFile(key: string, path: string): Promise<void>;
 }

@@ -55,11 +55,11 @@ function holdObjectsLate({ member }: StartedMember): void {
   magnetic.reading = magnetic.reading.bind({ snapshot });
   magnetic.snapshot = (catalog) => ({
     ...snapshot(catalog),
-    pin(objects) {
+    hold(objects) {
       const late = snapshot(catalog);
-      const pin = late.pin(objects);
+      const held = late.hold(objects);
       late.release();
-      return pin;
+      return held;
     },
   });
 }

@@ -10,7 +10,7 @@ import { newTemporaryDirectory, removeDirectory } from '../../../src/host/scratc
 import { registerFunctions } from '../../../src/query/functions/register-functions.ts';
 import { type Buckets, DirectoryBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Notification } from '../../../src/substrate/notifications/api.ts';
-import { InMemoryObjects, type Objects } from '../../../src/substrate/objects/api.ts';
+import { InMemoryObjects, type RangedObjects } from '../../../src/substrate/objects/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { type BugName, INJECTED_BUGS, type InjectedBug } from './injected-bugs.ts';
 import { SimNats } from './sim-nats.ts';
@@ -31,9 +31,9 @@ export interface CellGround extends CellEars {
   readonly time: SimTime;
   readonly network: SimNetwork;
   readonly nats: SimNats;
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   /** The backup target. */
-  readonly backup: Objects;
+  readonly backup: RangedObjects;
   readonly random: Random;
   readonly engine: Engine;
   readonly directory: string;

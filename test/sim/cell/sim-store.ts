@@ -6,13 +6,13 @@
 
 import { readWhole } from '../../../src/host/disk.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
-import type { Objects, PutOutcome } from '../../../src/substrate/objects/api.ts';
+import type { PutOutcome, RangedObjects } from '../../../src/substrate/objects/api.ts';
 import { checkRoom } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';
 import type { SimProcess } from './sim-process.ts';
 
 export interface StoreClientOptions {
-  readonly objects: Objects;
+  readonly objects: RangedObjects;
   /** The name of the store, as the network knows it. */
   readonly place: string;
   readonly ground: CellGround;
@@ -25,7 +25,7 @@ const TRIES_MAX = 3;
 /** Timeouts, late responses and requests that take effect late all take up to this long. */
 const DELAY_MS_MAX = 6000;
 
-export class StoreClient implements Objects {
+export class StoreClient implements RangedObjects {
   readonly #options: StoreClientOptions;
   /** The keys of the objects of which a range has been damaged. Twice would mean a lost object. */
   readonly #damaged = new Set<string>();
@@ -52,7 +52,7 @@ export class StoreClient implements Objects {
     const { ground, process } = this.#options;
     const { random, storeFaults } = ground;
     const happens = (oneIn: number): boolean => oneIn > 0 && random.integer(oneIn) === 0;
-    const range = await this.#ask(async ({ objects }) => objects.getRange?.(key, offset, bytes));
+    const range = await this.#ask(async ({ objects }) => objects.getRange(key, offset, bytes));
     if (happens(storeFaults.lateOneIn)) await process.timers.sleep(random.integer(DELAY_MS_MAX));
     if (!range?.length || this.#damaged.has(key) || !happens(storeFaults.timeoutOneIn))
       return range;

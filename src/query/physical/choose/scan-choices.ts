@@ -276,6 +276,7 @@ export class ScanChoices {
       decided: [found, merged && { ...merged, scanId: newScanId() }].flatMap((scan) => scan ?? []),
       narrowing: scanned.narrowing,
       streamed: isStreamed ? this.#splits(scanned) : undefined,
+      isLimited,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, engineBytesMax),
       magnetic,
@@ -321,8 +322,7 @@ export class ScanChoices {
   #streams(objects: readonly TileObject[], isLimited: boolean): boolean {
     const { magnetic } = this.#deps;
     if (objects.length === 0) return false;
-    if (isLimited && objects.length > 1 && objects.some((object) => magnetic.isRemote(object)))
-      return true;
+    if (isLimited && objects.some((object) => magnetic.isRemote(object))) return true;
     return !magnetic.fits([...this.needs.pinned.map(({ object }) => object), ...objects]);
   }
 

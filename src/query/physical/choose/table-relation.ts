@@ -65,6 +65,8 @@ export interface RelationRequest {
   readonly isStaged?: boolean;
   /** Present if the objects are fetched one by one while SQL runs. */
   readonly streamed?: ScanSplits | undefined;
+  /** Whether the statement ends after its first rows. */
+  readonly isLimited?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
@@ -166,13 +168,14 @@ class RelationBuilder {
     held: readonly ColumnContent[],
     { splits, isMerged }: { readonly splits: ScanSplits; readonly isMerged: boolean },
   ): string {
-    const { rows, narrowing, newScanId } = this.#request;
+    const { rows, narrowing, isLimited, newScanId } = this.#request;
     const scan: Scan = {
       ...hotScan(held, [], newScanId()),
       splits: splits.objects(objects),
       // A row that fails the filter may still replace one that passes.
       filter: (isMerged ? undefined : narrowing?.filter) ?? NO_FILTER,
       streamedRows: sumOf(objects, (one) => (isMerged ? one.rows : requestedRows(one, rows))),
+      isLimited,
     };
     this.inputs.push(scan);
     return scanRelation(scan, scanSlot(scan.scanId));

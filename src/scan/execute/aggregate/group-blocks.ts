@@ -85,7 +85,7 @@ function summedBlock(
   const seriesFilters = [...whole.seriesFilters, ...requestedSeriesFilters(rows)];
   const kernel = { ...whole, seriesFilters };
   return timed(meter, () =>
-    summaries.read(resident.path, { columns, fetch, detail: detailOf(kernel) }, (summary) => {
+    summaries.read(resident, { columns, fetch, detail: detailOf(kernel) }, (summary) => {
       const block = summary && summedGroups(kernel, { summary, columns, place });
       if (meter && block) meter.rows += block.groups;
       return block;

@@ -32,6 +32,7 @@ export async function searchRows(
     gathered: _gathered,
     meter: _meter,
     streamedRows,
+    isLimited: _isLimited,
     ...rest
   } = others;
   noOtherFields(rest);

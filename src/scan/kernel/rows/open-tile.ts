@@ -12,7 +12,6 @@ import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelColumn, KernelComparison } from '../../../operators/api.ts';
-import type { Vector } from './vector.ts';
 
 export interface SourceDictionary extends ScanDictionary {
   /** An upper bound on the codes. */
@@ -76,7 +75,17 @@ export interface ZoneMap {
 export interface ColumnChunk {
   readonly dictionary: ColumnDictionary;
   /** Finds the vector that begins at row `first`. It may return false if all its rows are NULL. */
-  locate(first: number, cells: Vector): boolean;
+  locate(first: number, cells: VectorCells): boolean;
+}
+
+/** The members of a Vector (vector.ts) that a chunk sets. */
+export interface VectorCells {
+  doubles: Float64Array;
+  ints: Int32Array;
+  bytes: Uint8Array;
+  base: number;
+  bits: Uint8Array | undefined;
+  firstBit: number;
 }
 
 export type ColumnDictionary = SourceDictionary & Required<Pick<SourceDictionary, 'size' | 'utf8'>>;

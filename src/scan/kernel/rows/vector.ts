@@ -8,7 +8,7 @@ import { assert } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelColumn } from '../../../operators/api.ts';
-import type { ColumnDictionary, VectorSource } from './open-tile.ts';
+import type { ColumnDictionary, VectorCells, VectorSource } from './open-tile.ts';
 
 export const TIME: KernelColumn = { kind: 'time' };
 
@@ -22,7 +22,7 @@ function noText(): never {
 
 export const NO_DICTIONARY: ColumnDictionary = { size: 0, text: noText, utf8: noText };
 
-export class Vector {
+export class Vector implements VectorCells {
   doubles = NO_DOUBLES;
   ints = NO_INTS;
   bytes = NO_BYTES;

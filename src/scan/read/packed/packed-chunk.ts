@@ -7,8 +7,13 @@ import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
 import { byteOf, type Slabs, slabOf } from '../../../memory/api.ts';
 import type { CellKind } from '../../../operators/api.ts';
-import type { ColumnChunk, ColumnDictionary, ZoneMap } from '../../kernel/rows/open-tile.ts';
-import { NO_BYTES, NO_DOUBLES, NO_INTS, type Vector } from '../../kernel/rows/vector.ts';
+import type {
+  ColumnChunk,
+  ColumnDictionary,
+  VectorCells,
+  ZoneMap,
+} from '../../kernel/rows/open-tile.ts';
+import { NO_BYTES, NO_DOUBLES, NO_INTS } from '../../kernel/rows/vector.ts';
 import { HEADER, HEADER_BYTES, PLAIN_WIDTH, VALIDITY_BYTES } from './packed-format.ts';
 import { WASM } from './widen-loops.generated.ts';
 
@@ -88,7 +93,7 @@ export class PackedChunk implements ColumnChunk {
     return zone;
   }
 
-  locate(first: number, cells: Vector): boolean {
+  locate(first: number, cells: VectorCells): boolean {
     const header = this.#headerOf(first);
     const nulls = this.#nullsOf(first, header);
     if (nulls === 'all') return false;
