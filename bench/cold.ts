@@ -21,6 +21,7 @@ import { locateSummary } from '../src/magnetic/read-summary.ts';
 import { ColdMember, DAY_MS, SILENT_DEVICE } from '../test/support/cold-member.ts';
 import { bytesOf, roundTripsOf } from '../test/support/distant-store.ts';
 import { startS3Server } from '../test/support/s3-server.ts';
+import { recordFigures } from './lib/figures.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { describeMachine, median, quantile } from './lib/machine.ts';
 
@@ -83,6 +84,10 @@ async function measureLookups(): Promise<void> {
     'devices of one site',
     "SELECT DISTINCT device FROM lab.hosts WHERE site = 'site7'",
   );
+  await measure(
+    'newest value of all',
+    'SELECT device, max_by(volts, time) FROM lab.hosts GROUP BY 1',
+  );
   await measure('any ten rows', 'SELECT * FROM lab.hosts LIMIT 10');
 }
 
@@ -112,9 +117,15 @@ async function measure(name: string, sql: string, needed?: (path: string) => Pro
   const coldMs = await timed(sql);
   const reads = member.store.take();
   const sizes = needed && (await Promise.all(wholeFiles.map(needed)));
-  const share = sizes
-    ? `, ${(bytesOf(reads) / sumOf(sizes, Number)).toFixed(2)} times the need`
-    : '';
+  const ofNeed = sizes && bytesOf(reads) / sumOf(sizes, Number);
+  const share = ofNeed ? `, ${ofNeed.toFixed(2)} times the need` : '';
+  const size = `${wholeFiles.length} objects`;
+  const cells = {
+    [`round trips, ${size}`]: roundTripsOf(reads),
+    [`MB, ${size}`]: (bytesOf(reads) / 1e6).toFixed(2) + (ofNeed ? ` (${ofNeed.toFixed(2)})` : ''),
+    [`ms, ${size}`]: coldMs,
+  };
+  recordFigures({ table: 'cold', row: name, cells });
   console.log(
     `cold      ${name.padEnd(25)}${roundTripsOf(reads)} round trips, ${reads.length} requests, ` +
       `${megabytes(bytesOf(reads))}${share}; ${coldMs.toFixed(0)} ms, and again ${(await timed(sql)).toFixed(0)} ms`,
@@ -150,6 +161,8 @@ async function measureLargeScan(keys: readonly string[], tableBytes: number): Pr
     times.push([ownMs, duckdb ? await timeDuckDb(duckdb, files, count!) : Number.NaN]);
   }
   const [own, peer] = [median(times.map(([ms]) => ms)), median(times.map(([, ms]) => ms))];
+  const shown = own.toFixed(0) + (duckdb ? ` (DuckDB ${peer.toFixed(0)})` : '');
+  recordTime('one column, with a small disk cache', shown);
   const ratio = duckdb ? `, ${(own / peer).toFixed(2)} times DuckDB's ${peer.toFixed(0)} ms` : '';
   console.log(
     `scan      one column of a table of three times the disk cache: ${own.toFixed(0)} ms${ratio}`,
@@ -197,10 +210,15 @@ async function measureStalls(): Promise<void> {
       await timed(oneDay(`d${String(2 + (run % 190)).padStart(4, '0')}`, 1 + (run % 149))),
     );
   const [p50, p99, max] = [0.5, 0.99, 1].map((share) => quantile(times, share).toFixed(0));
+  recordTime('p99 of lookups, with stalls', p99);
   console.log(
     `stalls    ${Math.floor(reads / STALL.oneIn)} of ${reads} reads take 5 s longer: ` +
       `${LOOKUPS} lookups take ${p50} ms, at the 99th percentile ${p99} ms, and at most ${max} ms`,
   );
+}
+
+function recordTime(row: string, ms: string | undefined): void {
+  recordFigures({ table: 'cold', row, cells: { [`ms, ${wholeFiles.length} objects`]: ms } });
 }
 
 function megabytes(bytes: number): string {

@@ -116,6 +116,13 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
         sql: (run) =>
           `SELECT DISTINCT meter FROM ${TABLE} WHERE feeder = 'f${pick(run + 700, feeders)}'`,
       },
+      {
+        name: 'drop-down by prefix',
+        isAlsoWarm: true,
+        keys: 1,
+        sql: (run) =>
+          `SELECT DISTINCT meter FROM ${TABLE} WHERE meter LIKE '${prefix(run + 700).slice(0, -1)}%'`,
+      },
       { name: 'cardinality', keys: 0, sql: () => `SELECT count(DISTINCT meter) FROM ${TABLE}` },
       ...scansOf('volts', 'feeder', fromMs),
     ],

@@ -137,10 +137,10 @@ function checkValueCount(text: string): void {
 
 /** The position of the string's closing quote, or the end of the text. */
 function endOfString(text: string, start: number): number {
-  for (let at = start; at < text.length; at++) {
-    const char = text.charCodeAt(at);
-    if (char === 0x22) return at;
-    if (char === 0x5c) at++;
+  for (let at = text.indexOf('"', start); at >= 0; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text.charCodeAt(at - 1 - backslashes) === 0x5c) backslashes++;
+    if (backslashes % 2 === 0) return at;
   }
   return text.length;
 }

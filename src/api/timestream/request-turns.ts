@@ -17,6 +17,8 @@ export class RequestTurns {
   #running = 0;
   /** Requests that arrived in this event-loop turn. Short ones may have finished already. */
   #arrivedThisTurn = 0;
+  /** Resolves when all requests of this turn have been read. */
+  #turnEnd: Promise<undefined> | undefined;
 
   /** At most `writesMax` writes are in progress at a time. */
   constructor(writesMax: number) {
@@ -30,7 +32,7 @@ export class RequestTurns {
   /** Counts a request until `depart()`. */
   arrive(): void {
     this.#running++;
-    if (this.#arrivedThisTurn++ === 0) void nextTurn().then(this.#onTurn);
+    if (this.#arrivedThisTurn++ === 0) this.#turnEnd = nextTurn().then(this.#onTurn);
   }
 
   depart(): void {
@@ -55,10 +57,18 @@ export class RequestTurns {
     });
   }
 
-  /** Resolves when the request may start, or returns undefined if it need not wait for a turn. */
-  enter(queue: RequestQueue, request: OrderedRequest): Promise<BegunRequest> | undefined {
+  /**
+   * Resolves when the request may start, or returns undefined if it need not wait.
+   *
+   * A few reads that arrive together start together, and so pass through each stage side by side.
+   * The code of a small query exceeds the processor's caches, but that of one stage does not.
+   */
+  enter(
+    queue: RequestQueue,
+    request: OrderedRequest,
+  ): Promise<BegunRequest | undefined> | undefined {
     const isLarge = this.#running > 1 && request.bytes > BYTES_WITHOUT_TURNS;
-    if (!this.#isBusy && !isLarge) return undefined;
+    if (!this.#isBusy && !isLarge) return queue === 'writes' ? undefined : this.#turnEnd;
     return this.#orders[queue].enter(request).then((begun) => {
       // One request starts per event-loop turn, so that responses are sent in between.
       void nextTurn().then(begun.next);
@@ -70,7 +80,8 @@ export class RequestTurns {
     return Math.max(this.#running, this.#arrivedThisTurn) > REQUESTS_WITHOUT_TURNS;
   }
 
-  readonly #onTurn = (): void => {
+  readonly #onTurn = (): undefined => {
     this.#arrivedThisTurn = 0;
+    this.#turnEnd = undefined;
   };
 }

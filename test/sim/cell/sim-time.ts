@@ -44,7 +44,9 @@ export class SimTime {
 
   /** Calls back after a time, unless the returned function is called first. */
   after(delayMs: number, ring: () => void): () => void {
-    const alarm: Alarm = { atMs: this.#nowMs + Math.max(0, delayMs), order: ++this.#order, ring };
+    // Clients put the time into their statements, so it stays a whole number.
+    const atMs = this.#nowMs + Math.max(0, Math.ceil(delayMs));
+    const alarm: Alarm = { atMs, order: ++this.#order, ring };
     push(this.#alarms, alarm);
     return () => {
       alarm.ring = undefined;

@@ -12,7 +12,7 @@
  * same page. The next call then receives the page that was in progress.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { ServiceError, validation } from '../../../base/errors.ts';
+import { isTransient, ServiceError, validation } from '../../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MAX, QUERY_DURATION_MS_MAX } from '../../../base/limits/query.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Timers } from '../../../host/timers.ts';
@@ -49,7 +49,6 @@ interface LatestPage {
 
 type State = 'running' | 'finished' | 'failed' | 'cancelled';
 
-const RETRIED = /^(Throttling|ServiceUnavailable|InternalServer)Exception$/;
 const NO_ROWS = new Uint8Array(0);
 
 export interface RunFacts {
@@ -161,7 +160,7 @@ export class QueryRun {
   get restartsOnRetry(): boolean {
     const failure = this.#failure;
     if (failure instanceof RunFailure) return failure.kind === 'internal';
-    if (failure instanceof ServiceError) return RETRIED.test(failure.name);
+    if (failure instanceof ServiceError) return isTransient(failure);
     return this.#state === 'cancelled' || this.#state === 'failed';
   }
 
