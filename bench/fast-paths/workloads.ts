@@ -29,6 +29,7 @@ const READINGS = 64;
 const RANDOM_QUERIES = 12;
 
 const SENSORS = 1000;
+const LAST_HOUR = `from_milliseconds(${END_MS - HOUR_MS}), from_milliseconds(${END_MS}), 1m`;
 const OTHER_QUERIES = [
   'SELECT bin(time, 1h), avg(level) FROM $ GROUP BY 1',
   'SELECT 1',
@@ -39,6 +40,8 @@ const OTHER_QUERIES = [
   "SELECT count(*) FROM $ WHERE site = 's1' AND level IN (SELECT level FROM $ WHERE id = 'i2')",
   "SELECT avg(level) FROM $ s JOIN (VALUES ('i2'), ('i7')) AS v(id) ON s.id = v.id",
   "SELECT reduce(array_agg(level), DOUBLE '0', (s, x) -> s + x, s -> s) FROM $ WHERE site = 's1' GROUP BY id",
+  `SELECT * FROM promql($, 'avg_over_time(reading_level{id="i7"}[5m])', ${LAST_HOUR})`,
+  `SELECT * FROM promql($, 'max by (site) (avg_over_time(reading_level[5m]))', ${LAST_HOUR})`,
 ];
 
 export const WORKLOADS: Readonly<Record<string, (size: Size) => AblatedWorkload>> = {

@@ -52,7 +52,7 @@ export function columnsRead<C>({
   return { aggregated, filtered: sumOf(rowFilters, columnsIn) };
 }
 
-/** Counts the filters and keys that parse or search strings. Series filters never do. */
+/** Counts the filters and keys that parse or search the strings of rows. */
 export function textsParsedBy<C>({ keys, aggregates, rowFilters, window }: ScanKernel<C>): number {
   let count = sumOfOperands(aggregates, (column) => (isComputed(column) ? textsParsed(column) : 0));
   for (const key of keys) if (key.kind === 'value') count += textsParsed(key);

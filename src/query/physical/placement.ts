@@ -63,7 +63,7 @@ function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds)
   const { columns, filter, splits, top } = scan;
   const { rowFilters } = filter;
   if (encodedCells(scan) > limits.inPlaceResultCellsMax) return false;
-  if (splits.length > 0 && textsParsed(rowFilters) > 0) return false;
+  if (splits.length > 0 && textsParsed(filter) > 0) return false;
   if (filterBytes(filter, [], splits) > limits.inPlaceFilterBytesMax) return false;
   const read = rowsOf(extentsOf(splits));
   const isCut = limit !== undefined && (order.length === 0 || top !== undefined);
@@ -80,8 +80,8 @@ function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Threshold
   // The aggregate gives up if a summary turns out to be of no use.
   if (aggregate.isWhole || !splits.every((split) => isInMemory(split) || isSummed(split)))
     return false;
-  // Only query workers switch to V8's linear engine when a pattern takes too long.
-  if (textsParsedBy(kernel) > 0) return false;
+  // The time that a pattern takes is hard to foresee.
+  if (textsParsedBy(kernel) + textsParsed(kernel.seriesFilters) > 0) return false;
   if (filterBytes(kernel, kernel.keys, splits) > limits.inPlaceFilterBytesMax) return false;
   const merged = encodedCells(aggregate);
   const groups = groupsIn(aggregate) * outputs.length + merged;

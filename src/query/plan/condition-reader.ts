@@ -17,7 +17,7 @@ import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { fold, foldToNanos, foldToText } from './fold.ts';
 import { belongsToSeries, complete, type KernelInput } from './kernel-input.ts';
-import { type Compared, comparisonsIn, isMeasure, timesWhere } from './predicate.ts';
+import { type Compared, comparisonsIn, timesWhere } from './predicate.ts';
 import { isLinearInV8, type TextOperand, TextReader } from './text-reader.ts';
 
 const REGEXP_LIKE = 'regexp_like(varchar, varchar) -> boolean';
@@ -31,11 +31,8 @@ export class ConditionReader {
   readonly #input: KernelInput;
   readonly #constants: Constants;
   readonly #texts: TextReader;
-  readonly #isForIndex: boolean;
 
-  /** Kernels leave regular expressions on dimensions to SQL, but series indexes evaluate them. */
-  constructor(input: KernelInput, constants: Constants, { isForIndex = false } = {}) {
-    this.#isForIndex = isForIndex;
+  constructor(input: KernelInput, constants: Constants) {
     this.#input = input;
     this.#constants = constants;
     this.#texts = new TextReader(input, constants);
@@ -137,10 +134,7 @@ export class ConditionReader {
     const [value, source] = overload.id === REGEXP_LIKE ? args : [];
     const pattern = source && foldToText(source, this.#constants);
     if (value === undefined || pattern === undefined || !isLinearInV8(pattern)) return undefined;
-    const filters = this.#filters(value, { kind: 'regexp', pattern });
-    return this.#isForIndex || filters?.every(({ column }) => isMeasure(column))
-      ? filters
-      : undefined;
+    return this.#filters(value, { kind: 'regexp', pattern });
   }
 
   /** An invalid escape is left to SQL, which raises the error. */

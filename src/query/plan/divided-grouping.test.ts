@@ -63,7 +63,7 @@ test.each([
   'SELECT max(host), count(DISTINCT upper(region)) FROM db.cpu',
   `SELECT count(*) FILTER (WHERE upper(host) = 'A') FROM db.cpu`,
   'SELECT count(*) FROM db.cpu WHERE host = region',
-  `SELECT sum(${D}) FROM db.cpu WHERE regexp_like(host, '^a[0-9]')`,
+  `SELECT sum(${D}) FROM db.cpu WHERE regexp_like(host, '^(a[0-9])+')`,
   'SELECT DISTINCT upper(host) FROM db.cpu',
   "SELECT count(DISTINCT date_trunc('day', time)) FROM db.cpu",
 ])('%s is made of smaller groups', (sql) => {

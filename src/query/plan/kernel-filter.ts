@@ -66,7 +66,7 @@ export function earlyFilters(input: KernelInput, context: PlanContext): Filters 
  */
 export function seriesFiltersOf(input: KernelInput, context: PlanContext) {
   const conditions = undecided(input.conditions, input.scan, context);
-  const reader = new ConditionReader(input, context, { isForIndex: true });
+  const reader = new ConditionReader(input, context);
   const seriesFilters = conditions.flatMap(
     (each) => reader.seriesFilter(input.resolve(each)) ?? [],
   );

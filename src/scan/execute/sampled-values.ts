@@ -83,6 +83,7 @@ export function sampleOf(
     .flatMap((source) => (source.kind === 'tile' ? sampledSnapshot(source.tile, step) : []))
     .map((tile, place) => ({ ...openTile(thread, { tile, place }, place), ranges: undefined }));
   // Patterns may take too long for the main thread.
+  const seriesFilters = kernel.seriesFilters.filter((filter) => textsParsed(filter) === 0);
   const rowFilters = kernel.rowFilters.filter(
     (filter) => textsParsed(filter) === 0 && filter.kind !== 'in-scan',
   );
@@ -91,7 +92,7 @@ export function sampleOf(
     return hasPattern ? { kind: key.kind, column: key.column } : key;
   });
   const run = new KernelRun(
-    { ...kernel, keys, rowFilters, aggregates: [{ kind: 'count-rows' }] },
+    { ...kernel, keys, seriesFilters, rowFilters, aggregates: [{ kind: 'count-rows' }] },
     tiles,
   );
   try {

@@ -48,6 +48,7 @@ import {
   splitFragment,
   THRESHOLDS,
   type Thresholds,
+  textsParsed,
   withLocalPaths,
   withSplits,
 } from '../../operators/api.ts';
@@ -217,7 +218,7 @@ export class FragmentRunner {
     const { memory, threads, metrics, thresholds = THRESHOLDS } = this.#options;
     metrics.hotFragments.inc({ kind: isSent ? 'image' : 'groups' }, snapshots.length);
     try {
-      if (cells <= thresholds.inPlaceCellsMax) {
+      if (cells <= thresholds.inPlaceCellsMax && textsParsed(scanOf(fragment).filter) === 0) {
         const { slabs } = memory;
         const thread = { engine: undefined, slabs, dictionaries: new TileDictionaries() };
         return await runFragment(fragment, thread, {

@@ -65,7 +65,7 @@ const CONDITIONS = [
   'hour(time) = 20',
   'minute(time) BETWEEN 10 AND 40',
   "upper(host) IN ('A', 'Ä')",
-  "regexp_like(host, '[a-c]')",
+  "regexp_like(host, '([a-c])+')",
   'region = host',
   "coalesce(region, host) <> 'eu'",
   'd > 0',

@@ -18,6 +18,7 @@ import {
   rowsOf,
   type Scan,
   type ScanKernel,
+  textsParsed,
   withExchange,
 } from '../../../operators/api.ts';
 import type { MetricMapping, SeriesScan } from '../../../promql/api.ts';
@@ -342,6 +343,8 @@ export class ScanChoices {
   #isInOrder(scan: OpenScan, kernel: ScanKernel): boolean {
     const { memory, thresholds } = this.#deps;
     if (!this.#isInMemory(scan) || !isCheapToOrder(scan.sources, thresholds)) return false;
+    // The check runs in the main thread, for which patterns may take too long.
+    if (textsParsed(kernel.seriesFilters) > 0) return false;
     const thread = { slabs: memory.slabs, dictionaries: new TileDictionaries() };
     const tiles = this.#splits(scan.scanned).tiles(hotOf(scan.sources));
     return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));
