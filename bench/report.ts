@@ -7,6 +7,7 @@
  *
  *   --keep DIRECTORY   keeps the peers, the request bodies and the results of each run
  *   --resume           skips the runs whose results have been kept
+ *   --duckdb PATH      the shell with which `cold` compares its scan
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -37,6 +38,8 @@ const RUNS = [
   `${QUESTIONS} --seed 403`,
   `${QUESTIONS} --seed 404`,
   'fleet --series 200000 --readings 64',
+  'cold --objects 12',
+  'cold --objects 120 --object-rows 100000',
   'promql --series 100000',
   'small-requests --rounds 3',
   'overload --seconds 8 --over 5',
@@ -66,7 +69,16 @@ function figuresOf(command: string, keep: string, directory: string): readonly F
     const partial = `${file}.partial`;
     writeFileSync(partial, '');
     const program = join(import.meta.dirname, `${name}.js`);
-    const args = [program, ...flags, '--keep', keep, '--figures', partial];
+    const duckdb = textFlag('duckdb');
+    const args = [
+      program,
+      ...flags,
+      '--keep',
+      keep,
+      '--figures',
+      partial,
+      ...(duckdb ? ['--duckdb', duckdb] : []),
+    ];
     execFileSync(process.execPath, args, { stdio: 'inherit' });
     renameSync(partial, file);
   }
