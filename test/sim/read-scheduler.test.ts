@@ -1,11 +1,11 @@
 /** Reads of the object store are shared fairly, repeated when slow, and dropped when cancelled. */
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
-import { SimTime } from '../../../test/sim/cell/sim-time.ts';
-import { magneticMetrics } from '../metrics.ts';
-import { planRequests } from './plan-requests.ts';
-import { RangeRead, ReadScheduler } from './read-scheduler.ts';
-import { ReadCancelled, Requester } from './requester.ts';
+import { planRequests } from '../../src/magnetic/disk-cache/plan-requests.ts';
+import { RangeRead, ReadScheduler } from '../../src/magnetic/disk-cache/read-scheduler.ts';
+import { ReadCancelled, Requester } from '../../src/magnetic/disk-cache/requester.ts';
+import { magneticMetrics } from '../../src/magnetic/metrics.ts';
+import { SimTime } from './cell/sim-time.ts';
 
 const MB = 2 ** 20;
 
