@@ -49,6 +49,14 @@ describe('the order of arrival', () => {
     );
     const lags = `SELECT lag(v, 1, 0) OVER (PARTITION BY host ORDER BY time) ${from} ORDER BY time`;
     expect(await run(lags)).toBe([0, ...values.slice(0, -1)].join(' '));
+    for (const nested of [
+      `SELECT v FROM (SELECT * FROM (SELECT v, time AS at ${from}) WHERE v > 0) ORDER BY at`,
+      `WITH a AS (TABLE db.${table}), b (w, at) AS (SELECT v, time FROM a) SELECT w FROM b ORDER BY at`,
+      `SELECT v FROM (SELECT * ${from} ORDER BY time DESC LIMIT 1000) ORDER BY time`,
+      `SELECT v FROM ((SELECT v, time ${from}) ORDER BY 2 FETCH FIRST ROW WITH TIES) ORDER BY time`,
+      `SELECT v FROM db.${table}_view ORDER BY time`,
+    ])
+      expect(await run(nested), nested).toBe(values.join(' '));
     const inner = `SELECT v, time, "ts:arrival" AS arrival ${from}`;
     expect(await run(`SELECT v FROM (${inner}) ORDER BY time, arrival NULLS FIRST`)).toBe(
       values.join(' '),
@@ -58,6 +66,7 @@ describe('the order of arrival', () => {
   test('is kept across writers, seals, updates and deletions', async () => {
     await run(
       'CREATE TABLE db.log (time timestamp, host varchar, v bigint) WITH (append_only = true)',
+      'CREATE VIEW db.log_view AS SELECT * FROM db.log',
     );
     await writeLines('log', upTo(40));
     for (const v of upTo(50).slice(40)) await writeLines('log', [v]);
@@ -83,7 +92,11 @@ describe('the order of arrival', () => {
     const tied = 'SELECT v FROM db.log ORDER BY time FETCH FIRST 1 ROW WITH TIES';
     expect(await run(`SELECT count(*) FROM (${tied})`)).toBe('83');
     expect(await run('SELECT count(*) FROM db.log GROUP BY time ORDER BY time')).toBe('83');
-    for (const rows of ['db.log', '(TABLE db.log)', 'db.log AS t (a, b, c, d)'])
+    const times = 'SELECT time FROM db.log';
+    for (const distinct of [`SELECT DISTINCT * FROM (${times})`, `${times} UNION ${times}`])
+      expect(await life.rows(`SELECT * FROM (${distinct}) ORDER BY 1`)).toHaveLength(1);
+    expect(await run(`SELECT count(*) FROM db.log WHERE time IN (${times})`)).toBe('83');
+    for (const rows of ['db.log', 'db.log_view', '(TABLE db.log)', 'db.log AS t (a, b, c, d)'])
       expect((await life.rows(`SELECT * FROM ${rows} ORDER BY 3`))[0]).toHaveLength(4);
   });
 });

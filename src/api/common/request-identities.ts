@@ -1,5 +1,5 @@
 /**
- * Gives all attempts of a write that has no id the same identity, so that its rows are appended once.
+ * Gives all attempts of a write without an id one identity, so that its rows are appended once.
  *
  *     from a gateway    the token of the gateway's first attempt. Only it knows whether another
  *                       member has completed the request, so it remembers its failures itself

@@ -4,10 +4,19 @@
  */
 import { columnExpression } from './environment.ts';
 import type { Field } from './scope.ts';
-import type { AggregateCall, SortKey, WindowCall } from './typed.ts';
+import type { AggregateCall, Column, SortKey, WindowCall } from './typed.ts';
 
 /** Window functions that do not treat rows with equal keys as peers. */
 const POSITIONAL = new Set(['row_number', 'ntile', 'lag', 'lead']);
+
+/** Returns the distinct columns that a relation with these fields has to pass on. */
+export function columnsWithArrival(fields: readonly Field[]): readonly Column[] {
+  const all = [
+    ...fields.map(({ column }) => column),
+    ...fields.flatMap(({ arrival }) => arrival ?? []),
+  ];
+  return [...new Map(all.map((column) => [column.id, column])).values()];
+}
 
 /** Returns the keys that order the rows which are equal in `keys`. */
 export function tieBreakers(

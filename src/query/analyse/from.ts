@@ -174,12 +174,19 @@ function namedQuery(scope: NamedQueryScope | undefined, name: string): NamedQuer
 
 function namedQueryScan(named: NamedQueryScope, { analysis }: QueryScope): AnalysedRelation {
   const columns = new Map<number, { readonly column: Column; readonly source: number }>();
-  const fields = named.fields.map((field): Field => {
-    const source = field.column.id;
-    const scanned = columns.get(source) ?? { column: analysis.column(field.column.type), source };
-    columns.set(source, scanned);
-    return { ...field, column: scanned.column, qualifier: [named.name] };
-  });
+  const scanned = ({ id: source, type }: Column): Column => {
+    const own = columns.get(source) ?? { column: analysis.column(type), source };
+    columns.set(source, own);
+    return own.column;
+  };
+  const fields = named.fields.map(
+    (field): Field => ({
+      ...field,
+      column: scanned(field.column),
+      qualifier: [named.name],
+      ...(field.arrival && { arrival: scanned(field.arrival) }),
+    }),
+  );
   const relation: Relation = { kind: 'cte-scan', cte: named.cte, columns: [...columns.values()] };
   return { relation, fields };
 }

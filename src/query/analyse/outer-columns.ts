@@ -7,6 +7,7 @@
  * on both sides. In these cases the outer column is first copied to a column of the inner query.
  */
 
+import { columnsWithArrival } from './arrival-order.ts';
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
 import type { Scope } from './scope.ts';
 import { mapOperands, refersTo } from './tree.ts';
@@ -33,7 +34,7 @@ export function isCorrelated(relation: Relation, scope: OuterScope): boolean {
 
 /** Assigns an id to a relation that several others read. */
 export function namedRelation({ relation, fields }: AnalysedRelation, scope: OuterScope): Cte {
-  const columns = [...new Map(fields.map(({ column }) => [column.id, column])).values()];
+  const columns = columnsWithArrival(fields);
   const correlated = isCorrelated(relation, scope);
   if (correlated) for (const { id } of columns) scope.analysis.correlated.add(id);
   return { cte: scope.analysis.cte(), relation, columns, correlated };

@@ -5,6 +5,7 @@
 import { assertNever } from '../../base/assert.ts';
 import { NAMED_QUERIES_MAX } from '../../base/limits/query.ts';
 import type * as ast from '../parse/ast.ts';
+import { columnsWithArrival, tieBreakers } from './arrival-order.ts';
 import { coerce } from './build.ts';
 import { commonSuperType } from './coercion.ts';
 import { checkSetOperations } from './complexity.ts';
@@ -74,8 +75,13 @@ function queryWithoutWith(node: ast.Query, scope: QueryScope): AnalysedRelation 
   const context = { query: scope, analyseQuery };
   const env = fromEnvironment(context, { fields }, 'ORDER BY clause');
   const keys = outputSortKeys(orderBy, fields, (each) => analyseExpression(each, env));
-  const input = limited(relation, keys, node, scope.analysis);
-  const columns = fields.map(({ column }) => column);
+  const input = limited(
+    relation,
+    keys,
+    { ...node, tieBreakers: tieBreakers(keys, fields) },
+    scope.analysis,
+  );
+  const columns = columnsWithArrival(fields);
   // The rank that WITH TIES adds is not an output column of the query.
   return { relation: node.limit?.withTies ? { kind: 'project', input, columns } : input, fields };
 }
@@ -88,7 +94,7 @@ function queryBody(body: ast.QueryBody, scope: QueryScope): AnalysedRelation {
       return analyseQuery(body, scope);
     case 'table-query': {
       const { relation, fields } = tableReference(body.name, { query: scope, analyseQuery });
-      return { relation, fields: fields.map(({ hidden: _, arrival: _a, ...shown }) => shown) };
+      return { relation, fields: fields.map(({ hidden: _, ...shown }) => shown) };
     }
     case 'values':
       return values(body, scope);

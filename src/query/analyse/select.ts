@@ -9,7 +9,12 @@
 
 import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
-import { aggregateInOrder, tieBreakers, windowInOrder } from './arrival-order.ts';
+import {
+  aggregateInOrder,
+  columnsWithArrival,
+  tieBreakers,
+  windowInOrder,
+} from './arrival-order.ts';
 import { CallCollector } from './call-collector.ts';
 import {
   type AnalysedRelation,
@@ -230,13 +235,14 @@ function project(projection: Projection): AnalysedRelation {
     const expression = rewrite(item);
     const column = computed(expression);
     byKey.set(structuralKey(expression), column);
-    const origin = sources.find((field) => field.column.id === column.id)?.origin;
+    const { origin, arrival } = sources.find((field) => field.column.id === column.id) ?? {};
     return {
       column,
       qualifier: [],
       aliased: item.aliased,
       ...(item.name === undefined ? {} : { name: item.name }),
       ...(origin && { origin }),
+      ...(arrival && hasSourceRows && { arrival }),
     };
   });
   const keys = parts.order.map((part): SortKey => {
@@ -248,7 +254,7 @@ function project(projection: Projection): AnalysedRelation {
     }
     return sortKey(part.item, columnExpression(selected ?? computed(expression)));
   });
-  const columns = [...new Map(fields.map(({ column }) => [column.id, column])).values()];
+  const columns = columnsWithArrival(fields);
   let result: Relation =
     additions.length === 0 ? relation : { kind: 'extend', input: relation, additions };
   if (select.distinct) {
