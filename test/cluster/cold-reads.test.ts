@@ -29,13 +29,14 @@ beforeAll(async () => {
 afterAll(() => member?.parts.dispose());
 beforeEach(async () => {
   member.store.disturb = undefined;
+  member.store.isInLockstep = false;
   member.store.latencyMs = 30;
   await member.restart();
 }, 120_000);
 
 test('lookups take two round trips, and a silent device one more for each wave', async () => {
-  // With this latency, the requests of a wave overlap even on a busy machine.
-  member.store.latencyMs = 350;
+  member.store.isInLockstep = true;
+  member.store.latencyMs = 700;
   const sites = "SELECT DISTINCT device FROM lab.hosts WHERE site = 'site7' ORDER BY 1";
   expect(await member.sql(newestOf('d0077'))).toEqual([['2999']]);
   const newest = member.store.take();

@@ -19,8 +19,10 @@ import { cluster, shareCluster } from './shared-cluster.ts';
 shareCluster([], { another: 'a' });
 
 const HOSTS = 90;
+/** The first run installs PyIceberg, which takes minutes on a busy machine. */
+const WITH_PYTHON = { ...needs('python'), timeout: 900_000 };
 
-it('any member serves all rows to PyIceberg', needs('python'), async () => {
+it('any member serves all rows to PyIceberg', WITH_PYTHON, async () => {
   const table = { DatabaseName: 'engines', TableName: 'sensors' };
   const first = cluster.member('a');
   await first.write.send(new CreateDatabaseCommand(table));

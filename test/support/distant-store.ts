@@ -23,7 +23,15 @@ export class DistantStore {
   latencyMs = 30;
   /** The speed of one connection. */
   bytesPerMs = 80_000;
+  /**
+   * Whether reads are answered together, once no further one has come for `latencyMs`. The number
+   * of round trips then does not depend on how evenly a busy machine serves them.
+   */
+  isInLockstep = false;
   disturb: ((read: StoreRead) => Disturbance | undefined) | undefined;
+  /** The reads whose bytes the store has not sent yet. */
+  #forwarded = 0;
+  #step: Promise<void> | undefined;
   readonly #store: S3Account;
   readonly #agent = new Agent({ keepAlive: true });
   readonly #server = createServer({ keepAliveTimeout: 60_000 }, (incoming, response) => {
@@ -62,7 +70,7 @@ export class DistantStore {
   }
 
   async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { method, url: path = '', headers } = incoming;
+    const { method, url: path = '' } = incoming;
     const isRead = method === 'GET' && path.split('?')[0]!.endsWith('.parquet');
     const read: StoreRead = { path: path.split('?')[0]!, startMs: performance.now(), bytes: 0 };
     if (isRead) this.reads.push(read);
@@ -71,19 +79,35 @@ export class DistantStore {
       response.writeHead(disturbance.status).end('<html><body><h1>Bad Gateway<hr></body></html>');
       return;
     }
-    const forwarded = request(this.#store.endpoint, { method, path, headers, agent: this.#agent });
-    const [answer] = (await once(incoming.pipe(forwarded), 'response')) as [IncomingMessage];
-    const body = Buffer.concat(await answer.toArray());
+    if (isRead) this.#forwarded += 1;
+    const { answer, body } = await this.#forward(incoming).finally(() => {
+      if (isRead) this.#forwarded -= 1;
+    });
     if (isRead) {
       const takesMs = this.latencyMs + disturbance.extraMs + body.length / this.bytesPerMs;
-      await setTimeout(Math.max(0, read.startMs + takesMs - performance.now()), null, {
-        ref: false,
-      });
+      const leftMs = Math.max(0, read.startMs + takesMs - performance.now());
+      if (this.isInLockstep) this.#step ??= this.#untilQuiet();
+      await (this.#step ?? setTimeout(leftMs, null, { ref: false }));
       if (response.destroyed) return;
       read.bytes = body.length;
       read.endMs = performance.now();
     }
     response.writeHead(answer.statusCode ?? 502, answer.headers).end(body);
+  }
+
+  async #forward(incoming: IncomingMessage) {
+    const { method, url: path, headers } = incoming;
+    const forwarded = request(this.#store.endpoint, { method, path, headers, agent: this.#agent });
+    const [answer] = (await once(incoming.pipe(forwarded), 'response')) as [IncomingMessage];
+    return { answer, body: Buffer.concat(await answer.toArray()) };
+  }
+
+  async #untilQuiet(): Promise<void> {
+    for (let seen = -1; this.reads.length !== seen || this.#forwarded > 0; ) {
+      seen = this.reads.length;
+      await setTimeout(this.latencyMs);
+    }
+    this.#step = undefined;
   }
 }
 

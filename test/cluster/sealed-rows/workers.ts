@@ -105,7 +105,8 @@ describe('a query over sealed rows', () => {
     for (const count of await Promise.all(runs)) expect(count).toBeGreaterThan(QUERIES.length);
     const explain = `EXPLAIN ${QUERIES[0]}`;
     const plan = (await cellsOf(cluster.member('a').query, explain)).flat().join('\n');
-    expect(plan).toMatch(/divided into \d+ fragments for 2 processes/);
+    // The member has cached what it sealed, and the keys of the few other objects are random.
+    expect(plan).toMatch(/divided into \d+ fragments for [12] processes/);
     expect((await cellsOf(cluster.member(ALONE).query, explain)).flat().join()).not.toMatch(
       /divided/,
     );
