@@ -15,6 +15,7 @@ import { afterAll, expect, test } from 'vitest';
 import { CRASH_POINTS, type CrashPoint } from '../../src/maintenance/api.ts';
 import { testSetting } from '../harness/environment.ts';
 import { createDatabase, type Life, lifeOn, retention } from '../support/life.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, startTessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
@@ -139,7 +140,7 @@ test('the next server finishes all work', async () => {
   }
   await last.advance('2h');
   expect(await faults(last, await kept())).toEqual([]);
-  expect(last.server.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(last.server.log());
 });
 
 /** Writes until the signal, or until the server is gone. */

@@ -14,6 +14,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, expect, test, vi } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import { rowsOf } from '../support/rows.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
@@ -101,5 +102,5 @@ test(`acknowledged records survive ${ROUNDS} kills, each exactly once (seed ${te
     running = await start(dataDir);
     await checkTable(running);
   }
-  expect(running.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(running.log());
 });

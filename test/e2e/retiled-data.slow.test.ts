@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { loadTable, rowCount } from '../support/iceberg-client.ts';
 import { type Life, startLife } from '../support/life.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import {
   expectRetiled,
   FLEET_HOSTS,
@@ -124,7 +125,7 @@ test('retention hides the old half of each of them, and then removes them', asyn
   expect(Number((await life.rows(one))[0]?.[0])).toBe(half);
   await life.advance('3d');
   expect(await life.rows('SHOW OBJECTS FROM life.fleet')).toEqual([]);
-  expect(life.server.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(life.server.log());
 });
 
 async function filesWith({ server }: Life, text: string): Promise<readonly string[]> {

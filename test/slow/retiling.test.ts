@@ -1,6 +1,7 @@
 /** Fleets of short series, whose objects have 500 rows. A series of 23 rows is then long. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Life, point, retention, startLife } from '../support/life.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
 
 const HOSTS = 250;
 const READINGS = 44;
@@ -129,7 +130,7 @@ test('corrections, late rows and mutations keep the layout, and the window expir
 
   await life.advance('33d');
   expect(await life.metric('tessera_magnetic_objects')).toBe(0);
-  expect(life.server.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(life.server.log());
 });
 
 test('a materialized view with many series is re-tiled after a week, and follows late rows', async () => {

@@ -5,6 +5,7 @@
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import { expect } from 'vitest';
 import type { Life } from './life.ts';
+import { expectNoErrorsIn } from './logged-errors.ts';
 
 const CLIENTS = 6;
 const READERS = 2;
@@ -81,6 +82,6 @@ export async function writeWhileCut(life: Life): Promise<CutTable> {
   expect(await life.rows(TOTALS)).toEqual(all);
   const plan = await life.explain(`${TOTALS} WHERE measure_name = 'm3'`);
   const [, found, tiles] = (/(\d+) of (\d+) tiles/.exec(plan) ?? []).map(Number);
-  expect(life.server.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(life.server.log());
   return { rows: next, tiles: tiles ?? 0, tilesOfOneMeasure: found ?? 0 };
 }

@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { REQUEST_BODY_BYTES_MAX } from '../../src/base/limits/requests.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import { rowsOf } from '../support/rows.ts';
 import { signedHeaders } from '../support/sign.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
@@ -197,7 +198,7 @@ describe('input that is not valid HTTP', () => {
       });
       socket.on('close', () => setTimeout(resolve, 50));
     });
-    expect(server.log()).not.toMatch(/"level":(50|60)/);
+    expectNoErrorsIn(server.log());
   });
 
   test('gets a response in the API error format', async () => {
@@ -219,5 +220,5 @@ describe('input that is not valid HTTP', () => {
 test('none of these requests caused an internal server error', async () => {
   const health = (await (await fetch(`${server.url}/health`)).json()) as { status: string };
   expect(health.status).toBe('pass');
-  expect(server.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(server.log());
 });

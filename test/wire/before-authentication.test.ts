@@ -10,6 +10,7 @@ import {
   UNAUTHENTICATED_BODY_BYTES_MAX,
 } from '../../src/base/limits/requests.ts';
 import { awsSigner } from '../support/aws-signer.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import { type RawRequest, rawRequest } from '../support/raw-request.ts';
 import { signedHeaders } from '../support/sign.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
@@ -151,5 +152,5 @@ describe('a request signed with SigV4', () => {
 });
 
 test('none of these requests is logged as a failure of the server', () => {
-  expect(server.log()).not.toMatch(/"level":(50|60)/);
+  expectNoErrorsIn(server.log());
 });

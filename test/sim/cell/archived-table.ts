@@ -10,6 +10,12 @@ const TABLE = { DatabaseName: 'sim', TableName: 'archive' };
 const DAY_MS = 86_400_000;
 const DAYS = 12;
 const HOSTS = 50;
+/** No tile fills up in between. It would be cut in space, at a moment that depends on timing. */
+const DAYS_PER_SEAL = 3;
+/** Maintenance divides a tile that has several full objects within this time. */
+const MAINTENANCE_MS = 1500;
+/** The earlier days have so few series that their tiles are offloaded without being re-tiled. */
+const EARLY_SERIES = 8;
 const VIEWS = {
   hourly:
     'SELECT bin(time, 1h), host, count(*) AS n, sum(measure_value::bigint) AS total ' +
@@ -39,7 +45,7 @@ export class ArchivedTable {
     this.#sdk = sdk;
   }
 
-  /** The backfill is large enough for several tiles, which the first statement seals. */
+  /** A statement that deletes nothing seals the rows of the backfill. */
   async begin(): Promise<void> {
     await this.#sdk.call('CreateTable', {
       ...TABLE,
@@ -51,8 +57,12 @@ export class ArchivedTable {
     });
     this.#startMs = (Math.floor(this.#sdk.nowMs / DAY_MS) - DAYS - 1) * DAY_MS;
     const hosts = Array.from({ length: HOSTS }, (_, host) => host);
-    for (let day = 0; day < DAYS; day++) await this.#write(day, hosts, 1);
-    await this.#execute('DELETE FROM sim.archive WHERE measure_value::bigint < 0');
+    for (let day = 0; day < DAYS; day++) {
+      await this.#write(day, hosts, 1);
+      if (day % DAYS_PER_SEAL < DAYS_PER_SEAL - 1) continue;
+      await this.#execute('DELETE FROM sim.archive WHERE measure_value::bigint < 0');
+      await this.#sdk.sleep(MAINTENANCE_MS);
+    }
     for (const [name, query] of Object.entries(VIEWS)) {
       await this.#execute(`CREATE MATERIALIZED VIEW IF NOT EXISTS sim.${name} AS ${query}`);
     }
@@ -78,7 +88,8 @@ export class ArchivedTable {
     const { random } = this.#sdk;
     const [day, kind] = [random.integer(DAYS), random.integer(6)];
     const host = kind < 2 && this.changes < HOSTS ? this.changes++ : undefined;
-    const row = `host = 'h${host}' AND time = from_milliseconds(${this.#timeOf(day)})`;
+    const { name, timeMs } = this.#keyOf(day, host ?? 0);
+    const row = `host = '${name}' AND time = from_milliseconds(${timeMs})`;
     if (host !== undefined && kind === 0) {
       await this.#write(day, [host], 2);
       // The statement seals the late row, so that its tile can be offloaded again.
@@ -94,6 +105,11 @@ export class ArchivedTable {
     return this.#startMs + day * DAY_MS;
   }
 
+  #keyOf(day: number, host: number) {
+    const series = day < DAYS - DAYS_PER_SEAL ? EARLY_SERIES : HOSTS;
+    return { name: `h${host % series}`, timeMs: this.#timeOf(day) + Math.floor(host / series) };
+  }
+
   async #write(day: number, hosts: readonly number[], version: number): Promise<void> {
     await this.#sdk.call('WriteRecords', {
       ...TABLE,
@@ -101,10 +117,12 @@ export class ArchivedTable {
         MeasureName: 'v',
         MeasureValue: `${version}`,
         MeasureValueType: 'BIGINT',
-        Time: `${this.#timeOf(day)}`,
         Version: version,
       },
-      Records: hosts.map((host) => ({ Dimensions: [{ Name: 'host', Value: `h${host}` }] })),
+      Records: hosts.map((host) => {
+        const { name, timeMs } = this.#keyOf(day, host);
+        return { Dimensions: [{ Name: 'host', Value: name }], Time: `${timeMs}` };
+      }),
     });
     for (const host of hosts) this.#days[day]!.set(host, version);
   }

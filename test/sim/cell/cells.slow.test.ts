@@ -33,8 +33,7 @@ test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
   expect(report.rowsCompared).toBeGreaterThan(steps);
   expect(report.restoredRows).toBeGreaterThan(0);
-  // With some seeds the archive is sealed into one tile, which is too little for a manifest.
-  if (testSeed === 1) expect(report.manifests).toBeGreaterThan(2);
+  expect(report.manifests).toBeGreaterThan(1);
   expect(report.stepsWithRoles).toBeGreaterThan(0);
   expect(report.addedShardEntries).toBeGreaterThan(0);
 });
