@@ -50,10 +50,8 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
     fragmentsRoute(handlers, token),
     route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
       checkVersion(query.get('version'), COMMON_ROWS_VERSION);
-      return page(
-        await serveCommonRequest(body, signal(), opened(handlers.readFragments)),
-        BYTES_TYPE,
-      );
+      const reading = serveCommonRequest(body, signal(), opened(handlers.readFragments));
+      return await readPage(reading, signal());
     }),
     {
       ...route(token, MEMBER_BATCH_PATH, async (body, { query }) =>
@@ -86,8 +84,18 @@ export function fragmentsRoute(
 ): BufferedRoute {
   return route(token, MEMBER_FRAGMENTS_PATH, async (body, { query }, signal) => {
     checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
-    return page(await serveFragments(body, signal(), opened(handlers.readFragments)), BYTES_TYPE);
+    return await readPage(serveFragments(body, signal(), opened(handlers.readFragments)), signal());
   });
+}
+
+/** The requester hangs up when its query is cancelled, which is no failure of this process. */
+async function readPage(reading: Promise<Uint8Array>, signal: AbortSignal): Promise<HttpPage> {
+  try {
+    return page(await reading, BYTES_TYPE);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    throw new ServiceError('ServiceUnavailableException', 'The request was cancelled.');
+  }
 }
 
 /** Rejects requests in another format version, which would be misread. */

@@ -10,6 +10,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { describe, expect, it } from 'vitest';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
+import { expectNoErrorsIn } from '../../support/logged-errors.ts';
 import { metric } from '../../support/metric.ts';
 import { advance, cluster } from '../shared-cluster.ts';
 import { rowsOf } from '../traffic.ts';
@@ -164,6 +165,7 @@ describe('a query over sealed rows', () => {
       return await stopped();
     };
     await expect.poll(hangUp, { timeout: 60_000 }).toBeGreaterThan(before);
+    for (const worker of cluster.workers) expectNoErrorsIn(worker.log());
   });
 
   it('no query fails when workers are killed or paused', async () => {
