@@ -40,6 +40,7 @@ const RUNS = [
   'fleet --series 200000 --readings 64',
   'cold --objects 12',
   'cold --objects 120 --object-rows 100000',
+  'markets',
   'promql --series 100000',
   'small-requests --rounds 3',
   'overload --seconds 8 --over 5',

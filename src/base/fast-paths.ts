@@ -28,7 +28,17 @@ export const FAST_PATH_DESCRIPTIONS = [
     'runs a kernel or a search on the row groups of uncached objects, instead of SQL',
   ],
   ['semi_joins', 'evaluates IN with a sub-query of strings in a kernel, on their ordinals'],
-  ['lag_kernels', 'computes lag() in a kernel, without sorting'],
+  ['series_windows', 'computes windows over series in order of time, without sorting'],
+  ['series_joins', 'computes an ASOF JOIN of series by merging them, without sorting'],
+  [
+    'band_joins',
+    'joins on a window of time by buckets of that width, instead of comparing all pairs',
+  ],
+  ['lookup_joins', 'aggregates the rows of each series before they are joined by its dimensions'],
+  [
+    'point_interpolation',
+    'joins each time with its two nearest points instead of a whole time series',
+  ],
   ['window_passes', 'computes large windows in several passes, each over some of the partitions'],
   ['two_phase_aggregation', 'lets SQL aggregate the groups of a kernel instead of rows'],
   ['direct_groups', 'sorts, limits and returns the groups of a kernel without SQL'],
@@ -64,6 +74,7 @@ export const FAST_PATHS: readonly FastPath[] = FAST_PATH_DESCRIPTIONS.map(([name
 export const FORMER_FAST_PATHS: ReadonlyMap<string, readonly FastPath[]> = new Map([
   ['top_in_memory', ['top_rows']],
   ['top_values', ['top_rows']],
+  ['lag_kernels', ['series_windows']],
 ]);
 
 /** The fast paths that one statement may use, and those that it does use. */

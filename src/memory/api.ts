@@ -58,7 +58,6 @@ export { NotOwner } from './shard.ts';
 export { copiedTile } from './snapshot/copied-tile.ts';
 export {
   cutSnapshot,
-  dividedSlices,
   sampledSnapshot,
   selectedSnapshot,
   snapshotOfSlices,

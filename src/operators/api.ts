@@ -4,6 +4,17 @@
  */
 
 export {
+  type AsofJoin,
+  mapScans,
+  type Ordered,
+  orderedColumn,
+  type Partition,
+  partitionsIn,
+  type WindowFrame,
+  type WindowFunction,
+  widthOf,
+} from './by-series.ts';
+export {
   type CachedObject,
   type CellKind,
   type ColumnInCache,
@@ -33,6 +44,7 @@ export {
   type SampledValues,
   summedCells,
 } from './costs.ts';
+export { type DistantObjects, distantObjects } from './distant-objects.ts';
 export { binsMax, extentsOf, groupsMax, isBySeriesAndTime, rowsOf, timesOf } from './extents.ts';
 export {
   fileReadsOf,
@@ -90,17 +102,24 @@ export {
   isDivisible,
   type KernelAggregate,
   type KernelKey,
-  type KernelWindow,
   keyType,
   type Moment,
   type PairStatistic,
   readsBySeries,
   refersToRows,
   type ScanKernel,
+  textKeyOf,
   VALUES_EXACT_MAX,
   valueKeysOf,
 } from './kernel.ts';
-export { columnsRead, mapColumns, mapFilter, textsParsed, textsParsedBy } from './map-columns.ts';
+export {
+  columnsRead,
+  mapColumns,
+  mapFilter,
+  mapOperand,
+  textsParsed,
+  textsParsedBy,
+} from './map-columns.ts';
 export {
   coversObject,
   isMetadataOnly,
@@ -119,6 +138,7 @@ export {
   type Aggregate,
   aggregateOf,
   type Blocks,
+  type BySeries,
   blocksOf,
   type Exchange,
   type Fragment,
@@ -128,9 +148,12 @@ export {
   isTopByTime,
   kernelOf,
   type Metered,
+  type NeededGroups,
   type OutputColumn,
   type Reading,
   type Scan,
+  type SeriesGroups,
+  type SeriesRows,
   scanOf,
   type TopRows,
   withExchange,
@@ -147,8 +170,11 @@ export {
   isInMemory,
   type ObjectSplit,
   type OverlapSplit,
+  type Share,
   type Split,
+  sharesOf,
   type TileSplit,
   type TimeSpan,
+  WHOLE_SHARE,
 } from './splits.ts';
 export { COSTS, THRESHOLDS, type Thresholds } from './thresholds.ts';

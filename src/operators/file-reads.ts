@@ -9,11 +9,13 @@ import {
   type ObjectParts,
   objectColumn,
 } from '../magnetic/api.ts';
+import { partitionsIn } from './by-series.ts';
 import type { CachedObject } from './cached-object.ts';
+import { distantObjects } from './distant-objects.ts';
 import { type Filter, narrowed, requestedSeriesFilters, type TimeRange } from './filter.ts';
 import { readsBySeries, type ScanKernel } from './kernel.ts';
 import { fieldIdOf, type StoredColumn } from './object-fields.ts';
-import { type Fragment, isTopByTime, kernelOf, type Scan } from './operators.ts';
+import { type BySeries, type Fragment, isTopByTime, kernelOf, type Scan } from './operators.ts';
 import { requiredValues } from './required-values.ts';
 import { columnsOf } from './scanned-columns.ts';
 import { isInMemory, type ObjectSplit, type Split } from './splits.ts';
@@ -93,6 +95,7 @@ export function fileReadsOf(operator: Fragment): readonly FileRead[] {
     const reads = searchReads(operator);
     return operator.isLimited ? reads.map((read) => ({ ...read, isUncertain: true })) : reads;
   }
+  if (operator.kind === 'by-series') return orderedReads(operator);
   const { input, subqueries = [] } = operator;
   const own = input.splits.flatMap((split): readonly FileRead[] => {
     if (split.kind !== 'object' || isInMemory(split)) return overlapReads(split);
@@ -104,6 +107,17 @@ export function fileReadsOf(operator: Fragment): readonly FileRead[] {
     return [readsBySeries(read) ? tileRead(split) : scanRead({ read }, split)];
   });
   return subqueries.length === 0 ? own : [...subqueries.flatMap(fileReadsOf), ...own];
+}
+
+function orderedReads(operator: BySeries): readonly FileRead[] {
+  return partitionsIn(operator.input).flatMap(({ input }) => {
+    const distant: readonly ObjectSplit[] = distantObjects(operator, input)?.objects ?? [];
+    const deferred = new Set<Split>(distant);
+    return [
+      ...seriesReadsOf({ ...input, splits: input.splits.filter((split) => !deferred.has(split)) }),
+      ...distant.map((split) => ({ ...tileRead(split), isUncertain: true })),
+    ];
+  });
 }
 
 /** Like fileReadsOf(), for a scan that is read by series. */

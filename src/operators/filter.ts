@@ -101,8 +101,6 @@ export type NumberFunction = 'abs' | 'ceil' | 'floor' | 'sqrt' | 'trunc';
 export type RowValue<C = KernelColumn> =
   /** `column` is a measure of the computed type, or a bigint that is read as a double. */
   | { readonly kind: 'column'; readonly column: C }
-  /** The value that a measure has in the row before, as KernelWindow defines it. */
-  | { readonly kind: 'previous'; readonly column: C }
   | { readonly kind: 'constant'; readonly value: number | bigint | null }
   | {
       readonly kind: 'arithmetic';

@@ -11,7 +11,7 @@ import type { Fragment, FragmentResult } from './operators.ts';
  * states. Processes exchange fragments only if their versions match, so increment it whenever the
  * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
-export const FRAGMENT_FORMAT = 19;
+export const FRAGMENT_FORMAT = 20;
 
 /**
  * The read barrier: the WAL index of each shard that a query must see. It covers all entries that

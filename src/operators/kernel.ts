@@ -11,7 +11,6 @@ import {
   type Filter,
   type KernelColumn,
   type Operand,
-  type RowFilter,
   semiJoinsOf,
   type TextFunction,
 } from './filter.ts';
@@ -31,6 +30,11 @@ export type KernelKey<C = KernelColumn> =
 
 export function valueKeysOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
   return keys.filter((key) => key.kind === 'value');
+}
+
+/** Returns the first key that is a string of each row. */
+export function textKeyOf(kernel: Pick<ScanKernel, 'keys'>) {
+  return valueKeysOf(kernel).find((key) => keyType(key) === 'varchar');
 }
 
 /** Returns the columns whose distinct strings are counted exactly, as if they were keys. */
@@ -87,21 +91,9 @@ export type KernelAggregate<C = KernelColumn> =
 export interface Aggregation<C = KernelColumn> {
   readonly keys: readonly KernelKey<C>[];
   readonly aggregates: readonly KernelAggregate<C>[];
-  /** Present if values of previous rows are read. One thread then has to read all rows. */
-  readonly window?: KernelWindow<C> | undefined;
 }
 
 export interface ScanKernel<C = KernelColumn> extends Filter<C>, Aggregation<C> {}
-
-/**
- * Defines the previous row: rows are partitioned by `partition` (dimensions or measure_name) and
- * ordered by time. Rows that fail a filter of the kernel do not count, but those that only fail a
- * filter of the window do.
- */
-export interface KernelWindow<C = KernelColumn> {
-  readonly partition: readonly C[];
-  readonly filters: readonly RowFilter<C>[];
-}
 
 /** The widths of the bins that a kernel can group by. */
 export const BIN_NANOS_MIN = 1_000_000n;
@@ -156,8 +148,8 @@ function isOfSeries(aggregate: KernelAggregate): boolean {
 }
 
 /** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
-export function readsBySeries({ window, aggregates }: ScanKernel): boolean {
-  return window !== undefined || aggregates.some(({ kind }) => kind === 'time-series');
+export function readsBySeries({ aggregates }: ScanKernel): boolean {
+  return aggregates.some(({ kind }) => kind === 'time-series');
 }
 
 /** Whether results are read from rows, and so must be taken before the next row group is. */
@@ -171,10 +163,10 @@ export function refersToRows({ aggregates }: ScanKernel): boolean {
  */
 export function isDivisible(kernel: ScanKernel): boolean {
   // Keys, filters and aggregate states depend only on the current row.
-  const { keys: _keys, aggregates: _aggregates, window, ...filters } = kernel;
+  const { keys: _keys, aggregates: _aggregates, ...filters } = kernel;
   const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
   noOtherFields(rest);
-  return window === undefined && semiJoinsOf(kernel).length === 0;
+  return semiJoinsOf(kernel).length === 0;
 }
 
 /** Returns whether each bin that the kernel groups by consists of whole spans of that length. */

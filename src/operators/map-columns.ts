@@ -1,6 +1,6 @@
 /**
  * Maps or counts the columns that a kernel references. In filters and kernels, these are
- * the non-computed values of the properties `column`, `x` and `partition`.
+ * the non-computed values of the properties `column` and `x`.
  *
  * Filters and computed values are walked by reflection. That is slow, so the keys and aggregates,
  * which every small statement has, are read directly.
@@ -10,12 +10,12 @@ import { sumOf } from '../base/arithmetic.ts';
 import type { Computed, Filter, Operand } from './filter.ts';
 import type { KernelAggregate, ScanKernel } from './kernel.ts';
 
-const OF_COLUMNS: ReadonlySet<string> = new Set(['column', 'x', 'partition']);
+const OF_COLUMNS: ReadonlySet<string> = new Set(['column', 'x']);
 
 export function mapColumns<A, B>(kernel: ScanKernel<A>, map: (column: A) => B): ScanKernel<B> {
-  const { keys, aggregates, time, seriesFilters, rowFilters, window } = kernel;
+  const { keys, aggregates, time, seriesFilters, rowFilters } = kernel;
   const within = (node: unknown) => mapped(node, '', map as (column: unknown) => unknown);
-  const operand = (column: Operand<A>) => (isComputed(column) ? within(column) : map(column));
+  const operand = (column: Operand<A>) => mapOperand(column, map);
   const result = {
     time,
     seriesFilters: seriesFilters.map(within),
@@ -26,8 +26,13 @@ export function mapColumns<A, B>(kernel: ScanKernel<A>, map: (column: A) => B): 
       const column = operand(each.column);
       return 'x' in each ? { ...each, column, x: operand(each.x) } : { ...each, column };
     }),
-  } satisfies Record<Exclude<keyof ScanKernel, 'window'>, unknown>;
-  return (window === undefined ? result : { ...result, window: within(window) }) as ScanKernel<B>;
+  } satisfies Record<keyof ScanKernel, unknown>;
+  return result as ScanKernel<B>;
+}
+
+export function mapOperand<A, B>(operand: Operand<A>, map: (column: A) => B): Operand<B> {
+  if (!isComputed(operand)) return map(operand);
+  return mapped(operand, '', map as (column: unknown) => unknown) as Computed<B>;
 }
 
 export function mapFilter<A, B>(filter: Filter<A>, map: (column: A) => B): Filter<B> {
@@ -53,10 +58,10 @@ export function columnsRead<C>({
 }
 
 /** Counts the filters and keys that parse or search the strings of rows. */
-export function textsParsedBy<C>({ keys, aggregates, rowFilters, window }: ScanKernel<C>): number {
+export function textsParsedBy<C>({ keys, aggregates, rowFilters }: ScanKernel<C>): number {
   let count = sumOfOperands(aggregates, (column) => (isComputed(column) ? textsParsed(column) : 0));
   for (const key of keys) if (key.kind === 'value') count += textsParsed(key);
-  return count + sumOf(rowFilters, textsParsed) + textsParsed(window);
+  return count + sumOf(rowFilters, textsParsed);
 }
 
 /** Counts the filters and keys within a part of a kernel that parse or search strings. */

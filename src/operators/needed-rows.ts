@@ -17,12 +17,11 @@ export function keepsLastRows<C>(filters: Filter<C>): boolean {
 
 /** Whether the kernel needs only last rows. It declines those that the tile index can answer. */
 export function needsLastRowsOnly(kernel: ScanKernel, request: RowBounds): boolean {
-  const { keys, aggregates, window, time, seriesFilters, rowFilters, ...rest } = kernel;
+  const { keys, aggregates, time, seriesFilters, rowFilters, ...rest } = kernel;
   noOtherFields(rest);
   return (
     aggregates.length > 0 &&
     aggregates.every(isOfLastRow) &&
-    window === undefined &&
     keys.every(({ kind }) => kind === 'series') &&
     keepsLastRows({ time, seriesFilters, rowFilters }) &&
     !isMetadataOnly(kernel, request)
@@ -51,12 +50,12 @@ export function coversObject(
 /** Whether the tile index has all that the kernel needs of the objects that it covers fully. */
 export function isMetadataOnly(kernel: ScanKernel, request: RowBounds): boolean {
   // coversObject() decides about the times.
-  const { keys, aggregates, seriesFilters, rowFilters, window, time: _time, ...rest } = kernel;
+  const { keys, aggregates, seriesFilters, rowFilters, time: _time, ...rest } = kernel;
   noOtherFields(rest);
   const { dimensions, measureNames, fromTime: _from, untilTime: _until, ...others } = request;
   noOtherFields(others);
   const filters = seriesFilters.length + rowFilters.length + (dimensions?.size ?? 0);
-  const isOfAllRows = filters === 0 && measureNames === undefined && window === undefined;
+  const isOfAllRows = filters === 0 && measureNames === undefined;
   return isOfAllRows && keys.length === 0 && aggregates.every(isInIndex);
 }
 
@@ -70,7 +69,7 @@ function isInIndex(aggregate: KernelAggregate): boolean {
 
 /** Returns the columns whose values are all that the kernel takes from a row, if there are such. */
 export function keysOnly(kernel: ScanKernel): readonly KernelColumn[] | undefined {
-  const { keys, aggregates, rowFilters, window, seriesFilters: _, time: _time, ...rest } = kernel;
+  const { keys, aggregates, rowFilters, seriesFilters: _, time: _time, ...rest } = kernel;
   noOtherFields(rest);
   const columns = [
     ...keys.map((key) => (key.kind === 'series' ? key.column : undefined)),
@@ -78,6 +77,6 @@ export function keysOnly(kernel: ScanKernel): readonly KernelColumn[] | undefine
   ];
   const isKey = (column: (typeof columns)[number]): column is KernelColumn =>
     column?.kind === 'dimension' || column?.kind === 'measure_name';
-  const isPlain = rowFilters.length === 0 && window === undefined && columns.length > 0;
+  const isPlain = rowFilters.length === 0 && columns.length > 0;
   return isPlain && columns.every(isKey) ? columns : undefined;
 }

@@ -11,10 +11,11 @@
 import type { GenerationId } from '../base/brand.ts';
 import type { StoreTraffic } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
+import { type Ordered, partitionsIn } from './by-series.ts';
 import type { Filter, KernelColumn } from './filter.ts';
 import type { Aggregation, ScanKernel } from './kernel.ts';
 import type { StoredColumn } from './object-fields.ts';
-import type { Split } from './splits.ts';
+import type { Share, Split } from './splits.ts';
 
 export interface Metered {
   /** The number under which the operator reports its work, for EXPLAIN ANALYZE. */
@@ -78,10 +79,55 @@ export interface Aggregate extends Aggregation, Metered {
   readonly isWhole?: true;
   /** The aggregates to which the semi-joins of such a scan refer. */
   readonly subqueries?: readonly Aggregate[] | undefined;
+  /**
+   * Present if such an aggregate is divided by the hash of its first string key. Each thread reads
+   * all splits, and returns the results of its needed groups, which need no merging.
+   */
+  readonly share?: Share;
+  readonly needed?: NeededGroups | undefined;
+}
+
+/** The first groups in an order, or those with a number in a range. Keys are the first columns. */
+export type NeededGroups =
+  | {
+      readonly kind: 'top';
+      readonly order: readonly Omit<TopRows<number>, 'count'>[];
+      readonly count: number;
+    }
+  | {
+      readonly kind: 'range';
+      readonly column: number;
+      readonly least: number;
+      readonly most: number;
+    };
+
+/** Runs operators on rows in order of time (by-series.ts). */
+export interface BySeries extends Metered {
+  readonly kind: 'by-series';
+  readonly input: Ordered<Scan>;
+  readonly output: SeriesRows | SeriesGroups;
+  /** Present if several threads divide the partitions. */
+  readonly share?: Share;
+  /** Present above such threads. It then only merges their states. */
+  readonly gathered?: readonly Gathered[] | undefined;
+  readonly batchRows: number;
+  /** The sizes at which it gives up. */
+  readonly partitionRowsMax: number;
+  readonly decodedBytesMax: number;
+}
+
+export interface SeriesRows {
+  readonly kind: 'rows';
+  readonly columns: readonly { readonly name: string; readonly source: KernelColumn }[];
+}
+
+export interface SeriesGroups extends Required<Pick<Aggregate, 'names' | 'blockBytesMax'>> {
+  readonly kind: 'groups';
+  readonly kernel: ScanKernel;
 }
 
 /** The subtree below an exchange. */
-export type Fragment = Scan | Aggregate;
+export type Fragment = Scan | Aggregate | BySeries;
 
 export interface Exchange extends Metered {
   readonly kind: 'exchange';
@@ -120,26 +166,30 @@ export interface OutputColumn {
 }
 
 export function aggregateOf(
-  { keys, aggregates, window, time, seriesFilters, rowFilters }: ScanKernel,
+  { keys, aggregates, time, seriesFilters, rowFilters }: ScanKernel,
   { scanId, names }: Pick<Scan, 'scanId'> & Pick<Aggregate, 'names'>,
   splits: readonly Split[],
 ): Aggregate {
   const filter = { time, seriesFilters, rowFilters };
   const input = { kind: 'scan', scanId, splits, filter, columns: [] } as const;
-  return { kind: 'aggregate', keys, aggregates, window, names, input };
+  return { kind: 'aggregate', keys, aggregates, names, input };
 }
 
 /** Fuses an aggregate with the filter of its scan. */
-export function kernelOf({ keys, aggregates, window, input }: Aggregate): ScanKernel {
+export function kernelOf({ keys, aggregates, input }: Aggregate): ScanKernel {
   const { time, seriesFilters, rowFilters } = input.filter;
-  return { time, seriesFilters, rowFilters, keys, aggregates, window };
+  return { time, seriesFilters, rowFilters, keys, aggregates };
 }
 
+/** Of several scans, it returns the leftmost. */
 export function scanOf(fragment: Fragment): Scan {
+  if (fragment.kind === 'by-series') return partitionsIn(fragment.input)[0]!.input;
   return fragment.kind === 'scan' ? fragment : fragment.input;
 }
 
+/** Ordered operators keep theirs, because they are divided by partitions. */
 export function withSplits<F extends Fragment>(fragment: F, splits: readonly Split[]): F {
+  if (fragment.kind === 'by-series') return fragment;
   if (fragment.kind === 'scan') return { ...fragment, splits };
   return { ...fragment, input: { ...fragment.input, splits } };
 }

@@ -9,6 +9,18 @@ import type { SnapshotDescriptor, SnapshotStatistics } from '../memory/api.ts';
 import type { ColumnsInCache, DecodableObject } from './cached-object.ts';
 export type Split = TileSplit | ObjectSplit | OverlapSplit | GenerationSplit;
 
+/** Which of how many parts a thread takes. */
+export interface Share {
+  readonly nth: number;
+  readonly of: number;
+}
+
+export const WHOLE_SHARE: Share = { nth: 0, of: 1 };
+
+export function sharesOf(threads: number): readonly Share[] {
+  return Array.from({ length: threads }, (_, nth) => ({ nth, of: threads }));
+}
+
 /** Rows in this process's memory. All of them are read. */
 export interface TileSplit {
   readonly kind: 'tile';
@@ -37,7 +49,7 @@ export interface ObjectSplit extends DecodableObject {
   /** Only for cached columns: late rows, whose versions in the object a scan skips. */
   readonly late?: readonly SnapshotDescriptor[];
   /** Present if several threads divide its row groups: which of how many pieces this one is. */
-  readonly piece?: { readonly nth: number; readonly of: number };
+  readonly piece?: Share;
 }
 
 /** Sources that may hold versions of the same rows and need deduplication, in write order. */

@@ -37,6 +37,13 @@ export const THRESHOLDS = {
    * has its own groups.
    */
   fragmentCellsMax: 16_000_000,
+  /** Rows for each thread that takes a share of many groups. All of them read every row's key. */
+  hashedRowsMin: 1_000_000,
+  /**
+   * The lookups of a row for which that pays: two for each key, and one for each aggregate. With
+   * four, two threads take 1.1 times as long as one, and with five or six 0.75 times.
+   */
+  hashedLookupsMin: 5,
   /** Merging one column of a group takes as long as reading this many cells. */
   mergedCells: 20,
   /** Each fragment that scans files queues for a worker like a statement, in a bounded queue. */
@@ -79,11 +86,10 @@ export const THRESHOLDS = {
   directSortRowsMax: 10_000,
   /** The rows that one thread fetches from objects for a search. With more, SQL reads them. */
   foundBytesMax: 8 * MIB,
-  /** Series, counted per tile, that the main thread checks for being in order: up to 5 ms. */
-  orderedSeriesMax: 20_000,
-  /** Above this share of late rows, and this number, SQL sorts all rows faster for `lag()`. */
-  lateShareMax: 1 / 150,
-  lateRowsMin: 500,
+  /** The memory of ordered operators for decoded objects, and the same for one partition. */
+  orderedBytesMax: 1024 * MIB,
+  /** They take partitions until they have this many rows, whose columns fit the processor's cache. */
+  orderedBatchRows: 16_384,
 
   // The way in which an object is read.
 
@@ -134,6 +140,8 @@ export const COSTS = {
   filterCells: 2,
   /** A pattern or a function of strings for one row, if one in ten rows has a new string. */
   parsingCells: 16,
+  /** A window or an ASOF join for one row. */
+  orderedRowCells: 8,
   /** Merging one column of a cell of a summary. */
   summedCells: 10,
   /** Merging this many bytes of groups takes as long as SQL needs for a row. */
@@ -146,6 +154,8 @@ export const COSTS = {
 
   /** The encoded size of one column of a group. */
   encodedCellBytes: 10,
+  /** A value in a batch of partitions, with its mark for NULL and room to grow. */
+  orderedCellBytes: 11,
   /** The memory that SQL needs for each value that it keeps, including growth and merging. */
   sqlValueBytes: 32,
   /** The same for a list of values, which may be half empty and is copied when it grows. */

@@ -17,7 +17,6 @@ export { LastValueCache } from './cache/last-value-cache.ts';
 export { ObjectCache } from './cache/object-cache.ts';
 export { type OpenOperator, openOperator } from './execute/execute.ts';
 export { meterCursors, type RunContext, readingOf, timed, VALUE_BYTES } from './execute/meters.ts';
-export { openTile } from './execute/open-tiles.ts';
 export { type ReadRequest, type ReadResult, serveRead } from './execute/read-request.ts';
 export {
   SAMPLED_ROWS_MIN,
@@ -37,7 +36,6 @@ export { firstRows, inOrder } from './kernel/results/row-order.ts';
 export { ZONE_MAPS } from './kernel/rows/chunk-ranges.ts';
 export { ColumnView } from './kernel/rows/column-view.ts';
 export { type OpenTile, SliceRows } from './kernel/rows/open-tile.ts';
-export { isInOrder } from './kernel/rows/preceding-rows.ts';
 export { OrdinalCache } from './kernel/texts/ordinal-cache.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups, type StartLookups } from './lookup/series-lookups.ts';

@@ -73,6 +73,7 @@ const LOWERED: Thresholds = {
   fileShareMax: 1,
   parallelCellsMin: 200,
   manyTextsMin: 3,
+  hashedRowsMin: 1,
   manySeriesMin: 1,
   lookupShareMax: 1,
 };
@@ -384,7 +385,9 @@ export class Database {
     }
   }
 
-  /** Runs `change` while the next response to the executor `remote`, or to cluster(), is in flight. */
+  /**
+   * Runs `change` while the next response to the executor `remote`, or to cluster(), is in flight.
+   */
   duringNextFetch(change: () => Promise<unknown>): void {
     this.#meanwhile = change;
   }

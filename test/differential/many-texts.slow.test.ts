@@ -85,6 +85,8 @@ const QUERIES = [
   "SELECT regexp_extract(url, 'n/([0-9])[0-9]', 1), count(*) FROM $ GROUP BY 1",
   "SELECT service, count(*) FROM $ WHERE regexp_like(url, 'section/7.*a=1') OR visitor LIKE '%r 12%' GROUP BY 1",
   "SELECT count(*), sum(size) FROM $ WHERE trace IN ('trace 7', 'trace 59999', 'trace')",
+  "SELECT count(*), sum(size) FROM $ WHERE trace = 'trace 59999' OR visitor = 'vïsitor 7'",
+  "SELECT count(*), sum(size) FROM $ WHERE visitor = 'vïsitor 7' AND url <> 'none'",
   'SELECT service, count(*) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 1e9) GROUP BY 1',
   "SELECT count(*) FROM $ WHERE url IN (SELECT regexp_extract(url, '[^?]*') FROM $ WHERE size < -1e9)",
   "SELECT count(*) FROM $ WHERE service IN (SELECT service FROM $ WHERE trace = 'trace 4')",
@@ -109,6 +111,16 @@ describe.each([
     'SELECT count(*) FROM $ WHERE trace IN (SELECT trace FROM $ WHERE size > 0)',
   ])('unique strings are left to SQL: %s', async (sql) => {
     expect(await compare(sql)).toBe(false);
+  });
+
+  test.each([
+    'SELECT visitor, count(*), sum(size), max(latency) FROM $ GROUP BY 1 ORDER BY 2 DESC, 1 OFFSET 2 LIMIT 150',
+    'SELECT service, url, min(size) FROM $ GROUP BY 1, 2 ORDER BY 3 NULLS FIRST, 2, 1 LIMIT 20',
+    'SELECT visitor, min(time), sum(size) FROM $ GROUP BY 1 HAVING count(*) > 1 AND sum(size) < 0',
+  ])('threads take shares of the groups: %s', async (sql) => {
+    expect(await compare(sql)).toBe(true);
+    const plan = await database.query(`EXPLAIN ${sql.replace('$', 'iot.web')}`, 'columns');
+    expect(JSON.stringify(plan)).toContain('aggregate of some hashes');
   });
 
   test('the newest row of each string is that of the reference', async () => {

@@ -28,12 +28,12 @@ const TYPES: readonly (readonly [file: string, after: string, noticedBy: readonl
   ['query/plan/scan-plan.ts', 'interface ScanPlan {', ['scanned-table', 'plan-cache']],
   ['query/plan/plan-query.ts', 'interface QueryPlan {', ['plan-cache']],
   ['query/plan/direct.ts', 'interface DirectResult {', ['near-bins']],
-  [TREE, 'interface AggregateCall {', ['kernel-aggregates', 'kernel-rule', 'divided-grouping']],
+  [TREE, 'interface AggregateCall {', ['kernel-aggregates', 'window-calls', 'divided-grouping']],
   [TREE, "readonly kind: 'aggregate';", ['kernel-rule', 'divided-grouping', 'scan-plan']],
   [TREE, "readonly kind: 'filter';", ['kernel-input', 'scan-plan']],
-  [TREE, "readonly kind: 'window';", ['kernel-input', 'scan-plan']],
+  [TREE, "readonly kind: 'window';", ['read-ordered', 'scan-plan']],
   [TREE, "readonly kind: 'sort';", ['direct', 'scan-plan']],
-  [TREE, "readonly kind: 'join';", ['scan-plan']],
+  [TREE, "readonly kind: 'join';", ['read-ordered', 'lookup-joins', 'scan-plan']],
   [TREE, "readonly kind: 'set';", ['scan-plan']],
 ];
 

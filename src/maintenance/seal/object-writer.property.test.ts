@@ -314,6 +314,20 @@ test('an object of few series keeps one page for each row group', async () => {
   expect(header.values).toBe(2 * PAGE_ROWS);
 });
 
+test.for([
+  [1, 122_880],
+  [1000, PAGE_ROWS],
+])('times that vary by %i give pages of %i rows', needs('zstd'), async ([jitter, pageRows]) => {
+  const time: Shape<Value> = (row, draw) => BigInt(row * 1000 + draw(jitter!));
+  const columns = columnsOf({ ...ALL, time }, 122_880);
+  const path = await write(columns, { series: 100 });
+  await expectDecoded(ObjectReader, path, columns);
+  const [chunk] = await chunksOf(path, 'c4');
+  expect(readPageHeader(await readFile(path), Number(chunk!.data_page_offset)).values).toBe(
+    pageRows,
+  );
+});
+
 test.for<[string, string, Shape<Value>, number]>([
   ['a constant', 'ts_version', INTEGERS.constant, 0.01],
   ['regular times', 'time', INTEGERS.times, 0.12],

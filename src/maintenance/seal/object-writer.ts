@@ -5,8 +5,8 @@
  *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
  *     unchanged row group of an existing object ──────────────────┘
  *
- * Keys, and the numbers of an object with many series, are encoded by writePages() instead of the
- * engine.
+ * Keys, and the numbers of an object with many series or irregular times, are encoded by
+ * writePages() instead of the engine.
  *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.
@@ -47,6 +47,9 @@ const PAGED_SERIES_MIN = 2048;
 /** When the engine looks up one series, it decompresses a whole row group. */
 const RETILED_GROUP_ROWS = OBJECT_ROW_GROUP_ROWS / 2;
 
+/** It is a prime, so that the sample does not keep step with the length of series. */
+const TIME_SAMPLE_STEP = 101;
+
 /** Shorter runs of keys take less space if the engine packs their bits. */
 const RUN_ROWS_MIN = 8;
 
@@ -62,7 +65,7 @@ export class ObjectWriter {
   readonly #context: SealContext;
   readonly #layout: ObjectLayout;
   readonly #path: string;
-  readonly #hasSmallPages: boolean;
+  #hasSmallPages: boolean;
   readonly #groupRows: number;
   readonly #groups: StoredGroup[] = [];
   readonly #temporaryPaths: string[] = [];
@@ -129,6 +132,8 @@ export class ObjectWriter {
     for (const column of stringsFirst(this.#layout)) {
       const pooledBytes = workspace.strings.usedBytes;
       const buffer = await read(column.holds, slice);
+      if (column.holds.kind === 'time' && buffer.rows >= this.#groupRows)
+        this.#hasSmallPages ||= areIrregular(buffer);
       groupStringBytes += (workspace.strings.usedBytes - pooledBytes) / groups.length;
       if (groupStringBytes > slice.stringBytesMax) throw new SliceTooLarge();
       if (buffer.hasValue.includes(1)) {
@@ -260,6 +265,17 @@ export class ObjectWriter {
       for (const { chunks } of groups) if (!chunks.has(fieldId)) chunks.set(fieldId, chunk);
     }
   }
+}
+
+/**
+ * Whether most steps between times differ from the step before. The rows are then ticks or events,
+ * whose prices and amounts take a quarter less space than in the engine's dictionaries.
+ */
+function areIrregular({ cells, rows }: ColumnBuffer): boolean {
+  let changes = 0;
+  for (let row = 2; row < rows; row += TIME_SAMPLE_STEP)
+    if (((cells[2 * row]! - 2 * cells[2 * row - 2]! + cells[2 * row - 4]!) | 0) !== 0) changes++;
+  return 2 * changes * TIME_SAMPLE_STEP > rows;
 }
 
 /** Only strings can make a slice too large, so they come before any work that would be wasted. */

@@ -108,30 +108,6 @@ export function sampledSnapshot(descriptor: SnapshotDescriptor, step: number): S
   return pieceOf(descriptor, Int32Array.from(sample), sample.length / SLICE_INTS);
 }
 
-/** Cuts slices before these rows, which are ascending in each slice. */
-export function dividedSlices(
-  descriptor: SnapshotDescriptor,
-  cuts: ReadonlyMap<number, readonly number[]>,
-): SnapshotDescriptor {
-  const { slices, statistics } = descriptor;
-  const added = [...cuts.values()].reduce((sum, { length }) => sum + length, 0);
-  const divided = new Int32Array(slices.length + added * SLICE_INTS);
-  let to = 0;
-  for (let at = 0; at < slices.length; at += SLICE_INTS) {
-    const slice = slices.subarray(at, at + SLICE_INTS);
-    let from = slice[SLICE.rowFrom]!;
-    for (const until of [...(cuts.get(at / SLICE_INTS) ?? []), slice[SLICE.rowUntil]!]) {
-      divided.set(slice, to);
-      divided[to + SLICE.rowFrom] = from;
-      divided[to + SLICE.rowUntil] = until;
-      from = until;
-      to += SLICE_INTS;
-    }
-  }
-  const own = { ...statistics, slices: divided.length / SLICE_INTS };
-  return { ...descriptor, slices: divided, statistics: own };
-}
-
 /** Keeps these slices, in this order. Those of a series must stay together and in time order. */
 export function snapshotOfSlices(
   descriptor: SnapshotDescriptor,

@@ -16,6 +16,8 @@ export interface TableRef {
   readonly table: string;
   /** Whether a scan also returns rows that are past the retention, but still stored. */
   readonly includesExpired?: boolean;
+  /** Whether it has only one row for each key. */
+  readonly isLookup?: boolean;
 }
 
 export type ColumnKind = 'dimension' | 'measure_name' | 'time' | 'measure_value' | 'multi';

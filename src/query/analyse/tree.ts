@@ -2,6 +2,7 @@
 import { assertNever } from '../../base/assert.ts';
 import type {
   AggregateCall,
+  Column,
   ColumnId,
   Expression,
   Frame,
@@ -250,6 +251,41 @@ export function walkExpression(expression: Expression, visitor: Visitor): void {
   for (const operand of operandsOf(expression)) walkExpression(operand, visitor);
   const query = subqueryOf(expression);
   if (query !== undefined) walk(query.relation, visitor);
+}
+
+/** The columns that a relation itself produces, as opposed to those of its inputs. */
+export function ownColumnsOf(relation: Relation): readonly Column[] {
+  const columnsIn = (all: readonly { column: Column }[]) => all.map(({ column }) => column);
+  switch (relation.kind) {
+    case 'scan':
+    case 'cte-scan':
+      return columnsIn(relation.columns);
+    case 'values':
+    case 'promql':
+    case 'set':
+      return relation.columns;
+    case 'extend':
+      return columnsIn(relation.additions);
+    case 'window':
+      return columnsIn(relation.calls);
+    case 'aggregate':
+      return columnsIn([...relation.aggregates, ...relation.groupings]);
+    case 'unnest':
+      return relation.arrays.flatMap(({ columns }) => columns).concat(relation.ordinality ?? []);
+    default:
+      return [];
+  }
+}
+
+/** The ids of all columns that a relation or anything within it produces. */
+export function columnsMadeIn(root: Relation): Set<ColumnId> {
+  const made = new Set<ColumnId>();
+  walk(root, {
+    relation(each) {
+      for (const { id } of ownColumnsOf(each)) made.add(id);
+    },
+  });
+  return made;
 }
 
 /**

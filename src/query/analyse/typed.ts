@@ -224,6 +224,8 @@ export interface Cte {
   readonly columns: readonly Column[];
   /** Whether it uses columns of an enclosing query, itself or by another named query. */
   readonly correlated: boolean;
+  /** Set if all uses must see the rows of one evaluation. */
+  readonly isMaterialized?: true;
 }
 
 export type JoinType = 'inner' | 'left' | 'right' | 'full';

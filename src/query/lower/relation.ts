@@ -274,7 +274,8 @@ export class RelationLowering {
 
   #with({ ctes, input }: RelationOf<'with'>): Select {
     const texts = ctes.map(
-      ({ cte, relation, columns }) => `w${cte} AS (${this.query(relation, columns)})`,
+      ({ cte, relation, columns, isMaterialized }) =>
+        `w${cte} AS ${isMaterialized ? 'MATERIALIZED ' : ''}(${this.query(relation, columns)})`,
     );
     const select = this.#select(input);
     return { ...select, ctes: [...texts, ...select.ctes] };

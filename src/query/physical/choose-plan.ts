@@ -9,21 +9,30 @@
 import type { FastPaths } from '../../base/fast-paths.ts';
 import { withRelations } from '../../base/sql-template.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../../magnetic/api.ts';
-import { type Aggregate, passesAll, semiJoinsOf, type Thresholds } from '../../operators/api.ts';
+import {
+  type Aggregate,
+  type BySeries,
+  partitionsIn,
+  passesAll,
+  semiJoinsOf,
+  type Thresholds,
+} from '../../operators/api.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../lower/api.ts';
 import {
   type DirectResult,
   type PlanContext,
   type PlannedPasses,
+  planBySeries,
   type QueryPlan,
   sqlPlan,
   windowPasses,
+  withBandJoins,
 } from '../plan/api.ts';
 import type { CatalogLookup } from '../resolve/catalog-lookup.ts';
 import { type ChosenScan, ScanChoices, SqlInputs } from './choose/scan-choices.ts';
 import type { Needs, Resources, Statistics } from './choose/statistics.ts';
 import { readsNearBins } from './near-bins.ts';
-import type { PhysicalPlan, Promql } from './physical-plan.ts';
+import { inputsOf, type Operator, type PhysicalPlan, type Promql } from './physical-plan.ts';
 import { withLocalExchanges } from './placement.ts';
 import type { PlannedMetrics } from './plan-metrics.ts';
 import { ScannedTable } from './scanned-table.ts';
@@ -124,20 +133,55 @@ function sqlOver(
   const all = aggregates.flatMap((each) => [each, ...(each.subqueries ?? [])]);
   const running = new Set(all.map(({ input }) => input.scanId));
   const logical = sqlPlan(query.plan, query, { running, exactScans: true });
-  const shape = { isSorted: sortsAllRows(logical), isLimited: takesFirstRows(logical) };
+  const tables = tablesOf(query, logical).filter(
+    ({ plan }) => !(plan.kernel || plan.seriesFilters),
+  );
+  const { rest, ordered, unread } = withOrdered(logical, tables, query, choices);
+  if (rest.direct && ordered[0])
+    return { logical, root: { kind: 'output', result: rest.direct, input: ordered[0] } };
+  const shape = { isSorted: sortsAllRows(rest), isLimited: takesFirstRows(rest) };
   const read = new SqlInputs();
-  for (const table of tablesOf(query, logical)) {
-    if (table.plan.kernel || table.plan.seriesFilters) continue;
-    if (!choices.forSql(table, read, shape)) return undefined;
-  }
-  const passes = passesOf(logical, query, read.requestedRows, engineBytesMax);
-  const text = withRelations(lowerQuery(logical, query, passes), read.relations);
+  for (const table of unread) if (!choices.forSql(table, read, shape)) return undefined;
+  for (const operator of ordered) read.addOrdered(operator);
+  const banded = withBandJoins(rest, query, read.requestedRows);
+  const passes = passesOf(banded, query, read.requestedRows, engineBytesMax);
+  const text = withRelations(lowerQuery(banded, query, passes), read.relations);
   // Changing the number of the engine's threads would wait for a scan that is fetching objects.
   const isStreamed = read.operators.some((each) => 'streamedRows' in each);
   const isLarge = read.rows >= thresholds.largeSqlRowsMin || isStreamed;
   const threadBytes = threadBytesOf(logical, read.rewrittenRows) + read.rowGroupBytes;
   const inputs = [...aggregates, ...read.operators, ...promql];
   return { logical, root: { kind: 'sql', text, inputs, isLarge, threadBytes } };
+}
+
+/** Chooses the ordered operators. Returns them with the plan and the tables that are left for SQL. */
+function withOrdered(
+  logical: QueryPlan,
+  tables: readonly ScannedTable[],
+  query: LogicalQuery,
+  choices: ScanChoices,
+) {
+  const ordered: BySeries[] = [];
+  const unread = new Map(tables.map((table) => [table.plan.scan, table]));
+  const rest = planBySeries(logical, query, (planned) => {
+    const own = partitionsIn(planned.tree).map(({ input }) => unread.get(input.scan.scan));
+    if (!own.every((table) => table !== undefined)) return false;
+    const operator = own.some(({ plan }) => plan.lastRows)
+      ? undefined
+      : choices.bySeries(planned, own);
+    if (operator === undefined) return false;
+    for (const { plan } of own) unread.delete(plan.scan);
+    recordOrdered(operator.input, query.fastPaths);
+    ordered.push(operator);
+    return true;
+  });
+  return { rest, ordered, unread: unread.values() };
+}
+
+function recordOrdered(operator: Operator, fastPaths: FastPaths): void {
+  if (operator.kind === 'window') fastPaths.recordUse('series_windows');
+  if (operator.kind === 'asof-join') fastPaths.recordUse('series_joins');
+  for (const input of inputsOf(operator)) recordOrdered(input, fastPaths);
 }
 
 function promqlOf(
@@ -192,7 +236,7 @@ function recordFastPaths(root: Rooted['root'], { scans }: QueryPlan, fastPaths: 
   for (const { pruning, kernel } of scans) {
     if (!passesAll(pruning)) fastPaths.recordUse('pruning');
     if (kernel !== undefined) fastPaths.recordUse('kernels');
-    if (kernel?.kernel.window !== undefined) fastPaths.recordUse('lag_kernels');
+    if (kernel?.isJoined) fastPaths.recordUse('lookup_joins');
     if (kernel?.whole !== undefined) fastPaths.recordUse('two_phase_aggregation');
   }
   if (root.kind !== 'output') return;
@@ -202,6 +246,6 @@ function recordFastPaths(root: Rooted['root'], { scans }: QueryPlan, fastPaths: 
     if (input.top !== undefined) fastPaths.recordUse('top_rows');
   } else {
     fastPaths.recordUse('direct_groups');
-    if (readsNearBins(input, result)) fastPaths.recordUse('top_bins');
+    if (input.kind === 'aggregate' && readsNearBins(input, result)) fastPaths.recordUse('top_bins');
   }
 }

@@ -47,7 +47,6 @@ export function* nearBins(aggregate: Aggregate, direct: DirectResult): Generator
   if (!mayReadTopBins || limit === undefined || key?.kind !== 'bin') return;
   // The fragments have already been read completely by other threads and processes.
   if (gathered !== undefined || !sources.every(isInMemory)) return;
-  // The first rows of a time window would be missing their predecessors.
   if (!isDivisible(kernelOf(aggregate))) return;
   const times = timesOf(extentsOf(sources));
   if (times === undefined) return;

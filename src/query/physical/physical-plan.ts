@@ -15,6 +15,8 @@ import {
   type FragmentResult,
   type Gathered,
   type Metered,
+  type Ordered,
+  type Scan,
   withResults,
 } from '../../operators/api.ts';
 import type { MetricsTask } from '../../promql/api.ts';
@@ -30,7 +32,7 @@ export interface PhysicalPlan<Root = Sql | Output | Promql> {
   readonly files?: FilesTask;
 }
 
-export type Operator = PhysicalPlan['root'] | SqlInput | Gathered;
+export type Operator = PhysicalPlan['root'] | SqlInput | Gathered | Ordered<Scan>;
 
 export type SqlInput = Fragment | ParquetScan | Promql;
 
@@ -79,7 +81,14 @@ export function inputsOf(operator: Operator): readonly Operator[] {
     case 'sql':
       return operator.inputs;
     case 'output':
+    case 'partition':
+    case 'select':
+    case 'window':
       return [operator.input];
+    case 'asof-join':
+      return [operator.input, operator.right];
+    case 'by-series':
+      return operator.gathered ?? [operator.input];
     case 'promql':
       return operator.task.scans.flat().map(({ input }) => input);
     case 'aggregate':
@@ -103,6 +112,14 @@ export function mapInputs<O extends Operator>(
     case 'sql':
       return { ...parent, inputs: operator.inputs.map(map) };
     case 'output':
+    case 'partition':
+    case 'select':
+    case 'window':
+      return { ...parent, input: map(operator.input) };
+    case 'asof-join':
+      return { ...parent, input: map(operator.input), right: map(operator.right) };
+    case 'by-series':
+      if (operator.gathered) return { ...parent, gathered: operator.gathered.map(map) };
       return { ...parent, input: map(operator.input) };
     case 'promql': {
       const scans = operator.task.scans.map((own) =>
@@ -124,7 +141,7 @@ export function mapInputs<O extends Operator>(
 }
 
 export function isFragment(operator: Operator): operator is Fragment {
-  return operator.kind === 'scan' || operator.kind === 'aggregate';
+  return operator.kind === 'scan' || operator.kind === 'aggregate' || operator.kind === 'by-series';
 }
 
 /** Only the inputs of a root have exchanges. */

@@ -14,6 +14,7 @@ import { sumOf } from '../../base/arithmetic.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
 import {
   type Aggregate,
+  type BySeries,
   blocksOf,
   COSTS,
   columnsRead,
@@ -26,15 +27,19 @@ import {
   isTopByTime,
   kernelCells,
   kernelOf,
+  mapScans,
   type ObjectSplit,
   overlapCells,
+  partitionsIn,
   rowsOf,
   type Scan,
   type Split,
   scanOf,
+  sharesOf,
   splitFragment,
   summedCells,
   type Thresholds,
+  textKeyOf,
   textsParsed,
   textsParsedBy,
   withExchange,
@@ -55,8 +60,22 @@ export function fitsInPlace(plan: PhysicalPlan, limits: Thresholds): plan is Phy
   const { root, files } = plan;
   if (files !== undefined || root.kind !== 'output') return false;
   const { input, result } = root;
+  if (input.kind === 'by-series') return partitionsFit(input, limits);
   if (scanOf(input).splits.some(readsRewrittenRows)) return false;
   return input.kind === 'scan' ? rowsFit(input, result, limits) : groupsFit(input, result, limits);
+}
+
+function partitionsFit(operator: BySeries, limits: Thresholds): boolean {
+  const { input, gathered } = operator;
+  if (gathered) return encodedCells(operator) <= limits.inPlaceResultCellsMax;
+  const scans = partitionsIn(input).map((each) => each.input);
+  const splits = scans.flatMap((scan) => scan.splits);
+  if (!splits.every(isInMemory) || rowsOf(extentsOf(splits)) > limits.inPlaceResultCellsMax)
+    return false;
+  // The time that strings take is hard to foresee.
+  const sources = scans.flatMap(({ columns }) => columns.map(({ source }) => source));
+  if (sources.some((each) => each.kind === 'measure' && each.type === 'varchar')) return false;
+  return textsParsed([operator.output, mapScans(input, ({ filter }) => filter)]) === 0;
 }
 
 function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds): boolean {
@@ -142,17 +161,20 @@ export function withLocalExchanges(
   // With a LIMIT, one thread usually finds enough rows quickly.
   const isCut = whole.kind === 'scan' && result.limit !== undefined;
   if (isCut && !readsAllRows(whole, placement.thresholds)) return root;
-  const input = divided(whole, placement);
+  const input = divided(whole, placement, result);
   // If the newest or oldest bins are enough, most rows are never read.
   if (input === whole || (whole.kind === 'aggregate' && readsNearBins(whole, result))) return root;
   return { ...root, input };
 }
 
-function divided(operator: Fragment, placement: Placement): Fragment {
+function divided(operator: Fragment, placement: Placement, result?: DirectResult): Fragment {
+  if (operator.kind === 'by-series') return operator;
   const fragments =
     operator.kind === 'scan'
       ? searchFragments(operator, placement)
-      : aggregateFragments(operator, placement);
+      : operator.isWhole
+        ? hashFragments(operator, placement, result)
+        : aggregateFragments(operator, placement);
   if (fragments.length < 2) return operator;
   return withExchange(withSplits(operator, []), 'threads', fragments);
 }
@@ -186,6 +208,35 @@ function searchFragments(scan: Scan, { readers, thresholds }: Placement): readon
 }
 
 /**
+ * Divides an aggregate of many strings by their hashes, if each thread can drop most of its groups.
+ * Passing a string on takes as long as grouping a dozen rows.
+ */
+function hashFragments(
+  aggregate: Aggregate,
+  { readers, thresholds }: Placement,
+  result: DirectResult | undefined,
+): readonly Aggregate[] {
+  const { input, names, keys, subqueries } = aggregate;
+  if (names.length + keys.length < thresholds.hashedLookupsMin) return [];
+  const { order = [], limit, offset = 0n } = result ?? {};
+  const isTop = limit !== undefined && order.every(({ column }) => column < names.length);
+  const needed = isTop
+    ? ({ kind: 'top', order, count: Number(limit + offset) } as const)
+    : aggregate.needed;
+  if (needed === undefined || subqueries !== undefined || !textKeyOf(aggregate)) return [];
+  // Each thread would decode the whole file.
+  if (input.splits.some((split) => split.kind === 'object' && !split.isCached)) return [];
+  const { threads, groupsBytesMax } = readers!;
+  const worthwhile = Math.floor(rowsOf(extentsOf(input.splits)) / thresholds.hashedRowsMin);
+  return sharesOf(Math.min(threads, worthwhile)).map((share) => ({
+    ...aggregate,
+    share,
+    needed,
+    groupsBytesMax,
+  }));
+}
+
+/**
  * Divides an aggregate if merging the groups costs less than the parallelism saves. Time series are
  * not divided, because copying their points takes as long as reading them.
  */
@@ -199,7 +250,7 @@ function aggregateFragments(
   // The scan is small enough for one thread, so no further estimate is needed.
   if (kernelCells(kernel, input.splits) < thresholds.parallelCellsMin) return [];
   if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
-  if (!isDivisible(kernel) || aggregate.isWhole) return [];
+  if (!isDivisible(kernel)) return [];
   const whole = { ...aggregate, gathered: undefined, groupsBytesMax };
   const fragments = splitFragment(whole, threads, thresholds);
   const tiles = input.splits.filter(isInMemory);

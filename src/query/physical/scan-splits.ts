@@ -7,9 +7,15 @@ import {
   type Filter,
   type ObjectSplit,
   type OverlapSplit,
+  type Split,
   type TileSplit,
 } from '../../operators/api.ts';
-import { type MemorySource, type Overlap, withKnownCodes } from '../../scan/api.ts';
+import {
+  type MemorySource,
+  type Overlap,
+  type TileSources,
+  withKnownCodes,
+} from '../../scan/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import type { ScannedTable } from './scanned-table.ts';
 /** It numbers the splits in the order of its calls. */
@@ -24,6 +30,10 @@ export class ScanSplits {
     this.#table = table;
     this.#scanned = scanned;
     this.#magnetic = magnetic;
+  }
+
+  all({ hot, objects, overlaps }: TileSources): readonly Split[] {
+    return [...this.tiles(hot), ...this.objects(objects), ...this.overlaps(overlaps)];
   }
 
   /** Pass the filters only for tiles whose rows need no deduplication. */

@@ -2,6 +2,9 @@
  * The planner's public interface. The planner derives from an analysed query what must be read and
  * computed. It is pure.
  */
+
+export { withBandJoins } from './band-joins.ts';
+export { type PlannedBySeries, planBySeries } from './by-series/plan-by-series.ts';
 export type { DirectResult, DirectRows } from './direct.ts';
 export { foldToNanos } from './fold.ts';
 export { type Probe, probeOf } from './join-keys.ts';

@@ -16,6 +16,7 @@
 
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { conjunction, literal } from '../analyse/build.ts';
+import { columnsMadeIn } from '../analyse/tree.ts';
 import type {
   AggregateCall,
   Column,
@@ -24,12 +25,13 @@ import type {
   Relation,
   RelationOf,
 } from '../analyse/typed.ts';
-import { BIGINT, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
+import { BIGINT, BOOLEAN, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
 import { GroupReader } from './group-reader.ts';
 import { KERNEL_AGGREGATES } from './kernel-aggregates.ts';
 import { readFilters } from './kernel-filter.ts';
 import { complete, KernelInput } from './kernel-input.ts';
 import { groupingOf, kernelOf, type PlannedKernel } from './kernel-rule.ts';
+import type { LiftedJoin } from './lookup-joins.ts';
 import { aggregateOf, callOf, columnOf, type NewColumn, operationOf } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf } from './predicate.ts';
@@ -39,17 +41,19 @@ type Grouping = RelationOf<'aggregate'>;
 
 export interface DividedGrouping {
   readonly kernel: PlannedKernel;
-  /** Builds the final aggregation over the kernel's output. */
-  readonly above: (groups: Relation) => Relation;
+  /** Builds the final aggregation over the kernel's output, and the other sides of its joins. */
+  readonly above: (groups: Relation, others?: readonly Relation[]) => Relation;
 }
 
 /** With shorter bins there are hardly fewer groups than rows. */
 const SPAN_NANOS_MIN = 60_000_000_000n;
 
+/** `joins` have been taken out of the grouping's input. */
 export function dividedGrouping(
   relation: Relation,
   context: PlanContext,
   newColumn: NewColumn,
+  joins: readonly LiftedJoin[] = [],
 ): DividedGrouping | undefined {
   const grouping = groupingOf(relation);
   if (grouping === undefined || !context.fastPaths.allows('two_phase_aggregation'))
@@ -57,10 +61,13 @@ export function dividedGrouping(
   const input = KernelInput.of(grouping.input);
   if (input === undefined) return undefined;
   const start = newColumn(TIMESTAMP);
-  const groups = new GroupReader(input, context, { start, newColumn });
+  const joined = new Set(joins.flatMap(({ other }) => [...columnsMadeIn(other)]));
+  const groups = new GroupReader(input, context, { start, newColumn, joined });
+  const joinedWith = joinsOver(groups, joins);
+  if (joinedWith === undefined) return undefined;
   const isOfKernel = (condition: Expression): boolean =>
     readFilters(input.with([condition]), context, false) !== undefined;
-  const isWhole = readFilters(input, context) !== undefined;
+  const isWhole = joins.length === 0 && readFilters(input, context) !== undefined;
   const left = isWhole ? [] : input.conditions.filter((condition) => !isOfKernel(condition));
   const conditions = complete(left.map((condition) => groups.read(condition, 'rows')));
   const keys = complete(
@@ -90,7 +97,8 @@ export function dividedGrouping(
   );
   // A grouping without keys would return one group even for empty input.
   if (kernel === undefined || kernel.kernel.keys.length === 0) return undefined;
-  const above = (scan: Relation): Relation => {
+  const above = (partial: Relation, others: readonly Relation[] = []): Relation => {
+    const scan = joinedWith(partial, others);
     const condition = conjunction(conditions);
     const filtered: Relation =
       condition === undefined ? scan : { kind: 'filter', input: scan, condition };
@@ -98,6 +106,25 @@ export function dividedGrouping(
     return extended(secondPhase(grouping, extended(filtered, computed), divider.above), results);
   };
   return { kernel, above };
+}
+
+/** Returns undefined if rows of one partial group might match different rows. */
+function joinsOver(groups: GroupReader, joins: readonly LiftedJoin[]) {
+  const conditions = complete(
+    joins.map(({ condition = literal(true, BOOLEAN) }) => groups.read(condition, 'rows')),
+  );
+  if (conditions === undefined) return undefined;
+  return (partial: Relation, others: readonly Relation[]): Relation =>
+    joins.reduce<Relation>((left, { type }, at) => {
+      return {
+        kind: 'join',
+        type,
+        lateral: false,
+        left,
+        right: others[at]!,
+        condition: conditions[at]!,
+      };
+    }, partial);
 }
 
 /** Returns the statement's grouping, with its keys and grouping sets, over the kernel's groups. */

@@ -75,6 +75,14 @@ interface Dependencies {
   readonly computed: ComputedColumn[] | undefined;
 }
 
+interface GroupColumns {
+  /** The start of the bin. */
+  readonly start: Column;
+  /** The columns with which the groups are going to be joined. */
+  readonly joined: ReadonlySet<ColumnId>;
+  readonly newColumn: NewColumn;
+}
+
 export class GroupReader {
   /** The longest bin that suits all expressions read so far, or 0 if none depends on the time. */
   span = 0n;
@@ -84,21 +92,25 @@ export class GroupReader {
   readonly #input: KernelInput;
   readonly #context: PlanContext;
   readonly #start: Column;
+  readonly #joined: ReadonlySet<ColumnId>;
   readonly #newColumn: NewColumn;
 
-  /** `start` is the column with the start of the bin. */
   constructor(
     input: KernelInput,
     context: PlanContext,
-    { start, newColumn }: { readonly start: Column; readonly newColumn: NewColumn },
+    { start, newColumn, joined }: GroupColumns,
   ) {
     this.#input = input;
     this.#context = context;
     this.#start = start;
+    this.#joined = joined;
     this.#newColumn = newColumn;
   }
 
-  /** Returns undefined if rows of one group can have different values. With `rows`, measures are keys. */
+  /**
+   * Returns undefined if rows of one group can have different values. With `rows`, measures are
+   * keys.
+   */
   read(expression: Expression, of: 'series' | 'rows' = 'series'): Expression | undefined {
     const computed = of === 'rows' ? [] : undefined;
     const dependencies: Dependencies = { span: 0n, nodes: 0, columns: new Map(), computed };
@@ -119,6 +131,7 @@ export class GroupReader {
       dependencies.computed !== undefined &&
       (value.type.kind !== 'double' || dependencies.nodes === 1);
     if (value.kind === 'column') {
+      if (this.#joined.has(value.column)) return value;
       const source = this.#input.sourceOf(value);
       if (!source || !(belongsToSeries(source) || (mayBeKey && isMeasure(source))))
         return undefined;

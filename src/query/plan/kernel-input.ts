@@ -5,31 +5,14 @@
 
 import { noOtherFields } from '../../base/fast-paths.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
-import type {
-  Column,
-  ColumnId,
-  Expression,
-  Relation,
-  RelationOf,
-  WindowCall,
-} from '../analyse/typed.ts';
+import type { Column, ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { conjunctsOf, isMeasure, sourcesOf } from './predicate.ts';
-
-interface InputWindow {
-  readonly calls: readonly WindowCall[];
-  /** The conditions on the window's result. The input's conditions apply to the rows it reads. */
-  readonly conditions: readonly Expression[];
-}
 
 /** A scan with the filters, projections and computed columns between it and the grouping. */
 export class KernelInput {
   readonly scan: RelationOf<'scan'>;
   /** The conditions in evaluation order, which matters because one may guard the next. */
   readonly conditions: readonly Expression[];
-  /**
-   * The window between the scan and the grouping. Its calls are treated as functions of the row.
-   */
-  readonly window: InputWindow | undefined;
   /** The column of the table that each column of the scan reads. */
   readonly sources: ReadonlyMap<ColumnId, ColumnRef>;
   readonly #definitions: ReadonlyMap<ColumnId, Expression>;
@@ -38,21 +21,17 @@ export class KernelInput {
     scan: RelationOf<'scan'>,
     conditions: readonly Expression[],
     definitions: ReadonlyMap<ColumnId, Expression>,
-    window?: InputWindow,
     sources = sourcesOf(scan),
   ) {
     this.scan = scan;
-    this.window = window;
     this.#definitions = definitions;
     this.sources = sources;
     this.conditions = conditions;
   }
 
-  /** With `mayHaveWindow`, one window may lie between the scan and the grouping. */
-  static of(relation: Relation, mayHaveWindow = false): KernelInput | undefined {
-    let conditions: Expression[] = [];
+  static of(relation: Relation): KernelInput | undefined {
+    const conditions: Expression[] = [];
     const definitions = new Map<ColumnId, Expression>();
-    let window: InputWindow | undefined;
     let at = relation;
     while (at.kind !== 'scan') {
       if (at.kind === 'project' || at.kind === 'extend') addDefinitions(at, definitions);
@@ -60,26 +39,17 @@ export class KernelInput {
         const { kind: _kind, input: _input, condition, ...rest } = at;
         noOtherFields(rest);
         conditions.unshift(...conjunctsOf(condition));
-      } else if (at.kind === 'window' && mayHaveWindow && window === undefined) {
-        const { kind: _kind, input: _input, calls, ...rest } = at;
-        noOtherFields(rest);
-        window = { calls, conditions };
-        conditions = [];
-        for (const { column, overload, arguments: args } of calls) {
-          const call = { kind: 'call', type: column.type, overload, arguments: args } as const;
-          definitions.set(column.id, call);
-        }
       } else return undefined;
       at = at.input;
     }
     const { kind: _kind, scan: _id, table: _table, columns: _columns, ...rest } = at;
     noOtherFields(rest);
-    return new KernelInput(at, conditions, definitions, window);
+    return new KernelInput(at, conditions, definitions);
   }
 
   /** Returns the same input with other conditions. */
   with(conditions: readonly Expression[]): KernelInput {
-    return new KernelInput(this.scan, conditions, this.#definitions, this.window, this.sources);
+    return new KernelInput(this.scan, conditions, this.#definitions, this.sources);
   }
 
   column({ id, type }: Column): Expression {

@@ -18,12 +18,11 @@ import {
   BIN_NANOS_MAX,
   BIN_NANOS_MIN,
   type KernelKey,
-  type KernelWindow,
   type ScanKernel,
 } from '../../operators/api.ts';
 import { EPOCH_BIN } from '../analyse/functions/bin.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
-import type { Column, Expression, Relation, RelationOf, WindowCall } from '../analyse/typed.ts';
+import type { Column, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { AggregateReader } from './kernel-aggregates.ts';
 import { RowReader, readFilters } from './kernel-filter.ts';
@@ -31,7 +30,6 @@ import { belongsToSeries, complete, KernelInput } from './kernel-input.ts';
 import type { PlanContext } from './plan-context.ts';
 import { isMeasure } from './predicate.ts';
 import { TextReader } from './text-reader.ts';
-import { LAG } from './value-reader.ts';
 
 const DATE_TRUNC = 'date_trunc(varchar, timestamp) -> timestamp';
 
@@ -69,7 +67,7 @@ export function kernelOf(
   noOtherFields(rest);
   if (groupings.length > 0 || sets.length !== 1 || sets[0]?.length !== keys.length)
     return undefined;
-  const source = KernelInput.of(input, context.fastPaths.allows('lag_kernels'));
+  const source = KernelInput.of(input);
   const columns = [...keys, ...aggregates.map((call) => call.column)];
   if (source === undefined || columns.length === 0) return undefined;
   const filters = readFilters(source, context, mayFail);
@@ -84,52 +82,12 @@ export function kernelOf(
   const calls = complete(aggregates.map((call) => reader.read(call)));
   if (filters === undefined || kernelKeys === undefined || calls === undefined) return undefined;
   if (kernelKeys.filter(({ kind }) => kind === 'bin').length > 1) return undefined;
-  const window = source.window && windowOf(source, source.window, context);
-  if (source.window !== undefined && window === undefined) return undefined;
   return {
-    kernel: { ...filters, keys: kernelKeys, aggregates: calls, ...(window && { window }) },
+    kernel: { ...filters, keys: kernelKeys, aggregates: calls },
     columns,
     input: source,
     relation,
   };
-}
-
-/**
- * Converts a window in which every call returns the previous row's value in the same series:
- *
- *     lag(cpu) OVER (PARTITION BY host ORDER BY time)    ──►    partition: host
- */
-function windowOf(
-  input: KernelInput,
-  { calls, conditions }: NonNullable<KernelInput['window']>,
-  context: PlanContext,
-): KernelWindow<ColumnRef> | undefined {
-  const partition = complete(calls[0]?.partitionBy.map((key) => input.sourceOf(key)) ?? []);
-  const rows = new RowReader(input, context);
-  const filters = complete(conditions.map((condition) => rows.filter(condition)));
-  if (!partition?.length || !partition.every(belongsToSeries) || !filters) return undefined;
-  const isSupported = calls.every((call) => isPreviousRow(call, input, partition));
-  return isSupported ? { partition, filters } : undefined;
-}
-
-function isPreviousRow(
-  call: WindowCall,
-  input: KernelInput,
-  partition: readonly ColumnRef[],
-): boolean {
-  const { overload, distinct, filter, ignoreNulls, frame, partitionBy, orderBy, ...others } = call;
-  // ValueReader reads the argument wherever the column is used.
-  const { column: _column, arguments: _arguments, ...rest } = others;
-  noOtherFields(rest);
-  if (overload.id !== LAG || distinct || ignoreNulls || filter || frame) return false;
-  const [by, ...furtherKeys] = orderBy;
-  return (
-    by?.descending === false &&
-    input.sourceOf(by.expression)?.kind === 'time' &&
-    furtherKeys.length === 0 &&
-    partitionBy.length === partition.length &&
-    partitionBy.every((key, at) => input.sourceOf(key) === partition[at])
-  );
 }
 
 function keyOf(

@@ -4,7 +4,13 @@ import { coerce } from '../analyse/build.ts';
 import { resolveOperator } from '../analyse/functions/operators.ts';
 import { resolveFunction } from '../analyse/functions/registry.ts';
 import type { ResolvedCall } from '../analyse/functions/resolve.ts';
-import type { AggregateCall, Column, Expression } from '../analyse/typed.ts';
+import type {
+  AggregateCall,
+  Column,
+  Expression,
+  Relation,
+  UnnestedArray,
+} from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
 
 /** Allocates a column with a new id. */
@@ -19,7 +25,10 @@ export function callOf(name: string, args: readonly Expression[]): Expression {
   return { kind: 'call', overload, arguments: values, type: result };
 }
 
-export function operationOf(operator: '/' | '=', ...operands: readonly Expression[]): Expression {
+export function operationOf(
+  operator: '/' | '=' | '>=',
+  ...operands: readonly Expression[]
+): Expression {
   const found = resolveOperator(
     operator,
     operands.map(({ type }) => type),
@@ -42,6 +51,12 @@ export function aggregateOf(
   const { overload, result, values } = resolved(name, args);
   const column = newColumn(result);
   return { column, overload, arguments: values, distinct: false, orderBy: [] };
+}
+
+/** Repeats each row of the input for each element of its array. */
+export function unnested(input: Relation, array: UnnestedArray): Relation {
+  const right = { kind: 'unnest', arrays: [array] } as const;
+  return { kind: 'join', type: 'inner', lateral: true, left: input, right };
 }
 
 function resolved(

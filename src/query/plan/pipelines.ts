@@ -56,7 +56,10 @@ function isStep(relation: Relation): relation is Step {
   return !expressionsOf(relation).some((expression) => anyWithin(expression, isSubquery));
 }
 
-function inlined({ columns }: RelationOf<'cte-scan'>, cte: Cte | undefined): Relation | undefined {
+export function inlined(
+  { columns }: RelationOf<'cte-scan'>,
+  cte: Cte | undefined,
+): Relation | undefined {
   if (cte === undefined) return undefined;
   const additions = columns.map(({ column, source }) => {
     return { column, expression: { kind: 'column', column: source, type: column.type } as const };

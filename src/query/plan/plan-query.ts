@@ -18,6 +18,7 @@ import { KernelInput } from './kernel-input.ts';
 import type { NewColumn } from './new-expressions.ts';
 import { scansOfNewestRanks } from './newest-ranks.ts';
 import type { PlanContext } from './plan-context.ts';
+import { withPointInterpolation } from './point-interpolation.ts';
 import { conjunctsOf, undecided } from './predicate.ts';
 import { planScan, pushDown, type ScanPlan, scanColumns, scansOf } from './scan-plan.ts';
 import { trim } from './trim.ts';
@@ -28,6 +29,8 @@ export interface QueryPlan {
   /** The result's columns, in order. A column may occur twice. */
   readonly outputs: readonly Column[];
   readonly scans: readonly ScanPlan[];
+  /** The highest id of a column. */
+  readonly lastColumn: number;
   /** Present if the result is that of the plan's only kernel. */
   readonly direct?: DirectResult;
   /** Present if the result is raw rows of the plan's only scan. */
@@ -42,13 +45,23 @@ export function planQuery(query: AnalysedQuery, context: PlanContext): QueryPlan
 
 export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): Steps<QueryPlan> {
   const outputs = query.columns.map((output) => output.column);
+  let { lastColumn } = query;
+  const newColumn: NewColumn = (type) => ({ id: ++lastColumn, type });
   const trimmed = trim(
     context.fastPaths.allows('pruning') ? withTextKeys(query.relation) : query.relation,
     outputs.map((column) => column.id),
   );
   const demands = pushDown(trimmed, context);
   yield;
-  const { relation, kernels } = chooseKernels(trimmed, context, newColumns(query));
+  const joined = withPointInterpolation(trimmed, context, newColumn);
+  const needed =
+    joined === trimmed
+      ? trimmed
+      : trim(
+          joined,
+          outputs.map(({ id }) => id),
+        );
+  const { relation, kernels } = chooseKernels(needed, context, newColumn);
   yield;
   const direct = directResult(relation, outputs, { context, kernels });
   const scans = scansOf(trimmed).map((scan) => {
@@ -61,6 +74,7 @@ export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): S
     relation,
     outputs,
     scans,
+    lastColumn,
     ...(direct && { direct }),
     ...(rows && { directRows: rows }),
   };
@@ -72,7 +86,7 @@ export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): S
  * those conditions again.
  */
 export function sqlPlan(
-  { relation, outputs, scans, rewrite }: QueryPlan,
+  { relation, outputs, scans, lastColumn, rewrite }: QueryPlan,
   context: PlanContext,
   options: { readonly running?: ReadonlySet<ScanId>; readonly exactScans?: boolean } = {},
 ): QueryPlan {
@@ -105,13 +119,18 @@ export function sqlPlan(
     };
     return ranked?.has(plan.scan) ? { ...narrowed, lastRows: true } : narrowed;
   });
-  return { relation: needed, outputs, scans: plans };
+  return { relation: needed, outputs, scans: plans, lastColumn };
 }
 
-/** Allocates column ids after the statement's highest one. */
-function newColumns({ lastColumn }: AnalysedQuery): NewColumn {
-  let last = lastColumn;
-  return (type) => ({ id: ++last, type });
+/** Returns the plan with an equivalent relation, without the parts that this does not use. */
+export function rewritten(
+  plan: QueryPlan,
+  rewrite: (relation: Relation, newColumn: NewColumn) => Relation,
+): QueryPlan {
+  let { lastColumn } = plan;
+  const whole = rewrite(plan.relation, (type) => ({ id: ++lastColumn, type }));
+  const outputs = plan.outputs.map(({ id }) => id);
+  return whole === plan.relation ? plan : { ...plan, relation: trim(whole, outputs), lastColumn };
 }
 
 /**

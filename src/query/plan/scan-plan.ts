@@ -17,7 +17,7 @@
  * A range on a computed `bin(t, width)` also restricts `t` to the whole bins that start in it.
  *
  * A condition `a.k = b.k` applies the predicates on either column to the other as well, and
- * its values if they are known (join-keys.ts).
+ * its values if they are known (join-keys.ts). A window of time does the same for ranges.
  *
  * Other conditions are pushed down unchanged, but not as far, because they may be true for NULL:
  * through filters, projections, DISTINCT, inner joins, and to the preserved side of an outer join.
@@ -68,6 +68,7 @@ import {
   sourcesOf,
   union,
 } from './predicate.ts';
+import { bandRanges, bandsOf } from './time-bands.ts';
 import { keyTexts } from './typed-keys.ts';
 
 export interface ScanColumnPlan {
@@ -91,7 +92,9 @@ export interface ScanPlan {
   readonly input?: KernelInput | undefined;
   /** Conditions that the scan also evaluates, where that is faster than leaving them to SQL. */
   readonly filters?: Filters;
-  /** Present if only the first rows in this order are needed, of those that satisfy all conditions. */
+  /**
+   * Present if only the first rows in this order are needed, of those that satisfy all conditions.
+   */
   readonly top?: TopRows<ColumnRef> | undefined;
   /** Present if a window needs only the last row of each series (newest-ranks.ts). */
   readonly lastRows?: true;
@@ -319,7 +322,8 @@ class Pusher {
     // A lateral join prunes like any other: its right side only uses the values of left rows.
     const { kind: _kind, lateral: _lateral, type, left, right, condition, asof, ...rest } = join;
     noOtherFields(rest);
-    const both = condition === undefined ? demand : this.#and(demand, condition);
+    const all = condition === undefined ? demand : this.#and(demand, condition);
+    const both = asof ? all : this.#withBands(all);
     const leftPreserved = type === 'left' || type === 'full';
     const rightPreserved = type === 'right' || type === 'full';
     const on = condition === undefined ? [] : conjunctsOf(condition);
@@ -339,6 +343,12 @@ class Pusher {
       ...(rightPreserved ? demand : both),
       conditions: conditionsOf(rightPreserved, leftPreserved),
     });
+  }
+
+  #withBands(demand: Demand): Demand {
+    if (!this.#context.fastPaths.allows('band_joins')) return demand;
+    const ranges = bandRanges(bandsOf(demand.conditions, this.#context), closed(demand));
+    return { ...demand, predicates: [...demand.predicates, ...ranges] };
   }
 
   #useCte(use: RelationOf<'cte-scan'>, demand: Demand): void {

@@ -15,11 +15,8 @@ import { type SqlType, sameType } from '../analyse/types.ts';
 
 const ARITHMETIC: ReadonlySet<string> = new Set<Arithmetic>(['+', '-', '*', '/', '%']);
 
-export const LAG = 'lag<T>(T) -> T';
-
 /** The overloads that kernels implement, and what each of them computes. */
-export const KERNEL_FUNCTIONS = new Map<string, NumberFunction | 'lag' | 'mod' | 'round'>([
-  [LAG, 'lag'],
+export const KERNEL_FUNCTIONS = new Map<string, NumberFunction | 'mod' | 'round'>([
   ['abs(bigint) -> bigint', 'abs'],
   ['abs(double) -> double', 'abs'],
   ['ceil(double) -> double', 'ceil'],
@@ -109,10 +106,6 @@ export abstract class ValueReader<C> {
     const [argument, second] = args;
     const name = KERNEL_FUNCTIONS.get(overload.id);
     if (name === undefined || argument === undefined) return undefined;
-    if (name === 'lag') {
-      const column = this.value(argument, type);
-      return column?.kind === 'column' ? { ...column, kind: 'previous' } : undefined;
-    }
     if (name === 'abs' && argument.type.kind === 'bigint' && this.#mayFail) {
       const operand = this.value(argument, 'bigint');
       const value = operand && ({ kind: 'function', name: 'abs', operand } as const);

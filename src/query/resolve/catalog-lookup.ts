@@ -145,7 +145,7 @@ export class CatalogLookup implements SchemaLookup {
     const isKeyless = schema.dimensions.length === 0 && schema.measures.size > 0;
     const mayAppend = hasSlots || schema.traits?.isAppendOnly || isKeyless;
     return {
-      ref,
+      ref: schema.traits?.isLookup ? { ...ref, isLookup: true } : ref,
       columns: this.#hasLoads ? [...columns, ...LOAD_FIELDS] : columns,
       hidden: mayAppend ? APPEND_FIELDS : undefined,
       traits: schema.traits,

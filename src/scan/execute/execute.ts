@@ -18,6 +18,7 @@ import {
 } from '../../operators/api.ts';
 import type { ReadContext, ReadingThread } from '../read/read-context.ts';
 import { finalGroups, partialStates } from './aggregate/aggregate.ts';
+import { openBySeries, statesBySeries } from './by-series/by-series.ts';
 import {
   contextOf,
   meterCursors,
@@ -48,10 +49,11 @@ export function openOperator(
   context: RunContext,
 ): Promise<OpenOperator | undefined> {
   const meter = readingOf(operator, context);
-  const open = (): Promise<OpenOperator | undefined> =>
-    operator.kind === 'aggregate'
-      ? finalGroups(operator, thread, context)
-      : openScan(operator, thread, contextOf(operator, context));
+  const open = (): Promise<OpenOperator | undefined> => {
+    if (operator.kind === 'aggregate') return finalGroups(operator, thread, context);
+    if (operator.kind === 'by-series') return openBySeries(operator, thread, context);
+    return openScan(operator, thread, contextOf(operator, context));
+  };
   if (meter === undefined) return open();
   return timed(meter, open).then((opened) => {
     if (opened) meterCursors(opened, meter, operator.kind === 'scan' ? 0 : VALUE_BYTES);
@@ -81,7 +83,9 @@ export async function runFragment(
   const result = await timed(meter, async () => {
     if (fragment.kind === 'scan')
       return await searchRows(fragment, thread, contextOf(fragment, context));
-    const groups = await partialStates(fragment, thread, context);
+    const groups = await (fragment.kind === 'aggregate'
+      ? partialStates(fragment, thread, context)
+      : statesBySeries(fragment, thread, context));
     return groups && { groups, tiles: tiles.map(({ tile }) => tileOf(tile)) };
   });
   return result && meter ? { ...result, readings: context.readings } : result;

@@ -72,8 +72,7 @@ export function sampleOf(
   slabs: Slabs,
   size: number,
 ): Sample | undefined {
-  if (kernel.window || valueKeysOf(kernel).some(({ column }) => textsParsed(column) > 0))
-    return undefined;
+  if (valueKeysOf(kernel).some(({ column }) => textsParsed(column) > 0)) return undefined;
   const rows = rowsOf(extentsOf(sources));
   if (rows < SAMPLED_ROWS_MIN || !sources.every(isInMemory)) return undefined;
   const step = Math.ceil(rows / size);

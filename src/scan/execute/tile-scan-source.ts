@@ -88,7 +88,7 @@ export const CALL_ROWS_MIN = 64;
 const SAMPLED_TEXTS = 32;
 
 /** Returns how many rows with this many string measures to fill at once, judging by a sample. */
-function textRowsMax({ reader: { dictionary } }: OpenTile, columns: number): number {
+export function textRowsMax({ reader: { dictionary } }: OpenTile, columns: number): number {
   if (columns === 0 || dictionary.size < CALL_ROWS_MIN) return Number.POSITIVE_INFINITY;
   let bytes = 0;
   for (let at = 0; at < SAMPLED_TEXTS; at++) {

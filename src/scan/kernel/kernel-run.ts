@@ -27,7 +27,6 @@ import { TimeBins } from './groups/time-bins.ts';
 import { ValueGroups } from './groups/value-groups.ts';
 import { halvesColumn, type ResultColumn, textResults } from './results/results.ts';
 import { type OpenTile, SliceRows } from './rows/open-tile.ts';
-import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
 import { RUNS } from './states/accumulator.ts';
 import { States } from './states/states.ts';
@@ -39,8 +38,8 @@ export const BLOCK_SLOTS = 16_384;
 export class KernelRun implements GroupBlocks {
   readonly groupsExpected: number;
   /**
-   * Each slot has the number of its group of series, the halves of its bin's start, and a number for
-   * its value, if a key has values.
+   * Each slot has the number of its group of series, the halves of its bin's start, and a number
+   * for its value, if a key has values.
    */
   readonly slots: GroupTable | SlotList | BinSlots;
   readonly #slotKeys: Int32Array;
@@ -57,7 +56,6 @@ export class KernelRun implements GroupBlocks {
   readonly #kernel: ScanKernel;
   readonly #groups: SeriesGroups;
   readonly #filters: RowFilters;
-  readonly #preceding: PrecedingRows | undefined;
   readonly #states: States;
   readonly #bins: TimeBins | undefined;
   readonly #values: ValueGroups | undefined;
@@ -70,8 +68,7 @@ export class KernelRun implements GroupBlocks {
   #reserved = 0;
   #hasMoved = false;
 
-  constructor(kernel: ScanKernel, opened: readonly OpenTile[], cache?: OrdinalCache) {
-    const tiles = kernel.window === undefined ? opened : cutApart(kernel, opened);
+  constructor(kernel: ScanKernel, tiles: readonly OpenTile[], cache?: OrdinalCache) {
     this.#kernel = kernel;
     const extents = tiles.map(({ reader }) => reader.descriptor.statistics);
     this.groupsExpected = groupsMax(kernel, extents);
@@ -83,16 +80,20 @@ export class KernelRun implements GroupBlocks {
     const [tile] = tiles;
     const table = tile?.reader.descriptor.table;
     const ordinals = new ScanOrdinals(undefined, cache && ((name) => cache.of(`${table} ${name}`)));
+    this.#states = new States(kernel.aggregates, tiles, ordinals);
     if (hasValues) {
       const width = this.#slotKeys.length;
       const slots = bin ? new GroupTable(width, expected) : new SlotList(width);
-      this.#values = new ValueGroups({ ...kernel, keys }, slots, this.#slotKeys, ordinals);
+      this.#values = new ValueGroups(
+        { keys, takeRows: this.#states.takeRows },
+        slots,
+        this.#slotKeys,
+        ordinals,
+      );
       this.slots = slots;
     } else this.slots = new BinSlots(expected);
     this.#groups = new SeriesGroups(kernel, tiles);
     this.#filters = new RowFilters(kernel, ordinals);
-    if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
-    this.#states = new States(kernel.aggregates, tiles, ordinals);
     this.#bins = bin && new TimeBins(bin.nanos, this.#slotKeys);
     this.#rows = tile && new SliceRows(tile);
     this.columns = [...this.#keyColumns(kernel.keys), ...this.#states.columns];
@@ -175,7 +176,7 @@ export class KernelRun implements GroupBlocks {
     );
     const count = rows.until - rows.from;
     this.rowsRead += count;
-    if (this.#filters.apply(rows) && this.#preceding?.enter(rows) !== false) this.#addRows(rows);
+    if (this.#filters.apply(rows)) this.#addRows(rows);
     return COSTS.sliceCells + count * (1 + this.#states.accumulators.length);
   }
 
@@ -187,7 +188,7 @@ export class KernelRun implements GroupBlocks {
     else this.#addRun(rows.from, rows.until);
     this.#values?.arrange(rows);
     this.#reserve(this.slots.count - 1);
-    this.#states.add(rows, RUNS);
+    this.#states.add(rows, RUNS, this.#values?.rowSlots);
   }
 
   #reserve(slot: number): void {

@@ -6,7 +6,16 @@
 import { sumOf } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { type Reading, readsBySeries, refersToRows, type ScanKernel } from '../../operators/api.ts';
+import {
+  type Reading,
+  readsBySeries,
+  refersToRows,
+  type ScanKernel,
+  type Share,
+  textKeyOf,
+  WHOLE_SHARE,
+} from '../../operators/api.ts';
+import { CodeSlots } from './groups/code-slots.ts';
 import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
 import { SlotList } from './groups/slot-list.ts';
 import { ValueGroups } from './groups/value-groups.ts';
@@ -33,10 +42,13 @@ export class VectorRun implements GroupBlocks {
   readonly #values: ValueGroups | undefined;
   readonly #states: States;
   #reserved = 0;
+  #codes: CodeSlots | undefined;
+  /** Whether #codes has the slots of the rows, and does not only select them. */
+  #hasSlots = false;
 
   /** The caller applies the filters. Memory for the expected groups is touched only when used. */
   constructor(kernel: ScanKernel, ordinals: ScanOrdinals, groupsExpected = 0) {
-    const { keys, aggregates, window: _window, ...filters } = kernel;
+    const { keys, aggregates, ...filters } = kernel;
     const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
     noOtherFields(rest);
     assert(!readsBySeries(kernel), 'vectors are not read by series');
@@ -46,7 +58,13 @@ export class VectorRun implements GroupBlocks {
     this.#states = new States(aggregates, this.#sources, ordinals);
     const combination = new Int32Array(1);
     if (keys.length === 0) this.slots.slotOf(combination);
-    else this.#values = new ValueGroups(kernel, this.slots, combination, ordinals);
+    else
+      this.#values = new ValueGroups(
+        { keys, takeRows: this.#states.takeRows },
+        this.slots,
+        combination,
+        ordinals,
+      );
     this.columns = [...keys.map((_, at) => this.#values!.column(at)), ...this.#states.columns];
     this.#reserve();
   }
@@ -57,7 +75,11 @@ export class VectorRun implements GroupBlocks {
 
   /** Whether a block that is merged with others should end with the current row group. */
   get isComplete(): boolean {
-    return this.slots.count >= BLOCK_SLOTS || this.#states.areLarge || refersToRows(this.#kernel);
+    return this.isFull || refersToRows(this.#kernel);
+  }
+
+  get isFull(): boolean {
+    return this.slots.count >= BLOCK_SLOTS || this.#states.areLarge;
   }
 
   /** Estimates the memory of the groups and their strings. */
@@ -66,19 +88,36 @@ export class VectorRun implements GroupBlocks {
     return this.slots.count * this.columns.length * COLUMN_BYTES + grown + this.ordinals.bytes;
   }
 
+  /**
+   * Prepares for many groups, whose sources come one after another. It keeps only a share of them.
+   */
+  expectMany(share: Share = WHOLE_SHARE): void {
+    const key = textKeyOf(this.#kernel);
+    this.#hasSlots = key !== undefined && this.#kernel.keys.length === 1 && this.#states.takeRows;
+    if (key === undefined || !(this.#hasSlots || share.of > 1)) return;
+    const slotOf = (ordinal: number) => (this.#hasSlots ? this.#values!.slotOfText(ordinal) : 0);
+    this.#codes = new CodeSlots(
+      key.column,
+      this.ordinals.of(key.column, key.functions),
+      share,
+      slotOf,
+    );
+  }
+
   add(rows: VectorRows): void {
+    if (this.#codes?.narrow(rows) === false) return;
     const values = this.#values;
     this.#sources[rows.source.index] = rows.source;
     if (this.meter !== undefined) this.meter.rows += rows.until - rows.from;
     RUNS.count = 0;
     if (values === undefined) RUNS.push(0, rows.from, rows.until);
-    else {
+    else if (!this.#hasSlots) {
       values.bind(rows);
       values.group(rows.from, rows.until, RUNS);
       values.arrange(rows);
-      this.#reserve();
     }
-    this.#states.add(rows, RUNS);
+    this.#reserve();
+    this.#states.add(rows, RUNS, this.#hasSlots ? this.#codes!.slots : values?.rowSlots);
   }
 
   /** Returns the groups of a kernel whose only key is a string. */

@@ -55,9 +55,8 @@ const slope = (y: number[], x: number[]) => coMoment(y, x) / coMoment(x, x);
 /** With a count as the last argument, the result is a list of that many values. */
 function best(sign: number, keyAt: number): Aggregate {
   // As a key of another value, NaN is the worst.
-  const keyOf = (row: Row) =>
-    keyAt > 0 && Number.isNaN(row[keyAt]) ? -sign * Infinity : row[keyAt]!;
-  const rank = (a: Row, b: Row) => sign * order(keyOf(b), keyOf(a));
+  const isWorst = (row: Row) => keyAt > 0 && Number.isNaN(row[keyAt]);
+  const rank = (a: Row, b: Row) => +isWorst(a) - +isWorst(b) || sign * order(b[keyAt]!, a[keyAt]!);
   return (all) => {
     const rows = all.filter((row) => row[keyAt] !== null);
     if (rows.length === 0) return null;

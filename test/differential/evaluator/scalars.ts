@@ -76,6 +76,16 @@ function jsonScalar(text: string, path: string): Value {
   return value === undefined || typeof value === 'object' ? null : String(value);
 }
 
+type Points = readonly (readonly [Time, number])[];
+
+function onLine(points: Points, { ms }: Time): Value {
+  const before = points.findLast(([time]) => time.ms <= ms);
+  const after = points.find(([time]) => time.ms >= ms);
+  if (!before || !after) return null;
+  const share = before === after ? 0 : (ms - before[0].ms) / (after[0].ms - before[0].ms);
+  return before[1] + share * (after[1] - before[1]);
+}
+
 const ASCENDING = [{ direction: 'ascending', nulls: 'last' }] as const;
 
 /** These are also called with NULLs. The grammar's templates have only `%s`. */
@@ -116,6 +126,11 @@ export const FUNCTIONS: Readonly<Record<string, (...values: never[]) => Value>> 
   url_extract_path: (text: string) => urlPart(text, 'path'),
   url_extract_query: (text: string) => urlPart(text, 'query'),
   json_extract_scalar: jsonScalar,
+  interpolate_linear: onLine,
+  interpolate_locf: (points: Points, { ms }: Time) =>
+    points.findLast(([time]) => time.ms <= ms)?.[1] ?? null,
+  interpolate_fill: (points: Points, { ms }: Time, otherwise: Numeric) =>
+    points.find(([time]) => time.ms === ms)?.[1] ?? Number(otherwise),
   // A map is a list of its entries.
   map_values: (entries: Value[][]) => entries.map(([, value]) => value!),
   cardinality: (list: Value[]) => BigInt(list.length),

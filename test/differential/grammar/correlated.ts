@@ -70,10 +70,16 @@ class Correlations {
     const other = choices.pick(others);
     const of = (column: string, operator: string) =>
       `${table}.${column} ${operator} ${other}.${column}`;
+    const near = () => {
+      const width = this.#context.options.dataset.spanMs / choices.pick([20, 5, 1]);
+      const start = `${other}.time - ${this.#context.interval(width)}`;
+      return `${table}.time ${choices.pick(['>', '>='])} ${start} AND ${of('time', choices.pick(['<', '<=']))}`;
+    };
+    const byTime = () => (choices.chance(40) ? near() : of('time', choices.pick(['<', '>='])));
     // Most such queries look for earlier or different rows of the same series.
     const usual = () => [
       ...(choices.chance(80) ? [of(choices.pick(['host', 'region']), '=')] : []),
-      ...(choices.chance(50) ? [of('time', choices.pick(['<', '>=']))] : []),
+      ...(choices.chance(50) ? [byTime()] : []),
       of(choices.pick(['s', 'n', 'b', 'region', 'odd']), choices.pick(['<>', '<>', '<', '='])),
     ];
     const random = () =>

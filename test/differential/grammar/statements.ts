@@ -19,7 +19,7 @@ import { correlatedQuery } from './correlated.ts';
 import { Expressions } from './expressions.ts';
 import { lastRowsQuery } from './last-rows.ts';
 import { TABLE, TABLE_COLUMNS } from './table.ts';
-import { asofSource, filledQuery } from './time-series.ts';
+import { asofSource, filledQuery, interpolatedQuery } from './time-series.ts';
 import { Windows, windowQuery } from './windows.ts';
 
 export interface Statement extends Comparison {
@@ -77,6 +77,10 @@ class Statements {
       [
         this.#context.ownWeight(3),
         () => filledQuery(this.#context, this.#where(this.#table, 50, 0)),
+      ],
+      [
+        this.#context.ownWeight(this.#context.sqlWeight(depth > 1 ? 3 : 0)),
+        () => interpolatedQuery(this.#context, this.#where(this.#table, 30, 0)),
       ],
       [2, () => this.#distinct(this.#source(depth))],
       [this.#context.sqlWeight(4 * nested), () => this.#setOperation(depth - 1)],

@@ -1,7 +1,7 @@
-/** Generates ASOF joins and groupings with FILL, which Trino lacks. */
+/** Generates ASOF joins, interpolations and groupings with FILL, which Trino lacks. */
 import { Aggregates } from './aggregates.ts';
 import type { Context, Scope, Term } from './context.ts';
-import { TABLE, TABLE_COLUMNS } from './table.ts';
+import { sampledTable, TABLE, TABLE_COLUMNS } from './table.ts';
 
 /**
  * Joins the table with those of its rows that satisfy `where`. Its times are unique, so none tie.
@@ -24,6 +24,25 @@ export function asofSource(context: Context, where: string): Scope & { readonly 
     ),
     series: [left, right].flatMap((side) => TABLE.series.map((name) => `${side}.${name}`)),
     uniqueTime: `${left}.time`,
+  };
+}
+
+/** Reads the time series of some rows at the times of others. */
+export function interpolatedQuery(context: Context, where: string) {
+  const { choices } = context;
+  const key = choices.pick(TABLE.series);
+  const curves = `SELECT ${key} AS k, create_time_series(time, d) AS curve FROM ${sampledTable(context, 10)}${where} GROUP BY 1`;
+  const value = choices.pick(['locf(curve, time)', 'linear(curve, time)', 'fill(curve, time, -1)']);
+  const [time, name] = [context.newName('c'), context.newName('c')];
+  const from = `${sampledTable(context, 5)} ${choices.pick(['JOIN', 'LEFT JOIN'])} (${curves}) ON ${key} = k`;
+  const columns: readonly Term[] = [
+    { sql: time, type: 'time' },
+    { sql: name, type: 'approximate' },
+  ];
+  return {
+    sql: `SELECT time AS ${time}, interpolate_${value} AS ${name} FROM ${from}`,
+    columns,
+    series: [],
   };
 }
 

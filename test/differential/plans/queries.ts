@@ -69,6 +69,8 @@ export const PLANNED_QUERIES = {
     "SELECT name, avg(d) FROM $ JOIN (VALUES ('a', 'first')) k(host, name) USING (host) GROUP BY name",
     'SELECT count(*) FROM $ a JOIN $ b ON a.time = b.time',
     "SELECT a.d, b.d FROM (SELECT * FROM $ WHERE host = 'a') a ASOF JOIN (SELECT * FROM $ WHERE host = 'b') b ON a.time >= b.time",
+    'SELECT a.host, avg(a.d - b.e) FROM $ a ASOF JOIN $ b ON a.host = b.host AND a.time > b.time GROUP BY 1',
+    'SELECT count(*) FROM $ a JOIN $ b ON a.host = b.host AND b.time BETWEEN a.time - 1m AND a.time',
     `SELECT count(*) FROM $ UNION ALL SELECT count(*) FROM $ WHERE ${LAST_HOUR}`,
     'WITH hourly AS (SELECT host, bin(time, 1h) AS h, avg(d) AS v FROM $ GROUP BY 1, 2) SELECT host, max(v) FROM hourly GROUP BY host',
     "SELECT * FROM promql($, 'sum(rate(cpu_counter[10m]))')",

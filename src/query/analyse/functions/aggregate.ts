@@ -156,10 +156,12 @@ function best(name: string): Lowering {
   });
 }
 
-/** NaN is the worst key, even for the maximum, whereas DuckDB sorts it above all numbers. */
-function keyText(key: string, types: CallTypes): string {
-  if (types.arguments[1]?.kind !== 'double') return key;
-  return bound(key, (y) => `CASE WHEN isnan(${y}) THEN -${INFINITY} ELSE ${y} END`);
+/**
+ * NaN is the worst key, but DuckDB sorts it above all numbers. It stays there if they are negated.
+ */
+function extremeBy(name: 'arg_max' | 'arg_min', key: string, types: CallTypes) {
+  const isNegated = name === 'arg_max' && types.arguments[1]?.kind === 'double';
+  return isNegated ? { name: 'arg_min', key: `(-(${key}))` } : { name, key };
 }
 
 /**
@@ -167,13 +169,13 @@ function keyText(key: string, types: CallTypes): string {
  * well, so it is wrapped in a struct.
  */
 function bestStruct(name: 'arg_max' | 'arg_min'): Lowering {
-  const inner = best(name);
   return aggregateSql((args, types, context) => {
     const [value = '', key = '', ...others] = args;
-    const rest = [name === 'arg_max' ? keyText(key, types) : key, ...others];
+    const by = extremeBy(name, key, types);
+    const inner = best(by.name);
     const call =
       inner.kind === 'aggregate-sql'
-        ? inner.call([`{'v': ${value}}`, ...rest], types, context)
+        ? inner.call([`{'v': ${value}}`, by.key, ...others], types, context)
         : { parts: [] };
     return {
       parts: call.parts,
@@ -191,9 +193,10 @@ const extremes = aggregates({
   'min<T orderable>(T, bigint) -> array(T)': { doc: 'The n smallest values.', lower: best('min') },
   'max_by<T, K orderable>(T, K) -> T': {
     doc: 'The first argument where the second is largest.',
-    lower: aggregateSql(([value = '', key = ''], types) => ({
-      parts: [part('arg_max_null', value, keyText(key, types))],
-    })),
+    lower: aggregateSql(([value = '', key = ''], types) => {
+      const by = extremeBy('arg_max', key, types);
+      return { parts: [part(`${by.name}_null`, value, by.key)] };
+    }),
   },
   'min_by<T, K orderable>(T, K) -> T': {
     doc: 'The first argument where the second is smallest.',

@@ -137,7 +137,8 @@ export class PlanCache {
  * else in the plan could differ from one statement to the next.
  */
 function rebindableInput(plan: QueryPlan): KernelInput | undefined {
-  const { relation, scans, direct, directRows, rewrite, outputs: _outputs, ...rest } = plan;
+  const { relation, scans, direct, directRows, rewrite, ...columns } = plan;
+  const { outputs: _outputs, lastColumn: _last, ...rest } = columns;
   noOtherFields(rest);
   const [scan, ...others] = scans;
   if (scan !== undefined) listBoundFields(scan);
@@ -167,7 +168,7 @@ function listBoundFields(scan: ScanPlan): void {
   const { input: _input, filters: _filters, pruning: _pruning, ...rest } = ofConditions;
   noOtherFields(rest);
   if (kernel === undefined) return;
-  const { keys: _keys, aggregates: _aggregates, window: _window, ...filters } = kernel.kernel;
+  const { keys: _keys, aggregates: _aggregates, ...filters } = kernel.kernel;
   const { time: _range, seriesFilters: _series, rowFilters: _rows, ...restOfKernel } = filters;
   noOtherFields(restOfKernel);
 }
@@ -229,10 +230,9 @@ type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
 /** Replaces the filters. The kernel's other fields do not depend on the scan's conditions. */
 function withFilters(kernel: ScanKernel<ColumnRef>, filters: Filters): ScanKernel<ColumnRef> {
-  const { keys, aggregates, window } = kernel;
+  const { keys, aggregates } = kernel;
   const { time, seriesFilters, rowFilters } = filters;
-  const bound = { time, seriesFilters, rowFilters, keys, aggregates };
-  return window === undefined ? bound : { ...bound, window };
+  return { time, seriesFilters, rowFilters, keys, aggregates };
 }
 
 function literalOf(constant: Constants[number], literal: ExpressionOf<'literal'>): Expression {

@@ -167,7 +167,7 @@ function planMetricsRequest(request: MetricsRequest, lookup: CatalogLookup, nowN
   const empty: PlannedQuery = {
     kind: 'query',
     query: { kind: 'query', relation, columns: [], lastColumn: 0, parameters: [] },
-    plan: { relation, outputs: [], scans: [] },
+    plan: { relation, outputs: [], scans: [], lastColumn: 0 },
     lookup,
     fastPaths: new FastPaths([]),
     nowNanos,

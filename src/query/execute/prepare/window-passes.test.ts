@@ -73,7 +73,8 @@ test.each([
     await write(hot, [FIRST, rowOf(1), rowOf(2)], 1);
     const { catalog, memory, clock } = hot.world;
     const deps = { catalog: catalog.own, caller: OWNER, memory, clock, engineBytesMax: 1 };
-    const prepared = prepareAtOnce(sql, { ...deps, magnetic: await newMagnetic() });
+    const hinted = sql.startsWith('/*') ? sql : `/*+ NO_FAST_PATHS(series_windows) */ ${sql}`;
+    const prepared = prepareAtOnce(hinted, { ...deps, magnetic: await newMagnetic() });
     if (prepared.kind !== 'query') return expect.fail('no query');
     prepared.release();
     expect(prepared.planned.fastPaths.used.has('window_passes')).toBe(expected);

@@ -4,7 +4,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { renderSql } from '../../../base/sql-template.ts';
 import type { ResultStream, ScanSource } from '../../../engine/api.ts';
-import type { Fragment } from '../../../operators/api.ts';
+import { type Fragment, scanOf } from '../../../operators/api.ts';
 import { resultRowsOf } from '../../../promql/api.ts';
 import {
   meterCursors,
@@ -104,5 +104,5 @@ export class PlanExecution {
 /** Returns the id by which the text of the SQL refers to an input. */
 function slotOf(input: Fragment | Promql): number {
   if (input.kind === 'promql') return assertDefined(input.task.rows, 'rows for SQL').scanId;
-  return input.kind === 'aggregate' ? input.input.scanId : input.scanId;
+  return scanOf(input).scanId;
 }

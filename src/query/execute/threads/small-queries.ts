@@ -249,7 +249,7 @@ function onlyScanOf(planned: PlannedQuery): ScannedTable | undefined {
   if (insertion !== undefined || metrics !== undefined) return undefined;
   // A hint is meant for the main thread's way of running the statement.
   if (fastPaths.disabled.length > 0 || explained !== undefined || unload) return undefined;
-  const { scans, direct, directRows, ...ofPlan } = plan;
+  const { scans, direct, directRows, lastColumn: _last, ...ofPlan } = plan;
   // Only SQL needs the relation and its rewrite.
   const { relation: _relation, rewrite: _rewrite, outputs: _outputs, ...restOfPlan } = ofPlan;
   noOtherFields(restOfPlan);

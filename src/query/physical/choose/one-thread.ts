@@ -86,6 +86,12 @@ export function wholeAggregate(
   scan.caches.recordUse(objects);
   if (rest.overlaps.length > 0) scan.fastPaths.recordUse('memory_deduplication');
   const aggregate = aggregateOver([...local, ...objects], scan);
-  const operator = { ...aggregate, isWhole: true, blockBytesMax: bytesMaxOf(scan) } as const;
+  const needed = scan.scanned.plan.kernel?.needed;
+  const operator = {
+    ...aggregate,
+    isWhole: true,
+    needed,
+    blockBytesMax: bytesMaxOf(scan),
+  } as const;
   return { operator, unread: UNANSWERED.objects };
 }

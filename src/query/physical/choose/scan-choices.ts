@@ -13,27 +13,28 @@ import type { FastPaths } from '../../../base/fast-paths.ts';
 import type { SqlTemplate } from '../../../base/sql-template.ts';
 import {
   type Aggregate,
+  type BySeries,
+  extentsOf,
   isTopByTime,
   NO_FILTER,
   rowsOf,
   type Scan,
-  type ScanKernel,
-  textsParsed,
+  scanOf,
   withExchange,
 } from '../../../operators/api.ts';
 import type { MetricMapping, SeriesScan } from '../../../promql/api.ts';
-import { isInOrder, openTile, TileDictionaries, type TileSources } from '../../../scan/api.ts';
+import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { isLargeJoin } from '../../lower/api.ts';
-import type { DirectResult, DirectRows } from '../../plan/api.ts';
+import type { DirectResult, DirectRows, PlannedBySeries } from '../../plan/api.ts';
 import { BRANCH_STEP, type SqlInput } from '../physical-plan.ts';
 import { hasShortSeries, isQuickerAsFile, rowGroupBytes } from '../rules/object-reading.ts';
-import { isCheapToOrder } from '../rules/ordering-cost.ts';
 import { requestedRows } from '../rules/requested-rows.ts';
 import { asFiles, hotOf, kindsOf, objectsOf } from '../rules/sources.ts';
 import { ScanSplits } from '../scan-splits.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 import { chooseAggregate } from './choose-aggregate.ts';
+import { chooseBySeries } from './choose-by-series.ts';
 import { chooseSearch, type RequestedRows } from './choose-search.ts';
 import type { AggregateChoice } from './divide-sources.ts';
 import { joinedAggregate } from './one-thread.ts';
@@ -69,6 +70,14 @@ export class SqlInputs {
   rewrittenRows = 0;
   /** The memory in which one thread of the engine reads the largest row group. */
   rowGroupBytes = 0;
+
+  addOrdered(operator: BySeries): void {
+    this.operators.push(operator);
+    if (operator.output.kind === 'groups') return;
+    const { scanId, splits } = scanOf(operator);
+    this.rows += rowsOf(extentsOf(splits));
+    this.requestedRows.set(scanId, rowsOf(extentsOf(splits)));
+  }
 }
 
 export class ScanChoices {
@@ -129,6 +138,18 @@ export class ScanChoices {
     return this.#scan(scanned, search?.left ?? sources, requested, search?.fragments);
   }
 
+  /** `tables` are those of the planned tree. Returns undefined if SQL should read their rows. */
+  bySeries(planned: PlannedBySeries, tables: readonly ScannedTable[]): BySeries | undefined {
+    const scans = tables.map((each) => ({ ...this.#tableScan(each), ...this.#open(each) }));
+    if (!scans.every(({ sources }) => this.#mayRead(sources))) return undefined;
+    for (const scan of scans) this.#isInMemory(scan);
+    const operator = chooseBySeries(planned, scans, this.#deps);
+    if (operator?.gathered) this.#fastPaths.recordUse('parallel_scan');
+    if (operator && scans.some(({ sources }) => sources.overlaps.length > 0))
+      this.#fastPaths.recordUse('memory_deduplication');
+    return operator;
+  }
+
   /** Returns a scan that is read by series. */
   series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
     const { sources } = this.#open(scanned);
@@ -136,12 +157,7 @@ export class ScanChoices {
     const files = objectsOf(sources);
     if (files.length > 0 && !scanned.needsLastRowsOnly)
       this.#caches.requestSeries(scanned, kindsOf(sources).objects);
-    const described = this.#splits(scanned);
-    const splits = [
-      ...described.tiles(sources.hot),
-      ...described.objects(sources.objects),
-      ...described.overlaps(sources.overlaps),
-    ];
+    const splits = this.#splits(scanned).all(sources);
     return {
       dimensions: this.#statistics.table(scanned.table.id).schema.dimensions,
       input: { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] },
@@ -200,7 +216,6 @@ export class ScanChoices {
     const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
     if (!this.#mayRead(scan.sources)) return undefined;
-    if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
     const first = direct?.limit === undefined ? undefined : direct.order[0];
     return choose(scan, {
       ...this.#tableScan(scanned),
@@ -337,17 +352,6 @@ export class ScanChoices {
     if (objectsOf(sources).length === 0) return true;
     this.#caches.requestSeries(scanned, kindsOf(sources).objects);
     return false;
-  }
-
-  /** Whether a kernel that reads values of previous rows can run without sorting many. */
-  #isInOrder(scan: OpenScan, kernel: ScanKernel): boolean {
-    const { memory, thresholds } = this.#deps;
-    if (!this.#isInMemory(scan) || !isCheapToOrder(scan.sources, thresholds)) return false;
-    // The check runs in the main thread, for which patterns may take too long.
-    if (textsParsed(kernel.seriesFilters) > 0) return false;
-    const thread = { slabs: memory.slabs, dictionaries: new TileDictionaries() };
-    const tiles = this.#splits(scan.scanned).tiles(hotOf(scan.sources));
-    return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));
   }
 
   #tableScan(scanned: ScannedTable): TableScan {

@@ -54,6 +54,7 @@ export function printOperators(root: Operator, readings?: readonly Reading[]): r
 function shownInputs(operator: Operator): readonly Operator[] {
   if (operator.kind === 'exchange') {
     const { fragments } = operator;
+    if ('share' in fragments[0]!) return [fragments[0]];
     const splits = fragments.flatMap((fragment) => scanOf(fragment).splits);
     return [withSplits(fragments[0]!, splits)];
   }
@@ -76,6 +77,18 @@ function describe(operator: Operator, parent: Operator | undefined): string {
     }
     case 'aggregate':
       return describeAggregate(operator, parent?.kind === 'exchange');
+    case 'by-series':
+      if (operator.output.kind === 'rows') return 'rows of partitions';
+      if (operator.gathered) return 'final aggregate';
+      return `${operator.share ? 'partial ' : ''}aggregate of partitions`;
+    case 'window':
+      return 'window';
+    case 'asof-join':
+      return 'asof join';
+    case 'select':
+      return 'filter';
+    case 'partition':
+      return `partition by ${counted(operator.keys.length, 'key')}`;
     case 'exchange':
       return `exchange of ${counted(operator.fragments.length, 'fragment')} to ${operator.to}`;
     case 'blocks':
@@ -90,11 +103,12 @@ function describe(operator: Operator, parent: Operator | undefined): string {
 }
 
 function describeAggregate(aggregate: Aggregate, isPartial: boolean): string {
-  const { isWhole, gathered, input, window } = aggregate;
+  const { isWhole, gathered, input } = aggregate;
+  if (isWhole && (gathered || isPartial)) return isPartial ? 'aggregate of some hashes' : 'union';
   if (isPartial) return 'partial aggregate';
   if (isWhole) return 'aggregate on ordinals';
   if (gathered !== undefined || !input.splits.every(isInMemory)) return 'final aggregate';
-  return window === undefined ? 'aggregate by series' : 'aggregate by series, with lag';
+  return 'aggregate by series';
 }
 
 function describeScan({ scanId, splits, filter, top, gathered, streamedRows }: Scan): string {
@@ -119,7 +133,7 @@ function nameOf(split: Split): string | [] {
 }
 
 function counted(count: number, name: string): string {
-  return `${count} ${count === 1 ? name : `${name.replace(/y$/, 'ie')}s`}`;
+  return `${count} ${count === 1 ? name : `${name.replace(/ry$/, 'rie')}s`}`;
 }
 
 function figuresOf(operator: Operator, readings: readonly Reading[]): string {

@@ -29,6 +29,7 @@ import { contextOf, type RunContext, readingOf, timed } from '../meters.ts';
 import { openRows } from '../open-tiles.ts';
 import { type OpenAggregate, readGroupBlocks } from './group-blocks.ts';
 import { GroupsSource } from './groups-source.ts';
+import { FinishedGroups, neededGroups } from './needed-groups.ts';
 import { wholeGroups } from './whole-groups.ts';
 
 /** Resolves with the results, as a table. */
@@ -36,7 +37,8 @@ export async function finalGroups(
   aggregate: Aggregate,
   thread: ReadingThread,
   context: RunContext,
-): Promise<GroupsSource | undefined> {
+): Promise<GroupsSource | FinishedGroups | undefined> {
+  if (aggregate.isWhole && aggregate.gathered) return new FinishedGroups(aggregate);
   const open = await opened(aggregate, thread, context);
   const { kernel, tiles, reading } = open;
   const rows = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
@@ -71,7 +73,7 @@ export async function finalGroups(
   return new GroupsSource(aggregate, rows, merged);
 }
 
-/** Resolves with encoded blocks of states, for the aggregate above an exchange. */
+/** Resolves with encoded blocks of states or results, for the aggregate above an exchange. */
 export async function partialStates(
   aggregate: Aggregate,
   thread: ReadingThread,
@@ -79,6 +81,13 @@ export async function partialStates(
 ): Promise<readonly Uint8Array[] | undefined> {
   const { input, groupsBytesMax = Infinity, blockBytesMax } = aggregate;
   const open = await opened(aggregate, thread, context);
+  if (aggregate.isWhole) {
+    const whole = await wholeGroupsOf(open, context);
+    if (whole === undefined) return undefined;
+    const { groups, bytes } = neededGroups(aggregate, whole);
+    count(readingOf(aggregate, context), groups, bytes);
+    return bytes.length <= groupsBytesMax ? [bytes] : undefined;
+  }
   const { splits } = input;
   // Blocks are merged here if they have many groups in common.
   const isMerged = !splits.every(isInMemory) && splits.length > 1 && !isBySeriesAndTime(aggregate);

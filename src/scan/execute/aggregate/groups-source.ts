@@ -25,7 +25,7 @@ export class GroupsSource implements ScanSource {
    * each further cursor.
    */
   constructor(
-    aggregate: Aggregate,
+    aggregate: Pick<Aggregate, 'keys' | 'aggregates' | 'names'>,
     rowsOpened: number,
     first: GroupBlocks,
     again: () => GroupBlocks = () => first,

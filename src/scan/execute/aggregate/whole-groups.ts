@@ -27,6 +27,7 @@ export async function wholeGroups(
     .filter((key) => keyType(key) === 'varchar')
     .map(({ column, functions }) => ordinals.of(column, functions).table.count);
   const run = new VectorRun(kernel, ordinals, 1 + Math.max(0, ...known));
+  run.expectMany(aggregate.share);
   run.meter = reading.meter;
   for (const object of input.splits.filter((split) => split.kind === 'object')) {
     for await (const group of scanObject({ read: kernel }, object, { thread, reading, ordinals })) {

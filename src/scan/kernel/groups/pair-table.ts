@@ -8,6 +8,8 @@ import type { RowRange } from '../rows/column-view.ts';
 /** A bucket has a pair, and one more than its number. That is 0 in an empty bucket. */
 const BUCKET_INTS = 3;
 const BUCKETS_MIN = 64;
+/** A pair of integers with this many bits each is an index, and needs no hash. */
+const SMALL_BITS = 7;
 
 export class PairTable {
   count = 0;
@@ -15,15 +17,29 @@ export class PairTable {
   lefts: Int32Array = new Int32Array(BUCKETS_MIN / 2);
   rights: Int32Array = new Int32Array(BUCKETS_MIN / 2);
   #buckets = new Int32Array(BUCKETS_MIN * BUCKET_INTS);
+  /** One more than the number of each small pair, or 0. */
+  #small: Int32Array | undefined;
   /** The hash is shifted by this many bits. */
   #shift = Math.clz32(BUCKETS_MIN - 1);
 
   /** Replaces each of `rights` in the range with the number of its pair. */
   numberAll(lefts: Int32Array, rights: Int32Array, { from, until }: RowRange): void {
+    this.#small ??= new Int32Array(1 << (2 * SMALL_BITS));
+    const small = this.#small;
     for (let at = from; at < until; ) {
+      // This loop calls nothing, so that its arrays are looked up once.
+      for (; at < until; at++) {
+        const left = lefts[at]!;
+        const right = rights[at]!;
+        const known = (left | right) >> SMALL_BITS ? 0 : small[(left << SMALL_BITS) | right]!;
+        if (known === 0) break;
+        rights[at] = known - 1;
+      }
+      if (at === until) return;
       const left = lefts[at]!;
       const right = rights[at]!;
       const number = this.numberOf(left, right);
+      if ((left | right) >> SMALL_BITS === 0) small[(left << SMALL_BITS) | right] = number + 1;
       do rights[at++] = number;
       while (at < until && rights[at] === right && lefts[at] === left);
     }

@@ -54,17 +54,9 @@ const [SPAN_NANOS_MIN] = SUMMARY_SPANS_NANOS;
  */
 export function isSummable(kernel: ScanKernel): boolean {
   // Series filters are evaluated for each cell of the summary.
-  const {
-    keys,
-    aggregates,
-    rowFilters,
-    window,
-    seriesFilters: _series,
-    time: _time,
-    ...rest
-  } = kernel;
+  const { keys, aggregates, rowFilters, seriesFilters: _series, time: _time, ...rest } = kernel;
   noOtherFields(rest);
-  if (rowFilters.length > 0 || window !== undefined) return false;
+  if (rowFilters.length > 0) return false;
   return keys.every(isKeyOfCells) && aggregates.every(isInSummary);
 }
 
@@ -215,12 +207,13 @@ class SummedCells {
       case 'sum':
       case 'avg':
         return { counts, sums: found === 'none' ? none : this.#doubles(found.sums) };
-      case 'sum-integer':
-        return { counts, ...limbsOf(found === 'none' ? [] : this.#picked(found.sums), this.count) };
+      case 'sum-integer': {
+        const sums = found === 'none' ? [] : this.#picked(found.sums);
+        return { seen: seenIn(counts), ...limbsOf(sums, this.count) };
+      }
       case 'min':
       case 'max': {
-        const seen = new Int32Array(this.count);
-        for (let at = 0; at < seen.length; at++) seen[at] = counts[at]! > 0 ? 1 : 0;
+        const seen = seenIn(counts);
         const extremes = found === 'none' ? none : kind === 'min' ? found.minima : found.maxima;
         const picked = found === 'none' ? none : this.#picked(extremes);
         if (column.type === 'double') return { seen, values: picked as Float64Array };
@@ -396,6 +389,12 @@ function sourceOf({ dimensions, measureNames }: ObjectSummary): SeriesSource {
 
 function timesColumn(times: BigInt64Array): PartialColumn {
   return { kind: 'cells', cells32: new Int32Array(times.buffer), isNull: undefined };
+}
+
+function seenIn(counts: Float64Array): Int32Array {
+  const seen = new Int32Array(counts.length);
+  for (let at = 0; at < seen.length; at++) seen[at] = counts[at]! > 0 ? 1 : 0;
+  return seen;
 }
 
 /** Returns sums of integers in the three pieces in which IntegerSums keeps them. */

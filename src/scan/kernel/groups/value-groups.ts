@@ -8,11 +8,12 @@
  *     runs       ├─────────────┤├─────┤├────┤
  *     numbers        (1, 1)     (2, 1) (1, 2)  ─►  0, 1, 2
  *
- * If the runs are too short, every row is looked up, and the rows are sorted into longer runs.
+ * If the runs are too short, every row is looked up and gets its own slot. For aggregates that take
+ * only runs, the rows are then sorted into longer ones.
  */
 import { type GroupTable, grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { columnTypeOf, type KernelKey, type ScanKernel } from '../../../operators/api.ts';
+import { columnTypeOf, type KernelKey } from '../../../operators/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import { BinStarts } from '../rows/bin-starts.ts';
 import { ColumnView } from '../rows/column-view.ts';
@@ -28,10 +29,16 @@ import { type Positions, ValueKey } from './value-keys.ts';
 
 /** Rows are not reordered if runs of equal values are at least this long on average. */
 const RUN_ROWS_MIN = 3;
+/** Nor do they get a slot each if the runs are this long. */
+const SLOTTED_RUN_ROWS_MIN = 6;
+/** After a vector with short runs, this many times its rows are not searched for runs. */
+const SCATTERED_FACTOR = 12;
 /** With more values than this, few repeat within a vector, so reordering gains nothing. */
 const REORDERED_VALUES_MAX = 4 * CHUNK_ROWS_MAX;
 
 export class ValueGroups {
+  /** Present if group() gives each of the bound rows a slot, by position, instead of adding runs. */
+  rowSlots: Int32Array | undefined;
   readonly #keys: readonly ValueKey[];
   /** Each combines the keys so far with the next one. */
   readonly #pairs: readonly PairTable[];
@@ -54,20 +61,20 @@ export class ValueGroups {
   #offsets = NO_INTS;
   /** The numbers that occur. */
   readonly #found = new Int32Array(CHUNK_ROWS_MAX);
-  /** Rows that are only counted need no order. */
-  readonly #areRowsRead: boolean;
+  readonly #takeRows: boolean;
+  #scatteredRows = 0;
 
   /**
    * The caller fills `combination`, which is a key of `slots`, except for its last integer. A list
    * of slots suffices if it never returns to an earlier combination.
    */
   constructor(
-    { keys, aggregates }: Pick<ScanKernel, 'keys' | 'aggregates'>,
+    { keys, takeRows }: { readonly keys: readonly KernelKey[]; readonly takeRows: boolean },
     slots: GroupTable | SlotList,
     combination: Int32Array,
     ordinals: ScanOrdinals,
   ) {
-    this.#areRowsRead = aggregates.some(({ kind }) => kind !== 'count-rows');
+    this.#takeRows = takeRows;
     this.#keys = keys.map((key) => valueKeyOf(key, ordinals));
     this.#pairs = keys.slice(1).map(() => new PairTable());
     this.#numbers = this.#keys.at(-1)!.numbers;
@@ -100,21 +107,31 @@ export class ValueGroups {
   /** Sets the rows that are grouped next. */
   bind(rows: VectorRows): void {
     const { from, until } = rows;
-    const loops = vectorLoops();
-    loops.beginRuns(rows);
-    for (const key of this.#keys) {
-      key.bind(rows);
-      key.splitRuns(rows);
-    }
-    const runRowsMin = this.#highest > REORDERED_VALUES_MAX ? 1 : RUN_ROWS_MIN;
-    const runs = loops.listRuns(rows, Math.ceil((until - from) / runRowsMin));
+    for (const key of this.#keys) key.bind(rows);
+    const runs = this.#findRuns(rows);
     this.#count = 0;
-    this.#unordered = runs === 0 ? rows.order : undefined;
+    this.#unordered = runs === 0 && !this.#takeRows ? rows.order : undefined;
+    this.rowSlots = runs === 0 && this.#takeRows ? this.#slotsOfRuns : undefined;
     if (runs === 0) this.#number(rows, { positions: IN_PLACE, from, until });
-    else this.#number(rows, { positions: loops.runStarts, from: 0, until: runs });
+    else this.#number(rows, { positions: vectorLoops().runStarts, from: 0, until: runs });
     // A loop without branches lets the processor wait for several cache misses at once.
     const [slots, lastSlots, numbers] = [this.#slotsOfRuns, this.#lastSlots, this.#numbers];
     for (let run = 0; run < runs; run++) slots[run] = lastSlots[numbers[run]!]! - 1;
+  }
+
+  /** Returns the number of runs, or 0 if they are too short. */
+  #findRuns(rows: VectorRows): number {
+    const count = rows.until - rows.from;
+    this.#scatteredRows = Math.max(0, this.#scatteredRows - count);
+    if (this.#scatteredRows > 0) return 0;
+    const loops = vectorLoops();
+    loops.beginRuns(rows);
+    for (const key of this.#keys) key.splitRuns(rows);
+    const sortedMin = this.#highest > REORDERED_VALUES_MAX ? 1 : RUN_ROWS_MIN;
+    const runRowsMin = this.#takeRows ? SLOTTED_RUN_ROWS_MIN : sortedMin;
+    const runs = loops.listRuns(rows, Math.ceil(count / runRowsMin));
+    if (runs === 0) this.#scatteredRows = SCATTERED_FACTOR * count;
+    return runs;
   }
 
   get #highest(): number {
@@ -129,6 +146,16 @@ export class ValueGroups {
       keys[at]!.number(rows, some);
       pairs.numberAll(keys[at - 1]!.numbers, keys[at]!.numbers, some);
     }
+    this.#reserve();
+  }
+
+  /** Returns the slot of an ordinal, if the only key is a string. */
+  slotOfText(ordinal: number): number {
+    if (ordinal >= this.#offsets.length) this.#reserve();
+    return this.#slotOf(ordinal);
+  }
+
+  #reserve(): void {
     const highest = this.#highest;
     if (highest < this.#offsets.length) return;
     this.#offsets = new Int32Array((highest + 32) * 2);
@@ -140,10 +167,27 @@ export class ValueGroups {
    * Consecutive calls must cover the bound rows in order.
    */
   group(from: number, until: number, runs: Runs): void {
-    if (this.#unordered !== undefined) {
-      this.#sort(this.#unordered, from, until, runs);
-      return;
+    if (this.rowSlots !== undefined) this.#slotRows(this.rowSlots, from, until);
+    else if (this.#unordered !== undefined) this.#sort(this.#unordered, from, until, runs);
+    else this.#addRuns(from, until, runs);
+  }
+
+  #slotRows(slots: Int32Array, from: number, until: number): void {
+    const numbers = this.#numbers;
+    const lastSlots = this.#lastSlots;
+    const first = this.#firstSlot;
+    let signs = 0;
+    for (let at = from; at < until; at++) {
+      const slot = (lastSlots[numbers[at]!]! - 1) | 0;
+      slots[at] = slot;
+      signs |= slot - first;
     }
+    if (signs >= 0) return;
+    for (let at = from; at < until; at++)
+      if (slots[at]! < first) slots[at] = this.#slotOf(numbers[at]!);
+  }
+
+  #addRuns(from: number, until: number, runs: Runs): void {
     const numbers = this.#numbers;
     const { runStarts } = vectorLoops();
     let run = this.#count;
@@ -184,9 +228,7 @@ export class ValueGroups {
       runs.push(this.#slotOf(number), first, this.#count);
       offsets[number] = first;
     }
-    if (this.#areRowsRead) {
-      for (let at = from; at < until; at++) order[offsets[numbers[at]!]!++] = rows[at]!;
-    }
+    for (let at = from; at < until; at++) order[offsets[numbers[at]!]!++] = rows[at]!;
     for (let at = 0; at < count; at++) offsets[found[at]!] = 0;
   }
 

@@ -16,7 +16,9 @@ import { vectorLoops } from '../rows/vector-loops.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { KeyValues, NULL_NUMBER } from './key-values.ts';
 
-/** The direct-mapped cache has 2^11 entries of four integers: the halves of a cell, and its number. */
+/**
+ * The direct-mapped cache has 2^11 entries of four integers: the halves of a cell, and its number.
+ */
 const RECENT_INTS = 4 << 11;
 
 function recentEntry(low: number, high: number): number {
@@ -85,10 +87,28 @@ export class ValueKey {
     const { ints, base, stored } = this.#view;
     ordinals.bind(rows.source, stored.dictionary);
     const { mapping } = ordinals;
+    if (this.#allKnown(rows, some, mapping)) return;
     for (let i = this.#knownTexts(rows, some, some.from, mapping); i < some.until; ) {
       this.numbers[i] = ordinals.ordinalOf(ints[base + rows.order[some.positions[i]!]!]!);
       i = this.#knownTexts(rows, some, i + 1, mapping);
     }
+  }
+
+  /**
+   * Numbers all rows, and returns whether that was right. The loop has no branch, which lets the
+   * processor wait for several cache misses at once.
+   */
+  #allKnown({ order }: VectorRows, { positions, from, until }: Positions, cached: Int32Array) {
+    const { ints, base, valid } = this.#view;
+    if (valid !== undefined || positions !== IN_PLACE || cached.length === 0) return false;
+    const { numbers } = this;
+    let signs = 0;
+    for (let at = from; at < until; at++) {
+      const number = (cached[ints[(base + order[at]!) | 0]!]! - 1) | 0;
+      numbers[at] = number;
+      signs |= number;
+    }
+    return signs >= 0;
   }
 
   /** This and #knownCells() number cached values, and return the index of the first other one. */

@@ -56,12 +56,33 @@ export function firstRows(rows: number, order: readonly RowOrder[], count: numbe
   const best: number[] = [];
   let bound: number | undefined;
   for (let row = 0; row < rows; row++) {
-    if (bound !== undefined && compare(row, bound) >= 0) continue;
+    if (bound !== undefined) row = nextCandidate(row, bound, order[0]!);
+    if (row >= rows || (bound !== undefined && compare(row, bound) >= 0)) continue;
     if (best.push(row) < 2 * count) continue;
     best.sort(compare).splice(count);
     bound = best.at(-1);
   }
   return Int32Array.from(best.sort(compare).slice(0, count));
+}
+
+/** Skips the rows whose numbers alone put them after the row `bound`. */
+function nextCandidate(from: number, bound: number, { column, descending }: RowOrder): number {
+  const { rows, allValid } = column;
+  const sign = descending ? -1 : 1;
+  let row = from;
+  if (allValid && column.kind === 'double') {
+    const { doubles } = column;
+    while (row < rows && sign * doubles[row]! > sign * doubles[bound]!) row++;
+  } else if (allValid && column.kind === 'bigint') {
+    const { cells32 } = column;
+    const [low, high] = [cells32[2 * bound]!, cells32[2 * bound + 1]!];
+    while (
+      row < rows &&
+      sign * compareInt64(cells32[2 * row]!, cells32[2 * row + 1]!, low, high) > 0
+    )
+      row++;
+  }
+  return row;
 }
 
 function isInOrder(rows: number, order: readonly RowOrder[]): boolean {

@@ -19,7 +19,7 @@ import { numberLoops } from './number-loops.ts';
 type Kinds = { readonly kind: string };
 
 /** The expressions whose values come from the rows. */
-type Source<C> = Extract<RowValue<C>, { readonly kind: 'column' | 'previous' | 'case' }>;
+type Source<C> = Extract<RowValue<C>, { readonly kind: 'column' | 'case' }>;
 
 export function calculated<C extends Kinds, R extends RowRange>(
   value: RowValue<C>,
@@ -29,7 +29,6 @@ export function calculated<C extends Kinds, R extends RowRange>(
   const inner = (operand: RowValue<C>) => calculated(operand, type, sourceOf);
   switch (value.kind) {
     case 'column':
-    case 'previous':
     case 'case':
       return sourceOf(value, type);
     case 'constant':
@@ -170,7 +169,9 @@ class IntegerCalculation<R extends RowRange> extends Calculation<R> {
     }
   }
 
-  /** Adds or subtracts the low halves alone. Returns false unless all numbers have at most 31 bits. */
+  /**
+   * Adds or subtracts the low halves alone. Returns false unless all numbers have at most 31 bits.
+   */
   #addSmall(left: BoundValues, right: BoundValues, { from, until }: RowRange): boolean {
     const { ints: x, base: a } = left;
     const { ints: y, base: b } = right;

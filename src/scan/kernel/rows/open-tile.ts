@@ -135,10 +135,6 @@ export class VectorRows {
   /** All rows of the vector, whatever is selected. */
   firstRow = 0;
   endRow = 0;
-  /** The row before the first one that passes, if values of previous rows are read. */
-  before: SliceRows | undefined;
-  /** The rows that count as previous ones. */
-  counted: SliceRows | undefined;
 
   constructor(source: VectorSource) {
     this.source = source;

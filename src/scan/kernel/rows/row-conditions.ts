@@ -129,6 +129,11 @@ class OfText extends ColumnTest {
     const { source, order, from, until } = rows;
     const tested = this.#test.bind(source, stored.dictionary);
     const [passing, isInPlace] = [this.#passing, order === IN_PLACE];
+    const only = this.#test.onlyCodeOf(tested, passing);
+    if (only !== undefined) {
+      keepCode(view, only, rows, out);
+      return;
+    }
     const loops = tested.results.length < stored.dictionary.size ? undefined : selectLoops(rows);
     if (loops?.selectCodes(rows, view, { results: tested.results, expected: passing }, out)) return;
     let count = 0;
@@ -147,6 +152,24 @@ class OfText extends ColumnTest {
     }
     if (count < until - from || !isInPlace) rows.select(out, 0, count);
   }
+}
+
+/** Most vectors lack an identifier, which a native search finds out fastest. */
+function keepCode(
+  { ints, base }: ColumnView,
+  code: number,
+  rows: VectorRows,
+  out: Int32Array,
+): void {
+  const { order, from, until, firstRow, endRow } = rows;
+  let count = 0;
+  if (ints.subarray(base + firstRow, base + endRow).includes(code)) {
+    for (let at = from; at < until; at++) {
+      out[count] = order[at]!;
+      count += Number(ints[base + order[at]!] === code);
+    }
+  }
+  rows.select(out, 0, count);
 }
 
 class OfFlag extends ColumnTest {

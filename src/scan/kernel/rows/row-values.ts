@@ -5,7 +5,6 @@
  * as with a condition on a dimension, nothing is copied.
  */
 
-import { assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ComputedType, Operand, RowValue } from '../../../operators/api.ts';
 import { Constant, calculated } from './calculations.ts';
@@ -36,8 +35,6 @@ function readModeOf(type: ComputedType): 'stored' | 'double' {
 function valuesOf(value: RowValue, type: ComputedType): ComputedValues {
   return calculated(value, type, (other, as) => {
     if (other.kind === 'column') return new ColumnView(other.column, readModeOf(as));
-    if (other.kind === 'previous')
-      return new Previous(new ColumnView(other.column, readModeOf(as)));
     const branches = other.branches.map((branch) => ({
       test: rowTest(branch.when, viewOf),
       values: valuesOf(branch.value, as),
@@ -83,30 +80,6 @@ class ValuesOfRows extends ShownValues {
     // Unlike the method of typed arrays, this one uses memchr().
     const missing = Buffer.prototype.indexOf.call(valid, 0, from);
     this.valid = missing < 0 || missing >= until ? undefined : valid;
-  }
-}
-
-/** Has the value of a column in the row before, among the rows that pass the filters. */
-class Previous extends ValuesOfRows implements ComputedValues {
-  readonly #column: ColumnView;
-
-  constructor(column: ColumnView) {
-    super();
-    this.#column = column;
-  }
-
-  bind(rows: VectorRows): void {
-    // A row that fails a filter of the window is still a previous one.
-    const counted = assertDefined(rows.counted, 'the rows of a window');
-    const { order, from, until } = counted;
-    this.hasValue[order[from]!] = 0;
-    if (rows.before !== undefined) {
-      this.#column.bind(rows.before);
-      this.put(this.#column, rows.before.from, { order, from, until: from + 1 });
-    }
-    this.#column.bind(counted);
-    this.put(this.#column, from, { order, from: from + 1, until });
-    this.showFor(rows);
   }
 }
 

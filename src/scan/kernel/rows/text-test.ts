@@ -38,6 +38,9 @@ const SWEEP_REQUESTS = { cheap: 2, costly: 8 };
 /** Testing a string takes as long as comparing its stored hash with about this many others. */
 const SEARCHED_CONSTANTS_MAX = 16;
 
+/** The results for a larger dictionary do not stay in the processor's first cache. */
+const SEARCHED_CODES_MIN = 16_384;
+
 /** What is known about the strings of one dictionary. */
 interface Tested {
   readonly dictionary: SourceDictionary;
@@ -45,10 +48,12 @@ interface Tested {
   results: Uint8Array;
   /** How many strings of each page were tested one by one, by its first code. */
   requests: Map<number, number> | undefined;
+  /** The result of onlyCodeOf(), once it is known. */
+  onlyCode: number | undefined;
 }
 
 function untested(dictionary: SourceDictionary): Tested {
-  return { dictionary, results: new Uint8Array(64), requests: undefined };
+  return { dictionary, results: new Uint8Array(64), requests: undefined, onlyCode: undefined };
 }
 
 export class TextTest {
@@ -81,6 +86,20 @@ export class TextTest {
   bind(source: VectorSource, dictionary: ColumnDictionary): Tested {
     this.#derived?.bind(source, dictionary);
     return this.#tested.of(source.index, dictionary);
+  }
+
+  /**
+   * Returns the only code that has this result, or -1 if none has it. Returns undefined if that is
+   * unknown, or if the dictionary is so small that its results are looked up as fast.
+   */
+  onlyCodeOf(tested: Tested, result: number): number | undefined {
+    const { dictionary } = tested;
+    if (this.#equality?.texts.length !== 1 || dictionary.size! < SEARCHED_CODES_MIN)
+      return undefined;
+    const { texts, isNegated } = this.#equality;
+    if ((result === MATCH) === isNegated) return undefined;
+    tested.onlyCode ??= dictionary.knownCodes?.get(texts[0]!) ?? dictionary.codeOf?.(texts[0]!);
+    return tested.onlyCode;
   }
 
   resultOf(tested: Tested, code: number): number {

@@ -6,14 +6,14 @@
  *
  * Rows come slice by slice. Within a slice they come in runs that belong to one slot each, in the
  * order in which a cursor over the same snapshot yields them, because the sum of doubles depends on
- * their order.
+ * their order. If the runs would be short, each row comes with its slot instead.
  *
  * The simplest accumulators are here, too: counts, and sums of doubles.
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import type { ColumnView } from '../rows/column-view.ts';
+import type { ColumnView, RowRange } from '../rows/column-view.ts';
 import type { VectorRows } from '../rows/open-tile.ts';
-import { NO_DOUBLES } from '../rows/vector.ts';
+import { NO_BYTES, NO_DOUBLES } from '../rows/vector.ts';
 import { extendedDoubles, extendedInts } from '../small-arrays.ts';
 
 export interface Accumulator {
@@ -29,6 +29,8 @@ export interface Accumulator {
   bind?(rows: VectorRows): void;
   /** Adds rows of the bound slice. */
   add(runs: Runs): void;
+  /** Does the same with a slot for each position. Without it, scattered rows are sorted into runs. */
+  addRows?(slots: Int32Array, rows: RowRange): void;
   /**
    * Returns the state of the first `slots` slots, for another accumulator to merge. The arrays are
    * valid until this one changes.
@@ -115,6 +117,9 @@ type CountState = { readonly counts: Float64Array };
 
 /** Counts the rows in which a column has a value. */
 export class Counts extends ColumnAccumulator<CountState> {
+  /** Scattered rows are first counted in bytes, of which many more fit the processor's cache. */
+  #recent = NO_BYTES;
+
   constructor(view: ColumnView) {
     super(view, { counts: NO_DOUBLES });
   }
@@ -128,6 +133,42 @@ export class Counts extends ColumnAccumulator<CountState> {
       if (valid) for (let row = from[i]!; row < until[i]!; row++) rows -= 1 - valid[row]!;
       counts[slots[i]!]! += rows;
     }
+  }
+
+  addRows(slots: Int32Array, { from, until }: RowRange): void {
+    const { isAbsent, valid } = this.view;
+    if (isAbsent) return;
+    const { counts } = this.state;
+    if (this.#recent.length < counts.length) {
+      this.#flush(this.#recent.length);
+      this.#recent = new Uint8Array(counts.length);
+    }
+    const recent = this.#recent;
+    for (let at = from; at < until; at++) {
+      const slot = slots[at]!;
+      const count = recent[slot]! + (valid === undefined ? 1 : valid[at]!);
+      recent[slot] = count;
+      if (count === 256) counts[slot]! += 256;
+    }
+  }
+
+  countOf(slot: number): number {
+    return this.state.counts[slot]! + (slot < this.#recent.length ? this.#recent[slot]! : 0);
+  }
+
+  override clear(slots: number): void {
+    this.#recent.fill(0, 0, slots);
+    super.clear(slots);
+  }
+
+  override shared(slots: number): SharedState {
+    this.#flush(Math.min(slots, this.#recent.length));
+    return super.shared(slots);
+  }
+
+  #flush(slots: number): void {
+    for (let slot = 0; slot < slots; slot++) this.state.counts[slot]! += this.#recent[slot]!;
+    this.#recent.fill(0, 0, slots);
   }
 
   merge({ counts }: CountState, slotOf: Int32Array): void {
@@ -163,6 +204,18 @@ export class DoubleSums extends ColumnAccumulator<DoubleSumState> {
       }
       sums[slot] = sum;
       counts[slot]! += added;
+    }
+  }
+
+  addRows(slots: Int32Array, { from, until }: RowRange): void {
+    const { doubles, base, valid, isAbsent } = this.view;
+    if (isAbsent) return;
+    const { sums, counts } = this.state;
+    for (let at = from; at < until; at++) {
+      if (valid !== undefined && valid[at] === 0) continue;
+      const slot = slots[at]!;
+      sums[slot]! += doubles[(base + at) | 0]!;
+      counts[slot]!++;
     }
   }
 

@@ -86,8 +86,8 @@ export class AggregateStates {
       case 'count-rows':
       case 'count': {
         const view = this.#view(kind === 'count' ? aggregate.column : { kind: 'time' });
-        const { state } = this.#state(key, () => new Counts(view));
-        return countColumn((slot) => state.counts[slot]!);
+        const counts = this.#state(key, () => new Counts(view));
+        return countColumn((slot) => counts.countOf(slot));
       }
       case 'sum':
       case 'avg': {

@@ -13,7 +13,7 @@
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { normalizeDouble } from '../groups/key-values.ts';
 import { countColumn } from '../results/results.ts';
-import type { ColumnView } from '../rows/column-view.ts';
+import type { ColumnView, RowRange } from '../rows/column-view.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 const VALUES_MAX = 4096;
@@ -82,6 +82,15 @@ export class DistinctValues implements MergingAccumulator {
         if (valid !== undefined && valid[row] === 0) continue;
         this.#add(slot, ints[(base + row) * 2]!, ints[(base + row) * 2 + 1]!);
       }
+    }
+  }
+
+  addRows(slots: Int32Array, { from, until }: RowRange): void {
+    const { ints, base, valid, isAbsent } = this.#view;
+    if (isAbsent) return;
+    for (let at = from; at < until; at++) {
+      if (valid?.[at] !== 0)
+        this.#add(slots[at]!, ints[(base + at) * 2]!, ints[(base + at) * 2 + 1]!);
     }
   }
 

@@ -3,7 +3,7 @@
  * because 0 and -0 are equal and are written differently.
  */
 
-import type { ColumnView } from '../rows/column-view.ts';
+import type { ColumnView, RowRange } from '../rows/column-view.ts';
 import { NO_DOUBLES, NO_INTS } from '../rows/vector.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
@@ -41,6 +41,24 @@ export class DoubleExtremes extends ColumnAccumulator<DoubleExtremeState> {
     own.values[slot] = this.#largest
       ? largest(best, doubles, { base, valid, row, until })
       : smallest(best, doubles, { base, valid, row, until });
+  }
+
+  addRows(slots: Int32Array, { from, until }: RowRange): void {
+    const { doubles, base, valid, isAbsent } = this.view;
+    if (isAbsent) return;
+    const { values, seen } = this.state;
+    const isLargest = this.#largest;
+    for (let at = from; at < until; at++) {
+      if (valid !== undefined && valid[at] === 0) continue;
+      const slot = slots[at]!;
+      const x = doubles[(base + at) | 0]!;
+      const best = values[slot]!;
+      const isBetter = isLargest ? x > best || Number.isNaN(x) : x < best || Number.isNaN(best);
+      // A value other than 0 shows that the slot has been seen.
+      if (!isBetter && (best !== 0 || seen[slot] === 1)) continue;
+      values[slot] = x;
+      seen[slot] = 1;
+    }
   }
 
   merge({ values, seen }: DoubleExtremeState, slotOf: Int32Array): void {
@@ -118,6 +136,10 @@ export class IntegerExtremes extends ColumnAccumulator<IntegerExtremeState> {
     own.low[slot] = low;
     own.high[slot] = high;
     own.seen[slot] = seen;
+  }
+
+  addRows(slots: Int32Array, { from, until }: RowRange): void {
+    for (let at = from; at < until; at++) this.#add(slots[at]!, at, at + 1);
   }
 
   merge({ low, high, seen }: IntegerExtremeState, slotOf: Int32Array): void {

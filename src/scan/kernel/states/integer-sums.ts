@@ -3,133 +3,125 @@
  *
  *   sum = top · 2^64 + middle · 2^32 + low
  *
- * The halves of the values are added to `low` and `middle`. Carries are moved on before these parts
- * could become inexact, and before they are read. Then 0 <= low, middle < 2^32, and top has the
- * sign. Only the final sum has to fit 64 bits, and not those on the way.
+ * The halves of the values are added to `low` and `middle`. A value of 32 bits goes to `low` alone,
+ * so that a large grouping touches little memory. Carries are moved on before the parts could
+ * become inexact, and before they are read. Then 0 <= low, middle < 2^32, and top has the sign.
+ * Only the final sum has to fit 64 bits, and not those on the way.
  */
 
 import type { ScanColumn } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
-import type { ColumnView } from '../rows/column-view.ts';
+import type { ColumnView, RowRange } from '../rows/column-view.ts';
 import { numberLoops } from '../rows/number-loops.ts';
-import { NO_DOUBLES } from '../rows/vector.ts';
-import { extendedDoubles, newDoubles } from '../small-arrays.ts';
-import type { MergingAccumulator, Runs } from './accumulator.ts';
+import { NO_DOUBLES, NO_INTS } from '../rows/vector.ts';
+import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 const LIMB = 2 ** 32;
 const SIGN = 2 ** 31;
 /** Up to this size, a part can take the halves of another run and stay exact. */
 const PART_MAX = 2 ** 52;
 
-/** The cells of a slot are adjacent, so that a row of a large grouping touches one cache line. */
-const LOW = 0;
-const MIDDLE = 1;
-const TOP = 2;
-const COUNT = 3;
-const SLOT_CELLS = 4;
+type IntegerSumState = Readonly<Record<'low' | 'middle' | 'top', Float64Array>> & {
+  /** A slot is 1 once a value has come. */
+  readonly seen: Int32Array;
+};
 
-type IntegerSumState = Readonly<Record<'low' | 'middle' | 'top' | 'counts', Float64Array>>;
-
-export class IntegerSums implements MergingAccumulator, ResultColumn {
-  readonly #view: ColumnView;
-  #cells = NO_DOUBLES;
-
+export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements ResultColumn {
   constructor(view: ColumnView) {
-    this.#view = view;
+    super(view, { low: NO_DOUBLES, middle: NO_DOUBLES, top: NO_DOUBLES, seen: NO_INTS });
   }
 
-  reserve(slots: number): void {
-    this.#cells = extendedDoubles(this.#cells, slots * SLOT_CELLS);
-  }
-
-  clear(slots: number): void {
-    this.#cells.fill(0, 0, slots * SLOT_CELLS);
-  }
-
-  add(runs: Runs): void {
-    const { count, slots, from, until } = runs;
-    const view = this.#view;
+  add({ count, slots, from, until }: Runs): void {
+    const { view } = this;
     if (view.isAbsent || count === 0) return;
     const loops = view.valid ? undefined : numberLoops((until[count - 1]! - from[0]!) / count);
-    if (loops === undefined) {
-      this.#addEach(runs);
-      return;
-    }
-    const cells = this.#cells;
     for (let i = 0; i < count; i++) {
-      const at = slots[i]! * SLOT_CELLS;
-      const sums = loops.sumHalves(view, from[i]!, until[i]!);
-      cells[at + LOW]! += sums[0]!;
-      cells[at + MIDDLE]! += sums[1]!;
-      cells[at + COUNT]! += until[i]! - from[i]!;
-      carry(cells, at);
+      const sums = loops?.sumHalves(view, from[i]!, until[i]!);
+      if (sums === undefined) this.#addRun(slots[i]!, from[i]!, until[i]!);
+      else this.#addHalves(slots[i]!, sums[0]!, sums[1]!);
     }
   }
 
-  #addEach({ count, slots, from, until }: Runs): void {
-    const { ints, base, valid } = this.#view;
-    const cells = this.#cells;
-    for (let i = 0; i < count; i++) {
-      const at = slots[i]! * SLOT_CELLS;
-      let low = cells[at + LOW]!;
-      let middle = cells[at + MIDDLE]!;
-      let rows = 0;
-      for (let row = from[i]!, end = until[i]!; row < end; row++) {
-        if (valid !== undefined && valid[row] === 0) continue;
-        low += ints[(base + row) << 1]! >>> 0;
-        middle += ints[((base + row) << 1) | 1]!;
-        rows++;
+  addRows(slots: Int32Array, { from, until }: RowRange): void {
+    const { ints, base, valid, isAbsent } = this.view;
+    if (isAbsent) return;
+    const { low } = this.state;
+    for (let at = from; at < until; at++) {
+      // This loop calls nothing, so that its arrays are looked up once.
+      for (; at < until; at++) {
+        if (valid !== undefined && valid[at] === 0) continue;
+        const slot = slots[at]!;
+        const value = ints[(base + at) << 1]!;
+        const sum = low[slot]!;
+        const isSmall = ints[((base + at) << 1) | 1] === value >> 31;
+        // A sum other than 0 shows that the slot has been seen.
+        if (!isSmall || sum === 0 || Math.abs(sum) > PART_MAX) break;
+        low[slot] = sum + value;
       }
-      cells[at + LOW] = low;
-      cells[at + MIDDLE] = middle;
-      cells[at + COUNT]! += rows;
-      if (low + Math.abs(middle) > PART_MAX) carry(cells, at);
+      if (at < until) this.#addRun(slots[at]!, at, at + 1);
     }
   }
 
-  shared(slots: number): IntegerSumState {
-    const cells = this.#cells;
-    for (let slot = 0; slot < slots; slot++) carry(cells, slot * SLOT_CELLS);
-    const part = (cell: number): Float64Array => {
-      const values = newDoubles(slots);
-      for (let slot = 0; slot < slots; slot++) values[slot] = cells[slot * SLOT_CELLS + cell]!;
-      return values;
-    };
-    return { low: part(LOW), middle: part(MIDDLE), top: part(TOP), counts: part(COUNT) };
+  #addRun(slot: number, from: number, until: number): void {
+    const { ints, base, valid } = this.view;
+    let low = 0;
+    let middle = 0;
+    let rows = 0;
+    for (let at = from; at < until; at++) {
+      if (valid !== undefined && valid[at] === 0) continue;
+      low += ints[(base + at) << 1]! >>> 0;
+      middle += ints[((base + at) << 1) | 1]!;
+      rows++;
+    }
+    if (rows > 0) this.#addHalves(slot, low, middle);
   }
 
-  merge({ low, middle, top, counts }: IntegerSumState, slotOf: Int32Array): void {
-    const cells = this.#cells;
+  #addHalves(slot: number, addedLow: number, addedMiddle: number): void {
+    const { low, middle, seen } = this.state;
+    seen[slot] = 1;
+    low[slot]! += addedLow;
+    if (addedMiddle !== 0) middle[slot]! += addedMiddle;
+    const size = Math.abs(low[slot]!) + (addedMiddle === 0 ? 0 : Math.abs(middle[slot]!));
+    if (size > PART_MAX) this.#carry(slot);
+  }
+
+  override shared(slots: number) {
+    for (let slot = 0; slot < slots; slot++) this.#carry(slot);
+    return super.shared(slots);
+  }
+
+  merge({ low, middle, top, seen }: IntegerSumState, slotOf: Int32Array): void {
     for (let other = 0; other < low.length; other++) {
-      const at = slotOf[other]! * SLOT_CELLS;
-      cells[at + LOW]! += low[other]!;
-      cells[at + MIDDLE]! += middle[other]!;
-      cells[at + TOP]! += top[other]!;
-      cells[at + COUNT]! += counts[other]!;
-      carry(cells, at);
+      if (seen[other] === 0) continue;
+      this.#addHalves(slotOf[other]!, low[other]!, middle[other]!);
+      this.state.top[slotOf[other]!]! += top[other]!;
     }
   }
 
   /** Throws RangeError if a sum does not fit a bigint. */
   write(out: ScanColumn, from: number, until: number): void {
     const { cells32 } = out;
-    const cells = this.#cells;
-    for (let row = 0; row < until - from; row++) {
-      const at = (from + row) * SLOT_CELLS;
-      carry(cells, at);
-      if (cells[at + TOP] !== (cells[at + MIDDLE]! >= SIGN ? -1 : 0))
+    const { low, middle, top, seen } = this.state;
+    for (let slot = from, row = 0; slot < until; slot++, row++) {
+      this.#carry(slot);
+      if (top[slot] !== (middle[slot]! >= SIGN ? -1 : 0))
         throw new RangeError('bigint addition overflow');
-      cells32[2 * row] = cells[at + LOW]!;
-      cells32[2 * row + 1] = cells[at + MIDDLE]!;
-      if (cells[at + COUNT] === 0) out.setNull(row);
+      cells32[2 * row] = low[slot]!;
+      cells32[2 * row + 1] = middle[slot]!;
+      if (seen[slot] === 0) out.setNull(row);
     }
+  }
+
+  #carry(slot: number): void {
+    const { low, middle, top } = this.state;
+    carry(low, middle, slot);
+    carry(middle, top, slot);
   }
 }
 
-function carry(cells: Float64Array, slotAt: number): void {
-  for (let at = slotAt + LOW; at < slotAt + TOP; at++) {
-    const carried = Math.floor(cells[at]! / LIMB);
-    cells[at]! -= carried * LIMB;
-    cells[at + 1]! += carried;
-  }
+function carry(lower: Float64Array, higher: Float64Array, slot: number): void {
+  const carried = Math.floor(lower[slot]! / LIMB);
+  if (carried === 0) return;
+  lower[slot]! -= carried * LIMB;
+  higher[slot]! += carried;
 }

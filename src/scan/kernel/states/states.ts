@@ -34,6 +34,11 @@ export class States {
     return this.accumulators.some(({ isLarge }) => isLarge === true);
   }
 
+  /** Whether rows may come with a slot each. */
+  get takeRows(): boolean {
+    return this.accumulators.every(({ addRows }) => addRows !== undefined);
+  }
+
   reserve(slots: number): void {
     for (const accumulator of this.accumulators) accumulator.reserve(slots);
   }
@@ -42,11 +47,13 @@ export class States {
     for (const accumulator of this.accumulators) accumulator.clear(slots);
   }
 
-  add(rows: VectorRows, runs: Runs): void {
+  /** With `slots`, which has one for each position, the runs are ignored. */
+  add(rows: VectorRows, runs: Runs, slots?: Int32Array): void {
     for (const view of this.#states.views.values()) view.bind(rows);
     for (const accumulator of this.accumulators) {
       accumulator.bind?.(rows);
-      accumulator.add(runs);
+      if (slots === undefined) accumulator.add(runs);
+      else accumulator.addRows!(slots, rows);
     }
   }
 

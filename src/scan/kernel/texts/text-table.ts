@@ -23,11 +23,14 @@ export class TextTable implements ScanDictionary {
   #ends: Int32Array = new Int32Array(BUCKETS_MIN / 2 + 1);
   /** Pairs of a hash and an ordinal, which is 0 in an empty bucket. At most half are in use. */
   #buckets = new Int32Array(2 * BUCKETS_MIN);
+  #hashBytes = new Uint8Array(BUCKETS_MIN / 2 + 1);
   readonly #decoded: (string | undefined)[] = [''];
   readonly #span = { bytes: this.#heap, from: 0, length: 0 };
 
   get bytes(): number {
-    return this.textBytes + this.#ends.byteLength + this.#buckets.byteLength;
+    return (
+      this.textBytes + this.#ends.byteLength + this.#buckets.byteLength + this.#hashBytes.length
+    );
   }
 
   get textBytes(): number {
@@ -67,6 +70,11 @@ export class TextTable implements ScanDictionary {
     return span;
   }
 
+  /** Unlike its ordinal, this byte of a string's hash is the same in every thread. */
+  hashByteOf(ordinal: number): number {
+    return this.#hashBytes[ordinal]!;
+  }
+
   #decode(ordinal: number): string {
     return this.#heap.toString('utf8', this.#end(ordinal - 1), this.#end(ordinal));
   }
@@ -99,6 +107,7 @@ export class TextTable implements ScanDictionary {
     buckets[bucket] = hash;
     buckets[bucket + 1] = ++this.count;
     this.#ends[this.count] = start + length;
+    this.#hashBytes[this.count] = hash >>> 24;
     if (start < DECODED_BYTES_MAX) this.#decoded.push(undefined);
     if (4 * this.count === buckets.length) this.#grow();
     return this.count;
@@ -125,5 +134,8 @@ export class TextTable implements ScanDictionary {
     }
     this.#buckets = buckets;
     this.#ends = grownInts(this.#ends, 2 * this.count + 1);
+    const hashBytes = new Uint8Array(this.#ends.length);
+    hashBytes.set(this.#hashBytes);
+    this.#hashBytes = hashBytes;
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Tests that lag() gives the same values whether a kernel follows the rows of each series or SQL
+ * Tests that lag() gives the same values whether an operator follows the rows of each series or SQL
  * sorts them. The older rows are in an object, every series goes on in memory, and some rows come
  * late or a second time.
  */
 
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
 import {
@@ -51,7 +51,7 @@ const statement = fc
       FROM iot.sensors WHERE ${["host <> 'none'", ...conditions].join(' AND ')})${later}${group}`;
   });
 
-test('a kernel finds the same previous rows as SQL', async () => {
+test('the window operator finds the same previous rows as SQL', async () => {
   const statements = fc.array(statement, { minLength: 8, maxLength: 8 });
   await fc.assert(
     fc.asyncProperty(rows, statements, async (all, asked) => {
@@ -64,23 +64,9 @@ test('a kernel finds the same previous rows as SQL', async () => {
         await database.cacheObjects('sensors');
         const recent = all.filter(({ second }, at_) => second >= 2000 || isLate(at_));
         await write(database, [...recent, ...old.slice(0, 3)], 2);
-        for (const sql of asked) await expectSameRows(database, sql);
+        for (const sql of asked) await expectSameRows(database, sql, { takes: ['series_windows'] });
       });
     }),
     { numRuns: scaled(8) },
   );
-});
-
-test('SQL sorts the rows of a partition in which two series alternate', async () => {
-  await withDatabase(async (database) => {
-    const second = (host: string, at_: number) => ({ ...FIRST, host, second: at_ });
-    await write(database, [second('a', 1), second('b', 2), second('a', 3)], 1);
-    const explained = async (partition: string) => {
-      const sql = `SELECT max(step) FROM (
-      SELECT d - lag(d) OVER (PARTITION BY ${partition} ORDER BY time) AS step FROM iot.sensors)`;
-      return await database.explain(sql);
-    };
-    expect(await explained('host')).toContain('Tile kernel');
-    expect(await explained('measure_name')).not.toContain('Tile kernel');
-  });
 });

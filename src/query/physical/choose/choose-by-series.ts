@@ -1,0 +1,109 @@
+/**
+ * Decides whether ordered operators replace SQL. They hold all their objects decoded, and one
+ * partition at a time, whereas SQL can use the disk.
+ */
+import { sumOf } from '../../../base/arithmetic.ts';
+import {
+  type BySeries,
+  COSTS,
+  cachedBytes,
+  columnsIn,
+  distantObjects,
+  isDecodable,
+  mapScans,
+  NO_FILTER,
+  partitionsIn,
+  readsBySeries,
+  rowsOf,
+  type Scan,
+  sharesOf,
+  widthOf,
+  withExchange,
+} from '../../../operators/api.ts';
+import type { TileSources } from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import type { PlannedBySeries } from '../../plan/api.ts';
+import { blockBytesMax } from '../rules/object-reading.ts';
+import { decodedRows } from '../rules/requested-rows.ts';
+import { hotOf, objectsOf } from '../rules/sources.ts';
+import type { Resources } from './statistics.ts';
+import type { TableScan } from './table-scan.ts';
+
+export interface SourcedScan extends TableScan {
+  readonly sources: TileSources;
+}
+
+/** `scans` are those of the planned tree, from left to right. */
+export function chooseBySeries(
+  { tree, output }: PlannedBySeries,
+  scans: readonly SourcedScan[],
+  { thresholds, engineBytesMax = Infinity, hasManyGroups, readers }: Resources,
+): BySeries | undefined {
+  if (output.kind === 'groups' && (hasManyGroups || readsBySeries(output.kernel))) return undefined;
+  if (!scans.every(isReadable)) return undefined;
+  const hot = scans.flatMap(({ sources }) => hotOf(sources).map(({ statistics }) => statistics));
+  const files = scans.flatMap(({ sources }) => objectsOf(sources));
+  const rows = rowsOf([...hot, ...files]);
+  const bytesMax = Math.min(thresholds.orderedBytesMax, engineBytesMax / 2);
+  const partitionRowsMax = bytesMax / (COSTS.orderedCellBytes * widthOf(tree));
+  // A second plan must not give up.
+  if (hasManyGroups && (files.length > 0 || rows > partitionRowsMax)) return undefined;
+  const isDivided = files.length === 0 && partitionsIn(tree)[0]!.keys.length > 0;
+  const worthwhile = Math.floor((rows * COSTS.orderedRowCells) / thresholds.parallelCellsMin);
+  const threads = isDivided ? Math.max(1, Math.min(readers?.threads ?? 1, worthwhile)) : 1;
+  let at = 0;
+  const operator: BySeries = {
+    kind: 'by-series',
+    input: mapScans(tree, ({ conditions, filters }) => {
+      const scan = scans[at++]!;
+      const { scanned } = scan;
+      return scanOver(
+        scan,
+        conditions.length > 0 ? scanned.filtersOf(filters) : scanned.earlyFilters,
+      );
+    }),
+    output:
+      output.kind === 'rows'
+        ? output
+        : { ...output, blockBytesMax: blockBytesMax(rows, threads, scans[0]!) },
+    batchRows: thresholds.orderedBatchRows,
+    partitionRowsMax,
+    decodedBytesMax: bytesMax,
+  };
+  if (decodedBytes(operator, scans) > bytesMax) return undefined;
+  if (threads < 2 || output.kind === 'rows') return operator;
+  const fragments = sharesOf(threads).map((share) => ({ ...operator, share }));
+  const idle = mapScans(operator.input, (scan) => ({ ...scan, splits: [] }));
+  return withExchange({ ...operator, input: idle }, 'threads', fragments);
+}
+
+/** Building a short series costs more than sorting its rows. */
+function isReadable({ sources, scanned, textBytesMax, thresholds }: SourcedScan): boolean {
+  const isLong = ({ rows, series }: TileObject): boolean =>
+    rows <= thresholds.extractedRowsMax || rows >= (series?.count ?? 0) * thresholds.seriesFileRows;
+  return objectsOf(sources).every(
+    (object) => isLong(object) && isDecodable(object, scanned.measures, textBytesMax),
+  );
+}
+
+function scanOver(
+  { scanned, sources, described }: SourcedScan,
+  filter: Scan['filter'] = NO_FILTER,
+): Scan {
+  const splits = described.all(sources);
+  return { kind: 'scan', scanId: scanned.plan.scan, splits, filter, columns: scanned.columns };
+}
+
+/** Estimates the memory of the objects that are sure to be decoded. */
+function decodedBytes(operator: BySeries, scans: readonly SourcedScan[]): number {
+  const sizes = partitionsIn(operator.input).map(({ input }, at) => {
+    const { sources, scanned } = scans[at]!;
+    const distant = new Set(distantObjects(operator, input)?.objects.map(({ file }) => file.key));
+    return sumOf(objectsOf(sources), (object) => {
+      const columns = columnsIn(object, scanned.measures);
+      const rows = decodedRows([object], scanned.request);
+      return distant.has(object.key) ? 0 : cachedBytes({ rows, columns });
+    });
+  });
+  return sumOf(sizes, (bytes) => bytes);
+}

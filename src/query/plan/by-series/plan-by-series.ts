@@ -1,0 +1,119 @@
+/**
+ * Replaces the relations that ordered operators can compute with scans of their results.
+ *
+ *     sort                                        sort
+ *       aggregate max(peak - bid)        ──►        scan 1     (groups of the window's rows)
+ *         window peak := max(bid)
+ *           scan 1
+ */
+import {
+  mapColumns,
+  type Ordered,
+  type SeriesGroups,
+  type SeriesRows,
+} from '../../../operators/api.ts';
+import { mapInputs, walk } from '../../analyse/tree.ts';
+import type { Relation, RelationOf, ScanId } from '../../analyse/typed.ts';
+import type { ChosenKernel } from '../choose-kernels.ts';
+import { directResult } from '../direct.ts';
+import { dividedGrouping } from '../divided-grouping.ts';
+import { groupingOf, kernelOf } from '../kernel-rule.ts';
+import type { NewColumn } from '../new-expressions.ts';
+import { ctesUsedOnce } from '../pipelines.ts';
+import type { PlanContext } from '../plan-context.ts';
+import { type QueryPlan, rewritten } from '../plan-query.ts';
+import { columnName } from '../scan-plan.ts';
+import { addressOf, type FilteredScan, type OrderedRows } from './ordered-rows.ts';
+import { OrderedReader } from './read-ordered.ts';
+
+export interface PlannedBySeries {
+  readonly tree: Ordered<FilteredScan>;
+  readonly output: SeriesRows | Omit<SeriesGroups, 'blockBytesMax'>;
+}
+
+/** Returns whether the operators are going to run. If not, smaller parts of them are offered. */
+type Accept = (planned: PlannedBySeries) => boolean;
+
+/** The result has `direct` if it needs no SQL any more. */
+export function planBySeries(plan: QueryPlan, context: PlanContext, accept: Accept): QueryPlan {
+  if (!isOrdered(plan.relation)) return plan;
+  const reader = new OrderedReader(context, ctesUsedOnce(plan.relation));
+  const kernels = new Map<ScanId, ChosenKernel>();
+  const rest = rewritten(plan, (root, newColumn) =>
+    new Replacer({ reader, accept, newColumn, kernels }).replace(root),
+  );
+  const direct = directResult(rest.relation, rest.outputs, { context, kernels });
+  return direct ? { ...rest, direct } : rest;
+}
+
+function isOrdered(root: Relation): boolean {
+  let isFound = false;
+  walk(root, {
+    relation(each) {
+      isFound ||= each.kind === 'window' || (each.kind === 'join' && each.asof === true);
+    },
+  });
+  return isFound;
+}
+
+interface ReplacerOptions {
+  readonly reader: OrderedReader;
+  readonly accept: Accept;
+  readonly newColumn: NewColumn;
+  /** Receives the kernels of the accepted groupings. */
+  readonly kernels: Map<ScanId, ChosenKernel>;
+}
+
+class Replacer {
+  readonly #options: ReplacerOptions;
+
+  constructor(options: ReplacerOptions) {
+    this.#options = options;
+  }
+
+  readonly replace = (relation: Relation): Relation => {
+    if (relation.kind === 'with') return this.#with(relation);
+    const grouping = groupingOf(relation);
+    const rows = this.#options.reader.read(grouping?.input ?? relation);
+    return (rows && this.#replacement(rows, grouping)) ?? mapInputs(relation, this.replace, kept);
+  };
+
+  /** The uses come first, because they may inline a CTE, which is then left for trim() to drop. */
+  #with(relation: RelationOf<'with'>): Relation {
+    const input = this.replace(relation.input);
+    const ctes = relation.ctes
+      .toReversed()
+      .map((cte) => ({ ...cte, relation: this.replace(cte.relation) }));
+    return { ...relation, input, ctes: ctes.toReversed() };
+  }
+
+  #replacement(rows: OrderedRows, grouping: RelationOf<'aggregate'> | undefined) {
+    const { accept, newColumn, kernels } = this.#options;
+    const { scan, context, relation: input } = rows;
+    const { tree } = rows.parts;
+    if (grouping === undefined) {
+      const columns = scan.columns.map(({ column, source }) => ({
+        name: columnName(column.id),
+        source: addressOf(source),
+      }));
+      return accept({ tree, output: { kind: 'rows', columns } }) ? input : undefined;
+    }
+    if (!context.fastPaths.allows('kernels')) return undefined;
+    const whole = kernelOf({ ...grouping, input }, context);
+    const divided = whole ? undefined : dividedGrouping({ ...grouping, input }, context, newColumn);
+    const planned = whole ?? divided?.kernel;
+    if (planned === undefined) return undefined;
+    const kernel = mapColumns(planned.kernel, addressOf);
+    const names = planned.columns.map(({ id }) => columnName(id));
+    if (!accept({ tree, output: { kind: 'groups', kernel, names } })) return undefined;
+    const groups = { ...scan, columns: [] };
+    const replacement = divided?.above(groups) ?? groups;
+    kernels.set(scan.scan, { ...planned, replacement });
+    return replacement;
+  }
+}
+
+/** Sub-queries stay with SQL, because a statement may have several copies of one. */
+function kept<T>(expression: T): T {
+  return expression;
+}

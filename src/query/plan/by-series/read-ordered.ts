@@ -1,0 +1,123 @@
+/**
+ * Recognises windows and ASOF joins whose partitions consist of series, and whose order is the
+ * time. The topmost one determines the keys, and all below it must have the same.
+ */
+import { noOtherFields } from '../../../base/fast-paths.ts';
+import { anyWithin, subqueryOf } from '../../analyse/tree.ts';
+import type { Cte, CteId, Expression, Relation, RelationOf } from '../../analyse/typed.ts';
+import { complete } from '../kernel-input.ts';
+import { inlined } from '../pipelines.ts';
+import type { PlanContext } from '../plan-context.ts';
+import { conjunctsOf } from '../predicate.ts';
+import { isStored, keyTextOf, OrderedRows } from './ordered-rows.ts';
+import { windowFunctionOf } from './window-calls.ts';
+
+/** They are undefined above the topmost operator. */
+type Keys = readonly Expression[] | undefined;
+
+export class OrderedReader {
+  readonly #context: PlanContext;
+  readonly #ctes: ReadonlyMap<CteId, Cte>;
+
+  /** The given CTEs are inlined. */
+  constructor(context: PlanContext, ctes: ReadonlyMap<CteId, Cte>) {
+    this.#context = context;
+    this.#ctes = ctes;
+  }
+
+  /** Returns undefined if SQL has to compute some of the relation's rows. */
+  read(relation: Relation, keys?: Keys): OrderedRows | undefined {
+    switch (relation.kind) {
+      case 'scan': {
+        const ids = keys?.flatMap((key) => (key.kind === 'column' ? key.column : []));
+        // The scan of a kernel has no columns.
+        const isPlain = ids?.length === keys?.length && relation.columns.length > 0;
+        return ids && isPlain ? OrderedRows.of(relation, ids, this.#context) : undefined;
+      }
+      case 'cte-scan': {
+        const body = inlined(relation, this.#ctes.get(relation.cte));
+        return body && this.read(body, keys);
+      }
+      case 'project':
+        return this.read(relation.input, keys);
+      case 'filter':
+        return this.read(relation.input, keys)?.filtered(conjunctsOf(relation.condition));
+      case 'extend':
+        return this.#extend(relation, keys);
+      case 'window':
+        return this.#window(relation, keys);
+      case 'join':
+        return this.#join(relation, keys);
+      default:
+        return undefined;
+    }
+  }
+
+  #extend({ kind: _kind, input, additions, ...rest }: RelationOf<'extend'>, keys: Keys) {
+    noOtherFields(rest);
+    const isFixed = (each: Expression): boolean =>
+      subqueryOf(each) !== undefined ||
+      (each.kind === 'call' && each.overload.volatility === 'volatile');
+    if (additions.some(({ expression }) => anyWithin(expression, isFixed))) return undefined;
+    const below = keys?.map((key) => {
+      const defined = additions.find(
+        ({ column }) => key.kind === 'column' && key.column === column.id,
+      );
+      return defined ? keyTextOf(defined.expression) : key;
+    });
+    return this.read(input, below)?.below({ deferred: [additions] });
+  }
+
+  #window({ kind: _kind, input, calls, ...rest }: RelationOf<'window'>, keys: Keys) {
+    noOtherFields(rest);
+    if (!this.#context.fastPaths.allows('series_windows')) return undefined;
+    const rows = this.read(input, keys ?? calls[0]?.partitionBy);
+    if (rows === undefined) return undefined;
+    const converted = complete(
+      calls.map((call) => {
+        const isFit = isStored(call.column) && rows.hasKeys(call.partitionBy);
+        const own = isFit ? windowFunctionOf(call, rows) : undefined;
+        return own && { ...own, id: call.column.id };
+      }),
+    );
+    if (converted === undefined) return undefined;
+    const tree = { kind: 'window', input: rows.parts.tree, calls: converted } as const;
+    return rows.below({ tree, columns: calls.map(({ column }) => column) });
+  }
+
+  #join(join: RelationOf<'join'>, keys: Keys) {
+    const { kind: _kind, lateral: _lateral, type, condition, asof, ...sides } = join;
+    const { left: leftSide, right: rightSide, ...rest } = sides;
+    noOtherFields(rest);
+    if (!asof || !condition || !this.#context.fastPaths.allows('series_joins')) return undefined;
+    const equalities = conjunctsOf(condition).filter((each) => each.kind === 'operation');
+    const { operator, operands: times } = equalities.pop()!;
+    const leftKeys = equalities.map(({ operands }) => operands[0]!);
+    const left = this.read(leftSide, keys ?? leftKeys);
+    if (!left?.hasKeys(leftKeys) || !left.isTime(times[0]!)) return undefined;
+    const matched = left.keys.map(
+      (key) => equalities.find(({ operands }) => left.keyOf(operands[0]!) === key)!,
+    );
+    if (new Set(matched).size < equalities.length) return undefined;
+    const right = this.read(
+      rightSide,
+      matched.map(({ operands }) => operands[1]!),
+    );
+    if (!right?.isTime(times[1]!)) return undefined;
+    const keepsUnmatched = type === 'left';
+    // Another expression might not be NULL for a row without a match.
+    const definitions = right.parts.deferred.flat().map(({ expression }) => expression);
+    if (keepsUnmatched && !definitions.every(isStrict)) return undefined;
+    if (operator !== '<' && operator !== '<=' && operator !== '>' && operator !== '>=')
+      return undefined;
+    const inputs = { input: left.parts.tree, right: right.parts.tree };
+    const tree = { kind: 'asof-join', ...inputs, operator, keepsUnmatched } as const;
+    return left.below({ ...right.parts, tree });
+  }
+}
+
+/** Whether the expression is known to be NULL if all columns are. */
+function isStrict(expression: Expression): boolean {
+  if (expression.kind !== 'operation') return keyTextOf(expression).kind === 'column';
+  return ['+', '-', '*', '/'].includes(expression.operator) && expression.operands.some(isStrict);
+}

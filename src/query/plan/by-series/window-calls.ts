@@ -1,0 +1,105 @@
+/** Converts window calls in order of time. They are matched by signature, like those of kernels. */
+import { noOtherFields } from '../../../base/fast-paths.ts';
+import { columnTypeOf, type WindowFrame, type WindowFunction } from '../../../operators/api.ts';
+import { literal } from '../../analyse/build.ts';
+import type { Expression, FrameBound, WindowCall } from '../../analyse/typed.ts';
+import { BIGINT } from '../../analyse/types.ts';
+import { foldToNanos } from '../fold.ts';
+import type { OrderedRows } from './ordered-rows.ts';
+
+type Kind = Exclude<WindowFunction['kind'], 'shift'> | 'lag' | 'lead';
+
+const FUNCTIONS = new Map<string, Kind>([
+  ['row_number() -> bigint', 'row_number'],
+  ['rank() -> bigint', 'rank'],
+  ['dense_rank() -> bigint', 'dense_rank'],
+  ['lag<T>(T) -> T', 'lag'],
+  ['lag<T>(T, bigint) -> T', 'lag'],
+  ['lag<T>(T, bigint, T) -> T', 'lag'],
+  ['lead<T>(T) -> T', 'lead'],
+  ['lead<T>(T, bigint) -> T', 'lead'],
+  ['lead<T>(T, bigint, T) -> T', 'lead'],
+  ['first_value<T>(T) -> T', 'first'],
+  ['last_value<T>(T) -> T', 'last'],
+  ['count() -> bigint', 'count'],
+  ['count<T>(T) -> bigint', 'count'],
+  ['sum(bigint) -> bigint', 'sum'],
+  ['sum(double) -> double', 'sum'],
+  ['avg(double) -> double', 'avg'],
+  ['min<T orderable>(T) -> T', 'min'],
+  ['max<T orderable>(T) -> T', 'max'],
+]);
+
+/** SQL reports an overflow for some distances beyond this one, which is 36 years. */
+const DISTANCE_MAX = 2n ** 60n;
+const ONE = literal(1n, BIGINT);
+
+/** Returns undefined if only SQL can compute the call. The caller checks its partitions. */
+export function windowFunctionOf(call: WindowCall, rows: OrderedRows): WindowFunction | undefined {
+  const { overload, arguments: args, distinct, filter, ignoreNulls: skipsNulls, ...over } = call;
+  const { column: _column, partitionBy: _keys, orderBy, frame: _frame, ...rest } = over;
+  noOtherFields(rest);
+  const kind = FUNCTIONS.get(overload.id);
+  if (kind === undefined || distinct || filter || !isByTime(call, kind, rows)) return undefined;
+  const isFromEnd = orderBy[0]?.descending === true;
+  if (kind === 'row_number' || kind === 'rank' || kind === 'dense_rank') return { kind, isFromEnd };
+  const [value, offset = ONE, fallback] = args;
+  const column = value ? rows.operand(value) : ({ kind: 'time' } as const);
+  if (column === undefined) return undefined;
+  if (kind === 'lag' || kind === 'lead') {
+    const distance = distanceOf(offset, rows);
+    const otherwise = fallback && rows.operand(fallback, false);
+    if (distance === undefined || (fallback && !otherwise)) return undefined;
+    const shift = Number((kind === 'lag') === isFromEnd ? distance : -distance);
+    return { kind: 'shift', column, rows: shift, skipsNulls, otherwise };
+  }
+  const frame = frameOf(call, rows);
+  if (kind === 'first' || kind === 'last') {
+    const edge = (kind === 'first') === isFromEnd ? 'last' : 'first';
+    return frame && { kind: edge, column, frame, skipsNulls };
+  }
+  const isNumber = ['double', 'bigint'].includes(columnTypeOf(column));
+  return frame && (isNumber || kind === 'count') ? { kind, column, frame } : undefined;
+}
+
+/** Whether the order is that of the partitions or its reverse, or does not matter. */
+function isByTime(
+  { orderBy, frame, overload }: WindowCall,
+  kind: Kind,
+  rows: OrderedRows,
+): boolean {
+  const [time, arrival, ...others] = orderBy;
+  if (time === undefined)
+    return overload.kind === 'aggregate' && frame === undefined && rows.keys.length > 0;
+  if (!rows.isTime(time.expression) || others.length > 0) return false;
+  if (arrival === undefined) return true;
+  // Peers are found by their times alone.
+  const hasPeers =
+    /rank/.test(kind) || !(frame?.unit === 'rows' || /row_number|lag|lead/.test(kind));
+  const isSameWay =
+    arrival.descending === time.descending && arrival.nullsFirst !== time.descending;
+  return !hasPeers && isSameWay && rows.isArrival(arrival.expression);
+}
+
+function frameOf({ frame, orderBy }: WindowCall, rows: OrderedRows): WindowFrame | undefined {
+  const [time] = orderBy;
+  if (time === undefined) return { unit: 'rows', start: undefined, end: undefined };
+  const unit = frame?.unit ?? 'range';
+  const edgeOf = (bound: FrameBound): bigint | undefined | null => {
+    if (!('offset' in bound)) return bound.kind === 'current-row' ? 0n : undefined;
+    const distance = distanceOf(bound.offset, rows);
+    if (distance === undefined) return null;
+    return (bound.kind === 'preceding') === time.descending ? distance : -distance;
+  };
+  const edges = frame ? [edgeOf(frame.start), edgeOf(frame.end)] : [undefined, 0n];
+  const [start, end] = time.descending ? edges.toReversed() : edges;
+  return unit === 'groups' || start === null || end === null ? undefined : { unit, start, end };
+}
+
+/** Returns undefined unless it is a valid constant. */
+function distanceOf(offset: Expression, { context }: OrderedRows): bigint | undefined {
+  const distance = foldToNanos(offset, context);
+  return distance !== undefined && distance >= 0n && distance <= DISTANCE_MAX
+    ? distance
+    : undefined;
+}

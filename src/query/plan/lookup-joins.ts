@@ -1,0 +1,73 @@
+/**
+ * Takes the joins out of the input of a grouping, so that they can follow its first phase
+ * (divided-grouping.ts). Each of the far fewer partial groups is then joined instead of each row:
+ *
+ *     aggregate [site]  avg(level)              aggregate [site]  sum(s) / sum(n)
+ *       join  id = device               ──►       join  id = device
+ *         scan readings                             aggregate [id]  s := sum(level), n := …
+ *         scan devices                                scan readings
+ *                                                   scan devices
+ *
+ * A group that matches several rows counts for each of them, as its own rows would.
+ */
+import { noOtherFields } from '../../base/fast-paths.ts';
+import type { Expression, Relation, RelationOf } from '../analyse/typed.ts';
+
+export interface LiftedJoin {
+  readonly type: 'inner' | 'left';
+  readonly other: Relation;
+  readonly condition: Expression | undefined;
+}
+
+export interface LiftedJoins {
+  /** The input without the joins. It may still refer to the columns of their other sides. */
+  readonly rows: Relation;
+  /** From the innermost on. */
+  readonly joins: readonly LiftedJoin[];
+  /** Returns the original input, with other relations as the other sides. */
+  readonly restored: (others: readonly Relation[]) => Relation;
+}
+
+/** Yields a result for each scan whose rows the grouping might aggregate. */
+export function* liftedJoins(relation: Relation): Generator<LiftedJoins> {
+  if (relation.kind === 'scan') {
+    if (!relation.table.isLookup) yield { rows: relation, joins: [], restored: () => relation };
+  } else if (relation.kind === 'join') yield* liftedOf(relation);
+  else if (
+    relation.kind === 'filter' ||
+    relation.kind === 'extend' ||
+    relation.kind === 'project'
+  ) {
+    for (const { rows, joins, restored } of liftedJoins(relation.input)) {
+      yield {
+        rows: relation.kind === 'project' ? rows : { ...relation, input: rows },
+        joins,
+        restored: (others) => ({ ...relation, input: restored(others) }),
+      };
+    }
+  }
+}
+
+function* liftedOf(join: RelationOf<'join'>): Generator<LiftedJoins> {
+  const { kind: _kind, left, right, type, condition, lateral, asof, ...rest } = join;
+  noOtherFields(rest);
+  if (lateral || asof) return;
+  for (const side of ['left', 'right'] as const) {
+    if (type !== 'inner' && type !== side) continue;
+    const [own, other] = side === 'left' ? [left, right] : [right, left];
+    for (const { rows, joins, restored } of liftedJoins(own)) {
+      yield {
+        rows,
+        joins: [...joins, { type: type === 'inner' ? type : 'left', other, condition }],
+        restored(others) {
+          const [near, far] = [restored(others), others[joins.length]!];
+          return {
+            ...join,
+            left: side === 'left' ? near : far,
+            right: side === 'left' ? far : near,
+          };
+        },
+      };
+    }
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * Keeps a time series out of a join whose rows each need its value at one time. SQL would copy the
+ * whole series into every row. The join gets the number of the series' row instead, and an ASOF
+ * join then finds the *piece* of the series that has the two points around the time:
+ *
+ *     interpolate_linear(curve, time)            interpolate_linear(piece, time)
+ *       join                             ──►       asof join  by number, time >= start
+ *         events                                     join  events, numbered curves
+ *         curves                                     pieces of the numbered curves
+ */
+import { conjunction } from '../analyse/build.ts';
+import { scalars, sql } from '../analyse/functions/define.ts';
+import { anyWithin, mapInputs, mapOperands, ownColumnsOf } from '../analyse/tree.ts';
+import type {
+  Column,
+  ColumnId,
+  Cte,
+  CteId,
+  Expression,
+  ExpressionOf,
+  Relation,
+  RelationOf,
+} from '../analyse/typed.ts';
+import { BIGINT, type SqlType, TIMESTAMP } from '../analyse/types.ts';
+import { aggregateOf, columnOf, type NewColumn, operationOf, unnested } from './new-expressions.ts';
+import type { PlanContext } from './plan-context.ts';
+
+/** A spline depends on all points of its series. */
+const LOCAL: ReadonlySet<string> = new Set([
+  'interpolate_linear',
+  'interpolate_locf',
+  'interpolate_fill',
+]);
+
+/** The CTEs of a statement have lower numbers. */
+const CTE_BASE = 1_000_000;
+
+const [PIECES] = scalars({
+  'pieces<T>(timeseries(T)) -> array(row(start timestamp, piece timeseries(T)))': {
+    doc: 'An empty piece for the times before the first point, and each point with the next one.',
+    lower: sql(([series]) => {
+      const points = `list_filter(${series}, lambda p: p."value" IS NOT NULL)`;
+      const zipped = `list_zip(${points}, list_slice(${points}, 2, -1))`;
+      const pairs = `list_filter(${zipped}, lambda p: p[1]."time" IS DISTINCT FROM p[2]."time")`;
+      const piece = `CASE WHEN p[2] IS NULL THEN [p[1]] ELSE [p[1], p[2]] END`;
+      const pieces = `list_transform(${pairs}, lambda p: {'start': p[1]."time", 'piece': ${piece}})`;
+      const first = `{'start': ${-(2n ** 63n)}, 'piece': list_slice(${series}, 1, 0)}`;
+      return `list_concat([${first}], ${pieces})`;
+    }),
+  },
+});
+
+type Call = ExpressionOf<'call'>;
+
+/** Returns the same relation if it has no such calls. Sub-queries are left as they are. */
+export function withPointInterpolation(
+  root: Relation,
+  { fastPaths }: PlanContext,
+  newColumn: NewColumn,
+): Relation {
+  if (!fastPaths.allows('point_interpolation')) return root;
+  let hasChanged = false;
+  const rewrite = (relation: Relation): Relation => {
+    if (relation.kind === 'join' && relation.lateral)
+      return { ...relation, left: rewrite(relation.left) };
+    const own = new Pieces(newColumn, rewrite);
+    const result = own.rewrite(relation);
+    if (own.ctes.length === 0) return result;
+    hasChanged = true;
+    return { kind: 'with', ctes: own.ctes, input: result };
+  };
+  const rewritten = rewrite(root);
+  if (!hasChanged) return root;
+  fastPaths.recordUse('point_interpolation');
+  return rewritten;
+}
+
+/** Rewrites one SELECT, from its aggregates down to its joins. */
+class Pieces {
+  readonly ctes: Cte[] = [];
+  readonly #newColumn: NewColumn;
+  readonly #rewriteOther: (relation: Relation) => Relation;
+  /** For each series of a numbered side: its CTE, the number, and its own copy in the CTE. */
+  readonly #numbered = new Map<ColumnId, { cte: CteId; number: Column; copy: Column }>();
+
+  constructor(newColumn: NewColumn, rewriteOther: (relation: Relation) => Relation) {
+    this.#newColumn = newColumn;
+    this.#rewriteOther = rewriteOther;
+  }
+
+  rewrite(relation: Relation): Relation {
+    const isStep = keepsColumns(relation) || relation.kind === 'aggregate';
+    if (!isStep) return mapInputs(relation, this.#rewriteOther, (each) => each);
+    let input = keepsColumns(relation.input)
+      ? this.rewrite(relation.input)
+      : this.#rewriteOther(relation.input);
+    const replace = (whole: Expression): Expression => {
+      const call = mapOperands(whole, replace);
+      const joined = isAtOneTime(call) && this.#joined(input, call);
+      if (!joined) return call;
+      input = joined.input;
+      return { ...call, arguments: call.arguments.with(0, joined.piece) };
+    };
+    const replaced = mapInputs(relation, (each) => each, replace) as typeof relation;
+    return { ...replaced, input };
+  }
+
+  /** Returns the input with the piece that the call needs. */
+  #joined(whole: Relation, { arguments: [series, time] }: Call) {
+    if (series?.kind !== 'column') return undefined;
+    const input = this.#numbered.has(series.column) ? whole : this.#number(whole, series.column);
+    const known = this.#numbered.get(series.column);
+    if (known === undefined) return undefined;
+    const add = this.#newColumn;
+    const [number, curve, piece] = [add(BIGINT), add(series.type), add(series.type)];
+    const [start, wanted] = [add(TIMESTAMP), add(TIMESTAMP)];
+    const columns = [
+      { column: number, source: known.number.id },
+      { column: curve, source: known.copy.id },
+    ];
+    const fields = [
+      { name: 'start', type: TIMESTAMP },
+      { name: 'piece', type: series.type },
+    ];
+    const type: SqlType = { kind: 'array', element: { kind: 'row', fields } };
+    const array: Call = { kind: 'call', type, overload: PIECES!, arguments: [columnOf(curve)] };
+    const curves = { kind: 'cte-scan', cte: known.cte, columns } as const;
+    const pieces = unnested(curves, { array, columns: [start, piece], expandsRows: true });
+    const join: Relation = {
+      kind: 'join',
+      type: 'left',
+      asof: true,
+      lateral: false,
+      left: { kind: 'extend', input, additions: [{ column: wanted, expression: time! }] },
+      right: { kind: 'project', input: pieces, columns: [number, start, piece] },
+      condition: conjunction([
+        operationOf('=', columnOf(known.number), columnOf(number)),
+        operationOf('>=', columnOf(wanted), columnOf(start)),
+      ])!,
+    };
+    return { input: join, piece: columnOf(piece) };
+  }
+
+  /** Moves the side of a join that has the series into a CTE, whose rows are numbered. */
+  #number(relation: Relation, series: ColumnId, isJoined = false): Relation {
+    const outputs = isJoined ? outputsOf(relation) : undefined;
+    if (!outputs?.some(({ id }) => id === series)) {
+      if (keepsColumns(relation))
+        return { ...relation, input: this.#number(relation.input, series, isJoined) };
+      if (relation.kind !== 'join') return relation;
+      const right = relation.lateral ? relation.right : this.#number(relation.right, series, true);
+      return { ...relation, left: this.#number(relation.left, series, true), right };
+    }
+    const call = { ...aggregateOf('row_number', [], this.#newColumn), ignoreNulls: false };
+    const [number, cte] = [call.column, CTE_BASE + call.column.id];
+    const additions = outputs
+      .filter(({ type }) => type.kind === 'timeseries')
+      .map((each) => {
+        const copy = this.#newColumn(each.type);
+        this.#numbered.set(each.id, { cte, number, copy });
+        return { column: copy, expression: columnOf(each) };
+      });
+    const input = { kind: 'extend', input: relation, additions } as const;
+    this.ctes.push({
+      cte,
+      relation: { kind: 'window', input, calls: [{ ...call, partitionBy: [] }] },
+      columns: [...outputs, number, ...additions.map(({ column }) => column)],
+      correlated: false,
+      isMaterialized: true,
+    });
+    const columns = [...outputs, number].map((column) => ({ column, source: column.id }));
+    return { kind: 'cte-scan', cte, columns };
+  }
+}
+
+function keepsColumns(relation: Relation): relation is RelationOf<'filter' | 'extend' | 'window'> {
+  return relation.kind === 'filter' || relation.kind === 'extend' || relation.kind === 'window';
+}
+
+function isAtOneTime(call: Expression): call is Call {
+  if (call.kind !== 'call' || !LOCAL.has(call.overload.name)) return false;
+  const time = call.arguments[1]!;
+  // The time is computed for all rows, also for those in which a CASE avoids the call.
+  const mayFail = (each: Expression): boolean =>
+    each.kind === 'operation'
+      ? each.type.kind !== 'timestamp'
+      : each.kind !== 'column' && each.kind !== 'literal';
+  return time.type.kind === 'timestamp' && !anyWithin(time, mayFail);
+}
+
+/** Returns undefined for joins, and for relations that have no time series. */
+function outputsOf(relation: Relation): readonly Column[] | undefined {
+  if (relation.kind === 'project' || relation.kind === 'distinct') return relation.columns;
+  if (relation.kind === 'cte-scan' || relation.kind === 'set') return ownColumnsOf(relation);
+  if (relation.kind === 'aggregate') return [...relation.keys, ...ownColumnsOf(relation)];
+  const below = 'input' in relation ? outputsOf(relation.input) : undefined;
+  return below && [...below, ...ownColumnsOf(relation)];
+}
