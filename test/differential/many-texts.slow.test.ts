@@ -72,6 +72,7 @@ const QUERIES = [
   "SELECT visitor, count(*), sum(size) FROM $ WHERE visitor <> '' GROUP BY 1 ORDER BY 2, 1 LIMIT 9",
   'SELECT visitor, min(time), max(time) FROM $ GROUP BY 1 ORDER BY 1',
   'SELECT service, visitor, sum(size) FROM $ GROUP BY 1, 2',
+  'SELECT visitor, sum(abs(size)), sum(size * 0), sum(size * 5), sum(size * 99999) FROM $ GROUP BY 1',
   'SELECT bin(time, 1h), visitor, min(size) FROM $ GROUP BY 1, 2',
   "SELECT count(*) FROM $ WHERE url_extract_path(url) LIKE '%7' OR url_extract_query(url) IS NULL",
   "SELECT url_extract_path(url), count(*) FROM $ WHERE url_extract_path(url) LIKE '%7' GROUP BY 1",

@@ -116,3 +116,9 @@ test.each(['0.0', '-0.0'])('a stored %s equals both zeros', async (zero) => {
     }
   }
 });
+
+test('max_by() and min_by() prefer an infinite key to NaN', async () => {
+  const sql = `SELECT max_by(v, -k), min_by(v, k), max_by(v, -k, 1)
+    FROM (VALUES ('a', nan()), ('b', infinity()), ('c', nan())) t(v, k)`;
+  expect(await database.query(sql)).toEqual({ rows: [['b', 'b', ['b']]] });
+});

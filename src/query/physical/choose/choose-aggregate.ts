@@ -186,5 +186,5 @@ function fitsMemory(
   const values = sampledValues(kernel, read, slabs);
   const fits = (seriesGroups = Infinity) =>
     fitsKernel(kernel, extentsOf(read), thresholds, { values, seriesGroups });
-  return fits() || fits(seriesKeyValues(kernel, kindsOf(sources), slabs));
+  return fits() || fits(seriesKeyValues(kernel, sources, slabs));
 }

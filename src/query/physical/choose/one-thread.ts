@@ -10,7 +10,6 @@ import { exactKernel } from '../rules/exact-states.ts';
 import { cachedTexts, canRunWhole, sampledTexts } from '../rules/many-texts.ts';
 import { requestedRows } from '../rules/requested-rows.ts';
 import { seriesKeyValues } from '../rules/series-key-values.ts';
-import { kindsOf } from '../rules/sources.ts';
 import {
   type AggregateChoice,
   type Division,
@@ -41,7 +40,7 @@ export function exactAggregate(
   const size = {
     rows: rowsOf(extentsOf(local)) + stored,
     bytesMax: bytesMaxOf(planned),
-    seriesGroups: () => seriesKeyValues(planned.kernel, kindsOf(rest), planned.deps.memory.slabs),
+    seriesGroups: () => seriesKeyValues(planned.kernel, rest, planned.deps.memory.slabs),
   };
   const kernel = exactKernel(planned.kernel, {
     ...size,

@@ -39,7 +39,10 @@ test('counts the values of a key in hot series and in objects, and NULL', async 
   const [tile] = world.catalog.state.tiles.within(world.table().id);
   const hot = [world.memory.snapshot(assertDefined(tile?.active, 'a generation'), ALL_TIMES)];
   const count = (...objects: TileObject[]) =>
-    seriesKeyValues(kernel, { hot, objects }, world.memory.slabs);
+    seriesKeyValues(kernel, { hot, objects, overlaps: [], space: undefined }, world.memory.slabs);
+  const cached = hot.map((each) => ({ ...each, object: objectOf(undefined) }));
+  const sources = { hot: cached, objects: [], overlaps: [], space: undefined };
+  expect(seriesKeyValues(kernel, sources, world.memory.slabs)).toBe(3);
   expect([count(), count(objectOf(['eu', 'asia'])), count(objectOf(undefined))]).toEqual([
     3,
     4,

@@ -5,8 +5,9 @@
 import { sumOf } from '../../../base/arithmetic.ts';
 import { type Slabs, TileReader } from '../../../memory/api.ts';
 import type { ScanKernel } from '../../../operators/api.ts';
-import type { MemorySource } from '../../../scan/api.ts';
+import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import { hotOf, kindsOf } from './sources.ts';
 
 type SeriesColumn = Extract<ScanKernel['keys'][number], { kind: 'series' }>['column'];
 
@@ -15,26 +16,26 @@ const VALUES_MAX = 4096;
 /** Maximum number of slices that are visited, since planning must not block its thread. */
 const SLICES_MAX = 1_000_000;
 
-interface Sources {
-  /** Generations, without cached objects. */
-  readonly hot: readonly MemorySource[];
-  readonly objects: readonly TileObject[];
-}
-
 /** Returns infinity if the values of a key are unknown or too many. */
-export function seriesKeyValues({ keys }: ScanKernel, sources: Sources, slabs: Slabs): number {
+export function seriesKeyValues({ keys }: ScanKernel, sources: TileSources, slabs: Slabs): number {
   const columns = keys.flatMap((key) => (key.kind === 'series' ? key.column : []));
-  const slices = sumOf(sources.hot, ({ statistics }) => statistics.slices);
-  if (slices * columns.length > SLICES_MAX) return Number.POSITIVE_INFINITY;
-  return columns.reduce((product, column) => product * countValues(column, sources, slabs), 1);
+  const reading = { slabs, slicesMax: SLICES_MAX / columns.length };
+  return columns.reduce((product, column) => product * countValues(column, sources, reading), 1);
 }
 
-function countValues(column: SeriesColumn, { hot, objects }: Sources, slabs: Slabs): number {
+function countValues(
+  column: SeriesColumn,
+  sources: TileSources,
+  { slabs, slicesMax }: { readonly slabs: Slabs; readonly slicesMax: number },
+): number {
   const id = column.kind === 'dimension' ? column.dimensionId : undefined;
+  const hot = hotOf(sources).filter(({ object }) => !(object && listedIn(object, id)));
+  if (sumOf(hot, ({ statistics }) => statistics.slices) > slicesMax)
+    return Number.POSITIVE_INFINITY;
+  const visited = new Set(hot.map(({ object }) => object));
   const values = new Set<string>();
-  for (const { measureNames, dimensions, dimensionValues } of objects) {
-    if (id !== undefined && !dimensions.includes(id)) continue;
-    const listed = id === undefined ? measureNames : dimensionValues.get(id);
+  for (const object of kindsOf(sources).objects.filter((each) => !visited.has(each))) {
+    const listed = listedIn(object, id);
     if (listed === undefined || values.size > VALUES_MAX) return Number.POSITIVE_INFINITY;
     for (const value of listed) values.add(value);
   }
@@ -50,4 +51,10 @@ function countValues(column: SeriesColumn, { hot, objects }: Sources, slabs: Sla
   }
   // NULL is one more value.
   return values.size + 1;
+}
+
+/** Returns the values that the tile index has of a dimension, or else of the measure name. */
+function listedIn(object: TileObject, id: number | undefined): Iterable<string> | undefined {
+  if (id === undefined) return object.measureNames;
+  return object.dimensions.includes(id) ? object.dimensionValues.get(id) : [];
 }

@@ -3,6 +3,7 @@
  * translated once, and a row then costs one lookup, in one array. With many groups, the number of
  * such arrays decides the speed, because they compete for the processor's caches.
  */
+import { grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { Operand, Share } from '../../../operators/api.ts';
 import { ColumnView } from '../rows/column-view.ts';
@@ -14,6 +15,8 @@ import { NULL_NUMBER } from './key-values.ts';
 /** An entry is 0 if its code is new, this if another thread has its string, or its slot plus 2. */
 const FOREIGN = 1;
 const FIRST_SLOT = 2;
+/** Translating one code by itself takes as long as translating this many in a row. */
+const CODES_PER_MISS = 32;
 
 export class CodeSlots {
   /** The result of narrow(), by position. */
@@ -25,6 +28,10 @@ export class CodeSlots {
   readonly #slotOf: (ordinal: number) => number;
   #dictionary = NO_DICTIONARY;
   #entries = NO_INTS;
+  /** The entries of earlier sources, by ordinal plus 1. */
+  #known = NO_INTS;
+  /** After this many further new codes, all those with known strings are translated at once. */
+  #missesLeft = 0;
 
   constructor(
     column: Operand,
@@ -55,6 +62,7 @@ export class CodeSlots {
     if (dictionary === this.#dictionary) return;
     this.#dictionary = dictionary;
     this.#entries = new Int32Array(dictionary.size);
+    this.#missesLeft = Math.ceil(dictionary.size / CODES_PER_MISS);
   }
 
   /** Returns false if a code is new. Without a branch, several cache misses can overlap. */
@@ -96,8 +104,25 @@ export class CodeSlots {
   }
 
   #slotOfCode(code: number): number {
-    this.#entries[code] ||= this.#entryOf(this.#ordinals.ordinalOf(code));
+    this.#entries[code] ||= this.#translate(code);
     return this.#entries[code] - FIRST_SLOT;
+  }
+
+  #translate(code: number): number {
+    const ordinal = this.#ordinals.ordinalOf(code);
+    const length = this.#ordinals.table.count + 2;
+    if (this.#known.length < length) this.#known = grownInts(this.#known, 2 * length);
+    if (--this.#missesLeft === 0) this.#translateKnown();
+    this.#known[ordinal + 1] ||= this.#entryOf(ordinal);
+    return this.#known[ordinal + 1]!;
+  }
+
+  #translateKnown(): void {
+    const { mapping } = this.#ordinals;
+    const entries = this.#entries;
+    const known = this.#known;
+    for (let code = Math.min(mapping.length, entries.length) - 1; code >= 0; code--)
+      entries[code] = known[mapping[code]!]!;
   }
 
   #entryOf(ordinal: number): number {

@@ -15,6 +15,7 @@ import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 
 const LIMB = 2 ** 32;
 const EXACT_MAX = 2 ** 52;
+const WALKED_ROWS_MAX = 32;
 
 /** Receives the rows at the positions [from, until). */
 type AddRun = (from: number, until: number) => void;
@@ -107,8 +108,20 @@ export class TimeBins {
     this.#hasBase = true;
   }
 
+  /** Like #end(). Irregular times defeat the guess, and a search mispredicts most of its steps. */
+  #walk(row: number, until: number): number {
+    const { ints, at } = this.#times;
+    const order = this.#order;
+    const high = this.#endHigh;
+    let end = row + 1;
+    while (end < until && ints[(at + (order[end]! << 1) + 1) | 0]! < high) end++;
+    while (end < until && this.#isInBin(end)) end++;
+    return end;
+  }
+
   /** Returns the first row after the current bin, which contains `row`. */
   #end(row: number, until: number): number {
+    if (this.#times.isPlain && this.#guess < WALKED_ROWS_MAX) return this.#walk(row, until);
     const guess = Math.min(row + this.#guess, until);
     if (this.#isInBin(guess - 1) && (guess === until || !this.#isInBin(guess))) {
       return guess;

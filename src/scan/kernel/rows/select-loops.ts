@@ -9,9 +9,9 @@ import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { WASM } from './select-loops.generated.ts';
 import type { Vector } from './vector.ts';
 
-type Loop = (row: number, end: number, to: number, ...others: (number | bigint)[]) => number;
+type Loop = (from: number, end: number, ...others: (number | bigint)[]) => number;
 type Loops = WasmExports &
-  Record<`select${'Doubles' | 'Integers' | 'Bytes' | 'Codes'}` | 'expandBits', Loop>;
+  Record<`mark${'Doubles' | 'Integers' | 'Bytes'}` | 'keep' | 'expandBits', Loop>;
 
 type Values = Pick<Vector, 'doubles' | 'ints' | 'base'> & {
   readonly valid: Uint8Array | undefined;
@@ -25,6 +25,8 @@ const ROWS = 2 * REGION_BYTES;
 const KEPT = 3 * REGION_BYTES;
 const IDENTITY = 4 * REGION_BYTES;
 const ONES = 5 * REGION_BYTES;
+const MARKS = 6 * REGION_BYTES;
+const SHUFFLES = 7 * REGION_BYTES;
 
 /** With fewer rows, the calls that copy them cost more than a loop in JavaScript. */
 export const LOOP_ROWS_MIN = 128;
@@ -38,6 +40,10 @@ class SelectLoops {
   constructor() {
     this.#ints.set(IN_PLACE, IDENTITY / 4);
     this.#bytes.fill(1, ONES, ONES + CHUNK_ROWS_MAX);
+    for (let subset = 0; subset < 16; subset++) {
+      const bytes = IN_PLACE.subarray(0, 16).filter((byte) => (subset >> (byte >> 2)) & 1);
+      this.#bytes.set(bytes, SHUFFLES + 16 * subset);
+    }
   }
 
   /** Compares doubles with a number, or integers with a bigint. NULL never passes. */
@@ -52,13 +58,10 @@ class SelectLoops {
     if (isDouble) this.#doubles.set(doubles.subarray(base + from, base + until));
     else this.#ints.set(ints.subarray(2 * (base + from), 2 * (base + until)));
     if (valid !== undefined) this.#bytes.set(valid, BYTES);
-    const row = this.#load(rows);
-    const end = row + 4 * (until - from);
     const has = valid === undefined ? ONES : BYTES + from;
-    const kept = isDouble
-      ? this.#loops.selectDoubles(row, end, KEPT, CELLS, has, passes, constant)
-      : this.#loops.selectIntegers(row, end, KEPT, CELLS, has, passes, constant);
-    this.#keep(rows, kept, out);
+    if (isDouble) this.#loops.markDoubles(MARKS, endOfMarks(rows), CELLS, has, passes, constant);
+    else this.#loops.markIntegers(MARKS, endOfMarks(rows), CELLS, has, passes, constant);
+    this.#keep(rows, 1, out);
   }
 
   /** Keeps the rows whose byte has the expected value. Bytes are indexed by row or by position. */
@@ -72,11 +75,11 @@ class SelectLoops {
     expected: number,
     out: Int32Array,
   ): void {
-    this.#bytes.set(bytes.subarray(base, base + rows.endRow), BYTES);
-    const row = this.#load(rows);
-    const end = row + 4 * (rows.until - rows.from);
-    const index = isByRow ? row : IDENTITY + 4 * rows.from;
-    this.#keep(rows, this.#loops.selectBytes(row, end, KEPT, index, BYTES, expected), out);
+    if (isByRow && rows.order !== IN_PLACE) {
+      this.#bytes.set(bytes.subarray(base, base + rows.endRow), BYTES);
+      this.#loops.markBytes(MARKS, endOfMarks(rows), this.#load(rows), BYTES);
+    } else this.#bytes.set(bytes.subarray(base + rows.from, base + rows.until), MARKS);
+    this.#keep(rows, expected, out);
   }
 
   /**
@@ -91,12 +94,13 @@ class SelectLoops {
   ): boolean {
     if (results.length > REGION_BYTES) return false;
     this.#bytes.set(results, BYTES);
-    this.#ints.set(ints.subarray(base, base + rows.endRow));
-    const row = this.#load(rows);
-    const end = row + 4 * (rows.until - rows.from);
-    const kept = this.#loops.selectCodes(row, end, KEPT, CELLS, BYTES, expected);
-    if (kept > 0) this.#keep(rows, kept, out);
-    return kept > 0;
+    const { order, from, until } = rows;
+    const codes = this.#ints;
+    if (order === IN_PLACE) codes.set(ints.subarray(base + from, base + until));
+    else for (let at = from; at < until; at++) codes[at - from] = ints[(base + order[at]!) | 0]!;
+    if (this.#loops.markBytes(MARKS, endOfMarks(rows), CELLS, BYTES) === 0) return false;
+    this.#keep(rows, expected, out);
+    return true;
   }
 
   /** Sets the byte of each position to the bit of its row, inverted if `flip` is 1. */
@@ -115,12 +119,24 @@ class SelectLoops {
     return ROWS;
   }
 
-  #keep(rows: VectorRows, end: number, out: Int32Array): void {
+  #keep(rows: VectorRows, expected: number, out: Int32Array): void {
+    const end = this.#loops.keep(
+      MARKS,
+      endOfMarks(rows),
+      expected,
+      this.#load(rows),
+      KEPT,
+      SHUFFLES,
+    );
     const count = (end - KEPT) >> 2;
     if (count === rows.until - rows.from) return;
     if (count > 0) out.set(this.#ints.subarray(KEPT / 4, end >> 2));
     rows.select(out, 0, count);
   }
+}
+
+function endOfMarks({ from, until }: VectorRows): number {
+  return MARKS + until - from;
 }
 
 let loops: SelectLoops | undefined;

@@ -22,11 +22,14 @@ const SIGN = 2 ** 31;
 const PART_MAX = 2 ** 52;
 
 type IntegerSumState = Readonly<Record<'low' | 'middle' | 'top', Float64Array>> & {
-  /** A slot is 1 once a value has come. */
+  /** A slot is 1 once a value has come. For positive ones, only the next carry may set it. */
   readonly seen: Int32Array;
 };
 
 export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements ResultColumn {
+  /** A bound on what addRows() has added to any slot since the last carries. */
+  #unchecked = 0;
+
   constructor(view: ColumnView) {
     super(view, { low: NO_DOUBLES, middle: NO_DOUBLES, top: NO_DOUBLES, seen: NO_INTS });
   }
@@ -42,23 +45,39 @@ export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements R
     }
   }
 
-  addRows(slots: Int32Array, { from, until }: RowRange): void {
+  addRows(slots: Int32Array, rows: RowRange): void {
     const { ints, base, valid, isAbsent } = this.view;
     if (isAbsent) return;
+    const { from, until } = rows;
     const { low } = this.state;
+    let bits = 0;
+    let signs = 0;
+    // No branch depends on a sum, so that the processor waits for several cache misses at once.
     for (let at = from; at < until; at++) {
-      // This loop calls nothing, so that its arrays are looked up once.
-      for (; at < until; at++) {
-        if (valid !== undefined && valid[at] === 0) continue;
-        const slot = slots[at]!;
-        const value = ints[(base + at) << 1]!;
-        const sum = low[slot]!;
-        const isSmall = ints[((base + at) << 1) | 1] === value >> 31;
-        // A sum other than 0 shows that the slot has been seen.
-        if (!isSmall || sum === 0 || Math.abs(sum) > PART_MAX) break;
-        low[slot] = sum + value;
-      }
-      if (at < until) this.#addRun(slots[at]!, at, at + 1);
+      if (valid !== undefined && valid[at] === 0) continue;
+      const value = ints[(base + at) << 1]!;
+      const high = ints[((base + at) << 1) | 1]!;
+      low[slots[at]!]! += value;
+      bits |= value;
+      signs |= (value - 1) | high | (0 - high);
+    }
+    if ((signs | bits) < 0) this.#addRest(slots, rows);
+    this.#unchecked += (bits >>> 0) * (until - from);
+    if (this.#unchecked < PART_MAX / 2) return;
+    this.#unchecked = 0;
+    for (let slot = 0; slot < low.length; slot++) this.#carry(slot);
+  }
+
+  /** Completes addRows() for the values that are not positive, or have more than 31 bits. */
+  #addRest(slots: Int32Array, { from, until }: RowRange): void {
+    const { ints, base, valid } = this.view;
+    const { seen } = this.state;
+    for (let at = from; at < until; at++) {
+      if (valid !== undefined && valid[at] === 0) continue;
+      const value = ints[(base + at) << 1]!;
+      const rest = ints[((base + at) << 1) | 1]! - (value >> 31);
+      if (rest !== 0) this.#addHalves(slots[at]!, 0, rest);
+      else if (value <= 0) seen[slots[at]!] = 1;
     }
   }
 
@@ -113,7 +132,8 @@ export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements R
   }
 
   #carry(slot: number): void {
-    const { low, middle, top } = this.state;
+    const { low, middle, top, seen } = this.state;
+    if (low[slot] !== 0) seen[slot] = 1;
     carry(low, middle, slot);
     carry(middle, top, slot);
   }

@@ -22,6 +22,8 @@ export class ListedValues implements MergingAccumulator {
   readonly #lists: Float64Array[] = [];
   #sizes = NO_INTS;
   #nans = NO_INTS;
+  /** The rank that was selected last in each slot, which has divided its values. */
+  readonly #selected = new Map<number, number>();
 
   constructor(view: ColumnView) {
     this.#view = view;
@@ -58,9 +60,7 @@ export class ListedValues implements MergingAccumulator {
           const total = size + this.#nans[slot]!;
           const rank = rankOf(percentile, total);
           if (total === 0) out.setNull(slot - from);
-          else
-            doubles[slot - from] =
-              rank < size ? select(this.#lists[slot]!, size, rank) : Number.NaN;
+          else doubles[slot - from] = rank < size ? this.#select(slot, rank) : Number.NaN;
         }
       },
     };
@@ -69,6 +69,14 @@ export class ListedValues implements MergingAccumulator {
   readonly clear = inOneBlock;
   readonly shared = inOneBlock;
   readonly merge = inOneBlock;
+
+  #select(slot: number, rank: number): number {
+    const earlier = this.#selected.get(slot) ?? 0;
+    this.#selected.set(slot, rank);
+    const list = this.#lists[slot]!;
+    if (rank < earlier) return select(list, earlier, rank);
+    return select(list.subarray(earlier), this.#sizes[slot]! - earlier, rank - earlier);
+  }
 
   #listOf(slot: number, size: number): Float64Array {
     const old = this.#lists[slot]!;

@@ -1,8 +1,8 @@
 /**
  * Computes statistics of two columns, such as their correlation, in one pass over the rows that
- * have both values. Means and deviations follow Welford's recurrence, as in SQL. That divides for each
- * row, so a long run is added up instead, as distances from its first row. A deviation or variance
- * is that of a column beside itself.
+ * have both values. Means and deviations follow Welford's recurrence, as in SQL. That divides for
+ * each row, so a long run is added up instead, as distances from its first row. A deviation or
+ * variance is that of a column beside itself.
  */
 
 import type { Moment, PairStatistic } from '../../../operators/api.ts';
@@ -49,8 +49,32 @@ export class Moments extends ColumnAccumulator<MomentState> {
     if (this.view.isAbsent || this.#x.isAbsent) return;
     for (let i = 0; i < count; i++) {
       if (until[i]! - from[i]! < SUMMED_ROWS_MIN) this.#add(slots[i]!, from[i]!, until[i]!);
+      else if (this.view === this.#x) this.#addAlone(slots[i]!, from[i]!, until[i]!);
       else this.#addSummed(slots[i]!, from[i]!, until[i]!);
     }
+  }
+
+  /** Like #addSummed(), for a column beside itself. */
+  #addAlone(slot: number, from: number, until: number): void {
+    const { doubles, base, valid } = this.view;
+    let row = from;
+    while (row < until && valid?.[row] === 0) row++;
+    if (row === until) return;
+    const first = doubles[base + row]!;
+    let count = 0;
+    let sum = 0;
+    let squares = 0;
+    for (; row < until; row++) {
+      if (valid !== undefined && valid[row] === 0) continue;
+      const distance = doubles[(base + row) | 0]! - first;
+      count++;
+      sum += distance;
+      squares += distance * distance;
+    }
+    RUN.counts[0] = count;
+    RUN.meansY[0] = RUN.meansX[0] = first + sum / count;
+    RUN.squaresY[0] = RUN.squaresX[0] = RUN.products[0] = squares - sum * (sum / count);
+    this.#mergeOne(slot, RUN, 0);
   }
 
   #addSummed(slot: number, from: number, until: number): void {
