@@ -1,9 +1,8 @@
 /**
- * `npm run bench -- scaling [--requests N] [--runs N]`
+ * `npm run bench -- scaling [--requests N]`
  *
  * Measures how a cluster scales. It runs writes and queries with 1, 2 and 4 members in one zone,
- * and with 3 members in three zones. It then queries a quarter, half and all of the sealed rows
- * with 0, 1, 2 and 4 workers; without workers, the member does the scan.
+ * and with 3 members in three zones.
  *
  * All processes, NATS and the object store share this machine, so CPU time is more meaningful than
  * wall-clock time. If CPU time per row stays constant as processes are added, throughput would
@@ -11,11 +10,10 @@
  */
 import { systemTimers } from '../src/host/timers.ts';
 import { type CommonParts, startCommonParts } from '../test/support/cluster.ts';
-import { metricOf } from '../test/support/metric-of.ts';
 import type { Tessera } from '../test/support/tessera.ts';
 import { numberFlag } from './lib/flags.ts';
 import { sendAll, sendOne } from './lib/load.ts';
-import { cpuSeconds, describeMachine, median } from './lib/machine.ts';
+import { cpuSeconds, describeMachine } from './lib/machine.ts';
 import { RequestSource } from './lib/request-source.ts';
 import {
   type PreparedRequest,
@@ -26,7 +24,6 @@ import {
 
 /** Write requests of each step, of 100 records each. */
 const REQUESTS = numberFlag('requests', 1000);
-const RUNS = numberFlag('runs', 5);
 const QUERIES_PER_STEP = 400;
 const CONNECTIONS = 16;
 const STEPS = [1, 2, 4];
@@ -35,11 +32,8 @@ const MEMBERS = [
   { zones: ['a', 'a', 'a', 'a'], steps: STEPS },
   { zones: ['a', 'b', 'c'], steps: [3] },
 ] as const;
-/** Time to wait for shards to rebalance to new members and for workers to be discovered. */
+/** Time to wait for shards to rebalance to new members. */
 const SETTLE_MS = 12_000;
-/** Member flags for the sealed-row queries. The low limits split even a few MB into fragments. */
-const SMALL_TILES = ['--clock', 'manual', '--tile-rows', '10000', '--fragment-cells', '20000'];
-const SEALED_REQUESTS = 1200;
 /**
  * Number of requests sent to each member before a step, because new processes are slow at first.
  */
@@ -50,13 +44,10 @@ const HOT = `SELECT BIN(time, 1m) AS t, MAX(usage_0) FROM bench.cpu
   WHERE hostname = 'host_7' GROUP BY BIN(time, 1m) ORDER BY t`;
 
 console.log(`machine   ${describeMachine()}`);
-const measuresOfMembers = MEMBERS.map(
-  (plan) => (cluster: CommonParts) => measureMembers(cluster, plan),
-);
-for (const measure of [...measuresOfMembers, measureWorkers]) {
+for (const plan of MEMBERS) {
   const common = await startCommonParts();
   try {
-    await measure(common);
+    await measureMembers(common, plan);
   } finally {
     await common.dispose();
   }
@@ -128,79 +119,6 @@ async function measured(
   const cpu = cpuOf(members) - cpuBefore;
   const messages = (await nats.messages()) - messagesBefore - ms * idlePerMs;
   return { seconds: ms / 1000, cpu, messages: Math.max(0, messages) };
-}
-
-async function measureWorkers(cluster: CommonParts): Promise<void> {
-  const member = await cluster.startProcess('member-1', 'a', SMALL_TILES);
-  const members = [member];
-  await createTable(member);
-  await sendAll(
-    portOf(member),
-    new RequestSource(targetOf(member)).next(SEALED_REQUESTS),
-    CONNECTIONS,
-  );
-  await seal(members);
-  const workers: Tessera[] = [];
-  for (const count of [0, ...STEPS]) {
-    while (workers.length < count) {
-      const name = `worker-${workers.length + 1}`;
-      workers.push(await cluster.startProcess(name, 'a', ['--role', 'worker']));
-    }
-    await systemTimers.sleep(SETTLE_MS);
-    for (const share of [0.25, 0.5, 1]) {
-      console.log(`workers   ${count}: ${await measuredScan(members, workers, share)}`);
-    }
-  }
-}
-
-/** Advances the clocks of all members and waits until no rows are left in memory. */
-async function seal(members: readonly Tessera[]): Promise<void> {
-  const body = JSON.stringify({ by: '30h' });
-  const advance = ({ url }: Tessera) => fetch(`${url}/clock/advance`, { method: 'POST', body });
-  await Promise.all(members.map(advance));
-  while ((await metricOf(members, 'tessera_memory_rows')) > 0) await systemTimers.sleep(500);
-}
-
-/** Measures an aggregation over the most recent `share` of the rows. */
-async function measuredScan(
-  members: readonly Tessera[],
-  workers: readonly Tessera[],
-  share: number,
-): Promise<string> {
-  const [member] = members as [Tessera];
-  // Ten requests hold the rows of one second.
-  const seconds = Math.round((share * SEALED_REQUESTS) / 10);
-  const newest = await sendOne(
-    portOf(member),
-    queryRequest(member, 'SELECT MAX(time) FROM bench.cpu'),
-  );
-  const until = /"ScalarValue":"([^"]+)"/.exec(newest)?.[1];
-  const sql = `SELECT hostname, BIN(time, 1m), AVG(usage_0), MAX(usage_1), SUM(usage_2)
-    FROM bench.cpu WHERE time > TIMESTAMP '${until}' - ${seconds}s
-    GROUP BY hostname, BIN(time, 1m)`;
-  const all = [...members, ...workers];
-  const times: number[] = [];
-  const sent = 'tessera_query_fragments_total';
-  const received = 'tessera_query_fragments_received_bytes_total';
-  const [fragments, bytes] = [await metricOf(members, sent), await metricOf(members, received)];
-  const cpuBefore = cpuOf(all);
-  for (let run = 0; run < RUNS; run++) {
-    const startMs = performance.now();
-    await sendOne(portOf(member), queryRequest(member, sql));
-    times.push(performance.now() - startMs);
-  }
-  const perRun = (total: number): number => total / RUNS;
-  return (
-    `${Math.round(seconds * 1000)} rows: first ${times[0]?.toFixed(0)} ms, ` +
-    `median ${median(times).toFixed(0)} ms, ` +
-    `CPU ${(perRun(cpuOf(all) - cpuBefore) * 1000).toFixed(0)} ms, ` +
-    `${perRun((await metricOf(members, sent)) - fragments).toFixed(0)} fragments, ` +
-    `${(perRun((await metricOf(members, received)) - bytes) / 1000).toFixed(0)} kB received`
-  );
-}
-
-function queryRequest(member: Tessera, QueryString: string): PreparedRequest {
-  return sign(targetOf(member), 'Query', { QueryString });
 }
 
 function targetOf({ url, accessKeyId, secretAccessKey }: Tessera): Target {

@@ -186,7 +186,7 @@ spec:
             { httpGet: { path: /health, port: api }, periodSeconds: 10, timeoutSeconds: 5 }
           resources: { requests: { cpu: 500m, memory: 512Mi }, limits: { memory: 1Gi } }
 ---
-# Workers read older rows for the members' queries. They are stateless, so you can scale them with the load.
+# Workers run the members' large queries and compactions. They are stateless, so you can scale them with the load.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -198,6 +198,12 @@ spec:
   metrics:
     - type: Resource
       resource: { name: cpu, target: { type: Utilization, averageUtilization: 60 } }
+    # The default rules of prometheus-adapter give this name to the rate of tessera_work_waiting_seconds_total.
+    # Remove it if you have no adapter, because Kubernetes does not scale down while a metric is missing.
+    - type: Pods
+      pods:
+        metric: { name: tessera_work_waiting }
+        target: { type: AverageValue, averageValue: 500m }
 ---
 apiVersion: apps/v1
 kind: Deployment

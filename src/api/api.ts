@@ -1,4 +1,6 @@
-/** The APIs that clients speak: Timestream, S3, IAM, InfluxDB, Prometheus, OTLP, Trino and Iceberg. */
+/**
+ * The APIs that clients speak: Timestream, S3, IAM, InfluxDB, Prometheus, OTLP, Trino and Iceberg.
+ */
 
 export { Access } from './common/access.ts';
 export { endpointMetrics } from './common/metrics.ts';
@@ -15,7 +17,12 @@ export { isS3Request, mayBeUnsignedS3Request } from './s3/request-match.ts';
 export { S3Endpoint } from './s3/s3-endpoint.ts';
 export { forwardingQueryService } from './timestream/forwarding-query-service.ts';
 export { Gateway } from './timestream/gateway.ts';
-export { fragmentsRoute, type MemberHandlers, memberRoutes } from './timestream/member-routes.ts';
+export {
+  type MemberHandlers,
+  memberRoutes,
+  type WorkerHandlers,
+  workerRoutes,
+} from './timestream/member-routes.ts';
 export type { Handler } from './timestream/operation.ts';
 export { describeEndpoints } from './timestream/operations/describe-endpoints.ts';
 export { query } from './timestream/operations/query.ts';

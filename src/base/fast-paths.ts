@@ -57,6 +57,7 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['overlap_check', 'skips deduplication if summaries prove that late rows replace no stored row'],
   ['memory_deduplication', 'finds the newest version of each row in memory instead of by a join'],
   ['parallel_scan', 'divides a scan among the query workers'],
+  ['subplans', 'has other processes of a cluster run SQL or PromQL on some objects or series each'],
   ['remote_aggregation', 'has other processes of a cluster send groups instead of rows'],
   [
     'subquery_comparison',

@@ -6,6 +6,7 @@ export { isSkewed } from './clock-differences.ts';
 export {
   announceWorker,
   ClusterReaders,
+  MEMBER_COMPACTION_PATH,
   MEMBER_FRAGMENTS_PATH,
   type ReadFragments,
   serveFragments,

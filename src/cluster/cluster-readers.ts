@@ -4,6 +4,7 @@
  * members are asked only for what no other member can read.
  *
  *   POST <process>/member/parts?format=1     fragments of a query ──► groups and rows
+ *   POST <worker>/member/compaction         objects ───────────────► those that it has written
  *
  * A response can take long, so an idle connection does not indicate failure. A process counts as
  * down when its heartbeats stop, and the request is then sent to another one.
@@ -35,6 +36,7 @@ import { Presence } from './presence.ts';
 import { isMeantFor, membersFor } from './roles.ts';
 
 export const MEMBER_FRAGMENTS_PATH = '/member/parts';
+export const MEMBER_COMPACTION_PATH = '/member/compaction';
 
 /** The heartbeat role of processes that only read objects for others. */
 const WORKER_ROLE = 'worker';
@@ -75,9 +77,19 @@ export class ClusterReaders implements RemoteReaders {
     return this.#options.untilCurrent?.();
   }
 
+  get workers(): readonly string[] {
+    return this.#workers.present
+      .filter((worker) => formatOf(worker) === FRAGMENT_FORMAT)
+      .map(({ member }) => member);
+  }
+
+  get isAlone(): boolean {
+    return this.readers.every((name) => name === this.#options.members.self.name);
+  }
+
   get readers(): readonly string[] {
-    const workers = this.#workers.present.filter((worker) => formatOf(worker) === FRAGMENT_FORMAT);
-    if (workers.length > 0) return workers.map(({ member }) => member);
+    const { workers } = this;
+    if (workers.length > 0) return workers;
     const members = this.#options.members.present.filter(
       ({ isLeaving, partsFormat }) => !isLeaving && partsFormat === FRAGMENT_FORMAT,
     );
@@ -113,6 +125,12 @@ export class ClusterReaders implements RemoteReaders {
     const path = `${MEMBER_FRAGMENTS_PATH}?format=${FRAGMENT_FORMAT}`;
     const response = await this.#post(name, { path, body: serialize(request) }, signal);
     return deserialize(response) as FragmentsResponse;
+  }
+
+  /** The messages are those of maintenance/remote-compaction.ts. */
+  compact(worker: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const path = `${MEMBER_COMPACTION_PATH}?format=${FRAGMENT_FORMAT}`;
+    return this.#post(worker, { path, body }, signal);
   }
 
   async #post(

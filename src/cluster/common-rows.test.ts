@@ -6,6 +6,7 @@ import { FIRST_RELEASE } from '../../test/support/first-release-rows.ts';
 import { ALL_TIME, readRows, rowText } from '../../test/support/memory-model.ts';
 import { assertDefined } from '../base/assert.ts';
 import { createMemoryStore } from '../memory/api.ts';
+import type { Fragment } from '../operators/api.ts';
 import { type FragmentsRequest, type FragmentsResponse, withSplits } from '../operators/api.ts';
 import { TileDictionaries } from '../scan/api.ts';
 import { runFragment } from '../scan/execute/execute.ts';
@@ -70,7 +71,7 @@ test('rows of the first release are read, and sent as it would send them', async
     const source = { kind: 'tile' as const, tile: { ...descriptor, statistics }, place: 0, sent };
     const thread = { engine: undefined, slabs: memory.slabs, dictionaries: new TileDictionaries() };
     const deps = { turn: async () => {}, signal, readings: [] };
-    const rows = await runFragment(withSplits(fragments[0]!, [source]), thread, deps);
+    const rows = await runFragment(withSplits(fragments[0] as Fragment, [source]), thread, deps);
     return { kind: 'read', results: [assertDefined(rows, 'rows')] };
   };
   expect(opened(await serveCommonRequest(request, signal, readHere))).toEqual(opened(answer));

@@ -18,6 +18,7 @@ import {
   type FragmentsRequest,
   type FragmentsResponse,
   NO_FILTER,
+  type Subtree,
   scanOf,
 } from '../operators/api.ts';
 import type { RemoteReaders } from '../scan/api.ts';
@@ -58,7 +59,7 @@ export function commonRequest({ due, fragments }: FragmentsRequest): Uint8Array 
   return serialize(request);
 }
 
-function requestedBy(fragment: Fragment): readonly RequestedRows[] {
+function requestedBy(fragment: Subtree): readonly RequestedRows[] {
   return scanOf(fragment).splits.map((source) => {
     if (source.kind !== 'generation') throw new Error('only members of one version share objects');
     const { shard, generation, rows, columns } = source;

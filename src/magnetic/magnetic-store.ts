@@ -291,8 +291,9 @@ export class MagneticStore {
   }
 
   /**
-   * Returns the catalog's state with its objects held. The snapshot delays the garbage collection of
-   * all tables, so a reader that may last for long takes a hold on its own objects and releases it.
+   * Returns the catalog's state with its objects held. The snapshot delays the garbage collection
+   * of all tables, so a reader that may last for long takes a hold on its own objects and releases
+   * it.
    */
   snapshot<State>(catalog: { readonly state: State }): MagneticSnapshot<State> {
     return this.#holds.snapshot(catalog.state);
@@ -469,6 +470,8 @@ export class MagneticStore {
    * Removes the local copies of deleted objects, in a process that does not follow the metadata.
    */
   async dropStrayCopies(): Promise<void> {
+    // Such a process never collects garbage.
+    this.#put = undefined;
     const strays = new Set(this.#files?.keys);
     if (strays.size === 0) return;
     for await (const key of this.#objects.list(OBJECTS)) strays.delete(key);

@@ -6,6 +6,7 @@ export { FailingTiles } from './failing-tiles.ts';
 export { inlineManifest } from './inline-manifest.ts';
 export { waitForRepair } from './misplaced-rows.ts';
 export { planSeal } from './plan-seal.ts';
+export { type Compactors, RemoteCompaction, serveCompaction } from './remote-compaction.ts';
 export { type PausingWrites, type RowChangesOptions, rowChanges } from './row-changes.ts';
 export { type Sealer, ThreadSealer } from './sealer.ts';
 export { tableChanges } from './table-changes.ts';

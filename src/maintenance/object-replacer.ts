@@ -22,6 +22,7 @@ import { changedTimes } from './changed-times.ts';
 import type { CrashPoint } from './crash-points.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
+import type { RemoteCompaction } from './remote-compaction.ts';
 import type { SealJob, SealResult } from './seal-protocol.ts';
 import type { HeldTile, SealRecord, TileCommits } from './tile-commits.ts';
 import type { TileSettings } from './tile-settings.ts';
@@ -34,6 +35,8 @@ export interface ObjectReplacerOptions extends WritingDeps {
   readonly settings: TileSettings;
   readonly clock: Pick<Clock, 'nowMs'>;
   readonly metrics: TileTaskMetrics | undefined;
+  /** Present in a cluster. */
+  readonly remote?: RemoteCompaction | undefined;
 }
 
 export type SealSources = HeldTile & {
@@ -61,35 +64,37 @@ export class ObjectReplacer {
     sources: SealSources,
     points: readonly [written: CrashPoint, put: CrashPoint],
   ): Promise<boolean> {
-    const { magnetic, memory, settings, metrics } = this.#options;
+    const { magnetic, memory, settings, metrics, remote } = this.#options;
     const { table, held, snapshots } = sources;
     const plan = planSeal({
       ...sources,
       slabs: memory.slabs,
       keepsReplaced: settings.keepDeletedMs > 0,
     });
-    const job = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
+    const planned = plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax);
+    const isDeferrable = snapshots.length === 0;
+    const job = planned && { ...planned, keptFrom: sources.expiry?.keptFrom, isDeferrable };
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
+    const { objects } = plan;
+    const commit = async (put: PutObjects, result: Partial<SealResult> = {}): Promise<boolean> => {
+      const replaced = objects.filter(({ key }) => result.replaced?.includes(key));
+      if (!(await this.#commitObjects(sources, replaced, put, result.replacingLoads))) return false;
+      metrics?.sealed({ hotRows, replaced, added: put.added });
+      return true;
+    };
+    const written = job && isDeferrable && (await remote?.run({ table: table.id, objects, job }));
+    if (written) {
+      this.#options.reached(points[1]);
+      return await commit({ added: written.added, displaced: [] }, written);
+    }
     let isCommitted = false;
     await writeObjects(
       this.#options,
-      {
-        table,
-        objects: plan.objects,
-        held,
-        job: job && {
-          ...job,
-          keptFrom: sources.expiry?.keptFrom,
-          isDeferrable: snapshots.length === 0,
-        },
-      },
+      { table, objects, held, job },
       points,
       async (put, result) => {
-        const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-        isCommitted = await this.#commitObjects(sources, replaced, put, result?.replacingLoads);
-        if (!isCommitted) return;
-        metrics?.sealed({ hotRows, replaced, added: put.added });
-        if (job && result) await this.#report(table, job, result);
+        isCommitted = await commit(put, result);
+        if (isCommitted && job && result) await this.#report(table, job, result);
       },
     );
     return isCommitted;

@@ -25,7 +25,7 @@ import {
 
 const URGENT_SHARE = 0.5;
 const RELAXED_SHARE = 0.25;
-const ABANDON_SHARE = 0.8;
+export const ABANDON_SHARE = 0.8;
 const PRESSURE_POLL_MS = 50;
 
 export interface SealerOptions {
@@ -122,7 +122,10 @@ export class ThreadSealer implements Sealer {
     });
   }
 
-  /** Abandons the next job when the store becomes nearly full, until the returned function is called. */
+  /**
+   * Abandons the next job when the store becomes nearly full, until the returned function is
+   * called.
+   */
   #watchPressure(): (() => void) | undefined {
     const { memory } = this.#options;
     // The scheduler flushes first, so a store that is this full already has nothing to flush.

@@ -1,7 +1,7 @@
 /**
  * Runs tile maintenance: takes the next task that is due (due-tiles.ts) and executes it
  * (tile-work.ts). A process runs one task at a time, because it has one sealing thread. Mutations
- * and erasures queue their steps between the tasks.
+ * and erasures queue their steps between the tasks. With workers, each compacts another tile.
  *
  * A flush under memory pressure precedes all other tasks. Those that only speed up queries (divide,
  * merge, join, compact, retile) are limited to a 50% duty cycle. After a failure, a tile is skipped
@@ -49,6 +49,10 @@ const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>([
   'compact',
   'retile',
 ]);
+
+function isForWorkers(kind: WorkKind): boolean {
+  return kind === 'compact' || kind === 'retile';
+}
 
 export class TileScheduler {
   readonly #options: TileSchedulerOptions;
@@ -109,6 +113,7 @@ export class TileScheduler {
   /** Stops after the current task. Remaining work resumes at the next startup. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#options.remote?.stop();
     this.#stopWatching?.();
     this.#unsubscribe?.();
     await this.#passes.stop();
@@ -211,8 +216,20 @@ export class TileScheduler {
     const isThrottled = rests && this.#options.clock.elapsedMs() < this.#throttledUntilMs;
     const next = this.#due.nextTask((kind) => !(isThrottled && LOW_PRIORITY.has(kind)));
     if (next === undefined) return false;
-    const [id, task] = next;
-    await this.#runTask(id, task.kind, rests, () => this.#work.run(id, task));
+    const workers = isForWorkers(next[1].kind)
+      ? (this.#options.remote?.idleWorkers.length ?? 0)
+      : 0;
+    const tasks = [next];
+    while (tasks.length < workers) {
+      const further = this.#due.nextTask(isForWorkers);
+      if (further === undefined) break;
+      tasks.push(further);
+    }
+    await Promise.all(
+      tasks.map(([id, task]) =>
+        this.#runTask(id, task.kind, rests && workers === 0, () => this.#work.run(id, task)),
+      ),
+    );
     return true;
   }
 

@@ -31,7 +31,7 @@ export interface PutObjects {
 export async function writeObjects(
   deps: WritingDeps,
   work: {
-    readonly table: TableEntry;
+    readonly table: Pick<TableEntry, 'id'>;
     readonly objects: readonly TileObject[];
     readonly held: ObjectHold;
     /** Undefined if there are no rows to write. */
@@ -73,7 +73,7 @@ export async function writeObjects(
 
 async function putAll(
   deps: WritingDeps,
-  table: TableEntry,
+  table: Pick<TableEntry, 'id'>,
   written: SealResult['written'],
 ): Promise<TileObject[]> {
   const { magnetic, reached, objectCache } = deps;

@@ -154,20 +154,30 @@ export {
   type Scan,
   type SeriesGroups,
   type SeriesRows,
+  type Subplan,
+  type Subtree,
   scanOf,
+  scansIn,
   type TopRows,
   withExchange,
   withResults,
+  withScans,
   withSplits,
 } from './operators.ts';
 export { requiredValues } from './required-values.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
-export { type ColumnRequest, columnRequest } from './scanned-columns.ts';
+export {
+  type ColumnRequest,
+  type ColumnSource,
+  columnRequest,
+  columnSourceOf,
+} from './scanned-columns.ts';
 export { splitFragment } from './split-fragment.ts';
 export {
   type GenerationSplit,
   hasOverlaps,
   isInMemory,
+  mapSplits,
   type ObjectSplit,
   type OverlapSplit,
   type Share,
@@ -175,6 +185,7 @@ export {
   sharesOf,
   type TileSplit,
   type TimeSpan,
+  tileSplitsIn,
   WHOLE_SHARE,
 } from './splits.ts';
 export { COSTS, THRESHOLDS, type Thresholds } from './thresholds.ts';

@@ -15,7 +15,14 @@ import { distantObjects } from './distant-objects.ts';
 import { type Filter, narrowed, requestedSeriesFilters, type TimeRange } from './filter.ts';
 import { readsBySeries, type ScanKernel } from './kernel.ts';
 import { fieldIdOf, type StoredColumn } from './object-fields.ts';
-import { type BySeries, type Fragment, isTopByTime, kernelOf, type Scan } from './operators.ts';
+import {
+  type BySeries,
+  isTopByTime,
+  kernelOf,
+  type Scan,
+  type Subtree,
+  scansIn,
+} from './operators.ts';
 import { requiredValues } from './required-values.ts';
 import { columnsOf } from './scanned-columns.ts';
 import { isInMemory, type ObjectSplit, type Split } from './splits.ts';
@@ -90,7 +97,11 @@ export function seriesParts(object: CachedObject, fields: readonly number[] = []
 }
 
 /** Lists the files that an operator reads itself, without those of its exchanges. */
-export function fileReadsOf(operator: Fragment): readonly FileRead[] {
+export function fileReadsOf(operator: Subtree): readonly FileRead[] {
+  if (operator.kind === 'subplan')
+    return 'task' in operator.program
+      ? scansIn(operator).flatMap(seriesReadsOf)
+      : operator.inputs.flatMap(fileReadsOf);
   if (operator.kind === 'scan') {
     const reads = searchReads(operator);
     return operator.isLimited ? reads.map((read) => ({ ...read, isUncertain: true })) : reads;
@@ -178,7 +189,8 @@ function scanRead(columns: ScannedColumns, split: ObjectSplit): FileRead {
   return { object: split.file, parts: { ...parts, fields } };
 }
 
-function skipsGroups({ resident, rows }: ObjectSplit): boolean {
+function skipsGroups({ resident, rows, isNarrowed }: ObjectSplit): boolean {
+  if (isNarrowed) return true;
   const { minTime, maxTime, hasSummary = false, series = 0 } = resident;
   const isCut = minTime < rows.fromTime || rows.untilTime <= maxTime;
   return isCut && hasSummary && series < FEW_SERIES && resident.rows > OBJECT_ROW_GROUP_ROWS;

@@ -4,14 +4,15 @@
  */
 
 import type { LogIndex, ShardId } from '../base/brand.ts';
-import type { Fragment, FragmentResult } from './operators.ts';
+import type { FragmentResult, Subtree } from './operators.ts';
 
 /**
  * Version of the wire format of requests and responses, including kernels and their aggregate
- * states. Processes exchange fragments only if their versions match, so increment it whenever the
- * format or its meaning changes. fragment-format.test.ts detects most such changes.
+ * states, and of compactions. Processes exchange fragments only if their versions match, so
+ * increment it whenever the format or its meaning changes. fragment-format.test.ts detects most
+ * such changes.
  */
-export const FRAGMENT_FORMAT = 20;
+export const FRAGMENT_FORMAT = 21;
 
 /**
  * The read barrier: the WAL index of each shard that a query must see. It covers all entries that
@@ -28,7 +29,7 @@ export interface FragmentsRequest {
   readonly account?: string | undefined;
   /** The WAL index that the shard of each generation must have applied. */
   readonly due: DueRows;
-  readonly fragments: readonly Fragment[];
+  readonly fragments: readonly Subtree[];
 }
 
 // @format fragment-response

@@ -9,9 +9,10 @@
  */
 
 import type { GenerationId } from '../base/brand.ts';
+import type { SqlTemplate } from '../base/sql-template.ts';
 import type { StoreTraffic } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
-import { type Ordered, partitionsIn } from './by-series.ts';
+import { mapScans, type Ordered, partitionsIn } from './by-series.ts';
 import type { Filter, KernelColumn } from './filter.ts';
 import type { Aggregation, ScanKernel } from './kernel.ts';
 import type { StoredColumn } from './object-fields.ts';
@@ -126,14 +127,33 @@ export interface SeriesGroups extends Required<Pick<Aggregate, 'names' | 'blockB
   readonly kernel: ScanKernel;
 }
 
-/** The subtree below an exchange. */
+/** An operator that needs no SQL. It can be the input of a root, or run below an exchange. */
 export type Fragment = Scan | Aggregate | BySeries;
+
+/**
+ * Runs SQL or PromQL below an exchange, and returns the result to the scan above that. It names no
+ * file, and its inputs have no exchanges.
+ */
+export interface Subplan extends Metered {
+  readonly kind: 'subplan';
+  /** Only promql/run-task.ts reads a task. Its inputs are scans by series. */
+  readonly program: { readonly text: SqlTemplate } | { readonly task: unknown };
+  readonly inputs: readonly Fragment[];
+  /** The size of the encoded rows at which it gives up. */
+  readonly groupsBytesMax: number;
+}
+
+/** What an exchange sends to one thread or process. */
+export type Subtree = (Fragment | Subplan) & {
+  /** The process that is asked first. */
+  readonly reader?: string | undefined;
+};
 
 export interface Exchange extends Metered {
   readonly kind: 'exchange';
   /** A single server gives the fragments for processes to its own threads. */
   readonly to: 'threads' | 'processes';
-  readonly fragments: readonly Fragment[];
+  readonly fragments: readonly Subtree[];
 }
 
 /** Encoded states of groups, or rows that searches have fetched from objects. */
@@ -182,9 +202,35 @@ export function kernelOf({ keys, aggregates, input }: Aggregate): ScanKernel {
 }
 
 /** Of several scans, it returns the leftmost. */
-export function scanOf(fragment: Fragment): Scan {
+export function scanOf(fragment: Subtree): Scan {
+  if (fragment.kind === 'subplan') return scanOf(fragment.inputs[0]!);
   if (fragment.kind === 'by-series') return partitionsIn(fragment.input)[0]!.input;
   return fragment.kind === 'scan' ? fragment : fragment.input;
+}
+
+/** Replaces all scans, apart from those below exchanges and of semi-joins. */
+export function withScans<S extends Subtree>(
+  subtree: S,
+  map: (scan: Scan, parent: Fragment) => Scan,
+): S {
+  const at: Subtree = subtree;
+  switch (at.kind) {
+    case 'subplan':
+      return { ...subtree, inputs: at.inputs.map((input) => withScans(input, map)) };
+    case 'by-series':
+      return { ...subtree, input: mapScans(at.input, (scan) => map(scan, at)) };
+    case 'aggregate':
+      return { ...subtree, input: map(at.input, at) };
+    case 'scan':
+      return { ...subtree, ...map(at, at) };
+  }
+}
+
+/** Lists the scans that withScans() replaces. */
+export function scansIn(subtree: Subtree): readonly Scan[] {
+  if (subtree.kind === 'subplan') return subtree.inputs.flatMap(scansIn);
+  if (subtree.kind !== 'by-series') return [scanOf(subtree)];
+  return partitionsIn(subtree.input).map(({ input }) => input);
 }
 
 /** Ordered operators keep theirs, because they are divided by partitions. */
@@ -198,7 +244,7 @@ export function withSplits<F extends Fragment>(fragment: F, splits: readonly Spl
 export function withExchange<F extends Fragment>(
   operator: F,
   to: Exchange['to'],
-  fragments: readonly Fragment[],
+  fragments: readonly Subtree[],
 ): F {
   if (fragments.length === 0) return operator;
   const exchange: Exchange = { kind: 'exchange', to, fragments };

@@ -1,14 +1,35 @@
 /** Lists the columns that operators read of each object. Pure. */
 import type { RowBounds } from '../base/types.ts';
+import type { StoredFile } from '../magnetic/api.ts';
 import type { TileObject } from '../tiles/api.ts';
+import type { DecodableObject } from './cached-object.ts';
 import { type Filter, type KernelColumn, requestedSeriesFilters } from './filter.ts';
 import type { ScanKernel } from './kernel.ts';
 import { mapColumns } from './map-columns.ts';
 import { fieldIdOf, type StoredColumn } from './object-fields.ts';
 
+/** What the column cache has to know about an object. */
+export interface ColumnSource
+  extends StoredFile,
+    Pick<TileObject, 'rows' | 'dimensions' | 'columns' | 'largeColumns'> {
+  readonly minTime: bigint;
+  readonly maxTime: bigint;
+}
+
+/** Describes an object in a process that has no tile index. */
+export function columnSourceOf({ file, resident }: DecodableObject): ColumnSource {
+  const { rows, minTime, maxTime } = resident;
+  const dimensions = resident.dimensions.map(({ id }) => id);
+  const columns = resident.columns.map(({ id }) => id);
+  const largeColumns = resident.columns.flatMap(({ id, textBytes }) =>
+    textBytes === undefined ? [] : { id, textMib: textBytes / 2 ** 20 },
+  );
+  return { ...file, rows, minTime, maxTime, dimensions, columns, largeColumns };
+}
+
 /** Some columns of an object. It need not have them all. */
 export interface ColumnRequest {
-  readonly object: TileObject;
+  readonly object: ColumnSource;
   readonly columns: readonly KernelColumn[];
 }
 
@@ -22,7 +43,7 @@ export function columnRequest(
   read: ScanKernel | Filter,
   rows: RowBounds,
   outputs: readonly KernelColumn[] = [],
-): (object: TileObject, facts?: { readonly hasLateRows: boolean }) => ColumnRequest {
+): (object: ColumnSource, facts?: { readonly hasLateRows: boolean }) => ColumnRequest {
   const seriesFilters = [...read.seriesFilters, ...requestedSeriesFilters(rows)];
   const named = columnsOf({ ...read, seriesFilters }, outputs);
   const withTime = named.some(({ kind }) => kind === 'time') ? named : [...named, TIME];

@@ -5,7 +5,7 @@
 
 import type { GenerationId, LogIndex, ShardId, TableId } from '../base/brand.ts';
 import type { RowBounds } from '../base/types.ts';
-import type { SnapshotDescriptor, SnapshotStatistics } from '../memory/api.ts';
+import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
 import type { ColumnsInCache, DecodableObject } from './cached-object.ts';
 export type Split = TileSplit | ObjectSplit | OverlapSplit | GenerationSplit;
 
@@ -29,6 +29,8 @@ export interface TileSplit {
   readonly place: number;
   /** Present if the rows are sent to another process: the ids of the measures to include. */
   readonly sent?: readonly number[];
+  /** The rows of a subplan on their way to another process, in which `tile` is not valid. */
+  readonly image?: TileImage;
 }
 
 /** The object's path is valid only in the process that planned the statement. */
@@ -39,8 +41,10 @@ export interface ObjectSplit extends DecodableObject {
   readonly rows: RowBounds;
   /** Whether all rows are requested, so that the object's summary can stand in for them. */
   readonly isWhole?: boolean;
-  /** Whether the process that runs its fragment looks for it in its own object cache. */
-  readonly isCacheable?: boolean;
+  /** The cache of its own in which the process that runs its fragment looks for it. */
+  readonly cache?: 'series' | 'columns' | undefined;
+  /** Whether the scan's filter leaves out whole row groups, so that no column is fetched ahead. */
+  readonly isNarrowed?: boolean;
   /** The requested rows, if they are in memory. */
   readonly tile?: SnapshotDescriptor;
   /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */
@@ -104,4 +108,26 @@ export function isInMemory(source: Split): boolean {
     case 'generation':
       return false;
   }
+}
+
+/** Replaces the tiles and the objects among some splits, including those of overlaps. */
+export function mapSplits(
+  splits: readonly Split[],
+  map: {
+    readonly tile?: (split: TileSplit) => TileSplit;
+    readonly object?: (split: ObjectSplit) => ObjectSplit;
+  },
+): readonly Split[] {
+  const { tile = (same) => same, object = (same) => same } = map;
+  return splits.map((split) => {
+    if (split.kind === 'tile') return tile(split);
+    if (split.kind !== 'overlap') return split.kind === 'object' ? object(split) : split;
+    return { ...split, objects: split.objects.map(object), tiles: split.tiles.map(tile) };
+  });
+}
+
+export function tileSplitsIn(splits: readonly Split[]): readonly TileSplit[] {
+  return splits
+    .flatMap((split): readonly Split[] => (split.kind === 'overlap' ? split.tiles : [split]))
+    .filter((split) => split.kind === 'tile');
 }

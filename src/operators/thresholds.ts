@@ -55,6 +55,12 @@ export const THRESHOLDS = {
    * the requester can run a small statement entirely in its main thread.
    */
   groupedCellsMin: 25_000,
+  /** Summaries go to other processes if their objects have the values of this many fragments. */
+  summedFragmentsMin: 4,
+  /** Rows of a table that is sent along with every subplan. */
+  broadcastRowsMax: 100_000,
+  /** With fewer rows for each group, merging states takes a tenth as long as computing them. */
+  mergedGroupRowsMin: 100,
   /** An integer of this size is taken for an identifier, which a search finds in few rows. */
   identifierMin: 100_000,
 
@@ -156,6 +162,10 @@ export const COSTS = {
   encodedCellBytes: 10,
   /** A value in a batch of partitions, with its mark for NULL and room to grow. */
   orderedCellBytes: 11,
+  /** A decoded value of a subplan, with room for an interval that is larger than estimated. */
+  subplanCellBytes: 16,
+  /** Memory never makes a subplan smaller than this. */
+  subplanCellsMin: 10_000,
   /** The memory that SQL needs for each value that it keeps, including growth and merging. */
   sqlValueBytes: 32,
   /** The same for a list of values, which may be half empty and is copied when it grows. */

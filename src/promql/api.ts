@@ -1,5 +1,6 @@
 /** Public interface of PromQL, and of reading a table by series. */
 
+export { divisibleIn } from './divisible.ts';
 export { EvaluationError } from './errors.ts';
 export { resultLabels } from './evaluate/result-labels.ts';
 export type { Selection } from './evaluate/steps.ts';
@@ -10,9 +11,16 @@ export { parsePromql, parseSelector } from './parse/parser.ts';
 export { isNumeric } from './parse/type-errors.ts';
 export { checkRange, queryRequest } from './query-request.ts';
 export { STALENESS_MARKER } from './results/remote-read.ts';
-export { responseOf, resultRowsOf } from './run-task.ts';
+export { responseOf, resultRowsOf, statesOf } from './run-task.ts';
 export { metricList } from './storage/metric-list.ts';
-export { labelSources, narrowingOf } from './storage/narrowing.ts';
+export { isPlainLabel, labelSources, narrowingOf } from './storage/narrowing.ts';
 export { otlpMetricName, unitWords } from './storage/otlp-names.ts';
 export { type StoredMeasure, TableMetrics } from './storage/table-metrics.ts';
-export type { Listing, MetricMapping, MetricsRequest, MetricsTask, SeriesScan } from './task.ts';
+export type {
+  Listing,
+  MetricMapping,
+  MetricsRequest,
+  MetricsTask,
+  PartialTask,
+  SeriesScan,
+} from './task.ts';

@@ -1,17 +1,22 @@
 /** Runs a task in a query worker. Its functions throw EvaluationError and RunFailure. */
+import { deserialize, serialize } from 'node:v8';
 import { assert } from '../base/assert.ts';
 import type { ScanSource } from '../engine/api.ts';
+import { movable } from '../host/thread-messages.ts';
+import { blocksOf, type Scan } from '../operators/api.ts';
 import type { ReadingThread, RunContext } from '../scan/api.ts';
 import { Budget } from './budget.ts';
+import { divisibleIn } from './divisible.ts';
+import { accumulated } from './evaluate/aggregations.ts';
 import { Annotations } from './evaluate/annotations.ts';
 import { evaluate, resultOf } from './evaluate/evaluate.ts';
-import { Evaluation, type QueryContext } from './evaluate/evaluation.ts';
+import { Evaluation, type GroupState, type QueryContext } from './evaluate/evaluation.ts';
 import { listItems } from './results/listings.ts';
 import { queryJson, TRUNCATED } from './results/query-json.ts';
 import { readResponse } from './results/remote-read.ts';
 import { ResultRows } from './results/result-rows.ts';
 import { readSeries, type TaskRun } from './storage/series-reader.ts';
-import type { MetricsTask, PromqlQuery } from './task.ts';
+import type { MetricsTask, PartialTask, PromqlQuery } from './task.ts';
 
 /** Resolves with the pieces of the body of an HTTP response. */
 export async function responseOf(
@@ -44,14 +49,53 @@ export async function resultRowsOf(
   return new ResultRows(series, output.steps, rows);
 }
 
+// @format promql-states
+interface EncodedStates {
+  readonly groups: readonly GroupState[];
+  readonly warnings: readonly string[];
+}
+
+/** Runs the task of a subplan. Resolves with the states of its groups, encoded. */
+export async function statesOf(
+  sent: unknown,
+  inputs: readonly Scan[],
+  thread: ReadingThread,
+  reading: RunContext,
+): Promise<Uint8Array> {
+  const partial = sent as PartialTask;
+  const scans = partial.scans.map((scan, at) => ({ ...scan, input: inputs[at]! }));
+  const task = { ...partial, scans: partial.selections.map(() => scans) };
+  const evaluation = evaluationOf(runOf(task, thread, reading), task.output);
+  const groups = await accumulated(task.output.root, evaluation);
+  const states: EncodedStates = {
+    groups: [...groups].map((group) => ({ ...group, state: group.state.state() })),
+    warnings: [...evaluation.query.annotations.warning],
+  };
+  return movable(serialize(states));
+}
+
+/** Decodes what the subplans of a query have returned, and adds their warnings to its own. */
+function receivedBy({ scans }: MetricsTask, { root }: PromqlQuery, { warning }: Annotations) {
+  const entries = divisibleIn(root).flatMap(([selector, node]) => {
+    const blocks = scans[selector]!.flatMap(({ input }) => blocksOf(input));
+    const all = blocks.map((block) => deserialize(block) as EncodedStates);
+    for (const text of all.flatMap(({ warnings }) => warnings)) warning.add(text);
+    return all.length === 0 ? [] : [[node, all.flatMap(({ groups }) => groups)] as const];
+  });
+  return new Map(entries);
+}
+
 function runOf(task: MetricsTask, thread: ReadingThread, reading: RunContext): TaskRun {
   return { task, thread, reading, budget: new Budget(task.bytesMax, () => reading.turn()) };
 }
 
-function evaluationOf(run: TaskRun, { text, steps, lookbackMs }: PromqlQuery): Evaluation {
+function evaluationOf(run: TaskRun, output: PromqlQuery): Evaluation {
+  const { text, steps, lookbackMs } = output;
+  const annotations = new Annotations(text);
   const query: QueryContext = {
     budget: run.budget,
-    annotations: new Annotations(text),
+    annotations,
+    received: receivedBy(run.task, output, annotations),
     lookbackMs,
     select: (selector, use) => readSeries(run, selector, use),
     evaluate,

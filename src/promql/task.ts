@@ -1,7 +1,7 @@
 /** What a client asks of a table's metrics, and the work that a query worker gets for it. */
 import type { Scan } from '../operators/api.ts';
 import type { Selection } from './evaluate/steps.ts';
-import type { Expression, Steps } from './parse/ast.ts';
+import type { Aggregation, Expression, Steps } from './parse/ast.ts';
 import type { OtlpNames, ValueColumn } from './storage/table-metrics.ts';
 
 /** How far an instant selector looks back for a sample, as in Prometheus. */
@@ -52,6 +52,13 @@ export interface MetricsTask extends MetricsRequest {
   readonly bytesMax: number | undefined;
   /** Present if SQL reads the result. */
   readonly rows?: RowShape;
+}
+
+// @format promql-subplan
+/** One aggregation of a query, over some series of its only selector. */
+export interface PartialTask extends Omit<MetricsTask, 'scans'> {
+  readonly output: PromqlQuery & { readonly root: Aggregation };
+  readonly scans: readonly Omit<SeriesScan, 'input'>[];
 }
 
 export interface RowShape {

@@ -18,6 +18,7 @@ export { ObjectCache } from './cache/object-cache.ts';
 export { type OpenOperator, openOperator } from './execute/execute.ts';
 export { meterCursors, type RunContext, readingOf, timed, VALUE_BYTES } from './execute/meters.ts';
 export { type ReadRequest, type ReadResult, serveRead } from './execute/read-request.ts';
+export { resultBlocks } from './execute/result-blocks.ts';
 export {
   SAMPLED_ROWS_MIN,
   type Sample,
@@ -26,7 +27,7 @@ export {
   sampleOf,
 } from './execute/sampled-values.ts';
 export { scanBySeries } from './execute/series-scan.ts';
-export { encodeGroups } from './kernel/groups/encoded-groups.ts';
+export { decodeGroups, encodeGroups } from './kernel/groups/encoded-groups.ts';
 export type { PartialColumn } from './kernel/groups/key-values.ts';
 export type { PartialGroups } from './kernel/groups/partial-groups.ts';
 export { isSummable } from './kernel/groups/summed-groups.ts';
@@ -36,6 +37,7 @@ export { firstRows, inOrder } from './kernel/results/row-order.ts';
 export { ZONE_MAPS } from './kernel/rows/chunk-ranges.ts';
 export { ColumnView } from './kernel/rows/column-view.ts';
 export { type OpenTile, SliceRows } from './kernel/rows/open-tile.ts';
+export { seriesTest } from './kernel/rows/series-filter.ts';
 export { OrdinalCache } from './kernel/texts/ordinal-cache.ts';
 export { dropLookups, type LookupRequest, type Lookups } from './lookup/lookup-request.ts';
 export { SeriesLookups, type StartLookups } from './lookup/series-lookups.ts';
@@ -48,8 +50,14 @@ export type { ColumnImage, PackRequest } from './read/packed/pack-column.ts';
 export type { ReadingThread } from './read/read-context.ts';
 export { TileDictionaries } from './read/tile-dictionaries.ts';
 export { FragmentRunner, type FragmentRunnerOptions } from './remote/fragment-runner.ts';
-export { byPreference, type Sharing } from './remote/preferred-readers.ts';
+export {
+  assignReaders,
+  byPreference,
+  readersFor,
+  type Sharing,
+} from './remote/preferred-readers.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
+export { withTileImages } from './remote/sent-tiles.ts';
 export { Overlaps } from './select/overlaps.ts';
 export { seriesBoundsIn } from './select/series-bounds.ts';
 export { withKnownCodes } from './select/text-lookups.ts';

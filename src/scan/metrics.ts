@@ -6,6 +6,7 @@ import type { Registry } from '../host/metrics.ts';
 export interface RemoteFragmentMetrics {
   readonly parts: Counter<'outcome'>;
   readonly bytes: Counter;
+  readonly hedges: Counter;
 }
 
 export function remoteFragmentMetrics(registry: Registry): RemoteFragmentMetrics {
@@ -17,6 +18,11 @@ export function remoteFragmentMetrics(registry: Registry): RemoteFragmentMetrics
         'Remote query fragments by outcome: answered, lost (and retried on the next ' +
         'process), or here (read locally because no other process was left).',
       labelNames: ['outcome'],
+      registers,
+    }),
+    hedges: new Counter({
+      name: 'tessera_query_fragments_hedged_total',
+      help: 'Query fragments that were sent to a further process because the first was slow.',
       registers,
     }),
     bytes: new Counter({
@@ -32,6 +38,7 @@ export interface FragmentRunnerMetrics {
   readonly objectFragments: Counter<'outcome'>;
   readonly hotFragments: Counter<'kind'>;
   readonly hotBytes: Counter;
+  readonly waited: Counter;
 }
 
 export function fragmentRunnerMetrics(registry: Registry): FragmentRunnerMetrics {
@@ -47,6 +54,13 @@ export function fragmentRunnerMetrics(registry: Registry): FragmentRunnerMetrics
       name: 'tessera_query_hot_fragments_sent_total',
       help: 'Generations read here for other members, sent as image (the rows) or as groups.',
       labelNames: ['kind'],
+      registers,
+    }),
+    waited: new Counter({
+      name: 'tessera_work_waiting_seconds_total',
+      help:
+        "Time that query fragments, and a worker's compactions, have waited for a thread. " +
+        'Its rate is the average number that wait, by which workers can be scaled.',
       registers,
     }),
     hotBytes: new Counter({

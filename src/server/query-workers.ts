@@ -23,7 +23,6 @@ import { workerPoolMetrics } from '../query/execute/api.ts';
 import {
   FragmentRunner,
   type FragmentRunnerOptions,
-  fragmentRunnerMetrics,
   LastValueCache,
   ObjectCache,
 } from '../scan/api.ts';
@@ -152,8 +151,8 @@ function decodedTextBytesMax({ queryMemoryBytesMax, queryWorkers }: Config): num
 }
 
 export function fragmentReader(
-  { registry, platform }: Pick<WorkerPoolDeps, 'registry' | 'platform'>,
-  deps: Omit<FragmentRunnerOptions, 'read' | 'threads' | 'timers' | 'metrics'> & {
+  { clock, platform }: Pick<FragmentRunnerOptions, 'clock'> & Pick<WorkerPoolDeps, 'platform'>,
+  deps: Omit<FragmentRunnerOptions, 'read' | 'threads' | 'timers' | 'clock'> & {
     readonly workerPool: QueryWorkers;
   },
 ): ReadFragments {
@@ -163,7 +162,7 @@ export function fragmentReader(
     read: (fragment, signal, pinObject) => workerPool.read(fragment, signal, pinObject),
     threads: workerPool.workers,
     timers: platform.timers,
-    metrics: fragmentRunnerMetrics(registry),
+    clock,
   });
   return (request, signal) => runner.run(request, signal);
 }

@@ -17,6 +17,7 @@ import {
   type TableStatements,
 } from '../query/execute/api.ts';
 import {
+  fragmentRunnerMetrics,
   type LastValueCache,
   type ObjectCache,
   Overlaps,
@@ -70,6 +71,7 @@ export function openReading(
     memory,
     magnetic,
     threadsOf,
+    metrics: fragmentRunnerMetrics(context.registry),
     ...(hot && { hot }),
   };
   const overlapFinder = new Overlaps({ catalog, memory, magnetic, disk: context.platform.disk });
@@ -147,6 +149,7 @@ export function newQueries(
           others,
           sharing: {
             readers: () => others.readers,
+            isAlone: () => others.isAlone === true,
             cellsMax: config.fragmentCells,
             groupsBytesMax: config.fragmentGroupsBytesMax,
           },

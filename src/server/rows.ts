@@ -43,7 +43,6 @@ import {
   type SealedTiles,
 } from '../memory/api.ts';
 import type { MemberReport } from '../query/execute/api.ts';
-import type { RemoteReaders } from '../scan/api.ts';
 import type { Logs } from '../substrate/wal/api.ts';
 import { allShards, FIRST_SHARD } from '../tiles/api.ts';
 import { SHARD_LOG, shardLogName } from './data-directory.ts';
@@ -59,7 +58,7 @@ export interface Rows {
   readonly peers: Peers | undefined;
   readonly catalogBarrier: CatalogBarrier | undefined;
   /** The other processes that hold and read rows; undefined for a single server. */
-  readonly others: RemoteReaders | undefined;
+  readonly others: ClusterReaders | undefined;
   /** Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. */
   olderMembers(format?: number): readonly string[];
   /**

@@ -1,16 +1,17 @@
 /**
- * Starts a cluster worker, which only runs query fragments over objects on behalf of members.
+ * Starts a cluster worker, which runs query fragments and compactions on behalf of members.
  *
  *   bucket ──► local copies ──► object cache ──► groups, returned to the requesting member
  *
- * A worker holds no hot rows and reads no metadata, because each fragment is self-contained.
+ * A worker keeps no hot rows and reads no metadata, because each request is self-contained.
  * Workers can therefore join and leave at any time. Clients do not connect to them.
  */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
-import { fragmentsRoute, type MemberHandlers } from '../api/api.ts';
+import { type WorkerHandlers, workerRoutes } from '../api/api.ts';
 import { assert, assertDefined } from '../base/assert.ts';
 import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import { announceWorker, memberToken } from '../cluster/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import { systemClock } from '../host/clock.ts';
@@ -22,7 +23,9 @@ import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
 import { VERSION } from '../host/version.ts';
 import { MagneticStore, magneticMetrics } from '../magnetic/api.ts';
+import { serveCompaction } from '../maintenance/api.ts';
 import { createMemoryStore } from '../memory/api.ts';
+import { fragmentRunnerMetrics } from '../scan/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { fatal } from './deps.ts';
@@ -39,6 +42,7 @@ import { natsSecurity } from './outgoing.ts';
 import type { Platform } from './platform.ts';
 import { fragmentReader, openObjectCache, openWorkerPool, watchDisk } from './query-workers.ts';
 import { workerRouteTable } from './routes.ts';
+import { newSealer } from './sealer.ts';
 import { explainStart } from './start-failure.ts';
 import { stopInOrder } from './stop-in-order.ts';
 import type { Storage } from './storage.ts';
@@ -96,17 +100,17 @@ async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer
   const { config, certificates, cluster, dataDir, logger, registry } = deps;
   const readiness = new Readiness();
   const credentials = credentialsOf(config, dataDir);
-  const handlers: Pick<MemberHandlers, 'readFragments'> = {};
+  const handlers: WorkerHandlers = {};
   const timestream = newTimestreamEndpoint(config, callersOf(config, credentials, logger));
   const routes = workerRouteTable({
-    cluster: [fragmentsRoute(handlers, memberToken(credentials.keys))],
+    cluster: workerRoutes(handlers, memberToken(credentials.keys)),
     monitoring: operateRoutes({ readiness, registry, clock: systemClock, version: VERSION }),
     timestream,
   });
   const httpServer = newHttpServer({ certificates, logger, registry }, routes, timestream);
   const { port, url } = await listenAt(httpServer, config);
   const magnetic = await openObjects(storage, deps);
-  // This store only backs the object cache, because a worker holds no hot rows.
+  // This store only backs the caches, and the hot rows that come with a subplan.
   const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
   const { spillDir } = storage;
   const disk = await watchDisk(deps, spillDir);
@@ -114,12 +118,18 @@ async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer
   const workerPool = openWorkerPool(queryDeps);
   const objectCache = openObjectCache(queryDeps, workerPool);
   await workerPool.started();
-  handlers.readFragments = fragmentReader(deps, {
-    workerPool,
-    objectCache,
-    magnetic,
-    memory,
-  });
+  const metrics = fragmentRunnerMetrics(registry);
+  const readers = { workerPool, objectCache, magnetic, memory, metrics };
+  handlers.readFragments = fragmentReader({ ...deps, clock: systemClock }, readers);
+  const sealer = newSealer(queryDeps);
+  const compactions = new SerialQueue();
+  handlers.compact = (request, signal) => {
+    const queuedMs = systemClock.elapsedMs();
+    return compactions.run(() => {
+      metrics.waited.inc((systemClock.elapsedMs() - queuedMs) / 1000);
+      return serveCompaction(request, signal, { magnetic, sealer });
+    });
+  };
   const { bus } = assertDefined(storage.cluster, 'a cluster');
   const announcing = { bus, clock: systemClock, timers: systemTimers };
   const leave = announceWorker(announcing, memberOf(cluster, url));
@@ -135,6 +145,7 @@ async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer
       await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
       const components = {
         queries: () => Promise.all([objectCache.stop(), workerPool.stop()]),
+        compactions: () => sealer.stop().then(() => compactions.drained()),
         objects: () => magnetic.settled(),
         storage: () => storage.release(),
       };

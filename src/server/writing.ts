@@ -25,6 +25,7 @@ import {
   inlineManifest,
   type PausingWrites,
   type ReachCrashPoint,
+  RemoteCompaction,
   rowChanges,
   TableRestores,
   TileOffloader,
@@ -52,6 +53,7 @@ import type { Notifying } from './notifications.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
 import { isFirst, runningMembers } from './rows.ts';
 import { newSchedules } from './schedules.ts';
+import { newSealer } from './sealer.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 import { newTableStatements } from './table-statements.ts';
@@ -99,7 +101,7 @@ export function startWriting(
   tableMetrics(context.registry, catalog);
   const failing = new FailingTiles({ catalog, memory, settings: tileSettingsOf(context, stores) });
   const ingest = newIngest(context, storage, { ...stores, losses, failing });
-  const sealer = newSealer(context, storage, stores);
+  const sealer = newSealer({ ...context, ...stores, memory, spillDir: storage.spillDir });
   const scheduler = newTileScheduler(context, storage, {
     ...stores,
     memory,
@@ -276,22 +278,6 @@ function newReports(
   return new RejectedReports({ sink, clock, random: platform.random, metrics, logger });
 }
 
-function newSealer(
-  { config, platform }: ServerDeps,
-  { spillDir }: Storage,
-  { magnetic, rows, disk }: Stores & { readonly disk: DiskUsage },
-): ObjectWriter {
-  return platform.startSealer({
-    settings: {
-      memoryBytesMax: config.sealMemoryBytesMax,
-      allowedDirectories: magnetic.engineDirs,
-      tempDir: `${spillDir}/seal`,
-      spillLimit: disk.sealingLimit,
-    },
-    memory: rows.memory,
-  });
-}
-
 /** When tiles are cut and sealed. */
 export function tileSettingsOf({ config }: ServerDeps, { catalog }: Stores): TileSettings {
   const current = () =>
@@ -324,8 +310,11 @@ function newTileScheduler(
 ): TileScheduler {
   const { config, clock, logger, registry } = context;
   const { catalog, memory } = stores;
+  const { others: compactors } = stores.rows;
+  const { timers } = context.platform;
   return new TileScheduler({
     ...stores,
+    remote: compactors && new RemoteCompaction({ compactors, memory, clock, timers, logger }),
     ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
     hasOlderMembers: () => stores.rows.olderMembers(EXPIRY_FORMAT).length > 0,
@@ -334,7 +323,7 @@ function newTileScheduler(
     reached: crashingAt(context),
     lastKnownMs: () => lastKnownMs(context, storage, stores),
     clock,
-    timers: context.platform.timers,
+    timers,
     logger,
     registry,
   });

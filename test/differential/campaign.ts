@@ -20,6 +20,8 @@ import { difference, type Result } from './results.ts';
 import { Trino } from './trino.ts';
 
 export interface CampaignOptions {
+  /** The default is all. */
+  readonly executors?: readonly Executor[];
   readonly seed: number;
   readonly queries: number;
   /** The address of a Trino with a catalog `memory`, which then replaces the reference mode. */
@@ -181,7 +183,7 @@ class Campaign {
       const disabled = FAST_PATHS.filter(() => random.chance(0.15)).join(', ') || 'pruning';
       const some = `/*+ NO_FAST_PATHS(${disabled}) */ `;
       const hint = random.chance(0.75) ? '' : random.pick([some, some, some, REFERENCE_HINT]);
-      return { layout, executor: random.pick(EXECUTORS), hint };
+      return { layout, executor: random.pick(this.#options.executors ?? EXECUTORS), hint };
     });
   }
 

@@ -3,8 +3,10 @@
  * sealer and query service. Its executors are query services with other thresholds and caches, so
  * that small tables take the paths of large ones.
  */
+import { deserialize, serialize } from 'node:v8';
 import { endpointMetrics } from '../../src/api/common/metrics.ts';
 import { ProtocolEndpoints } from '../../src/api/common/protocol-endpoints.ts';
+import { readMetrics } from '../../src/api/prometheus/read-metrics.ts';
 import type { GenerationId, LogIndex, ShardId } from '../../src/base/brand.ts';
 import { ServiceError } from '../../src/base/errors.ts';
 import type { FastPath } from '../../src/base/fast-paths.ts';
@@ -31,6 +33,7 @@ import {
   THRESHOLDS,
   type Thresholds,
 } from '../../src/operators/api.ts';
+import type { MetricsRequest } from '../../src/promql/api.ts';
 import {
   columnInfoJson,
   createQueryService,
@@ -74,6 +77,7 @@ const LOWERED: Thresholds = {
   parallelCellsMin: 200,
   manyTextsMin: 3,
   hashedRowsMin: 1,
+  mergedGroupRowsMin: 10_000,
   manySeriesMin: 1,
   lookupShareMax: 1,
 };
@@ -110,6 +114,15 @@ const EXECUTOR_SETTINGS = {
   cold: { thresholds: LOWERED, cacheBytes: 1 },
   'cold-default': { thresholds: THRESHOLDS, cacheBytes: 1 },
   remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
+  workers: { thresholds: LOWERED, cacheBytes: 1, isRemote: true, hasMemory: true },
+  'workers-forced': {
+    thresholds: THRESHOLDS,
+    cacheBytes: 1,
+    isRemote: true,
+    hasMemory: true,
+    isForced: true,
+    ranges: 'dropped',
+  },
   thread: { thresholds: THRESHOLDS, cacheBytes: 64 * MB, hasThread: true },
   streamed: { thresholds: LOWERED, cacheBytes: 1, isStreamed: true, hasMemory: true },
   files: { thresholds: LOWERED, cacheBytes: 1, hasMemory: true },
@@ -141,13 +154,17 @@ function unexpected(what: unknown, message?: string): never {
   throw new Error(`unexpected log line: ${message} ${JSON.stringify(what)}`, { cause: what });
 }
 
+export const WORKER_DIED = new Error('the worker has died');
+
 /** The client of a query that fails internally is only told to look into the log. */
 let lastInternalError = '';
 
 const logger = {
   debug() {},
   info() {},
-  warn: unexpected,
+  warn(fields: { readonly err?: unknown }, message: string) {
+    if (fields.err !== WORKER_DIED) unexpected({ ...fields, err: String(fields.err) }, message);
+  },
   error(fields: { readonly error?: string }) {
     lastInternalError = String(fields.error).slice(0, 500);
   },
@@ -215,6 +232,8 @@ export class Database {
 
   /** Runs while the next response of another process is in flight. */
   #meanwhile: (() => Promise<unknown>) | undefined;
+  /** The other processes of the remote executors. */
+  readonly fleet: Fleet = { readers: ['first', 'second'], reach: async () => {} };
   #cluster: ReturnType<typeof clusterOf> | undefined;
 
   static async open({ engineBytes = 1024 * MB } = {}): Promise<Database> {
@@ -421,6 +440,20 @@ export class Database {
     return (await this.#inThread(sql, service)) ?? (await this.#inThread(sql, service)) ?? result;
   }
 
+  /** Resolves with the body of Prometheus's response. */
+  async promql(request: MetricsRequest, executor: Executor): Promise<unknown> {
+    const queries = this.#executors.get(executor) as QueryService;
+    const signal = () => new AbortController().signal;
+    const reader = {
+      ...this.world,
+      queries,
+      caller: OWNER,
+      signal,
+      catalog: this.world.catalog.own,
+    };
+    return JSON.parse(Buffer.from(await readMetrics(request, reader)).toString());
+  }
+
   /** Runs a statement, and also resolves with the fast paths that it has taken. */
   async trace(sql: string, executor: Executor = 'default') {
     const before = await this.fastPathCounts();
@@ -571,7 +604,7 @@ export class Database {
     const readFragments: RemoteReaders['readHere'] = (request, signal) =>
       runner.run(request, signal);
     if (isRemote) {
-      this.#cluster = clusterOf(async (request, signal) => {
+      this.#cluster = clusterOf(this.fleet, async (request, signal) => {
         const response = await readFragments(request, signal);
         const change = this.#meanwhile;
         this.#meanwhile = undefined;
@@ -613,15 +646,22 @@ export class Database {
   }
 }
 
-/** A cluster in which this member holds no hot rows, and two other processes read for it. */
-function clusterOf(read: RemoteReaders['readHere']) {
-  const readers = ['first', 'second'];
+interface Fleet {
+  readonly readers: string[];
+  /** Precedes each request to a process, which fails if it rejects. */
+  reach(name: string, signal: AbortSignal): Promise<void>;
+}
+
+/** A cluster in which this member holds no hot rows, and other processes read for it. */
+function clusterOf(fleet: Fleet, read: RemoteReaders['readHere']) {
+  const { readers } = fleet;
   const others: RemoteReaders = {
     readers,
     pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
     isHeld: () => false,
-    holdersOf: () => readers,
-    send: (_name, request, signal) => read(request, signal),
+    holdersOf: () => ['first', 'second'],
+    send: (name, request, signal) =>
+      fleet.reach(name, signal).then(() => read(deserialize(serialize(request)), signal)),
     readHere: read,
   };
   const sharing = { readers: () => readers, cellsMax: 1, groupsBytesMax: 64 * MB };

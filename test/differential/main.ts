@@ -4,9 +4,10 @@
  */
 import { parseArgs } from 'node:util';
 import { runCampaign, summaryOf } from './campaign.ts';
+import { EXECUTORS } from './database.ts';
 
 const USAGE =
-  'usage: npm run differential -- [--seed N] [--seeds N] [--queries N] [--layouts N] [--trino URL] [--verbose]';
+  'usage: npm run differential -- [--seed N] [--seeds N] [--queries N] [--layouts N] [--executor PREFIX] [--trino URL] [--verbose]';
 
 const { values } = parseArgs({
   options: {
@@ -14,6 +15,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '1' },
     queries: { type: 'string', default: '1000' },
     layouts: { type: 'string', default: '7' },
+    executor: { type: 'string', default: '' },
     trino: { type: 'string' },
     verbose: { type: 'boolean', default: false },
   },
@@ -29,6 +31,7 @@ function numberOf(name: 'seed' | 'seeds' | 'queries' | 'layouts'): number {
 const options = {
   queries: numberOf('queries'),
   layouts: numberOf('layouts'),
+  executors: EXECUTORS.filter((name) => name.startsWith(values.executor)),
   trinoUrl: values.trino,
 };
 for (let seed = numberOf('seed'); seed < numberOf('seed') + numberOf('seeds'); seed++) {

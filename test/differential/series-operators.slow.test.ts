@@ -50,7 +50,7 @@ async function expectSame(
 ): Promise<void> {
   const sql = text.replaceAll('$', () => `iot.${pick(...LAYOUTS)}`);
   await expectReferenceResult(database, sql, {
-    executors: [pick(...EXECUTORS), 'default'],
+    executors: [pick(...EXECUTORS), pick('default', 'workers')],
     mayFail,
   });
   if (path) expect(await database.explain(text.replaceAll('$', 'iot.hot')), sql).toContain(path);

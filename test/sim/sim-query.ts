@@ -1,6 +1,7 @@
 /** The simulation's queries, which run in this thread, and the results that the model expects. */
 
 import type { Random } from '../../src/host/random.ts';
+import type { Fragment } from '../../src/operators/api.ts';
 import { type Exchange, type FragmentResult, THRESHOLDS } from '../../src/operators/api.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { afterExchanges, exchangesOf } from '../../src/query/physical/physical-plan.ts';
@@ -49,7 +50,7 @@ export function openQuery(
       for (const exchange of exchangesOf(prepared.physical)) {
         const results: FragmentResult[] = [];
         for (const each of exchange.fragments)
-          results.push((await runFragment(each, room, context))!);
+          results.push((await runFragment(each as Fragment, room, context))!);
         read.set(exchange, results);
       }
       const run = new ThreadRun(

@@ -127,6 +127,30 @@ export class ColdMember {
     }
   }
 
+  /** Evaluates PromQL at the end of each of the last days. */
+  async promql(query: string, days: number): Promise<unknown> {
+    const [start, end] = [this.endMs - days * DAY_MS, this.endMs].map((ms) => `${ms / 1000}`);
+    const form = new URLSearchParams({ query, start: start!, end: end!, step: '1d' });
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+    const { status, text } = await this.#post(
+      '/prometheus/lab/hosts/api/v1/query_range',
+      `${form}`,
+      headers,
+    );
+    if (status !== 200) throw new Error(text);
+    return JSON.parse(text).data.result;
+  }
+
+  startWorker(name: string, flags: readonly string[] = []): Promise<Tessera> {
+    return this.parts.startProcess(name, 'a', [
+      '--role',
+      'worker',
+      '--query-workers',
+      '1',
+      ...flags,
+    ]);
+  }
+
   async call(operation: string, input: object): Promise<unknown> {
     const target = { 'x-amz-target': `Timestream_20181101.${operation}` };
     const headers = { ...target, 'content-type': 'application/x-amz-json-1.0' };

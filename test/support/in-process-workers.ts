@@ -6,9 +6,9 @@ import { type PinObject, SummaryCache } from '../../src/magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
 import {
   type DecodableObject,
-  type Fragment,
   type FragmentResult,
   RunFailure,
+  type Subtree,
 } from '../../src/operators/api.ts';
 import { ThreadRun, type Work } from '../../src/query/execute/run/thread-run.ts';
 import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
@@ -62,7 +62,7 @@ export class InProcessWorkers implements QueryPool {
   }
 
   async read(
-    part: Fragment | LastRowsRequest,
+    part: Subtree | LastRowsRequest,
     signal: AbortSignal,
     pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { overloadsOf } from '../../src/query/analyse/functions/registry.ts';
-import { IGNORING_DUPLICATES } from '../../src/query/plan/divided-grouping.ts';
+import { IGNORING_DUPLICATES } from '../../src/query/plan/aggregate-divider.ts';
 import { KERNEL_AGGREGATES } from '../../src/query/plan/kernel-aggregates.ts';
 import { KERNEL_FUNCTIONS } from '../../src/query/plan/value-reader.ts';
 
@@ -28,12 +28,12 @@ const TYPES: readonly (readonly [file: string, after: string, noticedBy: readonl
   ['query/plan/scan-plan.ts', 'interface ScanPlan {', ['scanned-table', 'plan-cache']],
   ['query/plan/plan-query.ts', 'interface QueryPlan {', ['plan-cache']],
   ['query/plan/direct.ts', 'interface DirectResult {', ['near-bins']],
-  [TREE, 'interface AggregateCall {', ['kernel-aggregates', 'window-calls', 'divided-grouping']],
+  [TREE, 'interface AggregateCall {', ['kernel-aggregates', 'window-calls', 'aggregate-divider']],
   [TREE, "readonly kind: 'aggregate';", ['kernel-rule', 'divided-grouping', 'scan-plan']],
   [TREE, "readonly kind: 'filter';", ['kernel-input', 'scan-plan']],
   [TREE, "readonly kind: 'window';", ['read-ordered', 'scan-plan']],
   [TREE, "readonly kind: 'sort';", ['direct', 'scan-plan']],
-  [TREE, "readonly kind: 'join';", ['read-ordered', 'lookup-joins', 'scan-plan']],
+  [TREE, "readonly kind: 'join';", ['read-ordered', 'lookup-joins', 'spread', 'scan-plan']],
   [TREE, "readonly kind: 'set';", ['scan-plan']],
 ];
 

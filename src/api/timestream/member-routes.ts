@@ -1,11 +1,12 @@
 /**
- * Routes for other cluster members (cluster/peers.ts, cluster/cluster-readers.ts). They receive rows
- * for locally owned shards, calls about local queries, and fragments of remote queries. Every
+ * Routes for other cluster members (cluster/peers.ts, cluster/cluster-readers.ts). They receive
+ * rows for locally owned shards, calls about local queries, and fragments of remote queries. Every
  * request must carry the member token.
  */
 import type { CallerOf } from '../../access/api.ts';
 import type { ShardId, TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { SENT_ROWS_BYTES_MAX } from '../../base/limits/cluster.ts';
 import { LOG_ENTRY_BYTES_MAX } from '../../base/limits/substrate.ts';
 import {
   COMMON_ROWS_VERSION,
@@ -14,6 +15,7 @@ import {
   isMemberToken,
   MEMBER_BATCH_PATH,
   MEMBER_CALL_PATH,
+  MEMBER_COMPACTION_PATH,
   MEMBER_FRAGMENTS_PATH,
   MEMBER_ROWS_PATH,
   MEMBER_TOKEN_HEADER,
@@ -77,15 +79,27 @@ async function write({ ingest }: MemberHandlers, batch: RecordBatch, query: URLS
     .finally(() => batch.release());
 }
 
-/** The only route that a worker has (cluster/cluster-readers.ts). */
-export function fragmentsRoute(
-  handlers: Pick<MemberHandlers, 'readFragments'>,
-  token: string,
-): BufferedRoute {
-  return route(token, MEMBER_FRAGMENTS_PATH, async (body, { query }, signal) => {
+export interface WorkerHandlers extends Pick<MemberHandlers, 'readFragments'> {
+  compact?: (request: Uint8Array, signal: AbortSignal) => Promise<Uint8Array>;
+}
+
+/** The only routes that a worker has (cluster/cluster-readers.ts). */
+export function workerRoutes(handlers: WorkerHandlers, token: string): readonly BufferedRoute[] {
+  return [
+    fragmentsRoute(handlers, token),
+    route(token, MEMBER_COMPACTION_PATH, async (body, { query }, signal) => {
+      checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
+      return await readPage(opened(handlers.compact)(body, signal()), signal());
+    }),
+  ];
+}
+
+function fragmentsRoute(handlers: WorkerHandlers, token: string): BufferedRoute {
+  const read: BufferedRoute['handle'] = async (body, { query }, signal) => {
     checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
     return await readPage(serveFragments(body, signal(), opened(handlers.readFragments)), signal());
-  });
+  };
+  return { ...route(token, MEMBER_FRAGMENTS_PATH, read), bodyBytesMax: SENT_ROWS_BYTES_MAX };
 }
 
 /** The requester hangs up when its query is cancelled, which is no failure of this process. */

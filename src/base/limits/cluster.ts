@@ -89,6 +89,20 @@ export const CLOCK_POLL_MS = 1000;
  * responses are in transit, without starving other queries.
  */
 export const FRAGMENTS_PER_PROCESS_MAX = 4;
+/** Subplans of one query. Each takes about a millisecond to plan. */
+export const SUBPLANS_MAX = 256;
+/** Bytes of hot rows, with all their columns, that a query sends along with its subplans. */
+export const SENT_ROWS_BYTES_MAX = 256 * 1024 * 1024;
+/** Subplans that a process runs at once. Each occupies one of the 16 threads of its pool. */
+export const SUBPLANS_RUNNING_MAX = 8;
+/** A fragment goes to a second process after twice the usual time, and after this at least. */
+export const HEDGE_MS_MIN = 1000;
+/** If no process has answered for this long, the query's own reads fragments too. */
+export const READERS_SILENT_MS_MAX = 10_000;
+/** A member compacts objects itself if a worker has taken this long. */
+export const REMOTE_COMPACTION_MS_MAX = 300_000;
+/** A worker gets no compaction from a member for this long after it has failed one. */
+export const COMPACTOR_BACKOFF_MS = 600_000;
 /**
  * Bytes of hot rows, with all their columns, that one process sends to a statement in another. Both
  * processes hold them in memory until the statement ends. Aggregations that are

@@ -7,6 +7,9 @@ import { copySamples } from './series.ts';
 export interface Accumulator {
   add(values: Float64Array): void;
   result(): Float64Array;
+  /** What another accumulator of the same kind can merge. */
+  state(): readonly Float64Array[];
+  merge(state: readonly Float64Array[]): void;
 }
 
 export const ACCUMULATORS = new Map<string, (evaluation: Evaluation) => Accumulator>([
@@ -22,6 +25,8 @@ function presence(evaluation: Evaluation): Accumulator {
   const any = evaluation.filled();
   return {
     add: (values) => copySamples(values, any),
+    state: () => [any],
+    merge: ([values]) => copySamples(values!, any),
     result: () => any.map((value) => (value === ABSENT ? value : 1)),
   };
 }
@@ -41,6 +46,16 @@ class Count implements Accumulator {
 
   result(): Float64Array {
     return this.#counts;
+  }
+
+  state(): readonly Float64Array[] {
+    return [this.#counts];
+  }
+
+  merge([added]: readonly Float64Array[]): void {
+    const counts = this.#counts;
+    for (const [step, count] of added!.entries())
+      if (count !== ABSENT) counts[step] = counts[step] === ABSENT ? count : counts[step]! + count;
   }
 }
 
@@ -70,6 +85,15 @@ class Sum implements Accumulator {
     for (let step = 0; step < sums.length; step++)
       if (sums[step] !== ABSENT) sums[step] = compensated(sums[step]!, this.#errors[step]!);
     return sums;
+  }
+
+  state(): readonly Float64Array[] {
+    return [this.#sums, this.#errors];
+  }
+
+  merge([sums, errors]: readonly Float64Array[]): void {
+    this.add(sums!);
+    for (const [step, error] of errors!.entries()) this.#errors[step]! += error;
   }
 }
 
@@ -103,6 +127,16 @@ class Mean implements Accumulator {
     }
     return sums;
   }
+
+  state(): readonly Float64Array[] {
+    return [...this.#count.state(), ...this.#sum.state(), ...this.#scaled.state()];
+  }
+
+  merge(state: readonly Float64Array[]): void {
+    this.#count.merge(state);
+    this.#sum.merge(state.slice(1));
+    this.#scaled.merge(state.slice(3));
+  }
 }
 
 class Extreme implements Accumulator {
@@ -127,5 +161,13 @@ class Extreme implements Accumulator {
 
   result(): Float64Array {
     return this.#best;
+  }
+
+  state(): readonly Float64Array[] {
+    return [this.#best];
+  }
+
+  merge([best]: readonly Float64Array[]): void {
+    this.add(best!);
   }
 }

@@ -6,7 +6,7 @@ import { LabelsMap } from '../labels-map.ts';
 import { plainNumber } from '../numbers.ts';
 import { type Aggregation, stringOf } from '../parse/ast.ts';
 import { ABSENT } from '../samples.ts';
-import { ACCUMULATORS } from './accumulators.ts';
+import { ACCUMULATORS, type Accumulator } from './accumulators.ts';
 import type { Evaluation } from './evaluation.ts';
 import { checkLabelName } from './label-functions.ts';
 import { byValue, keepTop } from './ranking.ts';
@@ -26,12 +26,28 @@ export async function aggregate(
   const { name } = node;
   if (name === 'count_values') return await countValues(node, evaluation, sink);
   if (name === 'topk' || name === 'bottomk') return await select(node, evaluation, sink);
-  const create = ACCUMULATORS.get(name);
-  if (create === undefined) return await summarize(node, evaluation, sink);
-  const groups = await grouped(node, evaluation, create, (state, { values }) => state.add(values));
-  await evaluation.forEach(groups, ({ labels, dropsName, state }) =>
+  if (!ACCUMULATORS.has(name)) return await summarize(node, evaluation, sink);
+  await evaluation.forEach(await accumulated(node, evaluation), ({ labels, dropsName, state }) =>
     sink({ labels, dropsName, values: state.result() }),
   );
+}
+
+/** Resolves with the groups of an aggregation that has an accumulator. */
+export async function accumulated(
+  node: Aggregation,
+  evaluation: Evaluation,
+): Promise<Iterable<Group<Accumulator>>> {
+  const create = ACCUMULATORS.get(node.name)!;
+  const received = evaluation.query.received?.get(node);
+  if (received === undefined)
+    return await grouped(node, evaluation, create, (state, { values }) => state.add(values));
+  const groups = new LabelsMap<Group<Accumulator>>();
+  await evaluation.forEach(received, ({ labels, dropsName, state }) => {
+    const group = groups.ensure(labels, () => ({ labels, dropsName, state: create(evaluation) }));
+    group.dropsName ||= dropsName;
+    group.state.merge(state);
+  });
+  return groups.values;
 }
 
 async function grouped<State>(

@@ -21,11 +21,18 @@ export interface SampledSeries extends Identity {
 /** The series can be read until the promise of this function settles. */
 export type SeriesUser = (series: readonly SampledSeries[]) => Promise<void>;
 
+/** The state of an accumulator for some of a group's series. */
+export interface GroupState extends Identity {
+  readonly state: readonly Float64Array[];
+}
+
 /** What all evaluations of one query share. */
 export interface QueryContext {
   readonly budget: Budget;
   readonly annotations: Annotations;
   readonly lookbackMs: number;
+  /** The aggregations whose series other processes have read. */
+  readonly received?: ReadonlyMap<Expression, readonly GroupState[]>;
   select(selector: number, use: SeriesUser): Promise<void>;
   evaluate(node: Expression, evaluation: Evaluation, sink: Sink): Promise<void>;
 }

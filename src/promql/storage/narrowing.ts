@@ -1,4 +1,6 @@
-/** Derives conditions on dimensions from matchers. They only prune: the reader applies the matchers. */
+/**
+ * Derives conditions on dimensions from matchers. They only prune: the reader applies the matchers.
+ */
 
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
@@ -53,4 +55,18 @@ export function narrowingOf(
     }
   }
   return filters;
+}
+
+/** Whether series with equal labels are equal in the dimension of this name, or all lack it. */
+export function isPlainLabel(
+  metrics: TableMetrics,
+  measures: readonly StoredMeasure[],
+  name: string,
+): boolean {
+  const sources = labelSources(metrics, measures);
+  const id = metrics.schema.dimensions.indexOf(name);
+  if (sources.has(OTHER_LABELS) || [NAME_LABEL, ...BOUND_LABELS].includes(name)) return false;
+  const ids = sources.get(name);
+  if (ids === undefined) return !measures.some(({ dimensionIds }) => dimensionIds.includes(id));
+  return ids.size === 1 && ids.has(id);
 }

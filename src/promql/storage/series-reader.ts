@@ -8,6 +8,7 @@ import {
   type ReadingThread,
   type RunContext,
   scanBySeries,
+  seriesTest,
 } from '../../scan/api.ts';
 import { type Budget, SAMPLE_BYTES, SERIES_BYTES, SERIES_WORK } from '../budget.ts';
 import { EvaluationError } from '../errors.ts';
@@ -89,9 +90,12 @@ class SeriesReader {
   async #addTiles(scan: SeriesScan, tiles: readonly OpenTile[], columns: readonly ColumnSamples[]) {
     // In this order, the samples of most series need no sorting.
     const start = ({ reader }: OpenTile) => reader.descriptor.statistics.minTime ?? 0n;
+    const passes = seriesTest(scan.input.filter.seriesFilters);
     for (const tile of tiles.toSorted((a, b) => Number(start(a) - start(b)))) {
       for (let slice = 0; slice < tile.reader.sliceCount; ) {
-        slice = this.#addSeries(scan, tile, slice, columns);
+        // In a subplan, the filter also leaves out series that the matchers select.
+        const isOwn = passes(tile, tile.reader.seriesOf(slice)) === true;
+        slice = isOwn ? this.#addSeries(scan, tile, slice, columns) : slice + 1;
         if (this.#run.budget.spend(SERIES_WORK * columns.length)) await this.#run.budget.pause();
       }
     }

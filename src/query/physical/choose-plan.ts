@@ -7,42 +7,18 @@
  */
 
 import type { FastPaths } from '../../base/fast-paths.ts';
-import { withRelations } from '../../base/sql-template.ts';
-import { OBJECT_ROW_GROUP_ROWS } from '../../magnetic/api.ts';
-import {
-  type Aggregate,
-  type BySeries,
-  partitionsIn,
-  passesAll,
-  semiJoinsOf,
-  type Thresholds,
-} from '../../operators/api.ts';
-import { lowerQuery, sortsAllRows, threadBytesOf } from '../lower/api.ts';
-import {
-  type DirectResult,
-  type PlanContext,
-  type PlannedPasses,
-  planBySeries,
-  type QueryPlan,
-  sqlPlan,
-  windowPasses,
-  withBandJoins,
-} from '../plan/api.ts';
-import type { CatalogLookup } from '../resolve/catalog-lookup.ts';
-import { type ChosenScan, ScanChoices, SqlInputs } from './choose/scan-choices.ts';
-import type { Needs, Resources, Statistics } from './choose/statistics.ts';
+import { type Aggregate, passesAll, semiJoinsOf, type Thresholds } from '../../operators/api.ts';
+import type { DirectResult, QueryPlan } from '../plan/api.ts';
+import { type Rooted, sqlOver } from './choose/choose-sql.ts';
+import { type ChosenScan, ScanChoices } from './choose/scan-choices.ts';
+import type { LogicalQuery, Needs, Resources, Statistics } from './choose/statistics.ts';
 import { readsNearBins } from './near-bins.ts';
-import { inputsOf, type Operator, type PhysicalPlan, type Promql } from './physical-plan.ts';
+import type { PhysicalPlan, Promql } from './physical-plan.ts';
 import { withLocalExchanges } from './placement.ts';
 import type { PlannedMetrics } from './plan-metrics.ts';
 import { ScannedTable } from './scanned-table.ts';
-
-export interface LogicalQuery extends PlanContext {
-  readonly plan: QueryPlan;
-  readonly lookup: CatalogLookup;
-  /** Its reads by series, whose scans are also among those of the plan. */
-  readonly metrics?: readonly PlannedMetrics[];
-}
+import { type Choosing, chooseSubplans } from './subplans/choose-subplans.ts';
+import { sentSelection } from './subplans/promql-subplans.ts';
 
 export interface Choice {
   readonly physical: PhysicalPlan;
@@ -53,8 +29,6 @@ export interface Choice {
   /** Bytes that the plan reads at most. */
   readonly bytes: number;
 }
-
-type Rooted = { readonly root: PhysicalPlan['root']; readonly logical: QueryPlan };
 
 /**
  * `tables` are those of the plan's scans. Returns undefined if SQL needs rows for which other
@@ -68,8 +42,11 @@ export function choosePlan(
 ): Choice | undefined {
   const { plan, fastPaths } = query;
   const choices = new ScanChoices(statistics, resources, fastPaths);
-  const chosen = chooseRoot(query, tables, choices, resources);
-  if (chosen === undefined) return undefined;
+  const choosing = { query, statistics, choices, resources };
+  const divided =
+    statistics.keySample && !query.metrics?.length ? chooseSubplans(tables, choosing) : undefined;
+  const chosen = divided ?? chooseRoot(tables, choosing);
+  if (chosen === undefined || chosen === 'needs-rows') return undefined;
   const { logical } = chosen;
   const root = withLocalExchanges(chosen.root, resources);
   if (root !== chosen.root) fastPaths.recordUse('parallel_scan');
@@ -79,22 +56,11 @@ export function choosePlan(
   return { physical, logical, scans, needs, bytes };
 }
 
-export function tablesOf(
-  { lookup, nowNanos }: LogicalQuery,
-  { scans }: QueryPlan,
-): readonly ScannedTable[] {
-  return scans.map((scan) => new ScannedTable(scan, lookup, nowNanos));
-}
-
-function chooseRoot(
-  query: LogicalQuery,
-  tables: readonly ScannedTable[],
-  choices: ScanChoices,
-  resources: Resources,
-): Rooted | undefined {
+function chooseRoot(tables: readonly ScannedTable[], choosing: Choosing): Rooted | undefined {
+  const { query, choices, resources } = choosing;
   const { plan: logical } = query;
   const { direct, directRows } = logical;
-  const promql = query.metrics?.map((each) => promqlOf(each, query, choices, resources)) ?? [];
+  const promql = query.metrics?.map((each) => promqlOf(each, choosing)) ?? [];
   if (promql[0] && !promql[0].task.rows) return { logical, root: promql[0] };
   const [first] = tables;
   const rows = directRows && first && choices.rows(first, directRows);
@@ -124,106 +90,20 @@ function aggregateIn(
   return choices.joined(table, subqueries);
 }
 
-function sqlOver(
-  { aggregates, promql }: { aggregates: readonly Aggregate[]; promql: readonly Promql[] },
-  query: LogicalQuery,
-  choices: ScanChoices,
-  { thresholds, engineBytesMax }: Resources,
-): Rooted | undefined {
-  const all = aggregates.flatMap((each) => [each, ...(each.subqueries ?? [])]);
-  const running = new Set(all.map(({ input }) => input.scanId));
-  const logical = sqlPlan(query.plan, query, { running, exactScans: true });
-  const tables = tablesOf(query, logical).filter(
-    ({ plan }) => !(plan.kernel || plan.seriesFilters),
-  );
-  const { rest, ordered, unread } = withOrdered(logical, tables, query, choices);
-  if (rest.direct && ordered[0])
-    return { logical, root: { kind: 'output', result: rest.direct, input: ordered[0] } };
-  const shape = { isSorted: sortsAllRows(rest), isLimited: takesFirstRows(rest) };
-  const read = new SqlInputs();
-  for (const table of unread) if (!choices.forSql(table, read, shape)) return undefined;
-  for (const operator of ordered) read.addOrdered(operator);
-  const banded = withBandJoins(rest, query, read.requestedRows);
-  const passes = passesOf(banded, query, read.requestedRows, engineBytesMax);
-  const text = withRelations(lowerQuery(banded, query, passes), read.relations);
-  // Changing the number of the engine's threads would wait for a scan that is fetching objects.
-  const isStreamed = read.operators.some((each) => 'streamedRows' in each);
-  const isLarge = read.rows >= thresholds.largeSqlRowsMin || isStreamed;
-  const threadBytes = threadBytesOf(logical, read.rewrittenRows) + read.rowGroupBytes;
-  const inputs = [...aggregates, ...read.operators, ...promql];
-  return { logical, root: { kind: 'sql', text, inputs, isLarge, threadBytes } };
-}
-
-/** Chooses the ordered operators. Returns them with the plan and the tables that are left for SQL. */
-function withOrdered(
-  logical: QueryPlan,
-  tables: readonly ScannedTable[],
-  query: LogicalQuery,
-  choices: ScanChoices,
-) {
-  const ordered: BySeries[] = [];
-  const unread = new Map(tables.map((table) => [table.plan.scan, table]));
-  const rest = planBySeries(logical, query, (planned) => {
-    const own = partitionsIn(planned.tree).map(({ input }) => unread.get(input.scan.scan));
-    if (!own.every((table) => table !== undefined)) return false;
-    const operator = own.some(({ plan }) => plan.lastRows)
-      ? undefined
-      : choices.bySeries(planned, own);
-    if (operator === undefined) return false;
-    for (const { plan } of own) unread.delete(plan.scan);
-    recordOrdered(operator.input, query.fastPaths);
-    ordered.push(operator);
-    return true;
-  });
-  return { rest, ordered, unread: unread.values() };
-}
-
-function recordOrdered(operator: Operator, fastPaths: FastPaths): void {
-  if (operator.kind === 'window') fastPaths.recordUse('series_windows');
-  if (operator.kind === 'asof-join') fastPaths.recordUse('series_joins');
-  for (const input of inputsOf(operator)) recordOrdered(input, fastPaths);
-}
-
-function promqlOf(
-  planned: PlannedMetrics,
-  { lookup, nowNanos, metrics = [] }: LogicalQuery,
-  choices: ScanChoices,
-  { engineBytesMax }: Resources,
-): Promql {
-  const scans = planned.scans.map((own) =>
-    own.map(({ plan, mapping }) => ({
-      ...mapping,
-      ...choices.series(new ScannedTable(plan, lookup, nowNanos)),
-    })),
+function promqlOf(planned: PlannedMetrics, choosing: Choosing): Promql {
+  const { query, choices, resources } = choosing;
+  const { lookup, nowNanos, metrics = [] } = query;
+  const { engineBytesMax } = resources;
+  const scans = planned.scans.map(
+    (own, selector) =>
+      sentSelection(planned, selector, choosing) ??
+      own.map(({ plan, mapping }) => ({
+        ...mapping,
+        ...choices.series(new ScannedTable(plan, lookup, nowNanos)),
+      })),
   );
   const bytesMax = engineBytesMax && engineBytesMax / metrics.length;
   return { kind: 'promql', task: { ...planned, scans, bytesMax } };
-}
-
-/** Returns the windows that are too large for the engine to compute at once. */
-function passesOf(
-  { relation }: QueryPlan,
-  { fastPaths }: LogicalQuery,
-  rows: ReadonlyMap<number, number>,
-  engineBytesMax: number | undefined,
-): PlannedPasses | undefined {
-  if (engineBytesMax === undefined || !fastPaths.allows('window_passes')) return undefined;
-  const passes = windowPasses(relation, { engineBytesMax, rows });
-  if (passes.size > 0) fastPaths.recordUse('window_passes');
-  return passes;
-}
-
-/**
- * Whether the statement is a small LIMIT without an order, above a scan without further conditions.
- */
-function takesFirstRows({ relation }: QueryPlan): boolean {
-  let hasLimit = false;
-  let at = relation;
-  for (; at.kind === 'project' || at.kind === 'extend' || at.kind === 'sort'; at = at.input) {
-    if (at.kind === 'sort' && at.keys.length > 0) hasLimit = false;
-    else hasLimit ||= at.kind === 'sort' && (at.limit ?? Infinity) <= OBJECT_ROW_GROUP_ROWS;
-  }
-  return hasLimit && at.kind === 'scan';
 }
 
 /** Whether SQL would be faster at sorting this result, if it has many groups. */

@@ -17,6 +17,7 @@ import {
   type Metered,
   type Ordered,
   type Scan,
+  type Subplan,
   withResults,
 } from '../../operators/api.ts';
 import type { MetricsTask } from '../../promql/api.ts';
@@ -32,7 +33,7 @@ export interface PhysicalPlan<Root = Sql | Output | Promql> {
   readonly files?: FilesTask;
 }
 
-export type Operator = PhysicalPlan['root'] | SqlInput | Gathered | Ordered<Scan>;
+export type Operator = PhysicalPlan['root'] | SqlInput | Gathered | Subplan | Ordered<Scan>;
 
 export type SqlInput = Fragment | ParquetScan | Promql;
 
@@ -79,6 +80,7 @@ export const BRANCH_STEP = 2 ** 20;
 export function inputsOf(operator: Operator): readonly Operator[] {
   switch (operator.kind) {
     case 'sql':
+    case 'subplan':
       return operator.inputs;
     case 'output':
     case 'partition':
@@ -110,6 +112,7 @@ export function mapInputs<O extends Operator>(
   const operator: Operator = parent;
   switch (operator.kind) {
     case 'sql':
+    case 'subplan':
       return { ...parent, inputs: operator.inputs.map(map) };
     case 'output':
     case 'partition':

@@ -5,6 +5,7 @@ import { newMagnetic } from '../../../test/support/new-magnetic.ts';
 import { prepareAtOnce } from '../../../test/support/prepare-at-once.ts';
 import type { GenerationId, TileId } from '../../base/brand.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
+import type { Fragment } from '../../operators/api.ts';
 import {
   type Aggregate,
   type FragmentResult,
@@ -253,7 +254,8 @@ describe('a search with a limit', () => {
     const thread = { engine: undefined, slabs: ids.memory.slabs, dictionaries };
     const context = { turn: async () => {}, signal: new AbortController().signal, readings: [] };
     const found: FragmentResult[] = [];
-    for (const fragment of own) found.push((await runFragment(fragment, thread, context))!);
+    for (const fragment of own)
+      found.push((await runFragment(fragment as Fragment, thread, context))!);
     const divided = afterExchanges(placed(whole), () => found);
     const pageOf = (each: PhysicalPlan) => {
       const run = new InPlaceRun(thread, each as PhysicalPlan<Output>, { release: () => {} });

@@ -12,6 +12,7 @@ import { isAmong, listedBy } from '../../operators/api.ts';
 import {
   acceptedValues,
   checkRange,
+  isPlainLabel,
   labelSources,
   type MetricMapping,
   type MetricsRequest,
@@ -35,6 +36,8 @@ import { type MetricTable, metricTables } from '../resolve/metric-tables.ts';
 export interface SeriesScanPlan {
   readonly plan: ScanPlan;
   readonly mapping: MetricMapping;
+  /** Whether its series can be divided by the dimension of this name. */
+  readonly isKey: (name: string) => boolean;
 }
 
 export interface PlannedMetrics extends Omit<MetricsTask, 'scans' | 'bytesMax'> {
@@ -161,7 +164,8 @@ export class MetricsPlanner {
     const otlp = new Map(
       measures.flatMap(({ name, otlp: names }) => (names ? [[name, names]] : [])),
     );
-    return { plan, mapping: { columns, otlp, isTranslated: metrics.isTranslated } };
+    const isKey = (name: string) => isPlainLabel(metrics, measures, name);
+    return { plan, isKey, mapping: { columns, otlp, isTranslated: metrics.isTranslated } };
   }
 }
 

@@ -11,7 +11,7 @@
  *                                                       scan
  *
  * This requires keys and conditions that are constant within each partial group (group-reader.ts),
- * and aggregates that can be combined from partial aggregates (AggregateDivider).
+ * and aggregates that can be combined from partial aggregates (aggregate-divider.ts).
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -25,14 +25,14 @@ import type {
   Relation,
   RelationOf,
 } from '../analyse/typed.ts';
-import { BIGINT, BOOLEAN, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
+import { BOOLEAN, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
+import { AggregateDivider } from './aggregate-divider.ts';
 import { GroupReader } from './group-reader.ts';
-import { KERNEL_AGGREGATES } from './kernel-aggregates.ts';
 import { readFilters } from './kernel-filter.ts';
 import { complete, KernelInput } from './kernel-input.ts';
 import { groupingOf, kernelOf, type PlannedKernel } from './kernel-rule.ts';
 import type { LiftedJoin } from './lookup-joins.ts';
-import { aggregateOf, callOf, columnOf, type NewColumn, operationOf } from './new-expressions.ts';
+import { callOf, columnOf, type NewColumn } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf } from './predicate.ts';
 import { trim } from './trim.ts';
@@ -127,8 +127,8 @@ function joinsOver(groups: GroupReader, joins: readonly LiftedJoin[]) {
     }, partial);
 }
 
-/** Returns the statement's grouping, with its keys and grouping sets, over the kernel's groups. */
-function secondPhase(
+/** Returns the statement's grouping, with its keys and grouping sets, over partial groups. */
+export function secondPhase(
   { kind, keys, sets, groupings, input: _rows, aggregates: _ofRows, ...rest }: Grouping,
   input: Relation,
   aggregates: readonly AggregateCall[],
@@ -164,7 +164,7 @@ function partialGroups(
   };
 }
 
-function extended(input: Relation, additions: readonly ComputedColumn[]): Relation {
+export function extended(input: Relation, additions: readonly ComputedColumn[]): Relation {
   return additions.length === 0 ? input : { kind: 'extend', input, additions };
 }
 
@@ -182,143 +182,5 @@ export function without(relation: Relation, conditions: ReadonlySet<Expression>)
       return { ...relation, input: without(relation.input, conditions) };
     default:
       return relation;
-  }
-}
-
-/** The overloads whose result does not depend on how often a value occurs. */
-export const IGNORING_DUPLICATES: ReadonlySet<string> = new Set([
-  'min<T orderable>(T) -> T',
-  'max<T orderable>(T) -> T',
-  'approx_distinct<T comparable>(T) -> bigint',
-  'approx_distinct<T comparable>(T, double) -> bigint',
-  'bool_and(boolean) -> boolean',
-  'every(boolean) -> boolean',
-  'bool_or(boolean) -> boolean',
-]);
-
-/**
- * Splits aggregates into partial aggregates and the final aggregates that combine them:
- *
- *     count(x)           sum of the counts, or 0
- *     avg(x)             sum of the sums / sum of the counts
- *     max_by(x, time)    x at the latest of the latest times
- *     count(DISTINCT d)  the same, if d has one value in each small group
- *
- * Percentiles, standard deviations and the like are not supported, because they cannot be combined
- * from partial results.
- */
-class AggregateDivider {
-  /** The partial aggregates, which a kernel computes. */
-  readonly within: AggregateCall[] = [];
-  /** The final aggregates, which SQL computes. */
-  readonly above: AggregateCall[] = [];
-  readonly #groups: GroupReader;
-  readonly #isOfKernel: (condition: Expression) => boolean;
-  readonly #newColumn: NewColumn;
-
-  constructor(options: {
-    readonly groups: GroupReader;
-    /** Whether a kernel can evaluate the condition for each row. */
-    readonly isOfKernel: (condition: Expression) => boolean;
-    readonly newColumn: NewColumn;
-  }) {
-    this.#groups = options.groups;
-    this.#isOfKernel = options.isOfKernel;
-    this.#newColumn = options.newColumn;
-  }
-
-  /** Returns how the call's result is computed from the final aggregates. */
-  divide(call: AggregateCall): ComputedColumn | undefined {
-    const { column, orderBy, ...others } = call;
-    // Both ways of dividing a call read these fields.
-    const {
-      overload: _overload,
-      arguments: _args,
-      distinct: _distinct,
-      filter: _filter,
-      ...rest
-    } = others;
-    noOtherFields(rest);
-    if (orderBy.length > 0) return undefined;
-    const expression = this.#whole(call) ?? this.#divided(call);
-    return expression && { column, expression };
-  }
-
-  /**
-   * Runs the call unsplit in the final phase, if its inputs are constant within a partial group.
-   */
-  #whole(call: AggregateCall): Expression | undefined {
-    if (!call.distinct && !IGNORING_DUPLICATES.has(call.overload.id)) return undefined;
-    if (call.arguments.length === 0) return undefined;
-    // Kernels aggregate numbers themselves, but not strings or distinct values.
-    const args = call.arguments.map((each) => {
-      const isGrouped = call.distinct || /varchar|boolean/.test(each.type.kind);
-      return this.#groups.read(each, isGrouped ? 'rows' : 'series');
-    });
-    const filter = call.filter && this.#groups.read(call.filter);
-    const known = args.filter((each) => each !== undefined);
-    if (known.length < args.length || (call.filter && filter === undefined)) return undefined;
-    const column = this.#newColumn(call.column.type);
-    this.above.push({ ...call, column, arguments: known, ...(filter && { filter }) });
-    return columnOf(column);
-  }
-
-  #divided(call: AggregateCall): Expression | undefined {
-    if (call.distinct) return undefined;
-    const kind = KERNEL_AGGREGATES.get(call.overload.id);
-    switch (kind) {
-      case 'count-rows':
-      case 'count':
-      case 'count-if': {
-        const sum = this.#combined('sum', call, [call]);
-        if (sum === undefined) return undefined;
-        return { kind: 'coalesce', type: BIGINT, values: [sum, literal(0n, BIGINT)] };
-      }
-      case 'sum':
-      case 'sum-integer':
-        return this.#combined('sum', call, [call]);
-      case 'min':
-      case 'max':
-        return this.#combined(kind, call, [call]);
-      case 'avg': {
-        const sum = this.#combined('sum', call, [this.#aggregate('sum', call.arguments)]);
-        const count = this.#combined('sum', call, [this.#aggregate('count', call.arguments)]);
-        return sum && count && operationOf('/', sum, count);
-      }
-      case 'first':
-      case 'last': {
-        const [, time] = call.arguments;
-        if (time?.type.kind !== 'timestamp') return undefined;
-        const edge = this.#aggregate(kind === 'last' ? 'max' : 'min', [time]);
-        return this.#combined(call.overload.name, call, [call, edge]);
-      }
-      default:
-        return undefined;
-    }
-  }
-
-  #aggregate(name: string, args: readonly Expression[]): AggregateCall {
-    return aggregateOf(name, args, this.#newColumn);
-  }
-
-  /** Adds `calls` as partial aggregates, and combines their results with the aggregate `name`. */
-  #combined(
-    name: string,
-    { filter }: AggregateCall,
-    calls: readonly AggregateCall[],
-  ): Expression | undefined {
-    const isWithin = filter !== undefined && this.#isOfKernel(filter);
-    const outside = isWithin || filter === undefined ? undefined : this.#groups.read(filter);
-    if (filter !== undefined && !isWithin && outside === undefined) return undefined;
-    const parts = calls.map(({ filter: _, ...call }) => ({
-      ...call,
-      column: this.#newColumn(call.column.type),
-      ...(isWithin && { filter }),
-    }));
-    this.within.push(...parts);
-    const values = parts.map(({ column }) => columnOf(column));
-    const combining = this.#aggregate(name, values);
-    this.above.push({ ...combining, ...(outside && { filter: outside }) });
-    return columnOf(combining.column);
   }
 }

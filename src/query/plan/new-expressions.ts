@@ -26,7 +26,7 @@ export function callOf(name: string, args: readonly Expression[]): Expression {
 }
 
 export function operationOf(
-  operator: '/' | '=' | '>=',
+  operator: '/' | '=' | '>=' | '<',
   ...operands: readonly Expression[]
 ): Expression {
   const found = resolveOperator(

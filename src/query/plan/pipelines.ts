@@ -1,5 +1,5 @@
 /** Finds chains of filters, computed columns and windows over a scan, also through CTEs. */
-import { anyWithin, expressionsOf, subqueryOf, walk } from '../analyse/tree.ts';
+import { anyWithin, expressionsOf, mapInputs, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
   ColumnId,
   Cte,
@@ -69,6 +69,21 @@ export function inlined(
     columns: columns.map(({ column }) => column),
     input: { kind: 'extend', additions, input: cte.relation },
   };
+}
+
+/** Puts each CTE that has a single use in the place of that use. */
+export function withInlinedCtes(root: Relation): Relation {
+  const ctes = new Map([...ctesUsedOnce(root)].filter(([, each]) => !each.isMaterialized));
+  const inline = (relation: Relation): Relation => {
+    if (relation.kind === 'cte-scan')
+      return mapInputs(inlined(relation, ctes.get(relation.cte)) ?? relation, inline);
+    if (relation.kind !== 'with') return mapInputs(relation, inline);
+    const kept = relation.ctes.filter(({ cte }) => !ctes.has(cte));
+    return kept.length > 0
+      ? mapInputs({ ...relation, ctes: kept }, inline)
+      : inline(relation.input);
+  };
+  return ctes.size > 0 ? inline(root) : root;
 }
 
 /** Returns a function that finds the column for which an expression is another name. */

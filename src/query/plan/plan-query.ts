@@ -39,11 +39,15 @@ export interface QueryPlan {
   readonly rewrite?: (expression: Expression) => Expression;
 }
 
-export function planQuery(query: AnalysedQuery, context: PlanContext): QueryPlan {
+type Query = Pick<AnalysedQuery, 'relation' | 'lastColumn'> & {
+  readonly columns: readonly { readonly column: Column }[];
+};
+
+export function planQuery(query: Query, context: PlanContext): QueryPlan {
   return runSteps(planQueryInSteps(query, context));
 }
 
-export function* planQueryInSteps(query: AnalysedQuery, context: PlanContext): Steps<QueryPlan> {
+export function* planQueryInSteps(query: Query, context: PlanContext): Steps<QueryPlan> {
   const outputs = query.columns.map((output) => output.column);
   let { lastColumn } = query;
   const newColumn: NewColumn = (type) => ({ id: ++lastColumn, type });

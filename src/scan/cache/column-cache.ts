@@ -21,6 +21,7 @@ import {
   type CellKind,
   type ColumnInCache,
   type ColumnRequest,
+  type ColumnSource,
   type ColumnsInCache,
   columnsIn,
   contentOf,
@@ -28,7 +29,6 @@ import {
   type KernelColumn,
   textBytesOf,
 } from '../../operators/api.ts';
-import type { TileObject } from '../../tiles/api.ts';
 import { type ColumnImage, kindOf, type PackRequest } from '../read/packed/pack-column.ts';
 import type { CacheSpace, SpaceEntry } from './cache-space.ts';
 import { LoadQueue, type LoadQueueOptions } from './load-queue.ts';
@@ -128,7 +128,7 @@ export class ColumnCache {
     if (this.#loading.has(path)) this.#loading.set(path, false);
   }
 
-  #pathOf(object: TileObject): string {
+  #pathOf(object: ColumnSource): string {
     return this.#options.magnetic.path((object.base ?? object).key);
   }
 
@@ -141,7 +141,7 @@ export class ColumnCache {
       const measures =
         column.kind === 'measure' ? [{ id: column.columnId, type: column.type }] : [];
       const textBytes = textBytesOf(columnsIn(object, measures));
-      const cellBytes = (object.base ?? object).rows * VALUE_BYTES[kindOf(contentOf(column))];
+      const cellBytes = object.rows * VALUE_BYTES[kindOf(contentOf(column))];
       const size = entry?.bytes ?? cellBytes + textBytes;
       return { object, column, path, key: `${path} ${id}`, textBytes, size, isCached: !!entry };
     });

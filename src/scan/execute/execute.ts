@@ -8,14 +8,16 @@
  */
 
 import type { ScanSource } from '../../engine/api.ts';
-import { imageOf, TileReader } from '../../memory/api.ts';
+import { imageOf, TileReader, trimmedSnapshot } from '../../memory/api.ts';
 import {
   type Fragment,
   type FragmentResult,
   type FragmentTile,
+  passesAll,
   type Scan,
   scanOf,
 } from '../../operators/api.ts';
+import { RowSelection } from '../kernel/rows/row-selection.ts';
 import type { ReadContext, ReadingThread } from '../read/read-context.ts';
 import { finalGroups, partialStates } from './aggregate/aggregate.ts';
 import { openBySeries, statesBySeries } from './by-series/by-series.ts';
@@ -27,6 +29,7 @@ import {
   timed,
   VALUE_BYTES,
 } from './meters.ts';
+import { openTile } from './open-tiles.ts';
 import { openNeededRows, searchRows } from './search/search-rows.ts';
 import { StreamedScanSource } from './streamed-scan.ts';
 import { TileScanSource } from './tile-scan-source.ts';
@@ -73,8 +76,12 @@ export async function runFragment(
 ): Promise<FragmentResult | undefined> {
   const tiles = scanOf(fragment).splits.filter((split) => split.kind === 'tile');
   if (tiles.some(({ sent }) => sent !== undefined)) {
-    const images = tiles.map(({ tile, sent }) => {
-      const image = imageOf(new TileReader(thread.slabs, tile), new Set(sent));
+    const isFiltered = fragment.kind === 'scan' && !passesAll(fragment.filter);
+    const images = tiles.map((split) => {
+      const tile = isFiltered
+        ? trimmedSnapshot(split.tile, new RowSelection(openTile(thread, split), fragment.filter))
+        : split.tile;
+      const image = imageOf(new TileReader(thread.slabs, tile), new Set(split.sent));
       return { ...tileOf(tile), image };
     });
     return { groups: [], tiles: images };

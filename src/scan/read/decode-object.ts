@@ -20,7 +20,6 @@ import {
   keyColumnsOf,
   ObjectReader,
   type ObjectSummary,
-  readKeyAt,
   readSeries,
   readSummary,
   type SeriesTexts,
@@ -39,7 +38,6 @@ import {
 import {
   type CachedObject,
   cachedBytes,
-  keyColumnOf,
   keyFields,
   type ObjectPart,
   type ObjectSplit,
@@ -51,13 +49,13 @@ import {
   tileFields,
 } from '../../operators/api.ts';
 import { passingCells } from '../kernel/groups/summed-groups.ts';
-import { matcherOf } from '../kernel/rows/text-test.ts';
 import {
   type RowPositionRange,
   rangesIn,
   type SeriesRanges,
   withoutDeletedRows,
 } from './deletion-list.ts';
+import { mayPass } from './key-filter.ts';
 import type { Files } from './read-context.ts';
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
@@ -189,7 +187,7 @@ async function seriesOf(
 
 /**
  * Reads the series of an object that has no summary from its key columns, without those that fail
- * a condition on one column. Resolves with undefined if more than `seriesMax` are left.
+ * the filters. Resolves with undefined if more than `seriesMax` are left.
  */
 function seriesInKeys(
   object: CachedObject,
@@ -201,14 +199,13 @@ function seriesInKeys(
   const read = async (file: ObjectReader): Promise<SeriesRanges | undefined> => {
     const starts = await seriesStarts(file, keyColumnsOf(ids));
     let chosen = starts.subarray(1).map((_, series) => series);
-    for (const filter of filters.filter((each) => each.kind === 'text')) {
-      const matches = matcherOf(filter.condition);
-      const positions = chosen.map((series) => starts[series]!);
-      const passing: number[] = [];
-      await readKeyAt(file, { key: keyColumnOf(filter.column), positions }, (at, text) => {
-        if (matches(text)) passing.push(chosen[at]!);
-      });
-      chosen = Int32Array.from(passing);
+    for (const filter of filters) {
+      const passes = await mayPass(
+        filter,
+        file,
+        chosen.map((series) => starts[series]!),
+      );
+      chosen = chosen.filter((_, at) => passes[at] === 1);
     }
     if (chosen.length > seriesMax) return undefined;
     const found = await readSeries(file, ids, starts, chosen);

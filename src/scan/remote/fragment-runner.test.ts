@@ -41,6 +41,7 @@ function newRunner() {
         begun.push({ name, signal, end });
       }),
     threads: THREADS,
+    clock: { elapsedMs: () => 0 },
     metrics: fragmentRunnerMetrics(createRegistry()),
   } as ConstructorParameters<typeof FragmentRunner>[0]);
   const run = (names: readonly number[], signal = new AbortController().signal) =>

@@ -3,7 +3,7 @@
  * sources and dispatches them to query workers.
  *
  *     generations ─► caught up, and known? ─► snapshots, all in one tick ───┐
- *     objects ─► in the object cache, or else their parts fetched ──────────┼─► groups, or rows
+ *     objects ─► in a cache, or else their parts fetched ───────────────────┼─► groups, or rows
  *     tiles that the statement has opened ──────────────────────────────────┘
  *
  * A fragment takes no worker until its first files have arrived.
@@ -19,9 +19,14 @@ import { allEnded } from '../../base/all-ended.ts';
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { ShardId } from '../../base/brand.ts';
-import { OWNER_RESPONSE_MS_MAX, REMOTE_ROWS_BYTES_MAX } from '../../base/limits/cluster.ts';
+import {
+  OWNER_RESPONSE_MS_MAX,
+  REMOTE_ROWS_BYTES_MAX,
+  SUBPLANS_RUNNING_MAX,
+} from '../../base/limits/cluster.ts';
 import { Semaphore } from '../../base/semaphore.ts';
 import { type Catalog, insertsInto } from '../../catalog/api.ts';
+import type { Clock } from '../../host/clock.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';
 import {
   type MagneticStore,
@@ -41,15 +46,14 @@ import {
   type GenerationSplit,
   hasOverlaps,
   kernelOf,
-  type ObjectSplit,
   RunFailure,
   type ScanKernel,
+  type Subtree,
   scanOf,
   splitFragment,
   THRESHOLDS,
   type Thresholds,
   textsParsed,
-  withLocalPaths,
   withSplits,
 } from '../../operators/api.ts';
 import type { ObjectCache } from '../cache/object-cache.ts';
@@ -58,6 +62,7 @@ import { sampledValues } from '../execute/sampled-values.ts';
 import type { FragmentRunnerMetrics } from '../metrics.ts';
 import { TileDictionaries } from '../read/tile-dictionaries.ts';
 import { FragmentFiles } from './fragment-files.ts';
+import { LocalSplits } from './local-splits.ts';
 
 /**
  * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
@@ -65,7 +70,7 @@ import { FragmentFiles } from './fragment-files.ts';
  * groups. With `pinObject`, the thread pins each file when it reads it.
  */
 export type ReadInThread = (
-  fragment: Fragment,
+  fragment: Subtree,
   signal: AbortSignal,
   pinObject?: PinObject,
 ) => Promise<FragmentResult | undefined>;
@@ -80,6 +85,7 @@ export interface FragmentRunnerOptions {
   /** How many threads an account may use at once; all of them by default. */
   readonly threadsOf?: (account: string) => number;
   readonly timers: Timers;
+  readonly clock: Pick<Clock, 'elapsedMs'>;
   readonly metrics: FragmentRunnerMetrics;
   /** The default is THRESHOLDS. */
   readonly thresholds?: Thresholds;
@@ -114,6 +120,7 @@ interface RequestContext {
 export class FragmentRunner {
   readonly #options: FragmentRunnerOptions;
   readonly #threads: Semaphore;
+  readonly #subplans = new Semaphore(SUBPLANS_RUNNING_MAX);
 
   constructor(options: FragmentRunnerOptions) {
     this.#options = options;
@@ -198,11 +205,12 @@ export class FragmentRunner {
   }
 
   async #read(
-    fragment: Fragment,
+    fragment: Subtree,
     hot: readonly OpenFragment[],
     reading: RequestContext,
   ): Promise<FragmentResult | undefined> {
-    if (fileReadsOf(fragment).length > 0) return await this.#readObjects(fragment, reading);
+    if (fragment.kind === 'subplan' || fileReadsOf(fragment).length > 0)
+      return await this.#readObjects(fragment, reading);
     if (generationsOf(fragment).length === 0) return await this.#inThread(fragment, reading);
     const rows = joined(await Promise.all(hot.map((each) => this.#readHot(each, reading))));
     const slabs = rows?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
@@ -240,47 +248,40 @@ export class FragmentRunner {
   }
 
   #inThread(
-    fragment: Fragment,
+    fragment: Subtree,
     { signal, permits, account }: RequestContext,
     pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
-    return permits.run(() =>
-      this.#threads.run(async () => {
+    const { clock, metrics } = this.#options;
+    const run = () => {
+      const queuedMs = clock.elapsedMs();
+      return this.#threads.run(async () => {
+        metrics.waited.inc((clock.elapsedMs() - queuedMs) / 1000);
         signal.throwIfAborted();
         return await this.#options.read(fragment, signal, pinObject);
-      }, account),
-    );
+      }, account);
+    };
+    return permits.run(fragment.kind === 'subplan' ? () => this.#subplans.run(run, account) : run);
   }
 
-  async #readObjects(sent: Fragment, reading: RequestContext): Promise<FragmentResult | undefined> {
+  async #readObjects(sent: Subtree, reading: RequestContext): Promise<FragmentResult | undefined> {
     const { signal, files } = reading;
-    const { magnetic, objectCache, metrics } = this.#options;
+    const { metrics } = this.#options;
     signal.throwIfAborted();
-    const snapshots: TileSnapshot[] = [];
-    const wanted: ObjectSplit[] = [];
-    const splits = scanOf(sent).splits.map((each) => {
-      if (each.kind !== 'object') return each;
-      const split = withLocalPaths(each, magnetic);
-      if (!split.isCacheable) return split;
-      wanted.push(split);
-      const rows = objectCache.find(split.resident)?.snapshot(split.rows);
-      if (rows === undefined) return split;
-      snapshots.push(rows);
-      return { ...split, tile: rows.descriptor };
-    });
-    const fragment = withSplits(sent, splits);
+    const splits = new LocalSplits(this.#options);
     try {
+      const fragment = await splits.open(sent);
       const rows = await files.read(fileReadsOf(fragment), (pinObject) =>
         this.#inThread(fragment, reading, pinObject),
       );
-      if (wanted.length > 0) objectCache.want(wanted);
+      splits.requestFromCaches();
       metrics.objectFragments.inc({ outcome: 'finished' });
       return rows;
     } catch (error) {
       metrics.objectFragments.inc({ outcome: signal.aborted ? 'cancelled' : 'failed' });
       throw error instanceof ReadCancelled ? new RunFailure('cancelled', 'cancelled') : error;
     } finally {
-      releaseAll(snapshots);
+      splits.release();
     }
   }
 }
@@ -301,7 +302,7 @@ function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | 
  * position is too old. All its generations belong to one scan.
  */
 function uncommittedIn(
-  fragment: Fragment,
+  fragment: Subtree,
   { hot }: FragmentRunnerOptions,
 ): readonly string[] | undefined {
   const asOf = generationsOf(fragment)[0]?.asOf;
@@ -313,10 +314,11 @@ function uncommittedIn(
 
 /** Separates the generations that are aggregated locally from those whose rows are sent. */
 function openHot(
-  fragment: Fragment,
+  fragment: Subtree,
   hiddenLoads: readonly string[] | undefined,
   { memory, thresholds = THRESHOLDS }: FragmentRunnerOptions,
 ): readonly OpenFragment[] {
+  if (fragment.kind === 'subplan') return [];
   const kernel = fragment.kind === 'aggregate' ? kernelOf(fragment) : undefined;
   const sent: OpenGeneration[] = [];
   const grouped: OpenGeneration[] = [];
@@ -349,7 +351,7 @@ function openHot(
     });
 }
 
-function generationsOf(fragment: Fragment): readonly GenerationSplit[] {
+function generationsOf(fragment: Subtree): readonly GenerationSplit[] {
   return scanOf(fragment).splits.filter((split) => split.kind === 'generation');
 }
 

@@ -2,10 +2,14 @@
  * Assigns each object to a process, by rendezvous hashing. It goes to the same one while that is
  * up, so caches stay warm, and few objects move when a process joins or leaves.
  */
+import { sumOf } from '../../base/arithmetic.ts';
 import { hash32 } from '../../base/hash.ts';
+
 export interface Sharing {
   /** Names of the processes that read objects for each other. */
   readonly readers: () => readonly string[];
+  /** Whether that is only this process. */
+  readonly isAlone?: () => boolean;
   /**
    * Scans of at most this many cells are not distributed. It is also the target size of a fragment.
    */
@@ -22,4 +26,46 @@ export function byPreference(key: string, names: readonly string[]): readonly st
   const weights = new Map(names.map((name) => [name, hash32(`${name} ${key}`)]));
   const weightOf = (name: string): number => weights.get(name) ?? 0;
   return names.toSorted((a, b) => weightOf(b) - weightOf(a) || (a < b ? -1 : 1));
+}
+
+/** A further process is enlisted for each such share of `cellsMax`. */
+const READER_SHARE = 1 / 4;
+/** Work goes to its next process if its preferred one would get this much more than the average. */
+const LOAD_MAX = 1.1;
+
+type Readers = Pick<Sharing, 'readers' | 'cellsMax'>;
+
+export function readersFor(cells: number, { readers, cellsMax }: Readers): number {
+  return Math.min(readers().length, Math.max(1, Math.ceil(cells / cellsMax / READER_SHARE)));
+}
+
+/**
+ * Returns the process for each piece of work. Hashing alone would often give one of four processes
+ * half of a dozen objects, so their loads are bounded.
+ */
+export function assignReaders(
+  work: readonly { readonly key: string; readonly cells: number }[],
+  sharing: Readers,
+): readonly string[] {
+  const names = sharing.readers();
+  // The last process may have left since the caller looked. No process has an empty name.
+  if (names.length === 0) return work.map(() => '');
+  const pieces = work.map(({ key, cells }) => ({ key, cells, order: byPreference(key, names) }));
+  const preferredBy = (name: string) =>
+    sumOf(pieces, ({ cells, order }) => (order[0] === name ? cells : 0));
+  const total = sumOf(work, ({ cells }) => cells);
+  const enlisted = names
+    .map((name) => ({ name, cells: preferredBy(name) }))
+    .sort((a, b) => b.cells - a.cells)
+    .slice(0, readersFor(total, sharing));
+  const loads = new Map(enlisted.map(({ name }) => [name, 0]));
+  const loadOf = (name: string) => loads.get(name) ?? Infinity;
+  for (const piece of pieces.toSorted((a, b) => b.cells - a.cells || (a.key < b.key ? -1 : 1))) {
+    const name =
+      piece.order.find((each) => loadOf(each) + piece.cells <= (LOAD_MAX * total) / loads.size) ??
+      piece.order.reduce((best, each) => (loadOf(each) < loadOf(best) ? each : best));
+    loads.set(name, loadOf(name) + piece.cells);
+    piece.order = [name];
+  }
+  return pieces.map(({ order }) => order[0]!);
 }

@@ -24,7 +24,6 @@ const OBJECTS = ['k1', 'k2', 'k3', 'k4'].map((key) =>
     kind: 'object',
     place: 0,
     rows,
-    isCacheable: true,
     file: { key, bytes: 1, crc32: 0 },
     resident: {
       path: '',

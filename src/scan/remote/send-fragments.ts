@@ -1,9 +1,8 @@
 /**
  * Sends fragments of a statement to other processes of the cluster, with failover.
  *
- *     fragment ─► first process ─ lost? ─► next ─ … ─► none left ─┬─► objects: read locally
- *                                                                 └─► hot rows: retry all members
- *                                                                     until one takes them over
+ *     hot rows ─► the nearest holder ─ lost? ─► the next ─ … ─► all again, until one takes over
+ *     objects ──► as fragment-schedule.ts decides
  *
  * A query therefore survives the failure of a remote process. All fragments in flight are cancelled
  * when the statement is cancelled, or when a response shows that it must run in a different way.
@@ -13,26 +12,21 @@ import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { LogIndex, ShardId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
-import {
-  FRAGMENTS_PER_PROCESS_MAX,
-  READ_BARRIER_MS_MAX,
-  SHARD_WATCH_MS,
-} from '../../base/limits/cluster.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { READ_BARRIER_MS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
 import {
   type DueRows,
-  type Fragment,
   type FragmentResult,
   type FragmentsRequest,
   type FragmentsResponse,
   RunFailure,
+  type Subtree,
   scanOf,
 } from '../../operators/api.ts';
 import type { RemoteFragmentMetrics } from '../metrics.ts';
-import { byPreference } from './preferred-readers.ts';
+import { type Assignment, FragmentSchedule, HERE } from './fragment-schedule.ts';
 
 /** The other processes of a cluster, in their role as remote readers for this one. */
 export interface RemoteReaders {
@@ -49,6 +43,8 @@ export interface RemoteReaders {
   holdersOf(shard: ShardId): readonly string[];
   /** Names of the processes that read objects for each other. This one may be among them. */
   readonly readers: readonly string[];
+  /** Whether this process is the only one of them. */
+  readonly isAlone?: boolean;
   /** Rejects if the process is gone or cannot read the fragments. Another one may be able to. */
   send(name: string, request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
   readHere(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
@@ -72,18 +68,16 @@ export type RemoteFragments =
   /** These kinds mean the same as in FragmentsResponse. */
   | { readonly kind: 'gone' | 'too-many' };
 
-/** The reader name that is reported for a fragment that was read locally. */
-const HERE = 'this process';
-
 /** Throws RunFailure if the rows cause a user error, or if the statement was cancelled. */
 export async function sendFragments(
-  fragments: readonly Fragment[],
+  fragments: readonly Subtree[],
   options: SendingOptions,
   signal: AbortSignal,
 ): Promise<RemoteFragments> {
   const sender = new FragmentSender(options, signal);
   try {
-    await sender.send(fragments, new Set());
+    const isHot = fragments.some((fragment) => shardsOf(fragment).length > 0);
+    await (isHot ? sender.sendHot(fragments, new Set()) : sender.sendStored(fragments));
   } catch (error) {
     if (sender.outcome === undefined) throw error;
   } finally {
@@ -97,14 +91,13 @@ export async function sendFragments(
 }
 
 class FragmentSender {
-  readonly rows = new Map<Fragment, FragmentResult>();
+  readonly rows = new Map<Subtree, FragmentResult>();
   /** Why the remaining fragments are no longer needed; undefined while they are. */
   outcome: 'gone' | 'too-many' | undefined;
   readonly #options: SendingOptions;
   readonly #controller = new AbortController();
   readonly #signal: AbortSignal;
   readonly #untilMs: number;
-  readonly #permits = new Map<string, Semaphore>();
   #groupsBytes = 0;
 
   constructor(options: SendingOptions, signal: AbortSignal) {
@@ -118,81 +111,87 @@ class FragmentSender {
   }
 
   /** Resolves when `rows` has the results of all fragments. Skips the processes in `failed`. */
-  async send(fragments: readonly Fragment[], failed: ReadonlySet<string>): Promise<void> {
-    const requests: { readonly name: string | undefined; readonly fragments: Fragment[] }[] = [];
+  async sendHot(fragments: readonly Subtree[], failed: ReadonlySet<string>): Promise<void> {
+    // All hot rows of a process go in one request, so that they come from one consistent snapshot.
+    const byHolder = new Map<string | undefined, readonly Subtree[]>();
     for (const fragment of fragments) {
-      const isHot = scanOf(fragment).splits[0]?.kind === 'generation';
-      const name = this.#candidates(fragment).find((each) => !failed.has(each));
-      // All hot rows of a process go in one request, so that they come from one consistent
-      // snapshot.
-      const together = isHot ? requests.find((request) => request.name === name) : undefined;
-      if (together === undefined) requests.push({ name, fragments: [fragment] });
-      else together.fragments.push(fragment);
+      const holders = this.#options.others.holdersOf(shardsOf(fragment)[0]!);
+      const name = holders.find((each) => !failed.has(each));
+      byHolder.set(name, [...(byHolder.get(name) ?? []), fragment]);
     }
     await Promise.all(
-      requests.map(({ name, fragments: own }) =>
-        name === undefined ? this.#fallBack(own) : this.#sendTo(name, own, failed),
-      ),
+      [...byHolder].map(async ([name, own]) => {
+        if (name === undefined) return await this.#awaitHolder(own);
+        const response = await this.#ask(name, own, AbortSignal.any([this.#signal]));
+        if (response.kind === 'missing') await this.sendHot(own, new Set([...failed, name]));
+        else this.#handleResponse(own, response, name);
+      }),
     );
   }
 
-  #candidates(fragment: Fragment): readonly string[] {
-    const { others } = this.#options;
-    const [first] = scanOf(fragment).splits;
-    if (first?.kind === 'generation') return others.holdersOf(first.shard);
-    const { file } = assertDefined(first?.kind === 'object' ? first : undefined, 'an object');
-    return byPreference(file.key, others.readers);
+  /** The same for fragments over objects. */
+  sendStored(fragments: readonly Subtree[]): Promise<void> {
+    const { others, clock, timers, metrics } = this.#options;
+    const schedule = new FragmentSchedule(fragments, others.readers, clock.elapsedMs());
+    let stopTimer = (): void => {};
+    return new Promise<void>((resolve, reject) => {
+      const run = async (assignment: Assignment): Promise<void> => {
+        const { fragment, reader, controller } = assignment;
+        if (assignment.isHedge) metrics.hedges.inc();
+        const signal = AbortSignal.any([this.#signal, controller.signal]);
+        const response = await this.#ask(reader, [fragment], signal);
+        if (controller.signal.aborted) return;
+        if (response.kind === 'missing' && reader !== HERE) schedule.failed(assignment);
+        else {
+          schedule.answered(assignment, clock.elapsedMs());
+          this.#handleResponse([fragment], response, reader);
+        }
+        advance();
+      };
+      const advance = (): void => {
+        if (schedule.isDone) resolve();
+        else if (this.#signal.aborted) reject(new RunFailure('cancelled', 'cancelled'));
+        else for (const each of schedule.next(clock.elapsedMs())) run(each).catch(reject);
+      };
+      stopTimer = timers.every(SHARD_WATCH_MS, advance);
+      advance();
+    }).finally(() => stopTimer());
   }
 
-  async #sendTo(
+  /** The failure of another process is reported as `missing`. */
+  async #ask(
     name: string,
-    fragments: readonly Fragment[],
-    failed: ReadonlySet<string>,
-  ): Promise<void> {
+    fragments: readonly Subtree[],
+    signal: AbortSignal,
+  ): Promise<FragmentsResponse> {
     const { others, metrics, logger } = this.#options;
-    const signal = AbortSignal.any([this.#signal]);
-    let response: FragmentsResponse;
+    const request = this.#requestOf(fragments);
+    let response: FragmentsResponse = { kind: 'missing' };
     try {
-      response = await this.#permitsFor(name).run(async () => {
-        this.#signal.throwIfAborted();
-        return await others.send(name, this.#requestOf(fragments), signal);
-      });
+      signal.throwIfAborted();
+      response = await (name === HERE
+        ? others.readHere(request, signal)
+        : others.send(name, request, signal));
     } catch (err) {
       this.#throwIfCancelled();
+      if (signal.aborted) return response;
+      if (name === HERE) throw err;
       logger.warn({ err, process: name }, 'remote fragment failed; retrying on another member');
-      response = { kind: 'missing' };
     }
-    metrics.parts.inc(
-      { outcome: response.kind === 'missing' ? 'lost' : 'answered' },
-      fragments.length,
-    );
-    if (response.kind === 'missing') await this.send(fragments, new Set([...failed, name]));
-    else this.#handleResponse(fragments, response, name);
+    const outcome = name === HERE ? 'here' : response.kind === 'missing' ? 'lost' : 'answered';
+    metrics.parts.inc({ outcome }, fragments.length);
+    return response;
   }
 
-  /**
-   * Handles fragments that no other process can read now. Objects are read locally. Hot rows will
-   * soon have a new holder, so all members are retried.
-   */
-  async #fallBack(fragments: readonly Fragment[]): Promise<void> {
-    const { others, metrics, clock, timers } = this.#options;
-    const [first] = fragments;
-    if (first && scanOf(first).splits[0]?.kind === 'object') {
-      metrics.parts.inc({ outcome: 'here' });
-      this.#handleResponse(
-        fragments,
-        await others.readHere(this.#requestOf(fragments), this.#signal),
-        HERE,
-      );
-      return;
-    }
+  async #awaitHolder(fragments: readonly Subtree[]): Promise<void> {
+    const { clock, timers } = this.#options;
     if (clock.elapsedMs() > this.#untilMs) throw shardsUnavailable(fragments);
     await timers.sleep(SHARD_WATCH_MS);
     this.#throwIfCancelled();
-    await this.send(fragments, new Set());
+    await this.sendHot(fragments, new Set());
   }
 
-  #requestOf(fragments: readonly Fragment[]): FragmentsRequest {
+  #requestOf(fragments: readonly Subtree[]): FragmentsRequest {
     const { due, account } = this.#options;
     const shards = new Set(fragments.flatMap(shardsOf));
     return {
@@ -204,7 +203,7 @@ class FragmentSender {
   }
 
   #handleResponse(
-    fragments: readonly Fragment[],
+    fragments: readonly Subtree[],
     response: FragmentsResponse,
     reader: string,
   ): void {
@@ -217,7 +216,7 @@ class FragmentSender {
           this.#options.metrics.bytes.inc(bytes);
           this.#groupsBytes += bytes;
           const { groupsBytesMax = Number.POSITIVE_INFINITY } =
-            fragment.kind === 'aggregate' ? fragment : {};
+            'groupsBytesMax' in fragment ? fragment : {};
           if (this.#groupsBytes > groupsBytesMax) this.#end('too-many');
         }
         return;
@@ -238,21 +237,15 @@ class FragmentSender {
   #throwIfCancelled(): void {
     if (this.#signal.aborted) throw new RunFailure('cancelled', 'cancelled');
   }
-
-  #permitsFor(name: string): Semaphore {
-    const permits = this.#permits.get(name) ?? new Semaphore(FRAGMENTS_PER_PROCESS_MAX);
-    this.#permits.set(name, permits);
-    return permits;
-  }
 }
 
-function shardsOf(fragment: Fragment): readonly ShardId[] {
+function shardsOf(fragment: Subtree): readonly ShardId[] {
   return scanOf(fragment).splits.flatMap((source) =>
     source.kind === 'generation' ? source.shard : [],
   );
 }
 
-function shardsUnavailable(fragments: readonly Fragment[]): ServiceError {
+function shardsUnavailable(fragments: readonly Subtree[]): ServiceError {
   const shards = [...new Set(fragments.flatMap(shardsOf))].join(', ');
   const text = `No member has the rows of shard ${shards} now. Retry the query.`;
   return new ServiceError('ServiceUnavailableException', text);

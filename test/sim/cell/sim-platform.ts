@@ -110,7 +110,8 @@ async function withFetched<T>(
 }
 
 function streamedFiles(work: Work): readonly string[] {
-  const inputs = 'root' in work && work.root.kind === 'sql' ? work.root.inputs : [];
+  const root = 'root' in work ? work.root : work;
+  const inputs = root.kind === 'sql' || root.kind === 'subplan' ? root.inputs : [];
   return inputs
     .flatMap((input) => ('streamedRows' in input ? input.splits : []))
     .flatMap((split) => (split.kind === 'object' ? withBase<ReadableObject>(split.resident) : []))

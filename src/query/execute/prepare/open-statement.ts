@@ -21,7 +21,7 @@ import type { FixedStatement, PlannedQuery, PlanningTimes } from './plan-stateme
 import type { ScanDeps } from './scan-sources.ts';
 import { openScan, withoutDisabled } from './scan-sources.ts';
 
-export interface PlannedScans {
+export interface PlannedScans extends Pick<Statistics, 'keySample'> {
   readonly planned: PlannedQuery;
   readonly tables: readonly ScannedTable[];
   /** What has been found in series indexes, by scan id. */
@@ -55,7 +55,7 @@ export interface Analyzed extends Explained {
 
 /** Returns undefined if SQL needs rows for which only aggregated groups were fetched. */
 export function openStatement(
-  { planned, tables, lookups }: PlannedScans,
+  { planned, tables, lookups, keySample }: PlannedScans,
   allDeps: ScanDeps & { readonly clock: Clock },
   snapshot: TableSnapshot,
 ): PreparedQuery | FixedStatement | undefined {
@@ -68,16 +68,14 @@ export function openStatement(
       openScan({ scanned, lookups: lookups?.get(scanned.plan.scan) }, deps, snapshot, fastPaths),
     table: (id) => snapshot.table(id),
     remoteGroups: (scanId) => snapshot.remoteGroups(scanId),
+    keySample,
   };
   const choice = choosePlan(planned, tables, statistics, deps);
   if (choice === undefined) return undefined;
   const { logical, scans, needs } = choice;
   let physical = explained === 'run' ? withMeters(choice.physical) : choice.physical;
   if (unload) physical = { ...physical, files: filesTask(unload, query) };
-  const reports = () =>
-    [...scans.values()].map((scan) =>
-      reportOf(scan, snapshot.tiles, physical, deps.sharing?.readers() ?? []),
-    );
+  const reports = () => [...scans.values()].map((scan) => reportOf(scan, snapshot.tiles, physical));
   const shown = explained && { logical, physical, unload, scans: reports(), fastPaths };
   if (shown && explained === 'plan') {
     requestFromCaches(needs, snapshot, deps);

@@ -15,7 +15,7 @@ import type { MetricsRequest } from '../../../promql/api.ts';
 import type { AnalysedQuery, Insertion, Unload } from '../../analyse/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
-import type { LogicalQuery } from '../../physical/choose-plan.ts';
+import type { LogicalQuery } from '../../physical/choose/statistics.ts';
 import {
   MetricsPlanner,
   type PlannedMetrics,

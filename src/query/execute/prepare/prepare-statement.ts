@@ -17,7 +17,7 @@ import {
   type TableRead,
   takeSnapshot,
 } from '../../../scan/api.ts';
-import { tablesOf } from '../../physical/choose-plan.ts';
+import { tablesOf } from '../../physical/choose/choose-sql.ts';
 import type { ScannedTable } from '../../physical/scanned-table.ts';
 import { type JoinKeys, type ProbeRunner, readJoinKeys } from './join-probes.ts';
 import { openStatement, type PreparedQuery } from './open-statement.ts';
@@ -108,13 +108,22 @@ class Attempts {
   #readerOf(planned: PlannedQuery): SnapshotReader<PreparedStatement> {
     const deps = this.#deps;
     const tables = tablesOf(planned, planned.plan);
+    let keySample: readonly string[] | undefined;
     return {
       reads: readsOf(planned, tables, deps),
-      lookUp: () =>
-        lookUp(planned, tables, deps)?.then((found) => {
+      lookUp: () => {
+        const tiles = deps.sharing && deps.magnetic.manifests.view(deps.catalog.state.tiles);
+        const sampling = tiles && deps.keySamples?.of(planned, tables, tiles, deps);
+        const lookingUp = lookUp(planned, tables, deps)?.then((found) => {
           this.lookups = found;
-        }),
-      open: (snapshot) => openStatement({ planned, tables, lookups: this.lookups }, deps, snapshot),
+        });
+        if (sampling === undefined) return lookingUp;
+        return Promise.all([sampling, lookingUp]).then(([sample]) => {
+          keySample = sample;
+        });
+      },
+      open: (snapshot) =>
+        openStatement({ planned, tables, lookups: this.lookups, keySample }, deps, snapshot),
       tooManyRows,
     };
   }

@@ -20,6 +20,7 @@ import type { TileIndex, TileObject } from '../../../tiles/api.ts';
 import type { OpenScan, Resources } from '../../physical/choose/statistics.ts';
 import { hotOf, kindsOf } from '../../physical/rules/sources.ts';
 import type { ScannedTable } from '../../physical/scanned-table.ts';
+import type { KeySamples } from './key-samples.ts';
 
 export interface ScanDeps extends Resources {
   readonly memory: MemoryStore;
@@ -27,6 +28,8 @@ export interface ScanDeps extends Resources {
   readonly objectCache?: ObjectCache;
   /** Without it, queries for the last row of each series read all objects. */
   readonly lastValueCache?: LastValueCache;
+  /** Present in a cluster. */
+  readonly keySamples?: KeySamples;
   /** Without it, no object is read through its series index. */
   readonly seriesLookups?: SeriesLookups;
   /**

@@ -8,12 +8,19 @@ import { assertDefined } from '../../../base/assert.ts';
 import { EngineError, type ResultStream } from '../../../engine/api.ts';
 import { movableCopy } from '../../../host/thread-messages.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
-import { RunFailure, type RunFailureKind } from '../../../operators/api.ts';
-import { EvaluationError, responseOf } from '../../../promql/api.ts';
+import {
+  type FragmentResult,
+  RunFailure,
+  type RunFailureKind,
+  type Subplan,
+  scansIn,
+} from '../../../operators/api.ts';
+import { EvaluationError, responseOf, statesOf } from '../../../promql/api.ts';
 import {
   type ReadingThread,
   type ReadRequest,
   readingOf,
+  resultBlocks,
   serveRead,
   timed,
 } from '../../../scan/api.ts';
@@ -27,7 +34,7 @@ import type { EncodedPage, PageRequest } from '../../results/pages.ts';
 import { PlanExecution } from './plan-execution.ts';
 import { Interruption } from './run-context.ts';
 
-export type Work = PhysicalPlan | ReadRequest;
+export type Work = PhysicalPlan | ReadRequest | Subplan;
 
 export type PageResult =
   | { readonly kind: 'page'; readonly page: EncodedPage }
@@ -98,9 +105,28 @@ export class ThreadRun {
     }
   }
 
-  async #read(request: ReadRequest): Promise<EncodedPage | undefined> {
-    const read = await serveRead(request, this.#thread, this.#context);
+  async #read(request: ReadRequest | Subplan): Promise<EncodedPage | undefined> {
+    const read = await (request.kind === 'subplan'
+      ? timed(readingOf(request, this.#context), () => this.#subplan(request))
+      : serveRead(request, this.#thread, this.#context));
     return read && { rows: NO_ROWS, rowCount: 0, last: true, progress: 1, read };
+  }
+
+  async #subplan(subplan: Subplan): Promise<FragmentResult | undefined> {
+    const { program, inputs } = subplan;
+    if ('task' in program) {
+      const groups = await statesOf(program.task, scansIn(subplan), this.#thread, this.#context);
+      return groups.length > subplan.groupsBytesMax ? undefined : { groups: [groups], tiles: [] };
+    }
+    try {
+      this.#stream = await this.#execution.open({ kind: 'sql', text: program.text, inputs });
+      const groups = this.#stream && (await resultBlocks(subplan, this.#stream, this.#context));
+      return groups && { groups, tiles: [], readings: this.#context.readings };
+    } catch (error) {
+      // Other workers have no more memory, but the member that has planned it may.
+      if (error instanceof EngineError && error.kind === 'out-of-memory') return undefined;
+      throw error;
+    }
   }
 
   #measured(plan: PhysicalPlan, request: PageRequest): Promise<EncodedPage | undefined> {

@@ -26,7 +26,7 @@ import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
-import type { DecodableObject } from '../../../operators/api.ts';
+import type { DecodableObject, Subplan } from '../../../operators/api.ts';
 import type { ColumnImage, PackRequest, ReadRequest, ReadResult } from '../../../scan/api.ts';
 import type { PhysicalPlan } from '../../physical/physical-plan.ts';
 import type { Attempt } from '../../results/pages.ts';
@@ -127,7 +127,7 @@ export class WorkerPool {
    * the sources.
    */
   async read(
-    fragment: ReadRequest,
+    fragment: ReadRequest | Subplan,
     signal?: AbortSignal,
     pinObject?: PinObject,
   ): Promise<ReadResult | undefined> {

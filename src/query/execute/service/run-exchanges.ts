@@ -7,7 +7,7 @@ import {
   type FragmentsRequest,
   RunFailure,
 } from '../../../operators/api.ts';
-import { sendFragments } from '../../../scan/api.ts';
+import { sendFragments, withTileImages } from '../../../scan/api.ts';
 import type { PreparerOptions } from './statement-preparer.ts';
 
 export type ExchangeResults = ReadonlyMap<Exchange, readonly FragmentResult[]>;
@@ -66,7 +66,12 @@ async function send(
   const { shared } = options;
   if (shared === undefined) return await readHere(request, signal, options);
   const deps = { ...options, ...shared, due: new Map(), account: request.account };
-  const sent = await sendFragments(request.fragments, deps, signal);
+  const fragments = await withTileImages(
+    { ...request, due: deps.due },
+    shared.others.readHere,
+    signal,
+  );
+  const sent = await sendFragments(fragments, deps, signal);
   return sent.kind === 'read' ? sent.rows : undefined;
 }
 

@@ -29,6 +29,7 @@ import {
   validateInSteps,
   validateStatement,
 } from '../../statements/validate-statement.ts';
+import { KeySamples } from '../prepare/key-samples.ts';
 import { PlanCache } from '../prepare/plan-cache.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
 import {
@@ -131,7 +132,10 @@ export class StatementPreparer {
       forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
-      ...(shared && { sharing: shared.sharing }),
+      ...(shared && {
+        sharing: shared.sharing,
+        keySamples: new KeySamples(shared.others.readHere),
+      }),
       thresholds,
       readers: groupsBytesMax ? { threads: workerPool.workers, groupsBytesMax } : undefined,
     };

@@ -3,6 +3,7 @@
  *
  *     answered by the tile index or by series indexes ─► blocks
  *     rows in memory, and summaries ───────────────────► its scan
+ *     many summaries, in a cluster ────────────────────► an exchange to processes
  *     cached columns, objects with late rows ──────────► an exchange to threads
  *     uncached objects ────────────────────────────────► an exchange to threads or processes
  *
@@ -18,6 +19,8 @@ import {
   fitsKernel,
   type Gathered,
   type Split,
+  type Subtree,
+  withExchange,
 } from '../../../operators/api.ts';
 import {
   type Lookups,
@@ -43,6 +46,7 @@ import {
 } from './divide-sources.ts';
 import type { ObjectFragments } from './object-fragments.ts';
 import { exactAggregate, isOfOneThread, wholeAggregate } from './one-thread.ts';
+import { shareObjects, sharingOf } from './shared-objects.ts';
 import type { OpenScan } from './statistics.ts';
 import { aggregateOver, type KernelScan } from './table-scan.ts';
 
@@ -62,20 +66,35 @@ export function chooseAggregate(open: OpenScan, scan: StatementScan): AggregateC
   const isWhole = () => answered === UNANSWERED && isOfOneThread(division, scan);
   if (texts === 'many' && isWhole()) return wholeAggregate(division, scan);
   // Tentative fragments watch their own memory.
-  if (!fitsMemory(files.isTentative ? local : [...local, ...files.shares.flat()], rest, scan)) {
+  const certain = files.isTentative ? [] : files.shares.flatMap(({ splits }) => splits);
+  if (!fitsMemory([...local, ...certain], rest, scan)) {
     const hasMany =
       isWhole() && sampledTexts(kernel, local, { slabs: deps.memory.slabs, thresholds }) === 'many';
     return hasMany ? wholeAggregate(division, scan) : undefined;
   }
   recordUse(open, { ...division, files }, answered, scan);
-  const summed =
-    answered === UNANSWERED ? [] : scan.described.summed(answered.summed, open.sources.hot);
+  const sent = summaryFragments(answered, scan);
+  const isSummedHere = answered !== UNANSWERED && sent.length === 0;
+  const summed = isSummedHere ? scan.described.summed(answered.summed, open.sources.hot) : [];
   const own = aggregateOver([...local, ...summed], scan);
   const gathered = gatheredOf({ ...division, files }, answered, scan);
   return {
-    operator: gathered.length > 0 ? { ...own, gathered } : own,
+    operator: withExchange(gathered.length > 0 ? { ...own, gathered } : own, 'processes', sent),
     unread: answered.objects,
   };
+}
+
+/** Returns a fragment for each process, or none if this one should read the summaries. */
+function summaryFragments({ summed }: Answered, scan: StatementScan): readonly Subtree[] {
+  const { scanned, deps, thresholds, described, fastPaths } = scan;
+  const sharing = sharingOf(summed, scanned, deps, thresholds.summedFragmentsMin);
+  if (sharing === undefined) return [];
+  fastPaths.recordUse('remote_aggregation');
+  const { groupsBytesMax, readers } = sharing;
+  const cellsMax = sharing.cellsMax * thresholds.summedFragmentsMin;
+  return shareObjects(described.summed(summed, []), { readers, cellsMax }, Infinity).map(
+    ({ splits, reader }) => ({ ...aggregateOver(splits, scan), groupsBytesMax, reader }),
+  );
 }
 
 /** Most statements read so few rows in memory that nothing else has to be considered. */
@@ -113,7 +132,10 @@ function gatheredOf(
     ...(deps.sharing && { groupsBytesMax: deps.sharing.groupsBytesMax }),
     ...(mayGiveUp && { blockBytesMax: blockBytesMax(rows, count, scan) }),
   });
-  const ofFiles = files.shares.map((own) => limited(aggregateOver(own, scan), files.isTentative));
+  const ofFiles = files.shares.map(({ splits, reader }) => ({
+    ...limited(aggregateOver(splits, scan), files.isTentative),
+    reader,
+  }));
   const others = [...late, ...cached.map((own) => aggregateOver(own, scan))];
   const isLocal = files.isTentative && !files.isShared;
   const exchanges: Exchange[] = [
@@ -140,7 +162,7 @@ function recordUse(
   const scanned = [...objects, ...late.flatMap(({ input }) => input.splits)];
   if (scanned.some((source) => source.kind === 'object' && source.isCached))
     fastPaths.recordUse('column_cache');
-  if (late.length > 0 || files.shares[0]?.some(({ isCacheable }) => isCacheable === undefined))
+  if (late.length > 0 || files.isTentative || (files.shares.length > 0 && !files.isShared))
     fastPaths.recordUse('file_kernels');
   if (remoteGroups.length > 0 || files.isShared) fastPaths.recordUse('remote_aggregation');
 }

@@ -37,7 +37,7 @@ export interface SourcedScan extends TableScan {
 export function chooseBySeries(
   { tree, output }: PlannedBySeries,
   scans: readonly SourcedScan[],
-  { thresholds, engineBytesMax = Infinity, hasManyGroups, readers }: Resources,
+  { thresholds, engineBytesMax = Infinity, hasManyGroups, readers, subplan }: Resources,
 ): BySeries | undefined {
   if (output.kind === 'groups' && (hasManyGroups || readsBySeries(output.kernel))) return undefined;
   if (!scans.every(isReadable)) return undefined;
@@ -70,7 +70,7 @@ export function chooseBySeries(
     partitionRowsMax,
     decodedBytesMax: bytesMax,
   };
-  if (decodedBytes(operator, scans) > bytesMax) return undefined;
+  if (decodedBytes(operator, scans, subplan) > bytesMax) return undefined;
   if (threads < 2 || output.kind === 'rows') return operator;
   const fragments = sharesOf(threads).map((share) => ({ ...operator, share }));
   const idle = mapScans(operator.input, (scan) => ({ ...scan, splits: [] }));
@@ -95,13 +95,17 @@ function scanOver(
 }
 
 /** Estimates the memory of the objects that are sure to be decoded. */
-function decodedBytes(operator: BySeries, scans: readonly SourcedScan[]): number {
+function decodedBytes(
+  operator: BySeries,
+  scans: readonly SourcedScan[],
+  subplan: Resources['subplan'],
+): number {
   const sizes = partitionsIn(operator.input).map(({ input }, at) => {
     const { sources, scanned } = scans[at]!;
     const distant = new Set(distantObjects(operator, input)?.objects.map(({ file }) => file.key));
     return sumOf(objectsOf(sources), (object) => {
       const columns = columnsIn(object, scanned.measures);
-      const rows = decodedRows([object], scanned.request);
+      const rows = decodedRows([object], scanned.request) * (subplan?.shareOf(object.key) ?? 1);
       return distant.has(object.key) ? 0 : cachedBytes({ rows, columns });
     });
   });

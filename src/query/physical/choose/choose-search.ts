@@ -1,17 +1,24 @@
 /** Decides whether a scan searches objects for its few rows, and divides that among fragments. */
-import { columnRequest, isTopByTime, type Scan } from '../../../operators/api.ts';
+import {
+  columnRequest,
+  type Exchange,
+  isTopByTime,
+  type Scan,
+  type Split,
+} from '../../../operators/api.ts';
 import type { TileSources } from '../../../scan/api.ts';
 import { searchesObjects } from '../rules/object-reading.ts';
 import { balancedShares } from '../rules/shares.ts';
-import { objectsOf } from '../rules/sources.ts';
+import { objectsOf, without } from '../rules/sources.ts';
 import { separateLateObjects } from './late-objects.ts';
+import { cacheableSplits, shareObjects, sharingOf } from './shared-objects.ts';
 import type { TableScan } from './table-scan.ts';
 
 export type RequestedRows = Pick<Scan, 'columns' | 'filter' | 'top'>;
 
 export interface SearchChoice {
   /** They search all sources that need no deduplication. */
-  readonly fragments: readonly Scan[];
+  readonly exchanges: readonly Exchange[];
   readonly overlaps: TileSources['overlaps'];
 }
 
@@ -32,13 +39,20 @@ export function chooseSearch(
   const columnsOf = columnRequest(filter, scanned.request, outputs);
   const scan = { scanned, described, columnsOf, isByTime: isTopByTime(top) };
   const separated = separateLateObjects(sources, scan, tableScan);
-  caches.request(scan, sources, separated.suitable);
+  const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
+  const uncached = sources.objects.filter((_, at) => !separated.objects[at]?.isCached);
+  // A search by time mostly ends in its nearest object.
+  const maySend = fastPaths.allows('file_kernels') && !scan.isByTime;
+  const sharing = maySend ? sharingOf(uncached, scanned, deps) : undefined;
+  const sent = new Set(sharing && uncached);
+  caches.request(scan, sharing ? without(sources, sent) : sources, separated.suitable);
   // SQL deduplicates either all overlaps or none.
   const needsSql = separated.sources.overlaps.some((overlap) => overlap.objects.length > 0);
   const { hot, objects: searched, overlaps } = needsSql ? sources : separated.sources;
   if (searched.length === 0 || (needsSql && !tableScan.hasSql)) return undefined;
-  const read = separated.objects.slice(0, searched.length);
-  const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
+  const read = separated.objects.filter(
+    (_, at) => at < searched.length && !sent.has(searched[at]!),
+  );
   if (!(readsFiles || read.every(({ isCached }) => isCached))) return undefined;
 
   caches.recordUse(read);
@@ -49,13 +63,22 @@ export function chooseSearch(
     threads ?? 1,
     thresholds,
   );
+  const remote = sharing
+    ? shareObjects(cacheableSplits(uncached, tableScan, 'columns'), sharing, Infinity)
+    : [];
+  if (sharing) fastPaths.recordUse('remote_aggregation');
   const foundBytesMax = Math.min(
     thresholds.foundBytesMax,
-    (deps.engineBytesMax ?? Infinity) / 2 / shares.length,
+    (deps.engineBytesMax ?? Infinity) / 2 / (shares.length + remote.length),
   );
   const { scan: scanId } = scanned.plan;
-  const fragments = shares.map(
-    (splits): Scan => ({ kind: 'scan', scanId, splits, columns, filter, top, foundBytesMax }),
-  );
-  return { fragments, overlaps };
+  const searchOf = (splits: readonly Split[]): Scan => {
+    return { kind: 'scan', scanId, splits, columns, filter, top, foundBytesMax };
+  };
+  const others = remote.map(({ splits, reader }) => ({ ...searchOf(splits), reader }));
+  const exchanges: readonly Exchange[] = [
+    { kind: 'exchange', to: 'processes', fragments: others },
+    { kind: 'exchange', to: 'threads', fragments: shares.map(searchOf) },
+  ];
+  return { exchanges: exchanges.filter(({ fragments }) => fragments.length > 0), overlaps };
 }

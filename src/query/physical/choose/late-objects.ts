@@ -38,7 +38,8 @@ export function separateLateObjects(
     const own = overlap.objects.filter((object) => suits(object, lateRows, columns, scan));
     suitable.push(...own);
     if (own.length === 0 || own.length < overlap.objects.length) return overlap;
-    const columnsOf = (object: TileObject) => columns.columnsOf(object, { hasLateRows: true });
+    const columnsOf: ColumnScan['columnsOf'] = (object) =>
+      columns.columnsOf(object, { hasLateRows: true });
     const scanned = scan.caches
       .sources(own, { ...columns, columnsOf })
       .map((source) => ({ ...source, late }));

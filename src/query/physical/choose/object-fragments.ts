@@ -1,22 +1,21 @@
 /** Distributes the uncached objects of an aggregate over the fragments of an exchange. */
 
-import { sumOf } from '../../../base/arithmetic.ts';
-import {
-  cachedBytes,
-  isDecodable,
-  type ObjectSplit,
-  readsBySeries,
-  rowsOf,
-} from '../../../operators/api.ts';
+import { isDecodable, readsBySeries, rowsOf } from '../../../operators/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { listsDimensions } from '../../plan/api.ts';
 import { scansFiles } from '../rules/object-reading.ts';
-import { balancedShares, isWorthSharing, scannedShares, shareObjects } from '../rules/shares.ts';
+import { balancedShares, scannedShares } from '../rules/shares.ts';
+import {
+  cacheableSplits,
+  cellsOf,
+  isSelective,
+  type ObjectShare,
+  shareObjects,
+} from './shared-objects.ts';
 import type { KernelScan } from './table-scan.ts';
 
 export interface ObjectFragments {
-  /** The sources of each fragment. */
-  readonly shares: readonly (readonly ObjectSplit[])[];
+  readonly shares: readonly ObjectShare[];
   /** Whether the processes of a cluster divide the objects among themselves. */
   readonly isShared: boolean;
   /** Whether the fragments give up, in favour of SQL, if they find too many groups. */
@@ -32,35 +31,29 @@ export function objectFragments(
   scan: KernelScan,
 ): ObjectFragments | undefined {
   if (objects.length === 0) return NO_FRAGMENTS;
-  const { scanned, deps, described, thresholds, textBytesMax } = scan;
-  const sources = described.objects(objects);
+  const { scanned, deps, thresholds, textBytesMax } = scan;
+  const isBySeries = readsBySeries(scan.kernel);
+  const sources = cacheableSplits(objects, scan, isBySeries ? 'series' : 'either');
   const { objectCache, sharing } = deps;
-  const isSelective = listsDimensions(scanned.plan);
   const isShared =
     sharing !== undefined &&
     objectCache !== undefined &&
-    isWorthSharing(sources, { sharing, isSelective, objectCache });
-  if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax))) {
-    const bytes = sumOf(sources, ({ resident }) => cachedBytes(resident));
-    // Objects that exceed the caches of all processes together would only evict each other.
-    const isCacheable = bytes <= objectCache.bytesMax * sharing.readers().length;
-    const splits = sources.map((split) => ({ ...split, isCacheable }));
-    return { shares: shareObjects(splits, sharing), isShared, isTentative: false };
-  }
+    cellsOf(objects, scanned) > sharing.cellsMax &&
+    sharing.readers().length > 0 &&
+    // For a few series, other processes are faster only once they have cached the objects.
+    (!isSelective(objects, scan) || objectCache.areRequestedOften(sources));
+  if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax)))
+    return { shares: shareObjects(sources, sharing), isShared, isTentative: false };
   const verdict = fileVerdict(objects, scan);
   const isMinor = rowsOf(objects) <= rows * thresholds.fileShareMax;
   if (verdict === 'never' || (verdict === 'if-minor' && !isMinor)) return undefined;
   const isTentative = verdict !== 'always';
   if (isShared) return { shares: shareObjects(sources, sharing), isShared, isTentative };
   const threads = deps.readers?.threads ?? 1;
-  const isCut = sources.length < threads && !isSelective && !readsBySeries(scan.kernel);
-  return {
-    shares: isCut
-      ? balancedShares(sources, threads, thresholds)
-      : scannedShares(sources, thresholds),
-    isShared,
-    isTentative,
-  };
+  const own = sources.map(({ cache: _, ...split }) => split);
+  const isCut = own.length < threads && !listsDimensions(scanned.plan) && !isBySeries;
+  const shares = isCut ? balancedShares(own, threads, thresholds) : scannedShares(own, thresholds);
+  return { shares: shares.map((splits) => ({ splits })), isShared, isTentative };
 }
 
 /** Returns whether this attempt of the statement should scan the files of these objects. */

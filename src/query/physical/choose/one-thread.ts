@@ -5,11 +5,13 @@
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
-import { extentsOf, isInMemory, rowsOf } from '../../../operators/api.ts';
+import { extentsOf, isDecodable, isInMemory, rowsOf, valueKeysOf } from '../../../operators/api.ts';
 import { exactKernel } from '../rules/exact-states.ts';
 import { cachedTexts, canRunWhole, sampledTexts } from '../rules/many-texts.ts';
 import { requestedRows } from '../rules/requested-rows.ts';
 import { seriesKeyValues } from '../rules/series-key-values.ts';
+import { objectsOf, without } from '../rules/sources.ts';
+import { summable } from '../rules/summaries.ts';
 import {
   type AggregateChoice,
   type Division,
@@ -26,6 +28,24 @@ export function joinedAggregate(open: OpenScan, scan: StatementScan): AggregateC
   if (division === undefined || !isOfOneThread(division, scan)) return undefined;
   const isSubquery = scan.scanned.plan.kernel?.isSubquery;
   return isSubquery || !hasUniqueTexts(division, scan) ? wholeAggregate(division, scan) : undefined;
+}
+
+/** Like chooseAggregate(), inside a subplan, whose size bounds the groups of its series. */
+export function undividedAggregate(
+  { sources }: OpenScan,
+  scan: StatementScan,
+): AggregateChoice | undefined {
+  const { scanned, kernel, described, thresholds, fastPaths, textBytesMax } = scan;
+  const areReadable = objectsOf(sources).every((each) =>
+    isDecodable(each, scanned.measures, textBytesMax),
+  );
+  if (!areReadable || valueKeysOf(kernel).length > 0) return undefined;
+  const summed = fastPaths.allows('summaries')
+    ? summable(scanned, kernel, sources.objects, thresholds)
+    : [];
+  const unread = new Set(summed);
+  const splits = [...described.all(without(sources, unread)), ...described.summed(summed, [])];
+  return { operator: aggregateOver(splits, scan), unread };
 }
 
 /** Returns an aggregate for one thread if its exact states are faster than sketches. */

@@ -14,13 +14,13 @@ import type { SqlTemplate } from '../../../base/sql-template.ts';
 import {
   type Aggregate,
   type BySeries,
+  type Exchange,
   extentsOf,
   isTopByTime,
   NO_FILTER,
   rowsOf,
   type Scan,
   scanOf,
-  withExchange,
 } from '../../../operators/api.ts';
 import type { MetricMapping, SeriesScan } from '../../../promql/api.ts';
 import type { TileSources } from '../../../scan/api.ts';
@@ -37,7 +37,7 @@ import { chooseAggregate } from './choose-aggregate.ts';
 import { chooseBySeries } from './choose-by-series.ts';
 import { chooseSearch, type RequestedRows } from './choose-search.ts';
 import type { AggregateChoice } from './divide-sources.ts';
-import { joinedAggregate } from './one-thread.ts';
+import { joinedAggregate, undividedAggregate } from './one-thread.ts';
 import { ScanCaches } from './scan-caches.ts';
 import type { Needs, OpenScan, Resources, Statistics } from './statistics.ts';
 import { tableRelation } from './table-relation.ts';
@@ -108,6 +108,11 @@ export class ScanChoices {
     return choice && this.#accept(choice);
   }
 
+  /** The same inside a subplan. The scan need not have a kernel. */
+  undivided(scanned: ScannedTable): Aggregate | undefined {
+    return scanned.divisibleKernel && this.#aggregate(scanned, undividedAggregate)?.operator;
+  }
+
   /** The same for a kernel with semi-joins, which runs only if those of its sub-queries do. */
   joined(scanned: ScannedTable, subqueries: readonly ScannedTable[]): Aggregate | undefined {
     const choices = [scanned, ...subqueries].flatMap(
@@ -124,7 +129,7 @@ export class ScanChoices {
    * SQL, or if too many would have to be sorted.
    */
   rows(scanned: ScannedTable, direct: DirectRows): Scan | undefined {
-    const scan = this.#open(scanned);
+    const scan = this.open(scanned);
     const { sources } = scan;
     const { top } = scanned;
     if (!this.#mayRead(sources)) return undefined;
@@ -135,12 +140,12 @@ export class ScanChoices {
     if (search === undefined && !this.#isInMemory(scan)) return undefined;
     const rows = isSorted ? rowsOf(hotOf(sources).map(({ statistics }) => statistics)) : 0;
     if (rows > this.#deps.thresholds.directSortRowsMax) return undefined;
-    return this.#scan(scanned, search?.left ?? sources, requested, search?.fragments);
+    return this.#scan(scanned, search?.left ?? sources, requested, search?.exchanges);
   }
 
   /** `tables` are those of the planned tree. Returns undefined if SQL should read their rows. */
   bySeries(planned: PlannedBySeries, tables: readonly ScannedTable[]): BySeries | undefined {
-    const scans = tables.map((each) => ({ ...this.#tableScan(each), ...this.#open(each) }));
+    const scans = tables.map((each) => ({ ...this.#tableScan(each), ...this.open(each) }));
     if (!scans.every(({ sources }) => this.#mayRead(sources))) return undefined;
     for (const scan of scans) this.#isInMemory(scan);
     const operator = chooseBySeries(planned, scans, this.#deps);
@@ -152,7 +157,7 @@ export class ScanChoices {
 
   /** Returns a scan that is read by series. */
   series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
-    const { sources } = this.#open(scanned);
+    const { sources } = this.open(scanned);
     const { scan: scanId, seriesFilters = [] } = scanned.plan;
     const files = objectsOf(sources);
     if (files.length > 0 && !scanned.needsLastRowsOnly)
@@ -171,7 +176,7 @@ export class ScanChoices {
   forSql(scanned: ScannedTable, sql: SqlInputs, shape: StatementShape): boolean {
     const { scan: scanId, top, filters } = scanned.plan;
     if (this.#statistics.remoteGroups(scanId) !== undefined) return false;
-    const scan = this.#open(scanned);
+    const scan = this.open(scanned);
     const requested = { columns: scanned.columns, ...scanned.narrowing };
     const search = this.#search(scan, requested, { hasSql: true });
     const sources = search?.left ?? this.#withFiles(scan);
@@ -182,17 +187,17 @@ export class ScanChoices {
     const stored = sumOf(objectsOf(sources), (object) => requestedRows(object, scanned.request));
     sql.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
-      sql.operators.push(this.#scan(scanned, sources, requested, search?.fragments));
+      sql.operators.push(this.#scan(scanned, sources, requested, search?.exchanges));
     } else {
       const found =
-        search && this.#scan(scanned, { ...sources, overlaps: [] }, requested, search.fragments);
+        search && this.#scan(scanned, { ...sources, overlaps: [] }, requested, search.exchanges);
       this.#addRelation({ scanned, sources }, sql, { ...shape, found });
     }
     return true;
   }
 
   /** A scan has the same sources if SQL reads it after all. */
-  #open(scanned: ScannedTable): OpenScan {
+  open(scanned: ScannedTable): OpenScan {
     const earlier = this.scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
     const scan = this.#statistics.sourcesOf(scanned);
@@ -214,7 +219,7 @@ export class ScanChoices {
     direct?: DirectResult,
   ): AggregateChoice | undefined {
     const kernel = assertDefined(scanned.kernel, 'a kernel');
-    const scan = this.#open(scanned);
+    const scan = this.open(scanned);
     if (!this.#mayRead(scan.sources)) return undefined;
     const first = direct?.limit === undefined ? undefined : direct.order[0];
     return choose(scan, {
@@ -233,17 +238,17 @@ export class ScanChoices {
     return operator;
   }
 
-  /** Returns fragments that search the scan, if that pays off, and the sources that remain. */
+  /** Returns exchanges that search the scan, if that pays off, and the sources that remain. */
   #search(
     { scanned, sources }: OpenScan,
     requested: RequestedRows,
     { hasSql }: { readonly hasSql: boolean },
-  ): { readonly fragments: readonly Scan[]; readonly left: TileSources } | undefined {
+  ): { readonly exchanges: readonly Exchange[]; readonly left: TileSources } | undefined {
     if (objectsOf(sources).length === 0) return undefined;
     const search = chooseSearch(sources, requested, { ...this.#tableScan(scanned), hasSql });
     if (search === undefined) return undefined;
-    const { fragments, overlaps } = search;
-    return { fragments, left: { ...sources, hot: [], objects: [], overlaps } };
+    const { exchanges, overlaps } = search;
+    return { exchanges, left: { ...sources, hot: [], objects: [], overlaps } };
   }
 
   /** Returns the sources for SQL, which reads some cached objects faster from their files. */
@@ -322,13 +327,13 @@ export class ScanChoices {
     scanned: ScannedTable,
     { hot, overlaps }: TileSources,
     { columns, filter, top }: RequestedRows,
-    searches: readonly Scan[] = [],
+    gathered?: readonly Exchange[],
   ): Scan {
     if (overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#splits(scanned);
     const splits = [...described.tiles(hot, filter), ...described.overlaps(overlaps)];
     const scan: Scan = { kind: 'scan', scanId: scanned.plan.scan, splits, filter, columns, top };
-    return withExchange(scan, 'threads', searches);
+    return gathered ? { ...scan, gathered } : scan;
   }
 
   /**
@@ -338,6 +343,7 @@ export class ScanChoices {
   #streams(objects: readonly TileObject[], isLimited: boolean): boolean {
     const { magnetic } = this.#deps;
     if (objects.length === 0) return false;
+    if (this.#deps.subplan) return true;
     if (isLimited && objects.some((object) => magnetic.isRemote(object))) return true;
     return !magnetic.fits([...this.needs.pinned.map(({ object }) => object), ...objects]);
   }

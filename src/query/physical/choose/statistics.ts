@@ -13,7 +13,17 @@ import type {
   TileSources,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
+import type { PlanContext, QueryPlan } from '../../plan/api.ts';
+import type { CatalogLookup } from '../../resolve/catalog-lookup.ts';
+import type { PlannedMetrics } from '../plan-metrics.ts';
 import type { ScannedTable } from '../scanned-table.ts';
+
+export interface LogicalQuery extends PlanContext {
+  readonly plan: QueryPlan;
+  readonly lookup: CatalogLookup;
+  /** Its reads by series, whose scans are also among those of the plan. */
+  readonly metrics?: readonly PlannedMetrics[];
+}
 
 /** The snapshot of a statement. */
 export interface Statistics {
@@ -23,6 +33,11 @@ export interface Statistics {
   table(id: TableId): TableEntry;
   /** Returns the groups that other members have sent instead of their hot rows. */
   remoteGroups(scanId: number): readonly Uint8Array[] | undefined;
+  /**
+   * Present if the query may have subplans. If they are divided by a key, it may have the values of
+   * that key in evenly spaced rows.
+   */
+  readonly keySample?: readonly string[] | undefined;
 }
 
 export interface OpenScan {
@@ -52,6 +67,8 @@ export interface Resources {
   readonly readsFragments?: boolean;
   /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
   readonly readers?: LocalReaders | undefined;
+  /** Present while a subplan is chosen. It reads about this share of the object with a key. */
+  readonly subplan?: { shareOf(key: string): number };
   /** Whether an operator of an earlier plan has given up. */
   readonly hasManyGroups?: boolean;
 }

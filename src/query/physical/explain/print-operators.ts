@@ -17,8 +17,8 @@ import {
   type Reading,
   type Scan,
   type Split,
-  scanOf,
-  withSplits,
+  scansIn,
+  withScans,
 } from '../../../operators/api.ts';
 import {
   BRANCH_STEP,
@@ -55,8 +55,10 @@ function shownInputs(operator: Operator): readonly Operator[] {
   if (operator.kind === 'exchange') {
     const { fragments } = operator;
     if ('share' in fragments[0]!) return [fragments[0]];
-    const splits = fragments.flatMap((fragment) => scanOf(fragment).splits);
-    return [withSplits(fragments[0]!, splits)];
+    const all = fragments.flatMap(scansIn);
+    const splitsOf = (id: number) =>
+      all.flatMap(({ scanId, splits }) => (scanId === id ? splits : []));
+    return [withScans(fragments[0]!, (scan) => ({ ...scan, splits: splitsOf(scan.scanId) }))];
   }
   // An aggregate need not read anything itself.
   const isIdle =
@@ -68,6 +70,8 @@ function describe(operator: Operator, parent: Operator | undefined): string {
   switch (operator.kind) {
     case 'sql':
       return operator.isLarge ? 'sql on all cores' : 'sql';
+    case 'subplan':
+      return 'text' in operator.program ? 'sql' : 'partial promql';
     case 'promql':
       return 'promql';
     case 'output': {

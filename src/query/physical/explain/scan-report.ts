@@ -9,7 +9,6 @@ import { canHold, type TileIndex, type TileObject } from '../../../tiles/api.ts'
 import type { ScanPlan } from '../../plan/api.ts';
 import type { ChosenScan } from '../choose/scan-choices.ts';
 import { BRANCH_STEP, exchangesOf, type PhysicalPlan } from '../physical-plan.ts';
-import { readersOf } from '../rules/shares.ts';
 import { kindsOf } from '../rules/sources.ts';
 /** How much a scan reads, compared with the size of its table. */
 export interface ScanReport {
@@ -49,12 +48,10 @@ export interface ScanReport {
   readonly bytes: number;
 }
 
-/** `readers` are the processes that read objects for each other. */
 export function reportOf(
   { scanned, sources, isReplaced, lookups, asFiles = 0, unread = 0 }: ChosenScan,
   index: TileIndex,
   physical: PhysicalPlan,
-  readers: readonly string[],
 ): ScanReport {
   const { plan, table, request } = scanned;
   const { hot, objects } = kindsOf(sources);
@@ -95,7 +92,7 @@ export function reportOf(
     asFiles,
     unread,
     parts: sent.length,
-    processes: readersOf(sent, readers).size,
+    processes: new Set(sent.map(({ reader }) => reader)).size,
     localFragments: fragmentsFor('threads').length,
     ...(lookedUp && { lookedUp }),
     times: request,

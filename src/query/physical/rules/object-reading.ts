@@ -60,7 +60,7 @@ interface FileScan {
 }
 
 /** Few rows are expected to pass such a filter, and it tests each distinct string only once. */
-function isSearchOfStrings(filter: RowFilter): boolean {
+export function isSearchOfStrings<C>(filter: RowFilter<C>): boolean {
   if (filter.kind !== 'text') return false;
   return filter.condition.kind !== 'compare' || filter.condition.operator === '=';
 }

@@ -34,3 +34,12 @@ export function asFiles(sources: TileSources, cached: readonly TileObject[]): Ti
   const rest = without(sources, new Set(cached));
   return { ...rest, objects: [...rest.objects, ...cached] };
 }
+
+/** Treats all cached objects as uncached. */
+export function allAsFiles(sources: TileSources): TileSources {
+  const filesOf = ({ hot, objects }: Overlap): Overlap => ({
+    hot: hot.filter(({ object }) => object === undefined),
+    objects: [...hot.flatMap(({ object }) => object ?? []), ...objects],
+  });
+  return { ...sources, ...filesOf(sources), overlaps: sources.overlaps.map(filesOf) };
+}

@@ -108,10 +108,10 @@ export function selectedRows(
     column,
     aliased: false,
   }));
-  const query = { relation: change.rows, columns, parameters: [], lastColumn: position.id };
+  const query = { relation: change.rows, columns, lastColumn: position.id };
   // SQL has to read the rows, as only it knows their positions in the file.
   const context = { nowNanos, fastPaths: new FastPaths([...fastPaths.disabled, 'kernels']) };
-  const plan = planQuery({ kind: 'query', ...query }, context);
+  const plan = planQuery(query, context);
   const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, context);
   // At the earliest possible time, no row has expired yet.
   const scanned = new ScannedTable(

@@ -1,0 +1,114 @@
+/** Chooses the SQL that computes what aggregates leave of a query, and its other inputs. */
+
+import type { FastPaths } from '../../../base/fast-paths.ts';
+import { withRelations } from '../../../base/sql-template.ts';
+import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
+import { type Aggregate, type BySeries, partitionsIn } from '../../../operators/api.ts';
+import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
+import {
+  type PlannedPasses,
+  planBySeries,
+  type QueryPlan,
+  sqlPlan,
+  windowPasses,
+  withBandJoins,
+} from '../../plan/api.ts';
+import { inputsOf, type Operator, type PhysicalPlan, type Promql } from '../physical-plan.ts';
+import { ScannedTable } from '../scanned-table.ts';
+import { type ScanChoices, SqlInputs } from './scan-choices.ts';
+import type { LogicalQuery, Resources } from './statistics.ts';
+
+export type Rooted = { readonly root: PhysicalPlan['root']; readonly logical: QueryPlan };
+
+export function tablesOf(
+  { lookup, nowNanos }: LogicalQuery,
+  { scans }: QueryPlan,
+): readonly ScannedTable[] {
+  return scans.map((scan) => new ScannedTable(scan, lookup, nowNanos));
+}
+
+export function sqlOver(
+  { aggregates, promql }: { aggregates: readonly Aggregate[]; promql: readonly Promql[] },
+  query: LogicalQuery,
+  choices: ScanChoices,
+  { thresholds, engineBytesMax, subplan }: Resources,
+): Rooted | undefined {
+  const all = aggregates.flatMap((each) => [each, ...(each.subqueries ?? [])]);
+  const running = new Set(all.map(({ input }) => input.scanId));
+  const logical = sqlPlan(query.plan, query, { running, exactScans: true });
+  const tables = tablesOf(query, logical).filter(
+    ({ plan }) => !(plan.kernel || plan.seriesFilters),
+  );
+  const { rest, ordered, unread } = withOrdered(logical, tables, query, choices);
+  if (rest.direct && ordered[0] && !subplan)
+    return { logical, root: { kind: 'output', result: rest.direct, input: ordered[0] } };
+  const shape = { isSorted: sortsAllRows(rest), isLimited: takesFirstRows(rest) };
+  const read = new SqlInputs();
+  for (const table of unread) if (!choices.forSql(table, read, shape)) return undefined;
+  for (const operator of ordered) read.addOrdered(operator);
+  const banded = withBandJoins(rest, query, read.requestedRows);
+  const passes = passesOf(banded, query, read.requestedRows, engineBytesMax);
+  const text = withRelations(lowerQuery(banded, query, passes), read.relations);
+  // Changing the number of the engine's threads would wait for a scan that is fetching objects.
+  const isStreamed = read.operators.some((each) => 'streamedRows' in each);
+  const isLarge = read.rows >= thresholds.largeSqlRowsMin || isStreamed;
+  const threadBytes = threadBytesOf(logical, read.rewrittenRows) + read.rowGroupBytes;
+  const inputs = [...aggregates, ...read.operators, ...promql];
+  return { logical, root: { kind: 'sql', text, inputs, isLarge, threadBytes } };
+}
+
+/** Chooses the ordered operators. Returns them with the plan and the tables that are left for SQL. */
+function withOrdered(
+  logical: QueryPlan,
+  tables: readonly ScannedTable[],
+  query: LogicalQuery,
+  choices: ScanChoices,
+) {
+  const ordered: BySeries[] = [];
+  const unread = new Map(tables.map((table) => [table.plan.scan, table]));
+  const rest = planBySeries(logical, query, (planned) => {
+    const own = partitionsIn(planned.tree).map(({ input }) => unread.get(input.scan.scan));
+    if (!own.every((table) => table !== undefined)) return false;
+    const operator = own.some(({ plan }) => plan.lastRows)
+      ? undefined
+      : choices.bySeries(planned, own);
+    if (operator === undefined) return false;
+    for (const { plan } of own) unread.delete(plan.scan);
+    recordOrdered(operator.input, query.fastPaths);
+    ordered.push(operator);
+    return true;
+  });
+  return { rest, ordered, unread: unread.values() };
+}
+
+function recordOrdered(operator: Operator, fastPaths: FastPaths): void {
+  if (operator.kind === 'window') fastPaths.recordUse('series_windows');
+  if (operator.kind === 'asof-join') fastPaths.recordUse('series_joins');
+  for (const input of inputsOf(operator)) recordOrdered(input, fastPaths);
+}
+
+/** Returns the windows that are too large for the engine to compute at once. */
+function passesOf(
+  { relation }: QueryPlan,
+  { fastPaths }: LogicalQuery,
+  rows: ReadonlyMap<number, number>,
+  engineBytesMax: number | undefined,
+): PlannedPasses | undefined {
+  if (engineBytesMax === undefined || !fastPaths.allows('window_passes')) return undefined;
+  const passes = windowPasses(relation, { engineBytesMax, rows });
+  if (passes.size > 0) fastPaths.recordUse('window_passes');
+  return passes;
+}
+
+/**
+ * Whether the statement is a small LIMIT without an order, above a scan without further conditions.
+ */
+function takesFirstRows({ relation }: QueryPlan): boolean {
+  let hasLimit = false;
+  let at = relation;
+  for (; at.kind === 'project' || at.kind === 'extend' || at.kind === 'sort'; at = at.input) {
+    if (at.kind === 'sort' && at.keys.length > 0) hasLimit = false;
+    else hasLimit ||= at.kind === 'sort' && (at.limit ?? Infinity) <= OBJECT_ROW_GROUP_ROWS;
+  }
+  return hasLimit && at.kind === 'scan';
+}

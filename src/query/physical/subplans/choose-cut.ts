@@ -1,0 +1,85 @@
+/** Decides whether a query runs as subplans, and how its rows are divided among them. Pure. */
+import { sumOf } from '../../../base/arithmetic.ts';
+import { COSTS, groupsMax, readsBySeries, rowsOf } from '../../../operators/api.ts';
+import { MEASURE_NAME_ID, type TileObject } from '../../../tiles/api.ts';
+import { type Cut, cutsOf, sqlPlan } from '../../plan/api.ts';
+import { sharingOf } from '../choose/shared-objects.ts';
+import type { LogicalQuery, Resources } from '../choose/statistics.ts';
+import { isSearchOfStrings } from '../rules/object-reading.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+import { listedValues } from './key-intervals.ts';
+
+export interface SizedScan {
+  readonly scanned: ScannedTable;
+  readonly objects: readonly TileObject[];
+  readonly hotRows: number;
+}
+
+/** Returns the cut, and the scan with the most rows, for which it is made. */
+export function chooseCut<Scan extends SizedScan>(
+  query: LogicalQuery,
+  scans: readonly Scan[],
+  resources: Resources,
+): { readonly cut: Cut; readonly largest: Scan } | undefined {
+  const [largest] = scans.toSorted((a, b) => rowsOf(b.objects) - rowsOf(a.objects));
+  if (!largest || !sharingOf(largest.objects, largest.scanned, resources)) return undefined;
+  const { scanned, objects } = largest;
+  const { broadcastRowsMax } = resources.thresholds;
+  const hasKernel = scanned.divisibleKernel !== undefined;
+  // Searches and kernels with few groups have exchanges of their own.
+  if (hasKernel && !hasLargeStates(largest, resources)) return undefined;
+  const inSql = sqlPlan(query.plan, query, { exactScans: true });
+  if (inSql.scans.some(({ top, lastRows }) => top || lastRows)) return undefined;
+  const small = scans.filter((each) => each.hotRows + rowsOf(each.objects) <= broadcastRowsMax);
+  const isSmall = (id: number) => small.some((each) => each.scanned.plan.scan === id);
+  const cuts = cutsOf(query.plan, query, scanned.plan.scan, isSmall);
+  const valuesOf = (cut: Cut) => listedValues(objects[0]!, keyIdOf(cut, scanned)!)?.length;
+  const isLeading = (cut: Cut) => keyIdOf(cut, scanned) === leadingDimension(largest);
+  const byObjects = cuts.find(({ keys }) => keys.size === 0);
+  const [byKey] = cuts
+    .filter(({ keys }) => keys.size > 0)
+    .sort(
+      (a, b) =>
+        b.reductions.length - a.reductions.length ||
+        Number(isLeading(b)) - Number(isLeading(a)) ||
+        (valuesOf(b) ?? Number.MAX_VALUE) - (valuesOf(a) ?? Number.MAX_VALUE),
+    );
+  const isSearch =
+    byObjects?.reductions.every((kind) => kind === 'filter') &&
+    inSql.scans.some(({ filters }) => filters?.rowFilters.some(isSearchOfStrings));
+  const other = hasKernel || isSearch ? undefined : byObjects;
+  // A division by a key may read an object several times, so it has to save more than states do.
+  const isBetter = (cut: Cut): boolean =>
+    hasKernel || other?.reductions.includes('aggregate')
+      ? cut.reductions.slice(0, -1).includes('aggregate') &&
+        (isLeading(cut) || valuesOf(cut) === undefined)
+      : cut.reductions.length > (byObjects?.reductions.length ?? 0);
+  const cut = byKey && isBetter(byKey) ? byKey : other;
+  return cut && { cut, largest };
+}
+
+function hasLargeStates({ scanned, objects }: SizedScan, { thresholds }: Resources): boolean {
+  const kernel = scanned.kernel!;
+  const groups = sumOf(objects, (object) => {
+    const series = object.series?.count ?? object.rows / COSTS.rowsPerSeries;
+    return groupsMax(kernel, [{ ...object, series }]);
+  });
+  return readsBySeries(kernel) || groups * thresholds.mergedGroupRowsMin > rowsOf(objects);
+}
+
+/** Returns the id of the dimension by which a scan is divided, or MEASURE_NAME_ID. */
+export function keyIdOf({ keys }: Cut, scanned: ScannedTable): number | undefined {
+  const key = keys.get(scanned.plan.scan);
+  const source = key && scanned.sourceOf(key.source);
+  return source && (source.kind === 'dimension' ? source.dimensionId : MEASURE_NAME_ID);
+}
+
+/** Returns the id of the first dimension in the order of an object's rows. */
+export function leadingDimension({
+  scanned,
+  objects,
+}: Omit<SizedScan, 'hotRows'>): number | undefined {
+  const { partitionKey, schema } = scanned.table;
+  const first = partitionKey.kind === 'measure' ? undefined : schema.dimensionId(partitionKey.name);
+  return first ?? objects[0]?.dimensions[0];
+}

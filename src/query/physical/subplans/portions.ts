@@ -1,0 +1,144 @@
+/** Divides the sources of a query's scans among its subplans. Pure. */
+import { sumOf } from '../../../base/arithmetic.ts';
+import { assertDefined } from '../../../base/assert.ts';
+import { SENT_ROWS_BYTES_MAX, SUBPLANS_MAX } from '../../../base/limits/cluster.ts';
+import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
+import { COSTS, mapSplits, rowsOf, type Split } from '../../../operators/api.ts';
+import {
+  assignReaders,
+  type Overlap,
+  readersFor,
+  type Sharing,
+  type TileSources,
+} from '../../../scan/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
+import type { KeyInterval } from '../../plan/api.ts';
+import { cellsOf, shareWork, sharingOf } from '../choose/shared-objects.ts';
+import type { OpenScan, Resources } from '../choose/statistics.ts';
+import { allAsFiles, hotOf, kindsOf, objectsOf, without } from '../rules/sources.ts';
+import { leadingDimension, type SizedScan } from './choose-cut.ts';
+import { intervalsOf, mayHold, type ObjectKey, shareWithin } from './key-intervals.ts';
+
+export interface DividedScan extends SizedScan {
+  /** None of its objects is in memory. */
+  readonly sources: TileSources;
+}
+
+/** What one subplan reads. */
+export interface Portion {
+  /** Without one, it runs in this process. */
+  readonly reader: string | undefined;
+  readonly interval?: KeyInterval;
+  /** Those of the divided scans, by their ids. The other scans are read whole. */
+  readonly sources: ReadonlyMap<number, TileSources>;
+  /** The estimated share of each object's rows that is in the interval, by its key. */
+  readonly shares?: ReadonlyMap<string, number>;
+}
+
+export function portionsByObjects(scan: DividedScan, sharing: Sharing): readonly Portion[] {
+  const { scanned, sources } = scan;
+  const portionOf = (reader: string | undefined, own: Partial<TileSources>): Portion => {
+    const none = { ...sources, hot: [], objects: [], overlaps: [] };
+    return { reader, sources: new Map([[scanned.plan.scan, { ...none, ...own }]]) };
+  };
+  const pieceOf = (objects: readonly TileObject[], overlap?: Overlap) => {
+    return { key: objects[0]!.key, cells: cellsOf(objects, scanned), objects, overlap };
+  };
+  const work = [
+    ...sources.objects.map((object) => pieceOf([object])),
+    ...sources.overlaps.flatMap((each) => (each.objects[0] ? pieceOf(each.objects, each) : [])),
+  ];
+  const cellsMax = Math.max(sharing.cellsMax, cellsOf(scan.objects, scanned) / SUBPLANS_MAX);
+  const sent = shareWork(work, sharing, cellsMax).map(({ pieces, reader }) =>
+    portionOf(reader, {
+      objects: pieces.flatMap(({ objects, overlap }) => (overlap ? [] : objects)),
+      overlaps: pieces.flatMap(({ overlap }) => overlap ?? []),
+    }),
+  );
+  const { hot } = sources;
+  const overlaps = sources.overlaps.filter(({ objects }) => objects.length === 0);
+  return hot.length + overlaps.length > 0
+    ? [...sent, portionOf(undefined, { hot, overlaps })]
+    : sent;
+}
+
+/** Describes the sources of a scan as other processes read them. */
+export function dividedScan({ scanned, sources: found }: OpenScan): DividedScan {
+  const sources = allAsFiles(found);
+  const hotRows = rowsOf(hotOf(sources).map(({ statistics }) => statistics));
+  return { scanned, sources, objects: objectsOf(sources), hotRows };
+}
+
+/** What this process has cached or looked up, it reads itself. */
+export function areWorthSending(scans: readonly OpenScan[], resources: Resources): boolean {
+  const hot = scans.flatMap(({ sources }) => kindsOf(sources).hot);
+  return (
+    scans.some(({ sources, scanned }) => sharingOf(objectsOf(sources), scanned, resources)) &&
+    !scans.some(({ isReplaced, lookups }) => isReplaced || lookups?.groups) &&
+    sumOf(hot, ({ statistics }) => statistics.bytes) <= SENT_ROWS_BYTES_MAX
+  );
+}
+
+/** Marks the splits of a subplan's scan with what has to be sent and fetched of them. */
+export function sentSplits(
+  splits: readonly Split[],
+  { scanned, objects }: SizedScan,
+  { shares }: Portion,
+  keyId: number | undefined,
+): readonly Split[] {
+  const sent = scanned.measures.map(({ id }) => id);
+  const isSorted = keyId === leadingDimension({ scanned, objects });
+  return mapSplits(splits, {
+    tile: (split) => ({ ...split, sent }),
+    object(split) {
+      const share = shares?.get(split.file.key) ?? 1;
+      const hasGroups = isSorted && split.resident.rows > OBJECT_ROW_GROUP_ROWS;
+      return share < 1 ? { ...split, isNarrowed: share === 0 || hasGroups } : split;
+    },
+  });
+}
+
+/**
+ * The first scan is the largest. There are as few portions as memory allows, because each border
+ * makes two of them read the same pages.
+ */
+export function portionsByKey(
+  scans: readonly DividedScan[],
+  keyOf: (scan: DividedScan) => ObjectKey,
+  resources: Resources,
+): readonly Portion[] {
+  const { thresholds, engineBytesMax = Infinity } = resources;
+  const sharing = assertDefined(resources.sharing, 'other processes');
+  const bytesMax = Math.min(thresholds.orderedBytesMax, engineBytesMax / 2);
+  const cellsMax = Math.max(COSTS.subplanCellsMin, bytesMax / COSTS.subplanCellBytes);
+  const all = sumOf(scans, ({ objects, scanned }) => cellsOf(objects, scanned));
+  const readers = readersFor(all, sharing) || 1;
+  const count = Math.min(SUBPLANS_MAX, readers * Math.ceil(all / cellsMax / readers));
+  const largest = scans[0]!;
+  const portions = [...intervalsOf(largest.objects, keyOf(largest), count), null].map(
+    (interval) => {
+      const sources = new Map<number, TileSources>();
+      const shares = new Map<string, number>();
+      let cells = 0;
+      for (const scan of scans) {
+        const key = keyOf(scan);
+        const others = scan.objects.filter((object) => !mayHold(object, key.id, interval));
+        const own = without(scan.sources, new Set(others));
+        sources.set(scan.scanned.plan.scan, own);
+        for (const object of objectsOf(own)) {
+          const share = shareWithin(object, key, interval);
+          shares.set(object.key, share);
+          cells += share * cellsOf([object], scan.scanned);
+        }
+      }
+      return {
+        interval,
+        sources,
+        shares,
+        cells,
+        key: `${largest.scanned.table.id} ${interval?.from}`,
+      };
+    },
+  );
+  return assignReaders(portions, sharing).map((reader, at) => ({ ...portions[at]!, reader }));
+}

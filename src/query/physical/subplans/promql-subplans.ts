@@ -1,0 +1,120 @@
+/** Has other processes compute the large aggregations of a PromQL query, each for some series. */
+import {
+  NO_FILTER,
+  type Scan,
+  type SeriesFilter,
+  type Subtree,
+  withExchange,
+} from '../../../operators/api.ts';
+import { divisibleIn, type PartialTask, type SeriesScan } from '../../../promql/api.ts';
+import type { KeyInterval } from '../../plan/api.ts';
+import { sharingOf } from '../choose/shared-objects.ts';
+import type { LogicalQuery, Resources } from '../choose/statistics.ts';
+import type { PlannedMetrics, SeriesScanPlan } from '../plan-metrics.ts';
+import { ScanSplits } from '../scan-splits.ts';
+import { ScannedTable } from '../scanned-table.ts';
+import { leadingDimension, type SizedScan } from './choose-cut.ts';
+import type { Choosing } from './choose-subplans.ts';
+import { listedValues } from './key-intervals.ts';
+import { areWorthSending, dividedScan, portionsByKey, sentSplits } from './portions.ts';
+
+/** A query inside SQL has none, because only the inputs of a root have exchanges. */
+function aggregationsOf({ output, rows }: PlannedMetrics) {
+  return new Map(output.kind === 'query' && !rows ? divisibleIn(output.root) : []);
+}
+
+/** Returns the first scan that would be divided, and the id of its key. */
+export function dividedSelection(
+  { metrics: [planned] = [] }: LogicalQuery,
+  scans: readonly SizedScan[],
+  resources: Resources,
+): { readonly largest: SizedScan; readonly id: number } | undefined {
+  for (const selector of planned ? aggregationsOf(planned).keys() : []) {
+    const plans = planned!.scans[selector]!;
+    const largest = scans.find(({ scanned }) => scanned.plan.scan === plans[0]?.plan.scan);
+    const id = largest && keyOf(largest, plans, resources);
+    if (largest && id !== undefined) return { largest, id };
+  }
+  return undefined;
+}
+
+/** Prefers the order of the objects' rows, among the dimensions with a value for each process. */
+function keyOf(scan: SizedScan, plans: readonly SeriesScanPlan[], resources: Resources) {
+  const { scanned, objects } = scan;
+  const readers = sharingOf(objects, scanned, resources)?.readers().length;
+  if (readers === undefined) return undefined;
+  const { dimensions, measures } = scanned.table.schema;
+  const names = scanned.request.measureNames ?? [...measures.keys()];
+  const object = objects.reduce((most, each) => (each.rows > most.rows ? each : most));
+  return [leadingDimension(scan)!, ...object.dimensions].find(
+    (id) =>
+      names.some((name) => measures.get(name)?.dimensionIds.includes(id)) &&
+      (scanned.request.dimensions?.get(id) ?? listedValues(object, id) ?? { length: readers })
+        .length >= readers &&
+      plans.every(({ isKey }) => isKey(dimensions[id]!)),
+  );
+}
+
+/** Returns a scan that only receives states, or undefined if this process reads the series. */
+export function sentSelection(
+  planned: PlannedMetrics,
+  selector: number,
+  { query, statistics, choices, resources }: Choosing,
+): readonly SeriesScan[] | undefined {
+  const { keySample: sample } = statistics;
+  const root = sample && aggregationsOf(planned).get(selector);
+  if (!root || planned.output.kind !== 'query') return undefined;
+  const plans = planned.scans[selector]!;
+  const open = plans.map(({ plan }) =>
+    choices.open(new ScannedTable(plan, query.lookup, query.nowNanos)),
+  );
+  const scans = open.map(dividedScan);
+  const keyId = areWorthSending(open, resources) ? keyOf(scans[0]!, plans, resources) : undefined;
+  if (keyId === undefined) return undefined;
+  const tableOf = ({ scanned }: SizedScan) => statistics.table(scanned.table.id);
+  const name = tableOf(scans[0]!).schema.dimensions[keyId]!;
+  // No row has the dimension after the last.
+  const idIn = (scan: SizedScan) => [...tableOf(scan).schema.dimensions, name].indexOf(name);
+  const task: PartialTask = {
+    ...planned,
+    output: { ...planned.output, root },
+    scans: scans.map((scan, at) => ({
+      ...plans[at]!.mapping,
+      dimensions: tableOf(scan).schema.dimensions,
+    })),
+    bytesMax: resources.engineBytesMax,
+  };
+  const { groupsBytesMax } = resources.sharing!;
+  const portions = portionsByKey(scans, (scan) => ({ id: idIn(scan), sample }), resources);
+  const subplans = portions.map((portion): Subtree => {
+    const inputs = scans.map((scan): Scan => {
+      const { scan: scanId, seriesFilters: own = [] } = scan.scanned.plan;
+      const all = new ScanSplits(scan.scanned, tableOf(scan), resources.magnetic).all(
+        portion.sources.get(scanId)!,
+      );
+      const seriesFilters = [...own, ...filtersOf(idIn(scan), portion.interval ?? null)];
+      const splits = sentSplits(all, scan, portion, idIn(scan));
+      return { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] };
+    });
+    return { kind: 'subplan', program: { task }, inputs, groupsBytesMax, reader: portion.reader };
+  });
+  query.fastPaths.recordUse('subplans');
+  const { scan: scanId } = plans[0]!.plan;
+  const idle: Scan = { kind: 'scan', scanId, splits: [], filter: NO_FILTER, columns: [] };
+  return [{ ...task.scans[0]!, input: withExchange(idle, 'processes', subplans) }];
+}
+
+/** An empty label is the same as none. */
+function filtersOf(dimensionId: number, interval: KeyInterval): readonly SeriesFilter[] {
+  const column = { kind: 'dimension', dimensionId } as const;
+  const compared = (operator: '=' | '>' | '>=' | '<', text: string): SeriesFilter => {
+    return { kind: 'text', column, condition: { kind: 'compare', operator, text } };
+  };
+  if (interval === null)
+    return [{ kind: 'or', operands: [{ kind: 'is-null', column }, compared('=', '')] }];
+  const { from, until } = interval;
+  return [
+    compared(from === '' ? '>' : '>=', from),
+    ...(until === undefined ? [] : [compared('<', until)]),
+  ];
+}

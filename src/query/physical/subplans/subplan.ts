@@ -1,0 +1,94 @@
+/** Chooses the operators of one subplan, as for a statement that has one thread and no files. */
+import type { RowBounds } from '../../../base/types.ts';
+import {
+  kernelOf,
+  readsBySeries,
+  type Split,
+  type Subplan,
+  withScans,
+} from '../../../operators/api.ts';
+import { type Cut, partWithin, planQuery, type QueryPlan } from '../../plan/api.ts';
+import { sqlOver, tablesOf } from '../choose/choose-sql.ts';
+import { ScanChoices } from '../choose/scan-choices.ts';
+import type { LogicalQuery, Resources, Statistics } from '../choose/statistics.ts';
+import { BRANCH_STEP, isFragment } from '../physical-plan.ts';
+import type { ScannedTable } from '../scanned-table.ts';
+import { keyIdOf } from './choose-cut.ts';
+import { type DividedScan, type Portion, sentSplits } from './portions.ts';
+
+interface CutQuery {
+  readonly query: LogicalQuery;
+  readonly cut: Cut;
+  readonly scans: readonly DividedScan[];
+  readonly statistics: Statistics;
+  readonly resources: Resources;
+}
+
+export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefined {
+  const { cut, scans, statistics } = whole;
+  const { interval, sources, shares } = portion;
+  const relation = interval === undefined ? cut.part : partWithin(cut, interval);
+  const tables = scans.map(({ scanned }) => scanned);
+  const query = replanned({ ...cut, relation, outputs: cut.columns }, whole.query, tables);
+  if (query === undefined) return undefined;
+  const scanOf = (id: number) => scans.find(({ scanned }) => scanned.plan.scan === id)!;
+  const sourcesOf = (scanned: ScannedTable) => {
+    const { scan: id } = scanned.plan;
+    return { scanned, sources: sources.get(id) ?? scanOf(id).sources };
+  };
+  const subplan = { shareOf: (key: string) => shares?.get(key) ?? 1 };
+  const resources = { ...whole.resources, readers: undefined, readsFragments: false, subplan };
+  const choices = new ScanChoices({ ...statistics, sourcesOf }, resources, query.fastPaths);
+  const aggregates = tablesOf(query, query.plan).flatMap((table) => choices.undivided(table) ?? []);
+  const root = sqlOver({ aggregates, promql: [] }, query, choices, resources)?.root;
+  if (root?.kind !== 'sql' || typeof root.text === 'string') return undefined;
+  const inputs = root.inputs.filter(isFragment);
+  const { groupsBytesMax } = resources.sharing!;
+  const program = { text: root.text };
+  return withScans({ kind: 'subplan', program, inputs, groupsBytesMax }, (scan, parent) => {
+    const own = scanOf(scan.scanId % BRANCH_STEP);
+    const splits = sentSplits(scan.splits, own, portion, keyIdOf(cut, own.scanned));
+    const readsColumns =
+      parent.kind === 'aggregate' &&
+      !readsBySeries(kernelOf(parent)) &&
+      query.fastPaths.allows('column_cache');
+    const cached = (split: Split): Split =>
+      split.kind === 'object' && !split.isWhole && subplan.shareOf(split.file.key) === 1
+        ? { ...split, cache: 'columns' }
+        : split;
+    return { ...scan, splits: readsColumns ? splits.map(cached) : splits };
+  });
+}
+
+/**
+ * Plans a piece of a query whose `tables` have their sources already, and leaves out other scans.
+ * Returns undefined if the piece would rely on a scan to skip rows that these sources have.
+ */
+export function replanned(
+  { relation, outputs, lastColumn }: Pick<QueryPlan, 'relation' | 'outputs' | 'lastColumn'>,
+  query: LogicalQuery,
+  tables: readonly ScannedTable[],
+): LogicalQuery | undefined {
+  const columns = outputs.map((column) => ({ column }));
+  const plan = planQuery({ relation, columns, lastColumn }, query);
+  const pairs = tablesOf(query, plan).flatMap((own) =>
+    tables
+      .filter((opened) => opened.plan.scan === own.plan.scan)
+      .map((opened) => ({ own, opened })),
+  );
+  if (!pairs.every(({ own, opened }) => includes(own.request, opened.request))) return undefined;
+  const scans = pairs.map(({ own, opened }) => ({ ...own.plan, pruning: opened.plan.pruning }));
+  return { ...query, plan: { ...plan, scans } };
+}
+
+function includes(outer: RowBounds, inner: RowBounds): boolean {
+  type Values = readonly string[] | undefined;
+  const hasAll = (all: Values, some: Values): boolean =>
+    !all || (some !== undefined && new Set([...all, ...some]).size === new Set(all).size);
+  return (
+    outer.fromTime <= inner.fromTime &&
+    inner.untilTime <= outer.untilTime &&
+    hasAll(outer.measureNames, inner.measureNames) &&
+    [...(outer.dimensions ?? [])].every(([id, values]) => hasAll(values, inner.dimensions?.get(id)))
+  );
+}

@@ -1,0 +1,180 @@
+/**
+ * Cuts a query in two: a part that runs once for each share of a large scan's rows, and the rest,
+ * which reads the rows of all parts. A grouping, DISTINCT or a limited sort can be in both.
+ *
+ *     aggregate  max(step)                   rest   aggregate  max(m)
+ *       window  step := … BY device    ──►            scan 1
+ *         scan 1                             part   aggregate  m := max(step)
+ *                                                     window  step := … BY device
+ *                                                       scan 1
+ */
+import { conjunction, literal } from '../../analyse/build.ts';
+import { anyWithin, mapInputs, ownColumnsOf, refersTo, walk } from '../../analyse/tree.ts';
+import type { Column, Expression, Relation, Scan, ScanId } from '../../analyse/typed.ts';
+import { BOOLEAN, physicalType } from '../../analyse/types.ts';
+import { AggregateDivider } from '../aggregate-divider.ts';
+import { extended, secondPhase } from '../divided-grouping.ts';
+import { complete, KernelInput } from '../kernel-input.ts';
+import { columnOf, type NewColumn, operationOf } from '../new-expressions.ts';
+import { withInlinedCtes } from '../pipelines.ts';
+import type { PlanContext } from '../plan-context.ts';
+import { type QueryPlan, sqlPlan, undecidedCondition } from '../plan-query.ts';
+import { scansOf } from '../scan-plan.ts';
+import {
+  type IsSmall,
+  isRepeatable,
+  keysOf,
+  pathFrom,
+  type Spread,
+  spreadsAlong,
+} from './spread.ts';
+
+export interface Cut extends Pick<Spread, 'keys'> {
+  readonly part: Relation;
+  /** The columns that the part returns. */
+  readonly columns: readonly Column[];
+  /** It has a scan without columns in place of the part, with the id of the divided scan. */
+  readonly rest: Relation;
+  readonly lastColumn: number;
+  /** The kinds of the part's relations that return fewer rows than they get, from the scan up. */
+  readonly reductions: readonly Relation['kind'][];
+}
+
+/** The values of a key from `from` up to, not including, `until`. NULL is a range by itself. */
+export type KeyInterval = { readonly from: string; readonly until: string | undefined } | null;
+
+/** The physical types that an exchange can return, and those in which they travel. */
+export const SENT_TYPES = new Map<string, 'boolean' | 'bigint' | 'double' | 'varchar'>([
+  ['BOOLEAN', 'boolean'],
+  ['INTEGER', 'bigint'],
+  ['BIGINT', 'bigint'],
+  ['DOUBLE', 'double'],
+  ['VARCHAR', 'varchar'],
+]);
+
+/** Returns the highest cut for a division without a key, and for one by each key of the scan. */
+export function cutsOf(
+  plan: QueryPlan,
+  context: PlanContext,
+  id: ScanId,
+  isSmall: IsSmall,
+): readonly Cut[] {
+  const path = pathFrom(id, withInlinedCtes(sqlPlan(plan, context).relation));
+  const [scan] = path;
+  if (scan?.kind !== 'scan' || endsEarly(path)) return [];
+  return [undefined, ...keysOf(scan)].flatMap((key) => {
+    const spreads = spreadsAlong(path, key, isSmall);
+    for (let at = spreads.length - 1; at >= 0; at--) {
+      const cut = cutAbove(spreads[at]!, { plan, context, path, scan, isSmall });
+      if (cut !== undefined) return cut;
+    }
+    return [];
+  });
+}
+
+/** Whether a LIMIT can be reached before all rows are read. */
+function endsEarly(path: readonly Relation[]): boolean {
+  const first = path.find(({ kind }) => kind === 'sort' || kind === 'aggregate');
+  return first?.kind === 'sort' && first.keys.length === 0;
+}
+
+interface Query {
+  readonly plan: QueryPlan;
+  readonly context: PlanContext;
+  readonly path: readonly Relation[];
+  readonly scan: Scan;
+  readonly isSmall: IsSmall;
+}
+
+/** Returns undefined unless the part returns fewer rows than it reads, and has all large scans. */
+function cutAbove({ relation, keys }: Spread, query: Query): Cut | undefined {
+  const { plan, context, path, scan, isSmall } = query;
+  let { lastColumn } = plan;
+  const rows = { ...scan, columns: [] };
+  const height = path.indexOf(relation) + 1;
+  const parent = path[height];
+  const phases =
+    parent && isRepeatable(parent, isSmall)
+      ? phasesOf(parent, rows, (type) => ({ id: ++lastColumn, type }))
+      : undefined;
+  const below = path.slice(0, phases ? height + 1 : height);
+  const [part, replacement] = phases ?? [relation, rows];
+  const replace = (each: Relation): Relation =>
+    each === below.at(-1) ? replacement : mapInputs(each, replace);
+  const rest = replace(path.at(-1)!);
+  const columns = columnsBetween(part, rest, plan);
+  const reductions = below.filter((each) => reduces(each, context)).map(({ kind }) => kind);
+  const isSent = ({ type }: Column) =>
+    type.kind !== 'unknown' && SENT_TYPES.has(physicalType(type));
+  if (reductions.length === 0 || columns.length === 0 || !columns.every(isSent)) return undefined;
+  const hasAll = scansOf(rest).every((each) => each.columns.length === 0 || isSmall(each.scan));
+  return hasAll ? { keys, part, columns, rest, lastColumn, reductions } : undefined;
+}
+
+function reduces(relation: Relation, context: PlanContext): boolean {
+  if (relation.kind === 'filter') {
+    // Conditions on the time have pruned the objects already, so most rows pass them.
+    const condition = undecidedCondition(relation, context);
+    const isTime = (id: number) => KernelInput.of(relation)?.sources.get(id)?.kind === 'time';
+    return (
+      condition !== undefined &&
+      anyWithin(condition, (each) => each.kind === 'column' && !isTime(each.column))
+    );
+  }
+  return relation.kind === 'aggregate' || relation.kind === 'distinct' || relation.kind === 'sort';
+}
+
+/** Returns what each part computes of the relation, and what then combines their `rows`. */
+function phasesOf(
+  relation: Relation,
+  rows: Relation,
+  newColumn: NewColumn,
+): readonly [Relation, Relation] | undefined {
+  if (relation.kind === 'distinct') return [relation, { ...relation, input: rows }];
+  if (relation.kind === 'sort') {
+    const { limit, offset = 0n, ...sort } = relation;
+    if (limit === undefined || limit + offset >= 2n ** 32n) return undefined;
+    return [
+      { ...sort, limit: limit + offset },
+      { ...relation, input: rows },
+    ];
+  }
+  if (relation.kind !== 'aggregate') return undefined;
+  const groups = { read: () => undefined };
+  const divider = new AggregateDivider({ groups, isOfKernel: () => true, newColumn });
+  const results = complete(relation.aggregates.map((call) => divider.divide(call)));
+  const sets = [relation.keys.map(({ id }) => id)];
+  const partial = { ...relation, sets, aggregates: divider.within, groupings: [] };
+  return results && [partial, extended(secondPhase(relation, rows, divider.above), results)];
+}
+
+function columnsBetween(part: Relation, rest: Relation, { outputs }: QueryPlan): readonly Column[] {
+  const used = new Set(outputs.map(({ id }) => id));
+  refersTo(rest, (id) => !used.add(id));
+  // Both may have a copy of the same sub-query.
+  for (const { id } of columnsIn(rest)) used.delete(id);
+  return columnsIn(part).filter(({ id }) => used.delete(id));
+}
+
+function columnsIn(root: Relation): readonly Column[] {
+  const columns: Column[] = [];
+  walk(root, { relation: (each) => columns.push(...ownColumnsOf(each)) });
+  return columns;
+}
+
+/** Returns the part for the series whose keys are in an interval. */
+export function partWithin({ part, keys }: Cut, interval: KeyInterval): Relation {
+  const narrow = (each: Relation): Relation => {
+    const key = each.kind === 'scan' ? keys.get(each.scan) : undefined;
+    if (key === undefined) return mapInputs(each, narrow);
+    return { kind: 'filter', input: each, condition: isWithin(columnOf(key.column), interval) };
+  };
+  return narrow(part);
+}
+
+function isWithin(value: Expression, interval: KeyInterval): Expression {
+  if (interval === null) return { kind: 'is-null', type: BOOLEAN, value };
+  const { from, until } = interval;
+  const below = until === undefined ? [] : [operationOf('<', value, literal(until, value.type))];
+  return conjunction([operationOf('>=', value, literal(from, value.type)), ...below])!;
+}

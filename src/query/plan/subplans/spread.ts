@@ -1,0 +1,179 @@
+/**
+ * Finds the relations above a scan that can be computed in parts: if the scan's rows are divided in
+ * any way, or by the value of a key, the relation's rows are those of all parts together.
+ *
+ *     filters, computed columns, joins with small tables     any division
+ *     windows, groupings, DISTINCT                           one by a key that they have
+ *     joins of two large tables                              one by a key that they compare
+ */
+import { noOtherFields } from '../../../base/fast-paths.ts';
+import { expressionsOf, inputsOf, walk, walkExpression } from '../../analyse/tree.ts';
+import type {
+  ColumnId,
+  Expression,
+  Relation,
+  RelationOf,
+  Scan,
+  ScanColumn,
+  ScanId,
+} from '../../analyse/typed.ts';
+import { keyTextOf } from '../by-series/ordered-rows.ts';
+import { conjunctsOf } from '../predicate.ts';
+import { scansOf } from '../scan-plan.ts';
+
+export interface Spread {
+  readonly relation: Relation;
+  /** The key of each scan that is divided by one. */
+  readonly keys: ReadonlyMap<ScanId, ScanColumn>;
+  /** The relation's columns that have the value of the key. */
+  readonly columns: ReadonlySet<ColumnId>;
+}
+
+/** Whether each part may read all rows of a scan. */
+export type IsSmall = (scan: ScanId) => boolean;
+
+/** Returns the relations from the scan up to the root. It is empty if the scan is in a sub-query. */
+export function pathFrom(scan: ScanId, root: Relation): readonly Relation[] {
+  if (root.kind === 'scan') return root.scan === scan ? [root] : [];
+  const inputs = root.kind === 'join' && root.lateral ? [root.left] : inputsOf(root);
+  const below = inputs.map((input) => pathFrom(scan, input)).find(({ length }) => length > 0);
+  return below ? [...below, root] : [];
+}
+
+export function keysOf({ columns }: Scan): readonly ScanColumn[] {
+  return columns.filter(
+    ({ source }) => source.kind === 'dimension' || source.kind === 'measure_name',
+  );
+}
+
+/** Describes the first relations of a path, as far as they can be computed in parts. */
+export function spreadsAlong(
+  [relation, ...above]: readonly Relation[],
+  key: ScanColumn | undefined,
+  isSmall: IsSmall,
+): readonly Spread[] {
+  if (relation?.kind !== 'scan') return [];
+  const keys = new Map(key && [[relation.scan, key]]);
+  const spreads: Spread[] = [{ relation, keys, columns: new Set(key && [key.column.id]) }];
+  for (const next of above) {
+    const spread = isRepeatable(next, isSmall) && spreadOf(next, spreads.at(-1)!, isSmall);
+    if (!spread) break;
+    spreads.push({ ...spread, relation: next });
+  }
+  return spreads;
+}
+
+function spreadOf(relation: Relation, input: Spread, isSmall: IsSmall): Spread | undefined {
+  const isKey = (each: Expression) => isKeyOf(input, each);
+  const hasKey = (ids: readonly ColumnId[]) => ids.some((id) => input.columns.has(id));
+  switch (relation.kind) {
+    case 'filter':
+    case 'project':
+      return input;
+    case 'extend': {
+      const names = relation.additions.filter(({ expression }) => isKey(expression));
+      return {
+        ...input,
+        columns: new Set([...input.columns, ...names.map(({ column }) => column.id)]),
+      };
+    }
+    case 'window':
+      return relation.calls.every(({ partitionBy }) => partitionBy.some(isKey)) ? input : undefined;
+    case 'aggregate': {
+      const kept = [...input.columns].filter((id) =>
+        relation.sets.every((set) => set.includes(id)),
+      );
+      return kept.length > 0 ? { ...input, columns: new Set(kept) } : undefined;
+    }
+    case 'distinct':
+      return hasKey(relation.columns.map(({ id }) => id)) ? input : undefined;
+    case 'join':
+      return joined(relation, input, isSmall);
+    default:
+      return undefined;
+  }
+}
+
+function isKeyOf({ columns }: Spread, expression: Expression): boolean {
+  const text = keyTextOf(expression);
+  return text.kind === 'column' && columns.has(text.column);
+}
+
+function joined(join: RelationOf<'join'>, own: Spread, isSmall: IsSmall): Spread | undefined {
+  const { kind: _kind, lateral, type, left, right, condition, asof, ...rest } = join;
+  noOtherFields(rest);
+  const side = own.relation === left ? 'left' : 'right';
+  const otherSide = side === 'left' ? right : left;
+  const isPreserved = type === 'inner' || type === side;
+  const other = lateral ? undefined : dividedAlike(otherSide, own, condition, isSmall);
+  if (other === undefined) {
+    // An ASOF join has to see all right rows to find the nearest.
+    const mayBroadcast = isPreserved && !(asof && side === 'right');
+    return mayBroadcast && isBroadcast(otherSide, isSmall) ? own : undefined;
+  }
+  // The key of a side is NULL in every part where it has no match.
+  const whole =
+    type === 'inner' ? [own, other] : type === 'full' ? [] : [isPreserved ? own : other];
+  const columns = new Set(whole.flatMap((each) => [...each.columns]));
+  return { relation: join, keys: new Map([...own.keys, ...other.keys]), columns };
+}
+
+/** Finds a key of the other side of a join that the condition equates with the own one. */
+function dividedAlike(
+  side: Relation,
+  own: Spread,
+  condition: Expression | undefined,
+  isSmall: IsSmall,
+): Spread | undefined {
+  const compared = (condition ? conjunctsOf(condition) : []).flatMap((each) =>
+    each.kind === 'operation' && each.operator === '='
+      ? each.operands.filter((_, at) => isKeyOf(own, each.operands[1 - at]!))
+      : [],
+  );
+  const scans = compared.length > 0 ? scansOf(side) : [];
+  const scan = scans.find((each) => !isSmall(each.scan)) ?? scans[0];
+  if (scan === undefined) return undefined;
+  const path = pathFrom(scan.scan, side);
+  return keysOf(scan)
+    .map((key) => spreadsAlong(path, key, isSmall)[path.length - 1])
+    .find((spread) => spread && compared.some((each) => isKeyOf(spread, each)));
+}
+
+/** The rows of other relations may depend on the order in which they get their input. */
+const DETERMINISTIC: ReadonlySet<Relation['kind']> = new Set([
+  'single-row',
+  'values',
+  'unnest',
+  'filter',
+  'project',
+  'extend',
+  'distinct',
+  'set',
+] as const);
+
+function isBroadcast(relation: Relation, isSmall: IsSmall): boolean {
+  const check = repeatability(isSmall);
+  walk(relation, check);
+  return check.holds;
+}
+
+/** Whether every part can evaluate the relation's own expressions, and gets the same values. */
+export function isRepeatable(relation: Relation, isSmall: IsSmall): boolean {
+  const check = repeatability(isSmall);
+  for (const expression of expressionsOf(relation)) walkExpression(expression, check);
+  return check.holds;
+}
+
+function repeatability(isSmall: IsSmall) {
+  const check = {
+    holds: true,
+    relation(each: Relation): void {
+      if (each.kind === 'scan') check.holds &&= isSmall(each.scan);
+      else check.holds &&= each.kind === 'join' ? !each.asof : DETERMINISTIC.has(each.kind);
+    },
+    expression(each: Expression): void {
+      check.holds &&= each.kind !== 'call' || each.overload.volatility !== 'volatile';
+    },
+  };
+  return check;
+}

@@ -1,0 +1,87 @@
+/** Workers compact a member's objects, and run its large queries of every kind. */
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { ColdMember, DAY_MS, tagsOf } from '../support/cold-member.ts';
+import { expectNoErrorsIn } from '../support/logged-errors.ts';
+import { metricOf } from '../support/metric-of.ts';
+import { newS3Account } from '../support/s3-server.ts';
+import type { Tessera } from '../support/tessera.ts';
+
+const HISTORY = { devices: 100, readings: 600, stepMs: DAY_MS / 48 };
+const FLAGS = ['--tile-rows', '10000', '--fragment-values', '10000', '--object-cache-limit', '1'];
+const FINISHED = 'tessera_fragments_run_total{outcome="finished"';
+const WRITTEN = 'tessera_magnetic_objects_written_total';
+const PROMQL = 'sum by (site) (max_over_time(hosts_rssi[1d]))';
+
+let member: ColdMember;
+let workers: Tessera[];
+let promqlAlone: unknown;
+
+beforeAll(async () => {
+  member = await ColdMember.start(await newS3Account(), FLAGS);
+  member.store.latencyMs = 0;
+  await member.load(HISTORY);
+  // One late row replaces a sealed one, and another is new.
+  for (const ms of [DAY_MS, DAY_MS + 1])
+    await member.write(`hosts,${tagsOf(70)} rssi=5i ${member.endMs - ms}`);
+  promqlAlone = await member.promql(PROMQL, 13);
+  workers = await Promise.all(['first', 'second'].map((name) => member.startWorker(name)));
+  const plan = async () =>
+    `${await member.sql('EXPLAIN SELECT count(*) FROM lab.hosts WHERE amps > 1')}`;
+  await vi.waitFor(async () => expect(await plan()).toContain('for 2 processes'), 30_000);
+}, 300_000);
+afterAll(() => member?.parts.dispose());
+
+async function onWorkers<T>(query: () => Promise<T>): Promise<T> {
+  const before = await metricOf(workers, FINISHED);
+  const result = await query();
+  expect(await metricOf(workers, FINISHED)).toBeGreaterThan(before);
+  return result;
+}
+
+test.each([
+  'SELECT sum(abs(d)) FROM (SELECT rssi - lag(rssi) OVER (PARTITION BY device ORDER BY time) AS d FROM lab.hosts)',
+  'SELECT count(*), sum(r) FROM (SELECT device, bin(time, 1h), max(rssi) AS r FROM lab.hosts GROUP BY 1, 2)',
+  'SELECT site, sum(rssi) FROM lab.hosts WHERE sin(volts) > 0 GROUP BY 1 ORDER BY 1',
+  'SELECT device, time FROM lab.hosts ORDER BY amps DESC, 1, 2 LIMIT 10',
+  'SELECT site, max(rssi) FROM lab.hosts GROUP BY 1 ORDER BY 1',
+])('workers run %s', async (sql) => {
+  expect(await onWorkers(() => member.sql(sql))).toEqual(
+    await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`),
+  );
+  expect(`${await member.sql(`EXPLAIN ANALYZE ${sql}`)}`).toMatch(/\d by (first|second)/);
+});
+
+test('workers run PromQL', async () => {
+  expect(promqlAlone).toHaveLength(40);
+  expect(await onWorkers(() => member.promql(PROMQL, 13))).toEqual(promqlAlone);
+});
+
+test('workers keep the columns that are read repeatedly', async () => {
+  const sql = 'SELECT sum(step) FROM lab.hosts WHERE celsius > 20';
+  const expected = await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`);
+  const hits = () => metricOf(workers, 'tessera_memory_cache_hits_total{cache="column_cache"');
+  const before = await hits();
+  const results: unknown[] = [];
+  const repeat = async () => results.push(await member.sql(sql)) && hits();
+  await expect.poll(repeat, { timeout: 60_000 }).toBeGreaterThan(before);
+  expect(results).toEqual(results.map(() => expected));
+});
+
+test('workers compact, and the member commits their objects', async () => {
+  const sql = 'SELECT count(*), sum(n) FROM lab.small';
+  const [seals, rows] = [8, 1000];
+  for (let seal = 0; seal < seals; seal++) {
+    const lineOf = (row: number) =>
+      `small,unit=u${row % 5} n=2i ${member.endMs + seal * rows + row}`;
+    await member.write(Array.from({ length: rows }, (_, row) => lineOf(row)).join('\n'));
+    await member.advance(DAY_MS);
+  }
+  expect(await metricOf(workers, WRITTEN)).toBeGreaterThan(0);
+  expect((await member.sql('SHOW OBJECTS FROM lab.small')).length).toBeLessThan(seals);
+  for (const each of [member.server, ...workers]) expectNoErrorsIn(each.log());
+  expect(member.server.log()).not.toContain('failed to compact');
+  await member.restart();
+  expect(await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`)).toEqual([
+    [`${seals * rows}`, `${2 * seals * rows}`],
+  ]);
+});
