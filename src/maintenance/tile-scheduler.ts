@@ -42,6 +42,8 @@ export interface TileSchedulerOptions
 const PASS_MS = 1000;
 /** Delay before a failed task is retried. */
 const RETRY_MS = 30_000;
+/** If workers decline or fail, a flush may have to wait until this process has run them all. */
+const REMOTE_TASKS_MAX = 8;
 const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>([
   'divide',
   'merge',
@@ -220,7 +222,7 @@ export class TileScheduler {
       ? (this.#options.remote?.idleWorkers.length ?? 0)
       : 0;
     const tasks = [next];
-    while (tasks.length < workers) {
+    while (tasks.length < Math.min(workers, REMOTE_TASKS_MAX)) {
       const further = this.#due.nextTask(isForWorkers);
       if (further === undefined) break;
       tasks.push(further);

@@ -6,6 +6,7 @@ import { bytesOf, roundTripsOf } from '../support/distant-store.ts';
 import { newS3Account } from '../support/s3-server.ts';
 
 const HISTORY = { devices: 100, readings: 3000, stepMs: DAY_MS / 48 };
+const TILE_ROWS = 40_000;
 const ONE_COLUMN = 'SELECT count(*) FROM lab.hosts WHERE volts > 234';
 const FOR_SQL = 'SELECT count(*), max(amps) FROM lab.hosts WHERE sin(volts) > 0 AND rssi = -70';
 const AVERAGES = 'SELECT device, round(avg(volts), 6) FROM lab.hosts GROUP BY 1 ORDER BY 1';
@@ -14,14 +15,17 @@ const newestOf = (device: string) =>
 
 let member: ColdMember;
 let tableBytes: number;
+/** Depending on when tiles were cut, some objects are too small for a series index. */
+let unindexed: readonly string[];
 /** The results of the member that wrote the objects, without any fast path. */
 const expected = new Map<string, unknown>();
 
 beforeAll(async () => {
-  member = await ColdMember.start(await newS3Account(), ['--tile-rows', '40000']);
+  member = await ColdMember.start(await newS3Account(), ['--tile-rows', `${TILE_ROWS}`]);
   await member.load(HISTORY);
   const objects = await member.sql('SHOW OBJECTS FROM lab.hosts');
   expect(objects.length).toBeGreaterThan(6);
+  unindexed = objects.flatMap((row) => (Number(row[4]) < TILE_ROWS / 8 ? row[1]! : []));
   tableBytes = objects.reduce((sum, row) => sum + Number(row[5]), 0);
   for (const sql of [ONE_COLUMN, FOR_SQL, AVERAGES])
     expected.set(sql, await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`));
@@ -34,18 +38,26 @@ beforeEach(async () => {
   await member.restart();
 }, 120_000);
 
+/** Returns the reads of indexed objects. Scanning the others takes one further round trip. */
+function takeLookups() {
+  const all = member.store.take();
+  const lookups = all.filter(({ path }) => !unindexed.some((key) => path.endsWith(key)));
+  expect(roundTripsOf(all)).toBeLessThanOrEqual(roundTripsOf(lookups) + 1);
+  return lookups;
+}
+
 test('lookups take two round trips, and a silent device one more for each wave', async () => {
   member.store.isInLockstep = true;
   member.store.latencyMs = 700;
   const sites = "SELECT DISTINCT device FROM lab.hosts WHERE site = 'site7' ORDER BY 1";
   expect(await member.sql(newestOf('d0077'))).toEqual([['2999']]);
-  const newest = member.store.take();
+  const newest = takeLookups();
   expect([roundTripsOf(newest), new Set(newest.map(({ path }) => path)).size]).toEqual([2, 1]);
   expect(await member.sql(newestOf(SILENT_DEVICE))).toEqual([['9']]);
-  expect(roundTripsOf(member.store.take())).toBeLessThanOrEqual(3);
+  expect(roundTripsOf(takeLookups())).toBeLessThanOrEqual(3);
   await member.restart();
   expect(await member.sql(sites)).toEqual([['d0007'], ['d0047'], ['d0087']]);
-  expect(roundTripsOf(member.store.take())).toBe(2);
+  expect(roundTripsOf(takeLookups())).toBe(2);
 });
 
 test('scans fetch their summaries or columns once, also across a restart', async () => {

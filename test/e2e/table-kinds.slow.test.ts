@@ -198,7 +198,9 @@ describe('keys', () => {
       "SELECT sum(v) FROM db.keyed WHERE id IN (SELECT id FROM db.sites WHERE site = 'north')",
     ]) {
       expect(await run(sql)).toBe('3.0');
-      expect(await life.explain(sql)).toMatch(/Scan 1: .*pruned by id in \[(1, 2|2, 1)\]/);
+      expect(await life.explain(sql)).toMatch(
+        /(Scan|Tile kernel) 1: .*pruned by id in \[(1, 2|2, 1)\]/,
+      );
     }
   });
 });

@@ -70,10 +70,10 @@ export class FragmentSchedule {
         started.push(this.#start(task, reader, nowMs));
     }
     const isSilent = nowMs - this.#answeredMs >= READERS_SILENT_MS_MAX;
-    const patienceMs = this.#patienceMs();
+    const hedgeDelayMs = this.#hedgeDelayMs();
     const isOverdue = ({ running }: Task): boolean =>
       nowMs - (running.at(-1)?.startMs ?? this.#startMs) >=
-      patienceMs * Math.max(1, running.length);
+      hedgeDelayMs * Math.max(1, running.length);
     // Taking over a fragment that has not begun wastes nothing.
     tasks.sort((a, b) => a.running.length - b.running.length);
     for (const [reader, load] of this.#loads) {
@@ -104,7 +104,7 @@ export class FragmentSchedule {
     if (winner.reader !== HERE) this.#answeredMs = nowMs;
   }
 
-  #patienceMs(): number {
+  #hedgeDelayMs(): number {
     const sorted = this.#durationsMs.sort((a, b) => a - b);
     const medianMs = sorted[sorted.length >> 1];
     return medianMs === undefined

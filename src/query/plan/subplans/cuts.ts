@@ -9,7 +9,7 @@
  *                                                       scan 1
  */
 import { conjunction, literal } from '../../analyse/build.ts';
-import { anyWithin, mapInputs, ownColumnsOf, refersTo, walk } from '../../analyse/tree.ts';
+import { anyWithin, inputsOf, mapInputs, ownColumnsOf, refersTo } from '../../analyse/tree.ts';
 import type { Column, Expression, Relation, Scan, ScanId } from '../../analyse/typed.ts';
 import { BOOLEAN, physicalType } from '../../analyse/types.ts';
 import { AggregateDivider } from '../aggregate-divider.ts';
@@ -151,15 +151,15 @@ function phasesOf(
 function columnsBetween(part: Relation, rest: Relation, { outputs }: QueryPlan): readonly Column[] {
   const used = new Set(outputs.map(({ id }) => id));
   refersTo(rest, (id) => !used.add(id));
-  // Both may have a copy of the same sub-query.
-  for (const { id } of columnsIn(rest)) used.delete(id);
-  return columnsIn(part).filter(({ id }) => used.delete(id));
+  return outputsOf(part).filter(({ id }) => used.delete(id));
 }
 
-function columnsIn(root: Relation): readonly Column[] {
-  const columns: Column[] = [];
-  walk(root, { relation: (each) => columns.push(...ownColumnsOf(each)) });
-  return columns;
+function outputsOf(relation: Relation): readonly Column[] {
+  if ('columns' in relation && relation.kind !== 'scan' && relation.kind !== 'cte-scan')
+    return relation.columns;
+  const passed =
+    relation.kind === 'aggregate' ? relation.keys : inputsOf(relation).flatMap(outputsOf);
+  return [...passed, ...ownColumnsOf(relation)];
 }
 
 /** Returns the part for the series whose keys are in an interval. */
