@@ -41,6 +41,7 @@ const RUNS = [
   'cold --objects 12',
   'cold --objects 120 --object-rows 100000',
   'markets',
+  'workers',
   'promql --series 100000',
   'small-requests --rounds 3',
   'overload --seconds 8 --over 5',

@@ -27,6 +27,7 @@ export {
 export { excludedRows } from './excluded-rows.ts';
 export { fileChecksum } from './file-checksum.ts';
 export type { SetAsideReason } from './garbage-collector.ts';
+export type { Handover } from './handed-files.ts';
 export { groupTextBytes, largeColumnsOf } from './large-columns.ts';
 export type { ObjectReferences } from './live-objects.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';

@@ -15,6 +15,7 @@
  * next start. A retired object is set aside (garbage-collector.ts) when its last reader has
  * released it. Readers get their objects from snapshot(), already held (object-holds.ts).
  */
+
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
@@ -45,6 +46,7 @@ import { ObjectFiles, type UncheckedFile } from './disk-cache/object-files.ts';
 import type { Requester } from './disk-cache/requester.ts';
 import { fileChecksum } from './file-checksum.ts';
 import { GarbageCollector, type SetAsideReason } from './garbage-collector.ts';
+import { HandedFiles } from './handed-files.ts';
 import type { ObjectReferences } from './live-objects.ts';
 import { ManifestCache, type ManifestLimits } from './manifest-cache.ts';
 import {
@@ -107,6 +109,7 @@ export interface MagneticStoreOptions {
 
 export class MagneticStore {
   readonly manifests: ManifestCache;
+  readonly handed: HandedFiles;
   readonly #options: MagneticStoreOptions;
   readonly #objects: RangedObjects;
   readonly #disk: Disk;
@@ -145,6 +148,7 @@ export class MagneticStore {
     this.#stagingDir = `${options.directory}/drafts`;
     this.#files = files;
     this.#checks = checks;
+    this.handed = new HandedFiles(options.objects, () => this.#newName());
     const { clock = systemClock, timers } = options;
     this.#collector = new GarbageCollector({ ...options, clock, timers });
     this.manifests = new ManifestCache({

@@ -134,6 +134,7 @@ export {
   type StoredColumn,
   scanColumnOf,
 } from './object-fields.ts';
+export type { HandedFile } from './operators.ts';
 export {
   type Aggregate,
   aggregateOf,

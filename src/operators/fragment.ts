@@ -12,7 +12,7 @@ import type { FragmentResult, Subtree } from './operators.ts';
  * increment it whenever the format or its meaning changes. fragment-format.test.ts detects most
  * such changes.
  */
-export const FRAGMENT_FORMAT = 21;
+export const FRAGMENT_FORMAT = 22;
 
 /**
  * The read barrier: the WAL index of each shard that a query must see. It covers all entries that

@@ -10,7 +10,7 @@
 
 import type { GenerationId } from '../base/brand.ts';
 import type { SqlTemplate } from '../base/sql-template.ts';
-import type { StoreTraffic } from '../magnetic/api.ts';
+import type { Handover, StoreTraffic } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
 import { mapScans, type Ordered, partitionsIn } from './by-series.ts';
 import type { Filter, KernelColumn } from './filter.ts';
@@ -139,6 +139,8 @@ export interface Subplan extends Metered {
   /** Only promql/run-task.ts reads a task. Its inputs are scans by series. */
   readonly program: { readonly text: SqlTemplate } | { readonly task: unknown };
   readonly inputs: readonly Fragment[];
+  /** Present if it writes files for UNLOAD instead. Only statements/unload-parts.ts reads the plan. */
+  readonly files?: { readonly handover: Handover; readonly plan: unknown } | undefined;
   /** The size of the encoded rows at which it gives up. */
   readonly groupsBytesMax: number;
 }
@@ -281,12 +283,21 @@ export interface FragmentResult {
   readonly groups: readonly Uint8Array[];
   /** One entry for each generation or object whose rows were read, in any order. */
   readonly tiles: readonly FragmentTile[];
+  /** What a subplan has written for UNLOAD. */
+  readonly files?: readonly HandedFile[];
   /** Who read the fragment: the name of a process, or the names of local query workers. */
   readonly readers?: readonly string[];
   /** What its whole request has read from the object store. Only one result of a request has it. */
   readonly traffic?: StoreTraffic;
   /** Present if its operators have meters. */
   readonly readings?: readonly Reading[] | undefined;
+}
+
+export interface HandedFile {
+  readonly key: string;
+  readonly directory: string;
+  readonly rows: number;
+  readonly bytes: number;
 }
 
 export interface FragmentTile {

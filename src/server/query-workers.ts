@@ -19,7 +19,7 @@ import type { Registry } from '../host/metrics.ts';
 import { systemMemory } from '../host/process-memory.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
-import { workerPoolMetrics } from '../query/execute/api.ts';
+import { workerPoolMetrics, writePart } from '../query/execute/api.ts';
 import {
   FragmentRunner,
   type FragmentRunnerOptions,
@@ -156,10 +156,18 @@ export function fragmentReader(
     readonly workerPool: QueryWorkers;
   },
 ): ReadFragments {
-  const { workerPool } = deps;
+  const { workerPool, magnetic } = deps;
   const runner = new FragmentRunner({
     ...deps,
-    read: (fragment, signal, pinObject) => workerPool.read(fragment, signal, pinObject),
+    read: (fragment, signal, pins) =>
+      fragment.kind === 'subplan' && fragment.files
+        ? writePart(
+            fragment,
+            (plan, release) => workerPool.run(plan, release, pins),
+            magnetic,
+            signal,
+          )
+        : workerPool.read(fragment, signal, pins),
     threads: workerPool.workers,
     timers: platform.timers,
     clock,

@@ -1,31 +1,14 @@
-/**
- * Starts a cluster worker, which runs query fragments and compactions on behalf of members.
- *
- *   bucket ──► local copies ──► object cache ──► groups, returned to the requesting member
- *
- * A worker keeps no hot rows and reads no metadata, because each request is self-contained.
- * Workers can therefore join and leave at any time. Clients do not connect to them.
- */
+/** Starts the process of a cluster worker: its storage, its HTTP listener, and worker.ts. */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
 import { type WorkerHandlers, workerRoutes } from '../api/api.ts';
-import { assert, assertDefined } from '../base/assert.ts';
-import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
-import { SerialQueue } from '../base/serial-queue.ts';
-import { announceWorker, memberToken } from '../cluster/api.ts';
-import { BackgroundTask } from '../host/background-task.ts';
+import { assert } from '../base/assert.ts';
+import { memberToken } from '../cluster/api.ts';
 import { systemClock } from '../host/clock.ts';
-import type { ClusterConfig, Config } from '../host/config/config.ts';
+import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
-import { createRegistry, type Registry } from '../host/metrics.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
+import { createRegistry } from '../host/metrics.ts';
 import { VERSION } from '../host/version.ts';
-import { MagneticStore, magneticMetrics } from '../magnetic/api.ts';
-import { serveCompaction } from '../maintenance/api.ts';
-import { createMemoryStore } from '../memory/api.ts';
-import { fragmentRunnerMetrics } from '../scan/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { fatal } from './deps.ts';
@@ -33,19 +16,15 @@ import {
   callersOf,
   credentialsOf,
   listenAt,
-  memberOf,
   newHttpServer,
   newTimestreamEndpoint,
 } from './endpoints.ts';
 import { nodePlatform } from './node-platform.ts';
 import { natsSecurity } from './outgoing.ts';
-import type { Platform } from './platform.ts';
-import { fragmentReader, openObjectCache, openWorkerPool, watchDisk } from './query-workers.ts';
 import { workerRouteTable } from './routes.ts';
-import { newSealer } from './sealer.ts';
 import { explainStart } from './start-failure.ts';
-import { stopInOrder } from './stop-in-order.ts';
 import type { Storage } from './storage.ts';
+import { openWorker, type WorkerDeps } from './worker.ts';
 
 export interface WorkerServer {
   readonly url: string;
@@ -79,25 +58,20 @@ export async function startWorker(config: Config, logger: Logger): Promise<Worke
       onWarning: () => {},
       security: natsSecurity({ config, certificates, logger }),
     });
-    const deps = { config, certificates, cluster, dataDir, logger, registry, platform };
+    const deps = { config, certificates, dataDir, logger, registry, platform };
     return await startOn(storage, deps);
   } catch (error) {
     throw explainStart(error, { ...config, dataDir });
   }
 }
 
-interface WorkerDeps {
-  readonly config: Config;
+interface ListeningDeps extends WorkerDeps {
   readonly certificates: Certificates;
-  readonly cluster: ClusterConfig;
   readonly dataDir: string;
-  readonly logger: Logger;
-  readonly registry: Registry;
-  readonly platform: Platform;
 }
 
-async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer> {
-  const { config, certificates, cluster, dataDir, logger, registry } = deps;
+async function startOn(storage: Storage, deps: ListeningDeps): Promise<WorkerServer> {
+  const { config, certificates, dataDir, logger, registry } = deps;
   const readiness = new Readiness();
   const credentials = credentialsOf(config, dataDir);
   const handlers: WorkerHandlers = {};
@@ -109,77 +83,14 @@ async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer
   });
   const httpServer = newHttpServer({ certificates, logger, registry }, routes, timestream);
   const { port, url } = await listenAt(httpServer, config);
-  const magnetic = await openObjects(storage, deps);
-  // This store only backs the caches, and the hot rows that come with a subplan.
-  const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
-  const { spillDir } = storage;
-  const disk = await watchDisk(deps, spillDir);
-  const queryDeps = { ...deps, memory, magnetic, spillDir, disk };
-  const workerPool = openWorkerPool(queryDeps);
-  const objectCache = openObjectCache(queryDeps, workerPool);
-  await workerPool.started();
-  const metrics = fragmentRunnerMetrics(registry);
-  const readers = { workerPool, objectCache, magnetic, memory, metrics };
-  handlers.readFragments = fragmentReader({ ...deps, clock: systemClock }, readers);
-  const sealer = newSealer(queryDeps);
-  const compactions = new SerialQueue();
-  handlers.compact = (request, signal) => {
-    const queuedMs = systemClock.elapsedMs();
-    return compactions.run(() => {
-      metrics.waited.inc((systemClock.elapsedMs() - queuedMs) / 1000);
-      return serveCompaction(request, signal, { magnetic, sealer });
-    });
-  };
-  const { bus } = assertDefined(storage.cluster, 'a cluster');
-  const announcing = { bus, clock: systemClock, timers: systemTimers };
-  const leave = announceWorker(announcing, memberOf(cluster, url));
-  const stopSweeping = sweepCopies(magnetic, logger);
+  const worker = await openWorker(deps, storage, { handlers, url });
   readiness.ready();
   logger.info({ port }, 'ready, as a worker');
   return {
     url,
     async stop() {
       readiness.draining();
-      leave();
-      stopSweeping();
-      await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
-      const components = {
-        queries: () => Promise.all([objectCache.stop(), workerPool.stop()]),
-        compactions: () => sealer.stop().then(() => compactions.drained()),
-        objects: () => magnetic.settled(),
-        storage: () => storage.release(),
-      };
-      await stopInOrder(components, logger);
+      await worker.stop(() => httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX)));
     },
   };
-}
-
-/**
- * Removes local copies of deleted objects, now and periodically until the returned function is
- * called.
- */
-function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
-  const task = new BackgroundTask({
-    timers: systemTimers,
-    intervalMs: STRAY_COPIES_MS_MAX,
-    runsAtStart: true,
-    run: () => magnetic.dropStrayCopies(),
-    onError: (err) => logger.warn({ err }, 'sweeping local copies of deleted objects failed'),
-  }).start();
-  return () => void task.stop();
-}
-
-async function openObjects(
-  { objects, magneticDir: directory }: Storage,
-  { config, logger, registry }: WorkerDeps,
-): Promise<MagneticStore> {
-  return await MagneticStore.open({
-    objects,
-    directory,
-    fileBytesMax: config.objectFilesBytesMax,
-    disk: nodeDisk,
-    random: systemRandom,
-    metrics: magneticMetrics(registry, () => ({ objects: 0, bytes: 0 })),
-    logger,
-  });
 }

@@ -1,5 +1,6 @@
 /** Workers compact a member's objects, and run its large queries of every kind. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { GetObjectCommand, paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ColdMember, DAY_MS, tagsOf } from '../support/cold-member.ts';
 import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import { metricOf } from '../support/metric-of.ts';
@@ -49,6 +50,60 @@ test.each([
     await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`),
   );
   expect(`${await member.sql(`EXPLAIN ANALYZE ${sql}`)}`).toMatch(/\d by (first|second)/);
+});
+
+test('workers write the files of UNLOAD, and none is left in the store of the cell', async () => {
+  await member.parts.s3.newBucket('exports');
+  const { endpoint, region, credentials } = member.parts.s3;
+  const client = new S3Client({ endpoint, region, credentials, forcePathStyle: true });
+  onTestFinished(() => client.destroy());
+  const keysOf = async (Bucket: string, Prefix: string) => {
+    const keys: string[] = [];
+    for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket, Prefix }))
+      keys.push(...Contents.map(({ Key }) => Key!));
+    return keys;
+  };
+  let exports = 0;
+  const unload = async (query: string, options = '', before = '') => {
+    const prefix = `${++exports}/`;
+    const target = `'s3://exports/${prefix}' WITH (compression = 'NONE'${options})`;
+    const [[rows] = []] = await member.sql(`${before} UNLOAD (${query}) TO ${target}`);
+    const keys = await keysOf('exports', `${prefix}results/`);
+    const files = keys.map(async (Key) => {
+      const { Body } = await client.send(new GetObjectCommand({ Bucket: 'exports', Key }));
+      const lines = (await Body!.transformToString()).split('\n').slice(0, -1);
+      return lines.map((line) => `${Key.split('/').slice(2, -1)} ${line}`);
+    });
+    return { rows, files: keys.length, lines: (await Promise.all(files)).flat().sort() };
+  };
+  const step = 'rssi - lag(rssi) OVER (PARTITION BY device ORDER BY time)';
+  for (const [query, options] of [
+    [
+      'SELECT time, device, rssi, rssi AS again, os FROM lab.hosts',
+      ", partitioned_by = ARRAY['os']",
+    ],
+    [`SELECT device, time, ${step} AS step FROM lab.hosts`, ''],
+  ] as const) {
+    const { files, ...expected } = await unload(query, options, '/*+ NO_FAST_PATHS */');
+    const result = await onWorkers(() => unload(query, options));
+    expect(result).toMatchObject(expected);
+    expect(result.files).toBeGreaterThan(files);
+  }
+  expect((await unload('SELECT time FROM lab.hosts', '', 'EXPLAIN ANALYZE')).rows).toMatch(
+    /unload/,
+  );
+  expect(await unload('SELECT time FROM lab.hosts ORDER BY 1')).toMatchObject({ files: 1 });
+  const none = await unload('SELECT time FROM lab.hosts WHERE sin(amps) > 2');
+  expect(none).toEqual({ rows: '0', files: 1, lines: [] });
+  await expect(
+    unload(
+      'SELECT time, device || CAST(step / 590 AS varchar) AS p FROM lab.hosts',
+      ", partitioned_by = ARRAY['p']",
+    ),
+  ).rejects.toThrow('open writers for partitions');
+  const handed = async () =>
+    (await keysOf('tessera', '')).filter((key) => /-\w+\.parquet/.test(key));
+  await expect.poll(handed, { timeout: 30_000 }).toEqual([]);
 });
 
 test('workers run PromQL', async () => {

@@ -66,6 +66,14 @@ const QUERIES = [
   `SELECT count(*), sum(p.value) FROM (SELECT host, interpolate_locf(create_time_series(time, d),
      ARRAY[min(time) + 1s, max(time)]) AS curve FROM $ GROUP BY host) CROSS JOIN UNNEST(curve) AS p (time, value)`,
   'SELECT k, sum(d * k) FROM $ t LEFT JOIN (SELECT DISTINCT n AS k FROM iot.hot WHERE n > 3) ON n = k GROUP BY 1',
+  `SELECT max(step) FROM (${STEPS}) GROUP BY region, n % 2`,
+  `SELECT cardinality(array_agg(step)) FROM (${STEPS}) WHERE step > 2 GROUP BY region`,
+  `SELECT grouping(region), count(step) FROM (${STEPS}) GROUP BY CUBE (region, n)`,
+  `WITH s AS (SELECT * FROM (${STEPS}) WHERE step > 2) SELECT count(*) FROM s a, s b WHERE a.time = b.time`,
+  `WITH s AS (SELECT region FROM (${STEPS}) WHERE step > 2 GROUP BY 1) SELECT count(*) FROM s a, s b`,
+  `SELECT region FROM (${STEPS}) WHERE step > 2 UNION SELECT 'other'`,
+  `SELECT time, rank() OVER (PARTITION BY region ORDER BY d), (SELECT max(d) FROM iot.hot h WHERE h.n = s.step)
+     FROM (${STEPS}) s WHERE step > 2`,
   'SELECT host, cardinality(array_agg(n)) FROM $ GROUP BY 1',
   'SELECT time, host FROM $ WHERE sin(d) > 0.9',
 ];

@@ -74,7 +74,17 @@ export class ColdMember {
   }
 
   /** Writes and seals the history. Each device has eight tags and five measures. */
-  async load({ devices, readings, stepMs }: History): Promise<void> {
+  async load(
+    history: History,
+    around = (_step: string, work: () => Promise<void>) => work(),
+  ): Promise<void> {
+    await around('writing', () => this.#writeAll(history));
+    await around('compacting and re-tiling', async () => {
+      for (let day = 0; day < 4; day++) await this.advance(DAY_MS);
+    });
+  }
+
+  async #writeAll({ devices, readings, stepMs }: History): Promise<void> {
     await this.sql('CREATE SCHEMA lab');
     let seed = 1;
     const random = (below: number): number => {
@@ -98,7 +108,6 @@ export class ColdMember {
       lines = [];
     }
     await sending;
-    for (let day = 0; day < 4; day++) await this.advance(DAY_MS);
   }
 
   /** Writes lines with times in milliseconds, and retries while the member is busy. */

@@ -204,6 +204,7 @@ function configuration(directory: string, cluster: string, monitor: string): str
     rgw max listing results = ${LISTED_MAX}
     osd crush chooseleaf type = 0
     osd objectstore = memstore
+    memstore device bytes = 8G
   `;
   return text.trimStart().replaceAll(/^ +/gm, '');
 }

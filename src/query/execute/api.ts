@@ -38,6 +38,7 @@ export type {
   StatementSender,
   TableStatements,
 } from '../statements/table-statements.ts';
+export { writePart } from '../statements/unload-parts.ts';
 export type { PrepareOptions } from '../statements/validate-statement.ts';
 export { type ValidatedStatement, validateStatement } from '../statements/validate-statement.ts';
 export { workerPoolMetrics } from './run/metrics.ts';

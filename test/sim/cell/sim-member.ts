@@ -7,8 +7,10 @@
 import { Registry } from 'prom-client';
 import { AuditLog } from '../../../src/access/api.ts';
 import { Readiness } from '../../../src/api/admin/api.ts';
+import { workerRoutes } from '../../../src/api/api.ts';
 import { BackupWatermark } from '../../../src/backup/api.ts';
 import { singleCell } from '../../../src/cells/api.ts';
+import { memberToken } from '../../../src/cluster/api.ts';
 import { type Config, type MemberRole, readConfig } from '../../../src/host/config/config.ts';
 import type { Logger } from '../../../src/host/logger.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
@@ -22,6 +24,7 @@ import {
   startMember,
 } from '../../../src/server/member.ts';
 import type { Storage } from '../../../src/server/storage.ts';
+import { openWorker } from '../../../src/server/worker.ts';
 import { STATE_UNKNOWN } from '../../../src/substrate/nats/api.ts';
 import { ACCOUNT } from '../../support/new-catalog.ts';
 import { apiRoute } from './api-route.ts';
@@ -75,7 +78,20 @@ export async function openMember(
   return { ...member, name };
 }
 
-function configOf({ ground, name, zone }: MemberContext, role: MemberRole): Config {
+/** Resolves with its metrics when the worker has announced itself. */
+export async function openSimWorker(context: MemberContext): Promise<Registry> {
+  const { ground, name, process } = context;
+  const place = ground.network.join(name, process);
+  const [config, registry, handlers] = [configOf(context, 'worker'), new Registry(), {}];
+  const platform = simPlatform(context, place);
+  place.open(workerRoutes(handlers, memberToken([DUMMY_KEY])));
+  const storage = await openStorage(context, place, config.dataDir);
+  const deps = { config, registry, platform, logger: loggerOf(ground, name) };
+  await openWorker(deps, storage, { handlers, url: `http://${name}` });
+  return registry;
+}
+
+function configOf({ ground, name, zone }: MemberContext, role: MemberRole | 'worker'): Config {
   const flags = {
     data: `${ground.directory}/${name}`,
     auth: 'none',

@@ -2,6 +2,7 @@
 
 import type { LogIndex } from '../../../base/brand.ts';
 import type { Clock } from '../../../host/clock.ts';
+import { randomUuid } from '../../../host/random-id.ts';
 import type { StoreTraffic } from '../../../magnetic/api.ts';
 import type { Lookups, TableSnapshot } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
@@ -69,12 +70,13 @@ export function openStatement(
     table: (id) => snapshot.table(id),
     remoteGroups: (scanId) => snapshot.remoteGroups(scanId),
     keySample,
+    unload: unload && { files: filesTask(unload, query), id: randomUuid() },
   };
   const choice = choosePlan(planned, tables, statistics, deps);
   if (choice === undefined) return undefined;
   const { logical, scans, needs } = choice;
   let physical = explained === 'run' ? withMeters(choice.physical) : choice.physical;
-  if (unload) physical = { ...physical, files: filesTask(unload, query) };
+  if (statistics.unload) physical = { ...physical, files: statistics.unload.files };
   const reports = () => [...scans.values()].map((scan) => reportOf(scan, snapshot.tiles, physical));
   const shown = explained && { logical, physical, unload, scans: reports(), fastPaths };
   if (shown && explained === 'plan') {

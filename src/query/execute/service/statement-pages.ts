@@ -44,6 +44,7 @@ import {
 } from '../../statements/command-pages.ts';
 import type { RowsChange } from '../../statements/mutations/change-rows.ts';
 import { UnloadPages } from '../../statements/unload-pages.ts';
+import { handoverOf, PartPages } from '../../statements/unload-parts.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import { InPlaceRun } from '../run/in-place-run.ts';
@@ -167,10 +168,16 @@ export class StatementPages {
   }
 
   #rowsOf(prepared: PreparedQuery, running: Running): PageSource {
-    const { physical, fetch, release } = prepared;
+    const { physical, fetch } = prepared;
     const exchanges = exchangesOf(physical);
     if (fetch === undefined && exchanges.length === 0) return this.#run(prepared, running);
     const { request, analysis } = running;
+    const release = (): void => {
+      prepared.release();
+      const [{ handed }, handover] = [this.#options.magnetic, handoverOf(exchanges)];
+      // What cannot be deleted now is collected as an orphan.
+      if (handover) handed.delete(handed.list(handover)).catch(() => {});
+    };
     return new FetchedPages(async (signal) => {
       let results: ExchangeResults | undefined;
       try {
@@ -179,7 +186,8 @@ export class StatementPages {
         const run = { account, fetched: fetch?.(signal), signal, onRun: analysis?.onExchangesRun };
         results = await runExchanges(exchanges, run, this.#options);
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-        if (results !== undefined) return this.#runAfter(results, prepared, running);
+        if (results !== undefined)
+          return this.#runAfter(results, { ...prepared, release }, running);
       } catch (error) {
         release();
         throw error instanceof ReadCancelled ? new RunFailure('cancelled', 'cancelled') : error;
@@ -191,6 +199,8 @@ export class StatementPages {
 
   #runAfter(results: ExchangeResults, prepared: PreparedQuery, running: Running): PageSource {
     running.analysis?.addResults(results);
+    const files = [...results.values()].flat().flatMap((result) => result.files ?? []);
+    if (files.length > 0) return new PartPages(files, this.#options.magnetic, prepared.release);
     const physical = afterExchanges(prepared.physical, (exchange) => results.get(exchange)!);
     return this.#run({ ...prepared, physical }, running);
   }

@@ -15,6 +15,7 @@ import type {
 import type { TileObject } from '../../../tiles/api.ts';
 import type { PlanContext, QueryPlan } from '../../plan/api.ts';
 import type { CatalogLookup } from '../../resolve/catalog-lookup.ts';
+import type { FilesTask } from '../../results/files/files-task.ts';
 import type { PlannedMetrics } from '../plan-metrics.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 
@@ -38,6 +39,8 @@ export interface Statistics {
    * that key in evenly spaced rows.
    */
   readonly keySample?: readonly string[] | undefined;
+  /** The id differs for each run of an UNLOAD. */
+  readonly unload?: { readonly files: FilesTask; readonly id: string } | undefined;
 }
 
 export interface OpenScan {

@@ -29,7 +29,9 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
   const { interval, sources, shares } = portion;
   const relation = interval === undefined ? cut.part : partWithin(cut, interval);
   const tables = scans.map(({ scanned }) => scanned);
-  const query = replanned({ ...cut, relation, outputs: cut.columns }, whole.query, tables);
+  const unload = cut.reductions.includes('files') ? statistics.unload : undefined;
+  const outputs = unload ? whole.query.plan.outputs : cut.columns;
+  const query = replanned({ ...cut, relation, outputs }, whole.query, tables);
   if (query === undefined) return undefined;
   const scanOf = (id: number) => scans.find(({ scanned }) => scanned.plan.scan === id)!;
   const sourcesOf = (scanned: ScannedTable) => {
@@ -45,7 +47,11 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
   const inputs = root.inputs.filter(isFragment);
   const { groupsBytesMax } = resources.sharing!;
   const program = { text: root.text };
-  return withScans({ kind: 'subplan', program, inputs, groupsBytesMax }, (scan, parent) => {
+  const files = unload && {
+    handover: { table: tables[0]!.table.id, id: unload.id },
+    plan: { types: outputs.map(({ type }) => type), files: unload.files },
+  };
+  return withScans({ kind: 'subplan', program, inputs, files, groupsBytesMax }, (scan, parent) => {
     const own = scanOf(scan.scanId % BRANCH_STEP);
     const splits = sentSplits(scan.splits, own, portion, keyIdOf(cut, own.scanned));
     const readsColumns =

@@ -9,7 +9,14 @@
  *                                                       scan 1
  */
 import { conjunction, literal } from '../../analyse/build.ts';
-import { anyWithin, inputsOf, mapInputs, ownColumnsOf, refersTo } from '../../analyse/tree.ts';
+import {
+  anyWithin,
+  inputsOf,
+  mapInputs,
+  ownColumnsOf,
+  refersTo,
+  walk,
+} from '../../analyse/tree.ts';
 import type { Column, Expression, Relation, Scan, ScanId } from '../../analyse/typed.ts';
 import { BOOLEAN, physicalType } from '../../analyse/types.ts';
 import { AggregateDivider } from '../aggregate-divider.ts';
@@ -36,8 +43,11 @@ export interface Cut extends Pick<Spread, 'keys'> {
   /** It has a scan without columns in place of the part, with the id of the divided scan. */
   readonly rest: Relation;
   readonly lastColumn: number;
-  /** The kinds of the part's relations that return fewer rows than they get, from the scan up. */
-  readonly reductions: readonly Relation['kind'][];
+  /**
+   * The kinds of the part's relations that return fewer rows than they get, from the scan up. The
+   * last is `files` if the part is the whole query of an UNLOAD, and so returns no rows at all.
+   */
+  readonly reductions: readonly (Relation['kind'] | 'files')[];
 }
 
 /** The values of a key from `from` up to, not including, `until`. NULL is a range by itself. */
@@ -103,7 +113,8 @@ function cutAbove({ relation, keys }: Spread, query: Query): Cut | undefined {
     each === below.at(-1) ? replacement : mapInputs(each, replace);
   const rest = replace(path.at(-1)!);
   const columns = columnsBetween(part, rest, plan);
-  const reductions = below.filter((each) => reduces(each, context)).map(({ kind }) => kind);
+  const kinds = below.filter((each) => reduces(each, context)).map(({ kind }) => kind);
+  const reductions = context.unload && !parent ? [...kinds, 'files' as const] : kinds;
   const isSent = ({ type }: Column) =>
     type.kind !== 'unknown' && SENT_TYPES.has(physicalType(type));
   if (reductions.length === 0 || columns.length === 0 || !columns.every(isSent)) return undefined;
@@ -151,6 +162,12 @@ function phasesOf(
 function columnsBetween(part: Relation, rest: Relation, { outputs }: QueryPlan): readonly Column[] {
   const used = new Set(outputs.map(({ id }) => id));
   refersTo(rest, (id) => !used.add(id));
+  walk(rest, {
+    relation(each) {
+      const named = each.kind === 'with' ? each.ctes.flatMap(({ columns }) => columns) : [];
+      for (const { id } of each.kind === 'aggregate' ? each.keys : named) used.add(id);
+    },
+  });
   return outputsOf(part).filter(({ id }) => used.delete(id));
 }
 

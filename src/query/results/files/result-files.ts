@@ -18,7 +18,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assert } from '../../../base/assert.ts';
 import { UNLOAD_MEMORY_BYTES_MAX, UNLOAD_PARTITIONS_MAX } from '../../../base/limits/unload.ts';
 import type { ResultChunk, ResultStream } from '../../../engine/api.ts';
-import type { DiskFile } from '../../../host/disk.ts';
+import { type DiskFile, removeIfThere } from '../../../host/disk.ts';
 import { RunFailure } from '../../../operators/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
 import type { EncodedPage } from '../pages.ts';
@@ -131,7 +131,7 @@ export class ResultFiles {
   }
 
   async #remove({ path, bytes }: Pick<ResultFile, 'path' | 'bytes'>): Promise<void> {
-    await this.#location.disk.remove(path);
+    await removeIfThere(this.#location.disk, path);
     this.#location.takenBytes -= bytes;
   }
 
@@ -184,10 +184,7 @@ export class ResultFiles {
 
   async #begin(directory: string): Promise<OpenFile> {
     this.#directories.add(directory);
-    if (this.#directories.size > UNLOAD_PARTITIONS_MAX) {
-      const text = `Exceeded limit of ${UNLOAD_PARTITIONS_MAX} open writers for partitions`;
-      throw new RunFailure('user', text);
-    }
+    checkPartitions(this.#directories);
     const { disk, directory: place } = this.#location;
     await disk.makeDirectory(place);
     const file = await disk.open(`${place}/unload-${++lastFile}`, 'create');
@@ -229,6 +226,12 @@ export class ResultFiles {
     for (const open of [...this.#open.values()]) await this.#end(open);
     this.#isComplete = true;
   }
+}
+
+export function checkPartitions(directories: ReadonlySet<string>): void {
+  if (directories.size <= UNLOAD_PARTITIONS_MAX) return;
+  const text = `Exceeded limit of ${UNLOAD_PARTITIONS_MAX} open writers for partitions`;
+  throw new RunFailure('user', text);
 }
 
 /**

@@ -1,0 +1,91 @@
+/**
+ * The composition root of a cluster worker, which runs fragments and compactions for members.
+ *
+ *   bucket ──► local copies ──► object cache ──► groups, returned to the requesting member
+ *
+ * A worker keeps no hot rows and reads no metadata, because each request is self-contained.
+ * Workers can therefore join and leave at any time. Clients do not connect to them.
+ */
+import type { WorkerHandlers } from '../api/api.ts';
+import { assertDefined } from '../base/assert.ts';
+import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
+import { announceWorker } from '../cluster/api.ts';
+import { BackgroundTask } from '../host/background-task.ts';
+import { MagneticStore, magneticMetrics } from '../magnetic/api.ts';
+import { serveCompaction } from '../maintenance/api.ts';
+import { createMemoryStore } from '../memory/api.ts';
+import { fragmentRunnerMetrics } from '../scan/api.ts';
+import type { ServerDeps } from './deps.ts';
+import { memberOf } from './endpoints.ts';
+import { fragmentReader, openObjectCache, openWorkerPool, watchDisk } from './query-workers.ts';
+import { newSealer } from './sealer.ts';
+import { stopInOrder } from './stop-in-order.ts';
+import type { Storage } from './storage.ts';
+
+export type WorkerDeps = Pick<ServerDeps, 'config' | 'logger' | 'registry' | 'platform'>;
+
+export interface Worker {
+  /** Leaves the cluster, waits for `drain`, and then stops. */
+  stop(drain: () => Promise<void>): Promise<void>;
+}
+
+/** Sets the handlers of the listener at `url`, and then announces the worker. */
+export async function openWorker(
+  deps: WorkerDeps,
+  storage: Storage,
+  { handlers, url }: { readonly handlers: WorkerHandlers; readonly url: string },
+): Promise<Worker> {
+  const { config, logger, registry, platform } = deps;
+  const { clock, timers } = platform;
+  const magnetic = await MagneticStore.open({
+    ...platform,
+    objects: storage.objects,
+    directory: storage.magneticDir,
+    fileBytesMax: config.objectFilesBytesMax,
+    metrics: magneticMetrics(registry, () => ({ objects: 0, bytes: 0 })),
+    logger,
+  });
+  // This store only backs the caches, and the hot rows that come with a subplan.
+  const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
+  const { spillDir } = storage;
+  const queryDeps = { ...deps, memory, magnetic, spillDir, disk: await watchDisk(deps, spillDir) };
+  const workerPool = openWorkerPool(queryDeps);
+  const objectCache = openObjectCache(queryDeps, workerPool);
+  await workerPool.started();
+  const metrics = fragmentRunnerMetrics(registry);
+  const readers = { workerPool, objectCache, magnetic, memory, metrics };
+  handlers.readFragments = fragmentReader({ platform, clock }, readers);
+  const sealer = newSealer(queryDeps);
+  const compactions = new SerialQueue();
+  handlers.compact = (request, signal) => {
+    const queuedMs = clock.elapsedMs();
+    return compactions.run(() => {
+      metrics.waited.inc((clock.elapsedMs() - queuedMs) / 1000);
+      return serveCompaction(request, signal, { magnetic, sealer });
+    });
+  };
+  const { bus } = assertDefined(storage.cluster, 'a cluster');
+  const leave = announceWorker({ bus, clock, timers }, memberOf(config.cluster!, url));
+  const sweeper = new BackgroundTask({
+    timers,
+    intervalMs: STRAY_COPIES_MS_MAX,
+    runsAtStart: true,
+    run: () => magnetic.dropStrayCopies(),
+    onError: (err) => logger.warn({ err }, 'sweeping local copies of deleted objects failed'),
+  }).start();
+  return {
+    async stop(drain) {
+      leave();
+      void sweeper.stop();
+      await drain();
+      const components = {
+        queries: () => Promise.all([objectCache.stop(), workerPool.stop()]),
+        compactions: () => sealer.stop().then(() => compactions.drained()),
+        objects: () => magnetic.settled(),
+        storage: () => storage.release(),
+      };
+      await stopInOrder(components, logger);
+    },
+  };
+}
